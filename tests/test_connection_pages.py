@@ -22,14 +22,9 @@ from ktui.adapters.zookeeper.connection.zk_config import read_zk_config
 from ktui.tui.cli.root import command_line
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import profile_connection_config
+from tests.support.code_blocks import PAGES, PLATFORMS, blocks
 from tests.support.keytool_stores import STORES
 
-DOCS: Final = Path(__file__).parents[1] / "docs"
-PLATFORMS: Final = sorted((DOCS / "connect").glob("*.md"))
-PAGES: Final = {
-    page.stem: page.read_text()
-    for page in (*(DOCS / f"{name}.md" for name in ("connect", "authentication", "tunnels")), *PLATFORMS)
-}
 FILES: Final = {
     **dict.fromkeys(("ca.pem", "ca.crt"), STORES / "ca.pem"),
     **dict.fromkeys(
@@ -83,10 +78,6 @@ PROFILES: Final = {
     "redpanda": ["redpanda-0:9092 PLAINTEXT"],
 }
 """The first address that each profile would connect to, and its security settings."""
-
-
-def blocks(page: str, language: str) -> list[str]:
-    return re.findall(rf"^```{language}\n(.*?)^```", PAGES[page], re.MULTILINE | re.DOTALL)
 
 
 def summary(security: Security) -> str:

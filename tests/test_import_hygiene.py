@@ -2,20 +2,13 @@
 
 from __future__ import annotations
 
-import json
-import os
-import subprocess
-import sys
-from pathlib import Path
-
 import pytest
 
+from tests.support.loaded_modules import REPORT, ROOT, loaded_by
 from tests.support.network.strangers import closed_port
 
-ROOT = Path(__file__).resolve().parents[1]
 TERMINAL = ("textual", "rich", "plotext")
 KAFKA = ("aiokafka", "kazoo", "kio")
-REPORT = "import json, sys; print(json.dumps(sorted(sys.modules)), file=sys.stderr)"
 RUN_KTUI = f"""
 import atexit, sys
 atexit.register(exec, {REPORT!r}, {{}})
@@ -37,20 +30,6 @@ UNUSED_BY_ONE_SHOT_COMMANDS = (
     "adapters.authentication.client_properties", "tui.actions", "tui.resources", "tui.views.groups",
 )  # fmt: skip
 HELP_MODULES = 120
-
-
-def loaded_by(program: str, *arguments: str) -> tuple[str, set[str]]:
-    """Run `program` in a fresh interpreter; give what it printed and the modules it had loaded at its end."""
-    done = subprocess.run(
-        [sys.executable, "-c", program, *arguments],
-        env={**os.environ, "PYTHONPATH": str(ROOT / "src")},
-        cwd=ROOT / "tests",
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout, set(json.loads(done.stderr.splitlines()[-1]))
 
 
 def modules(folder: str) -> list[str]:

@@ -115,3 +115,12 @@ def test_contract_catches_a_violation(found: dict[str, str], number: int) -> Non
     contract = PLANTS[number][0]
     (name,) = [each["name"] for each in contracts() if each["id"] == contract]
     assert re.search(rf"\bplanted_{number}\b", found[name])
+
+
+def test_no_module_imports_a_test_file() -> None:
+    """Shared code belongs in a helper module, so that editing one test file cannot break another."""
+    pattern = re.compile(
+        r"^\s*(?:from|import) tests[\w.]*(?:\.| import (?:\([^)]*?|[\w, ]*?))\btest_\w+", re.MULTILINE
+    )
+    files = (ROOT / "tests").rglob("*.py")
+    assert [str(file) for file in files if pattern.search(file.read_text(encoding="utf-8"))] == []

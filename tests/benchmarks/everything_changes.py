@@ -23,7 +23,7 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot, ConnectorTask
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
-from tests.adapters.groups.test_problems import detail, part
+from tests.adapters.groups.problem_builders import detail, part
 
 TOPICS: Final = 10_000
 PARTITIONS: Final = 20

@@ -26,14 +26,14 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import Config, read_config
 from tests.benchmarks.process_costs import core_share, resident_mb, usual_cores
-from tests.integration.test_all_clusters import configured
+from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import Writers
 from tests.support.clusters.big_cluster import BigCluster
 from tests.support.figures import Report
 from tests.support.network.strangers import black_hole, closed_port
 from tests.support.programs.terminal import Terminal, ktui
-from tests.tui.clusters.test_known import profile
+from tests.tui.clusters.known_clusters import profile
 
 pytestmark = pytest.mark.bench
 

@@ -14,7 +14,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.benchmarks.test_tail_count import Run, measure
+from tests.benchmarks.measured_runs import Run, measure
 from tests.integration.backups import create, producer, started
 from tests.integration.real import Real
 from tests.support.figures import Report

@@ -16,8 +16,8 @@ from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS
+from tests.integration.authorizers import KINDS
 from tests.integration.lone_node import LoneNode, lone_node
-from tests.integration.test_missing_permission import KINDS
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.network.cutting_proxy import CuttingProxy

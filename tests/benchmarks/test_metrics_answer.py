@@ -25,7 +25,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.cli.watch.runner import GIL_SWITCH_INTERVAL_S
 from tests.benchmarks.process_costs import core_share, resident_mb
-from tests.integration.test_watch_metrics import commit
+from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import fill
 from tests.support.figures import Report

@@ -12,7 +12,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.targets import judge
-from tests.benchmarks.test_start import medians, seconds_of
+from tests.benchmarks.timing import medians, seconds_of
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.programs.terminal import ktui

@@ -18,14 +18,11 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
 from ktui.adapters.client.requests.offsets.wire import API_KEY, offsets_format
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import build_table
-from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.poller import RatesPoller
-from tests.adapters.cluster.clusters import partition
+from tests.benchmarks.rates_cluster import cluster
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -94,23 +91,6 @@ class MadeUpPool:
 
     def traffic(self) -> Mapping[Lane, object]:
         return {}
-
-
-def cluster(partitions: int, per_topic: int, brokers: int) -> ClusterSnapshot:
-    rng = random.Random(1)
-    topics = [
-        Topic(
-            f"some.topic-{number:06}",
-            None,
-            False,
-            build_table(partition(index, rng.randrange(brokers)) for index in range(per_topic)),
-        )
-        for number in range(partitions // per_topic)
-    ]
-    all_brokers = tuple(Broker(b, "host", 1, None, BrokerState.UP) for b in range(brokers))
-    return ClusterSnapshot(
-        topics=TopicMap.of(topics), is_loaded=True, brokers=all_brokers, brokers_loaded=True
-    )
 
 
 class LongestStep:

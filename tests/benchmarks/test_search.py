@@ -17,7 +17,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.integration.test_tail_command import environment
+from tests.integration.ktui_process import environment
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 

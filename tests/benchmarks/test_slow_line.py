@@ -12,7 +12,7 @@ from typing import Final
 
 import pytest
 
-from tests.integration.test_manners import SCREENS, is_titled
+from tests.integration.live_console import SCREENS, is_titled
 from tests.support.figures import Report
 from tests.support.programs.slow_terminal import SlowTerminal
 from tests.support.programs.terminal import ROOT

@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-import os
-import statistics
-import subprocess
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 import pytest
 
+from tests.benchmarks.timing import ROUNDS, medians, seconds_of
 from tests.support.figures import Report
 from tests.support.network import strangers
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.bench
 
-ROUNDS: Final = 9
 PAINT_RATIO: Final = 1.3
 VERSION_RATIO: Final = 2.0
 HELP_RATIO: Final = 6.0
@@ -38,20 +35,6 @@ def seconds_to(command: Sequence[str], text: str) -> float:
     """From the start of the process to the bytes that made this text stand on the screen."""
     with Terminal(command) as terminal:
         return terminal.wait_for(text, 30, since=terminal.started_at)
-
-
-def seconds_of(*arguments: str) -> float:
-    # Without compiled files on disk it is the compiler that is measured.
-    env = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
-    began = time.perf_counter()
-    subprocess.run([sys.executable, *arguments], stdout=subprocess.DEVNULL, check=True, env=env)
-    return time.perf_counter() - began
-
-
-def medians(*measures: Callable[[], float]) -> list[float]:
-    """Of rounds in which each is measured once, so that a busy moment meets all of them."""
-    rounds = [[measure() for measure in measures] for _ in range(ROUNDS)]
-    return [statistics.median(column) for column in zip(*rounds, strict=True)]
 
 
 def test_the_first_paint_is_as_quick_as_the_least_application(report: Report) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shlex
 import shutil
 import subprocess
@@ -10,12 +9,13 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from itertools import chain
-from typing import Final, NamedTuple
+from typing import Final
 
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.benchmarks.measured_runs import Run, measure
 from tests.benchmarks.targets import judge
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
@@ -35,16 +35,6 @@ LARGE_QUEUE: Final = (
     "-Xqueued.min.messages=10000000 -Xqueued.max.messages.kbytes=1000000 -Xfetch.wait.max.ms=10"
 )
 """By default, kcat pauses for up to a second whenever its queue is full."""
-
-
-class Run(NamedTuple):
-    seconds: float
-    cpu_s: float
-    resident_mb: float
-    output: str
-
-    def __str__(self) -> str:
-        return f"{self.seconds:.2f} s, {self.cpu_s:.2f} s of CPU, {self.resident_mb:.0f} MB"
 
 
 @pytest.fixture(scope="module")
@@ -78,21 +68,6 @@ def fill(servers: str) -> None:
                 "-Xbatch.size=100000",
             ]
             subprocess.run([*command, "-Xenable.idempotence=true"], stdin=file, check=True)
-
-
-MEASURE: Final = """
-import json, resource, subprocess, sys, time
-began = time.perf_counter()
-output = subprocess.run(sys.argv[1], shell=True, stdout=subprocess.PIPE, text=True).stdout
-seconds, usage = time.perf_counter() - began, resource.getrusage(resource.RUSAGE_CHILDREN)
-resident = usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024)
-json.dump([seconds, usage.ru_utime + usage.ru_stime, resident / 1e6, output], sys.stdout)
-"""
-
-
-def measure(command: str) -> Run:
-    """Run the command from a small process, because a child's peak memory starts at the size of its parent."""
-    return Run(*json.loads(subprocess.check_output([sys.executable, "-c", MEASURE, command])))
 
 
 def tail(servers: str, options: str) -> Run:

@@ -17,7 +17,7 @@ from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
-from tests.benchmarks.test_rates_cost import cluster
+from tests.benchmarks.rates_cluster import cluster
 
 VERSIONS: Final = {ApiKey.LIST_GROUPS: 5, ApiKey.OFFSET_FETCH: 9, ApiKey.LIST_OFFSETS: 11}
 PER_S: Final = 40

@@ -19,7 +19,7 @@ from ktui.adapters.sandbox.nodes.readiness import brokers_known_to
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.releases import exact_version
 from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
-from tests.integration.test_security import running
+from tests.integration.security_node import running
 from tests.support.clients.independent import wait_until
 from tests.support.network.far_network import FarNetwork
 from tests.support.network.strangers import Forwarder

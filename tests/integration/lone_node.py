@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
-from tests.integration.test_security import PLAIN, format_with_users, running
+from tests.integration.security_node import PLAIN, format_with_users, running
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network.far_network import FarNetwork
 

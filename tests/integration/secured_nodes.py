@@ -19,8 +19,8 @@ from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
-from tests.integration import test_zookeeper_logins as zookeeper
-from tests.integration.test_security import CERTIFICATES, PLAIN, START_S, running
+from tests.integration import secured_zookeeper as zookeeper
+from tests.integration.security_node import CERTIFICATES, PLAIN, START_S, running
 from tests.support.clients.independent import wait_until
 from tests.support.sample_files import PASSWORD
 

@@ -24,12 +24,11 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.broker_configs import ON_BROKER
 from tests.integration.real import NO_LIMIT, WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 
 pytestmark = pytest.mark.integration
-ON_TOPIC, ON_BROKER = 1, 2
-"""ConfigSource: set on the topic itself, on one broker while it runs."""
 
 
 @pytest.fixture

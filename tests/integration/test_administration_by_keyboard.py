@@ -2,57 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.consumer_group import Group
+from tests.integration.keyboard_steps import PATIENCE_S, answer, ask, go, has
 from tests.integration.real import WITHIN_S, Real
-from tests.integration.test_group_changes import Group
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
-PATIENCE_S = 30.0
 
 
 @pytest.fixture
 def real(cluster: Sandbox, tmp_path: Path) -> Real:
     return Real.of(cluster, tmp_path)
-
-
-def has(*parts: str) -> Callable[[list[str]], bool]:
-    return lambda lines: all(any(part in line for line in lines) for part in parts)
-
-
-def ask(terminal: Terminal, form: str, *keys: str) -> None:
-    """Fill in a form with these keys, from its first field on, and have the plan shown."""
-    terminal.wait_for(form, PATIENCE_S)
-    for key in keys:
-        terminal.press(key)
-    terminal.press("ctrl+s")
-
-
-def answer(terminal: Terminal, plan: str, typed: str, end: str) -> None:
-    """Type what the dialog asks for once the plan stands there; it closes when it is done."""
-    # The screen behind the dialog may contain the same text. The hint appears only with the plan.
-    terminal.wait_for(has(plan, "ctrl+y copies the command"), PATIENCE_S)
-    terminal.type(typed)
-    terminal.wait_for(f"> {typed}", PATIENCE_S)
-    terminal.press("enter")
-    terminal.wait_for(end, PATIENCE_S)
-    terminal.wait_gone("╭", PATIENCE_S)
-
-
-def go(terminal: Terminal, words: str, until: str | Callable[[list[str]], bool]) -> None:
-    """Enter a command, and wait until its screen is there."""
-    terminal.wait_gone("╭", PATIENCE_S)
-    terminal.press(":")
-    terminal.wait_for(lambda lines: lines[-2].startswith(":"), PATIENCE_S)
-    terminal.type(words)
-    terminal.press("enter")
-    terminal.wait_for(until, PATIENCE_S)
 
 
 @pytest.mark.matrix

@@ -34,10 +34,10 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.client.connections.scripted_link import made
+from tests.integration.authorizers import AUTHORIZERS, KINDS
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real
-from tests.integration.test_missing_permission import AUTHORIZERS, KINDS
-from tests.integration.test_security import ALICE
+from tests.integration.security_node import ALICE
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.java_class import ALTER_CONFIG_POLICY, CREATE_TOPIC_POLICY, write_refusing_policy
 from tests.support.live import target

@@ -15,6 +15,7 @@ import pytest
 from ktui.adapters.groups.health import MIN_STALL_TIMEOUT_S as STANDS_S
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
@@ -22,7 +23,7 @@ from tests.support.figures import Report
 from tests.support.network.strangers import closed_port
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
-from tests.tui.clusters.test_known import TYPED_PASSWORD, profile
+from tests.tui.clusters.known_clusters import TYPED_PASSWORD, profile
 
 pytestmark = pytest.mark.integration
 
@@ -31,12 +32,6 @@ TOLD_S: Final = 20.0
 """A period of the list, and the seconds that Kafka takes to miss a broker."""
 STUCK_S: Final = 120.0
 ROW: Final = re.compile(r"^[▌ ]([✕▲?○●]) (\S+) ")
-
-
-def configured(folder: Path, *profiles: str) -> dict[str, str]:
-    (folder / "ktui").mkdir()
-    (folder / "ktui" / "config.toml").write_text("".join(profiles))
-    return {"XDG_CONFIG_HOME": str(folder), "XDG_STATE_HOME": str(folder)}
 
 
 def listed(*rows: str) -> Callable[[list[str]], bool]:

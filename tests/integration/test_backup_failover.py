@@ -17,9 +17,9 @@ from tests.integration.backups import (
     seeded_topic,
     started,
 )
+from tests.integration.balance_runs import PATIENT
 from tests.integration.conftest import heal
 from tests.integration.real import Real
-from tests.integration.test_balance_execution import PATIENT
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [

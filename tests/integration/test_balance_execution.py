@@ -7,13 +7,10 @@ import random
 import re
 import signal
 import subprocess
-import sys
 import time
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import pytest
 
@@ -23,10 +20,17 @@ from ktui.adapters.changes.reassignments.batched.runner import run_moves
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.placement.model import Move
 from ktui.adapters.sandbox import storage
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.properties import server_properties
-from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.benchmarks.peers.tools import kafka_tools
+from tests.integration.balance_runs import (
+    MB,
+    RUN_S,
+    journals,
+    own_cluster,
+    running,
+    throttles,
+)
 from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients.independent import PlainZooKeeper, quorum_leader, wait_until
 from tests.support.clients.ledger import Ledger
@@ -35,61 +39,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-MB: Final = 1_000_000
-PATIENT: Final = {
-    "replica.lag.time.max.ms": "30000",
-    "broker.session.timeout.ms": "9000",
-    "zookeeper.session.timeout.ms": "9000",
-    "initial.broker.registration.timeout.ms": "120000",
-}
-"""With the sandbox's short timeouts, a busy machine loses replicas and brokers that nobody touched."""
-RUN_S: Final = 4 * SERVER_PATIENCE_S
 Assignment = Mapping[tuple[str, int], tuple[int, ...]]
-
-
-@contextmanager
-def own_cluster(
-    mode: SandboxMode, brokers: int, folder: Path, *, controllers: int = 1, version: str | None = None
-) -> Iterator[Real]:
-    spec = SandboxSpec(mode, folder / "cluster", brokers, controllers, PATIENT, kafka_version=version)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
-        yield Real.of(sandbox, folder)
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
-
-
-@dataclass
-class Running:
-    """A ktui process whose output goes to a file."""
-
-    process: subprocess.Popen[bytes]
-    log: Path
-
-    @property
-    def output(self) -> str:
-        return self.log.read_text()
-
-    def wait_for(self, pattern: str) -> None:
-        wait_until(lambda: self.process.poll() is not None or re.search(pattern, self.output), RUN_S, pattern)
-        assert re.search(pattern, self.output), self.output
-
-    def end(self, number: int) -> int:
-        self.process.send_signal(number)
-        return self.process.wait(SERVER_PATIENCE_S)
-
-
-@contextmanager
-def running(real: Real, *words: str) -> Iterator[Running]:
-    command = [sys.executable, "-m", "ktui", "partition", *words, "-b", real.cluster.bootstrap_servers]
-    log = real.state / f"ktui-{len(list(real.state.glob('*.log')))}.log"
-    with log.open("wb") as file, subprocess.Popen(command, env=real.env, stdout=file, stderr=file) as process:
-        try:
-            yield Running(process, log)
-        finally:
-            process.kill()
-            sys.stdout.write(f"$ ktui partition {' '.join(words)}\n{log.read_text()}")
 
 
 def assignment(real: Real) -> Assignment:
@@ -114,21 +64,6 @@ def stray_replicas(real: Real, broker: int) -> dict[str, int]:
     """Return the sizes of the replicas that are on a broker's disk, but not assigned to it."""
     assigned = {f"{topic}-{index}" for (topic, index), held in assignment(real).items() if broker in held}
     return {name: size for name, size in replicas_on_disk(real, broker).items() if name not in assigned}
-
-
-def throttles(real: Real) -> dict[str, str]:
-    """Return the throttle configs of all brokers and topics, as librdkafka reads them."""
-    on_topics = {
-        f"{topic} {key}": value
-        for topic in real.client.look().topics
-        for key, value in real.client.settings(topic).items()
-        if "throttled" in key
-    }
-    return real.throttles() | on_topics
-
-
-def journals(real: Real) -> list[Path]:
-    return list((real.state / "ktui" / "reassignments").glob("*.json"))
 
 
 def progress(real: Real) -> tuple[int, int]:

@@ -15,8 +15,7 @@ import pytest
 
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS, REPLICA_CONFIGS
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
-from tests.integration.real import NO_LIMIT, Real
-from tests.integration.test_balance_execution import (
+from tests.integration.balance_runs import (
     MB,
     RUN_S,
     journals,
@@ -24,6 +23,7 @@ from tests.integration.test_balance_execution import (
     running,
     throttles,
 )
+from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients.independent import wait_until
 from tests.support.clients.ledger import Ledger
 from tests.support.patience import SERVER_PATIENCE_S

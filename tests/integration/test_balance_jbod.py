@@ -16,7 +16,7 @@ import pytest
 from ktui.adapters.sandbox import storage
 from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.integration.test_balance_execution import MB, RUN_S, own_cluster, running
+from tests.integration.balance_runs import MB, RUN_S, own_cluster, running
 from tests.support.clients.ledger import Ledger
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]

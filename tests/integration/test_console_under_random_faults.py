@@ -22,8 +22,8 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, NodeStatus
+from tests.integration.fault_topologies import SEED, TOPOLOGIES
 from tests.integration.real import NO_LIMIT, Real
-from tests.integration.test_may_stop_under_random_faults import SEED, TOPOLOGIES
 from tests.support.clients import independent
 from tests.support.clients.independent import wait_until
 from tests.support.figures import Report

@@ -34,8 +34,8 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import HOST, SandboxMode, SandboxSpec
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.little_letters import DLQ
+from tests.integration.keyboard_steps import ask, go, has
 from tests.integration.lone_node import LoneNode, lone_node
-from tests.integration.test_administration_by_keyboard import ask, go, has
 from tests.support.backups import FORMAT_1
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes

@@ -23,7 +23,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.locked_jars import LockedJar
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
-from tests.integration.test_topic_review import DAY_S, HOUR_S, Json, Writer, findings
+from tests.integration.review_helpers import DAY_S, HOUR_S, Json, Writer, findings
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S

@@ -20,10 +20,10 @@ from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.tui.actions.permissions import READ_TOPIC, RequiredPermission
 from tests.integration.connect_worker import WithConnect
+from tests.integration.group_protocol import id_of, port
 from tests.integration.real import Real
 from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
-from tests.integration.test_newer_groups import id_of, port
 from tests.support.clients.dead_letters import Written, read_all, spring_headers, write
 from tests.support.clients.independent import wait_until
 from tests.support.clients.newer_members import ShareMember

@@ -15,10 +15,10 @@ from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
-from tests.integration.test_security import START_S, running
+from tests.integration.security_node import START_S, running
 from tests.support.clients.independent import wait_until
-from tests.test_connection_pages import blocks
-from tests.tui.cli.test_root import ktui
+from tests.support.code_blocks import blocks
+from tests.tui.cli.ktui_runner import ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
 

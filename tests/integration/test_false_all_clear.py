@@ -16,7 +16,7 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.tui.cli.test_root import ktui
+from tests.tui.cli.ktui_runner import ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 

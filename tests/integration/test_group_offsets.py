@@ -16,12 +16,11 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
 from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.spec import SandboxMode
+from tests.integration.consumer_group import Group
+from tests.integration.offset_tool import WITH_TOOL
 from tests.integration.real import WITHIN_S, Real
-from tests.integration.test_group_changes import Group
 
 pytestmark = pytest.mark.integration
-WITH_TOOL = "3.6.2"
-"""Later releases have the tool in a jar that no sandbox needs."""
 
 
 @pytest.fixture

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
 import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -14,6 +13,7 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.group_descriptions import described, shell
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -21,21 +21,6 @@ from tests.support.programs.terminal import Terminal, ktui
 pytestmark = pytest.mark.integration
 WITHIN_S = SERVER_PATIENCE_S
 RECORDS = 30
-
-
-def shell(cluster: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
-    command = ktui("group", *words, "-b", cluster.bootstrap_servers)
-    return subprocess.run(
-        command, capture_output=True, text=True, timeout=120, stdin=subprocess.DEVNULL, check=False
-    )
-
-
-def described(cluster: Sandbox, name: str) -> dict[str, Any]:
-    done = shell(cluster, "describe", name, "--json")
-    assert done.returncode == 0, done.stderr
-    (group,) = json.loads(done.stdout)["groups"]
-    assert isinstance(group, dict)
-    return group
 
 
 @pytest.fixture

@@ -14,6 +14,7 @@ from ktui.adapters.sandbox import launch
 from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration import kdc
+from tests.integration.connection_checks import does_it_all
 from tests.integration.kdc import REALM, Centre
 from tests.integration.rotation import (
     is_retry_suspended,
@@ -23,7 +24,6 @@ from tests.integration.rotation import (
     watch_profiles,
 )
 from tests.integration.secured import Secured
-from tests.integration.test_security_matrix import does_it_all
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui

@@ -13,6 +13,7 @@ from confluent_kafka import Consumer
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.integration.command_bar import into_bar
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -125,16 +126,6 @@ def type_name(terminal: Terminal, name: str) -> None:
     terminal.press("ctrl+u")  # Unlike a form field, this input keeps the focus, so nothing selects its text.
     fill(terminal, "", name)
     terminal.press("enter")
-
-
-def into_bar(terminal: Terminal, key: str, text: str) -> None:
-    """Open the filter or the command bar, and enter a text."""
-    terminal.press(key)
-    terminal.wait_for(lambda lines: lines[-2].startswith(key), 5)
-    terminal.type(text)
-    terminal.wait_for(lambda lines: lines[-2].startswith(key + text), 5)
-    terminal.press("enter")
-    terminal.wait_gone(lambda lines: lines[-2].startswith(key), 5)
 
 
 def open_form(terminal: Terminal) -> None:

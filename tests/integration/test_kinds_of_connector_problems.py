@@ -20,13 +20,13 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
+from tests.integration.connector_settings import TEXT
 from tests.support.figures import Report
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
-TEXT: Final = "value.converter=org.apache.kafka.connect.storage.StringConverter"
 SLACK_S: Final = 5.0
 """Workers write a state down soon after it began."""
 GONE_S: Final = 4.0

@@ -13,7 +13,7 @@ from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.test_groups import described
+from tests.integration.group_descriptions import described
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 

@@ -9,8 +9,8 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
+from tests.integration.may_stop_command import named, told
 from tests.integration.real import Real
-from tests.integration.test_may_stop_is_true import named, told
 
 pytestmark = pytest.mark.integration
 

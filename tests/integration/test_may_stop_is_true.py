@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
 import random
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import pytest
 from confluent_kafka import KafkaError, KafkaException, Producer
@@ -14,6 +13,7 @@ from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-def
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.integration.may_stop_command import PATIENT, named, told
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clients.suffering import suffering
@@ -25,15 +25,6 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 SEED: Final = 20_261_223
 TOPICS: Final = 30
 BROKERS: Final = (1, 2, 3, 4, 5)
-PATIENT: Final = {
-    "replica.lag.time.max.ms": "30000",
-    "broker.session.timeout.ms": "9000",
-    "initial.broker.registration.timeout.ms": "120000",
-    "controller.quorum.fetch.timeout.ms": "5000",
-    "controller.quorum.election.timeout.ms": "2000",
-    "controller.quorum.request.timeout.ms": "4000",
-}
-"""With the short times of a sandbox, a busy machine loses copies, brokers and elections that nobody touched."""
 BATCH_BYTES: Final = 5_000
 HELD_BACK: Final = {
     **PATIENT,
@@ -67,19 +58,6 @@ def five(tmp_path: Path) -> Iterator[Real]:
         yield Real.of(sandbox, tmp_path)
     finally:
         sandbox.down(deletes_data=True, at_once=True)
-
-
-def told(real: Real, *words: str) -> Mapping[int, Any]:
-    """What is said of each node."""
-    ran = real.ktui("broker", "may-stop", "--json", *words)
-    assert ran.stdout, ran.stderr
-    return {node["id"]: node for node in json.loads(ran.stdout)["nodes"]}
-
-
-def named(node: Mapping[str, Any], *kinds: str) -> frozenset[str]:
-    """Partitions to which this would happen, whether one could wait for better times or not."""
-    reasons = [reason for reason in (*node["blocks"], *node["warnings"]) if reason["kind"] in kinds]
-    return frozenset(name for reason in reasons for name in reason["partitions"] if not name.startswith("__"))
 
 
 def drawn() -> Iterator[Drawn]:

@@ -14,8 +14,8 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.integration.may_stop_command import PATIENT, told
 from tests.integration.real import Real
-from tests.integration.test_may_stop_is_true import PATIENT, told
 from tests.support.clients.independent import wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S

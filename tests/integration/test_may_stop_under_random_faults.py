@@ -6,7 +6,6 @@ Set KTUI_TEST_SEED to try another sequence. The seed fixes the faults; the answe
 from __future__ import annotations
 
 import json
-import os
 import random
 import time
 from collections import Counter
@@ -21,9 +20,10 @@ from confluent_kafka import KafkaError, Message, Producer
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import NodeFailedError
-from ktui.adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role
+from tests.integration.fault_topologies import SEED, TOPOLOGIES
+from tests.integration.may_stop_command import named
 from tests.integration.real import Real
-from tests.integration.test_may_stop_is_true import PATIENT, named
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka, becomes_so, wait_until
 from tests.support.figures import Report
@@ -31,22 +31,11 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(3_600)]
 
-SEED: Final = int(os.environ.get("KTUI_TEST_SEED", "4101"))
 VERDICTS: Final = 15
 VERDICTS_PER_ROUND: Final = 3
 SHAPES: Final = ((3, 2), (3, 3), (2, 1), (2, 2), (1, 1))
 """Replication factor and min ISR. Each round has one of these, plus a topic that needs only one of three replicas."""
 EXIT_CODES: Final = {"yes": 0, "no": 1, "unknown": 2}
-KRAFT: Final = {**PATIENT, "broker.heartbeat.interval.ms": "2000"}
-TOPOLOGIES: Final = {
-    "kraft": SandboxSpec(SandboxMode.KRAFT, Path(), properties=KRAFT),
-    "combined": SandboxSpec(SandboxMode.KRAFT, Path(), brokers=4, properties=KRAFT, is_combined=True),
-    "zookeeper": SandboxSpec(
-        SandboxMode.ZOOKEEPER,
-        Path(),
-        properties={"replica.lag.time.max.ms": "30000", "zookeeper.session.timeout.ms": "10000"},
-    ),
-}
 
 
 class Partition(NamedTuple):

@@ -18,7 +18,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import heal
-from tests.integration.test_metadata_log import is_followed, log_target, noted_events, wait_until_equal
+from tests.integration.metadata_log_helpers import is_followed, log_target, noted_events, wait_until_equal
 from tests.support.clients.independent import quorum_leader, wait_until
 from tests.support.clusters.log_workload import LogWorkload
 from tests.support.live import Live

@@ -26,7 +26,8 @@ from kio.schema.alter_client_quotas.v1 import response as quota_response
 from kio.static.primitive import f64
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxSpec
+from tests.integration.authorizers import AUTHORIZERS, CLUSTER, KINDS
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.made_up_brokers import ControllerSocket
 from tests.support.patience import SERVER_PATIENCE_S
@@ -34,17 +35,8 @@ from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
 
-AUTHORIZERS: Final = {
-    SandboxMode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    SandboxMode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
-}
-KINDS: Final = [
-    pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
-    pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
-]
 GUARDED: Final = "guarded"
 NEW: Final = "guarded-new"
-CLUSTER: Final = "kafka-cluster"
 
 
 @pytest.fixture(scope="module", params=KINDS)

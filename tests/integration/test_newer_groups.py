@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import json
 from collections.abc import Iterator
 from typing import Any
@@ -11,6 +10,7 @@ import pytest
 from confluent_kafka import TopicPartition
 
 from ktui.adapters.sandbox.spec import SandboxMode
+from tests.integration.group_protocol import id_of, port
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -40,10 +40,6 @@ def make_the_topic_of_offsets(real: Real) -> None:
     real.client.create("read")
     with real.consumer() as consumer:
         consumer.commit(offsets=[TopicPartition("read", 0, 0)], asynchronous=False)
-
-
-def port(real: Real) -> int:
-    return int(real.cluster.bootstrap_servers.rpartition(":")[2])
 
 
 def described(real: Real, name: str) -> dict[str, Any]:
@@ -98,11 +94,6 @@ def test_a_share_group(real: Real) -> None:
 def part_of(real: Real) -> tuple[int, int, int, int]:
     (part,) = described(real, "sharing")["partitions"]
     return part["partition"], part["committed"], part["end"], part["lag"]
-
-
-def id_of(real: Real, topic: str) -> bytes:
-    (reported,) = json.loads(real.done("topic", "describe", topic, "--json"))["topics"]
-    return base64.urlsafe_b64decode(reported["id"] + "==")
 
 
 def test_a_streams_group(real: Real) -> None:

@@ -5,55 +5,25 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, Final
 
 import pytest
-from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient
-from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
-from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
-from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
+from confluent_kafka.schema_registry import SchemaRegistryClient
+from confluent_kafka.schema_registry.avro import AvroDeserializer
 from confluent_kafka.serialization import MessageField, SerializationContext
-from google.protobuf import json_format, message_factory
 
-from ktui.adapters.records.decoding.protobuf import build_file_descriptor
-from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.apicurio import Apicurio, apicurio
-from tests.integration.test_produce import OwnTopic
-from tests.integration.test_tail_command import run
+from tests.integration.confluent_serdes import (
+    BY_TOPIC,
+    CONTENT,
+    Serdes,
+    register,
+)
+from tests.integration.ktui_process import run
+from tests.integration.produced_topics import OwnTopic
 from tests.support.tails import Pen
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
-
-ITEM: Final = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}
-ORDER: Final = {
-    "type": "record", "name": "shop.Order",
-    "fields": [{"name": "id", "type": "long"}, {"name": "note", "type": ["null", "string"], "default": None},
-               {"name": "items", "type": {"type": "array", "items": "shop.Item"}}],
-}  # fmt: skip
-ITEM_PROTO: Final = 'syntax = "proto3";\npackage shared;\nmessage Item {\n  string sku = 1;\n}\n'
-ORDER_PROTO: Final = """syntax = "proto3";
-package shop;
-
-import "shared/item.proto";
-
-message Unused {
-  string a = 1;
-}
-message Order {
-  int32 id = 1;
-  string note = 2;
-  repeated shared.Item items = 3;
-}
-"""
-ITEM_JSON: Final = {"type": "object", "properties": {"sku": {"type": "string"}}, "required": ["sku"]}
-ORDER_JSON: Final = {
-    "$schema": "http://json-schema.org/draft-07/schema#", "type": "object", "title": "Order",
-    "properties": {"id": {"type": "integer"}, "items": {"type": "array", "items": {"$ref": "item.json"}}},
-}  # fmt: skip
-CONTENT: Final[dict[str, Any]] = {"id": 7, "note": "für alle", "items": [{"sku": "a"}, {"sku": "b"}]}
-BY_TOPIC: Final = {"subject.name.strategy.type": "TOPIC"}
-LATEST: Final = {**BY_TOPIC, "auto.register.schemas": False, "use.latest.version": True}
 
 
 @pytest.fixture(scope="module")
@@ -66,44 +36,6 @@ def registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Apicurio]:
 def client(registry: Apicurio) -> Iterator[SchemaRegistryClient]:
     with SchemaRegistryClient({"url": registry.url}) as one:
         yield one
-
-
-def register(registry: Apicurio, topic: str, kind: str) -> int:
-    """With a schema that refers to another one; keys are Avro. The id."""
-    item, order, name = {
-        "AVRO": (ITEM, ORDER, "shop.Item"),
-        "PROTOBUF": (ITEM_PROTO, ORDER_PROTO, "shared/item.proto"),
-        "JSON": (ITEM_JSON, ORDER_JSON, "item.json"),
-    }[kind]
-    registry.register(f"{topic}-item", item, kind)
-    registry.register(f"{topic}-key", '"string"')
-    return registry.register(
-        f"{topic}-value", order, kind, [{"name": name, "subject": f"{topic}-item", "version": 1}]
-    )
-
-
-class Serdes:
-    """Confluent's of one kind, with the newest schema of a topic."""
-
-    def __init__(
-        self, registry: Apicurio, client: SchemaRegistryClient, topic: str, kind: str, number: int
-    ) -> None:
-        self.context = SerializationContext(topic, MessageField.VALUE)
-        if kind == "AVRO":
-            self.read = AvroDeserializer(client, conf=BY_TOPIC)
-            self.write = AvroSerializer(client, conf=LATEST)
-        elif kind == "JSON":
-            reference = SchemaReference("item.json", f"{topic}-item", 1)
-            schema = Schema(json.dumps(ORDER_JSON), "JSON", [reference])
-            self.read = JSONDeserializer(schema, schema_registry_client=client, conf=BY_TOPIC)
-            self.write = JSONSerializer(schema, client, conf=LATEST)
-        else:
-            file, _ = build_file_descriptor(RegistryClient(registry.url, 10).schema(number))
-            order = message_factory.GetMessageClass(file.message_types_by_name["Order"])
-            read = ProtobufDeserializer(order, BY_TOPIC)
-            self.read = lambda data, context: json_format.MessageToDict(read(data, context))
-            write = ProtobufSerializer(order, client, BY_TOPIC)
-            self.write = lambda content, context: write(json_format.ParseDict(content, order()), context)
 
 
 @pytest.mark.parametrize("kind", ["AVRO", "PROTOBUF", "JSON"])

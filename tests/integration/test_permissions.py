@@ -31,9 +31,10 @@ from ktui.tui.actions.permissions import (
     RequiredPermission,
 )
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
+from tests.integration.balance_runs import MB, PATIENT
+from tests.integration.real import NO_LIMIT
 from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
-from tests.integration.test_balance_execution import MB, NO_LIMIT, PATIENT
 from tests.support.backups import FORMAT_1
 from tests.support.clients.independent import wait_until
 from tests.support.clients.ledger import Ledger

@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.test_produce import OwnTopic, compacted_by_librdkafka, new_topic
+from tests.integration.produced_topics import OwnTopic, compacted_by_librdkafka, new_topic
 from tests.support.programs.terminal import Terminal, ktui
 
 WITHIN_S: Final = 60.0

@@ -8,9 +8,9 @@ import pytest
 from confluent_kafka.admin import ResourceType  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.broker_configs import ON_BROKER
+from tests.integration.keyboard_steps import PATIENCE_S, answer, ask, go, has
 from tests.integration.real import NO_LIMIT, WITHIN_S, Real
-from tests.integration.test_administration import ON_BROKER
-from tests.integration.test_administration_by_keyboard import PATIENCE_S, answer, ask, go, has
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import Terminal, ktui
 

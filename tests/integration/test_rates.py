@@ -23,10 +23,11 @@ from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from tests.integration.test_produce import read_topic
+from tests.integration.produced_topics import read_topic
+from tests.integration.rate_watching import Watched, watch
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.steady_producer import Acknowledged, SteadyProducers
-from tests.support.live import Live, is_whole, target
+from tests.support.live import is_whole, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 RATES: Final = {"slow": 10.0, "medium": 1_000.0, "fast": 20_000.0}
@@ -52,35 +53,6 @@ def names(cluster: Sandbox) -> Iterator[dict[str, str]]:
     yield made
     for name in made.values():
         Librdkafka(cluster.bootstrap_servers).delete(name)
-
-
-class Watched(Live):
-    """Also keeps every view of the rates."""
-
-    def views(self, seconds: float) -> list[RatesSnapshot]:
-        """Those of the next seconds."""
-        return list(self.each(seconds))
-
-    def each(self, seconds: float) -> Iterator[RatesSnapshot]:
-        """The same, one by one as they come."""
-        until, last = time.monotonic() + seconds, None
-        while time.monotonic() < until:
-            if self.rates is not last:
-                last = self.rates
-                yield last
-            time.sleep(0.02)
-
-    def sparks(self, name: str, seconds: float) -> list[float]:
-        """The values of the next seconds, read as each view comes: the history of a topic that goes is wiped."""
-        return [value for view in self.each(seconds) for value in view.spark(name, 300) if value is not None]
-
-    def wait_for_rates(self, names: Sequence[str]) -> None:
-        self.feed.look_at(names)
-        wait_until(lambda: all(self.rates.per_s(name) is not None for name in names), 20, "all rates known")
-
-
-def watch(cluster: Sandbox) -> Watched:
-    return Watched(target(cluster.bootstrap_servers, zookeeper=cluster.zookeeper))
 
 
 def counted(frames: Sequence[RateFrame], slot: int) -> float:

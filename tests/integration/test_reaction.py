@@ -18,9 +18,9 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.conftest import heal
-from tests.integration.test_manners import SCREENS, live, wait_for_title
-from tests.integration.test_metadata_log import is_followed, log_target, noted_events
-from tests.integration.test_rates import watch as watch_rates
+from tests.integration.live_console import SCREENS, live, wait_for_title
+from tests.integration.metadata_log_helpers import is_followed, log_target, noted_events
+from tests.integration.rate_watching import watch as watch_rates
 from tests.support.clients.independent import (
     Librdkafka,
     PlainZooKeeper,

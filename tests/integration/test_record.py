@@ -5,12 +5,11 @@ from __future__ import annotations
 import random
 import signal
 import time
-import zlib
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import pytest
 from confluent_kafka import Producer
@@ -28,14 +27,12 @@ from confluent_kafka.admin import (
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.tracker import NOT_CHECKED
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
-from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
 from ktui.adapters.recordings.metadata_tape import MetadataLogTape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
@@ -43,24 +40,17 @@ from ktui.adapters.recordings.session import record_into
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.integration.recording_helpers import PLANTED, essence, target_of, unpacked
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_whole
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
 
 pytestmark = pytest.mark.integration
 
 LOOK_S: Final = 0.1
-PLANTED: Final = "planted-7f3a"
 CI_S: Final = 120.0
-
-
-def target_of(sandbox: Sandbox, *, live_log: bool = False) -> ConnectionConfig:
-    whole = target(
-        sandbox.bootstrap_servers, controllers=sandbox.bootstrap_controllers, zookeeper=sandbox.zookeeper
-    )
-    return replace(whole, live_log=live_log)
 
 
 class Lived(Live):
@@ -80,23 +70,6 @@ def until(fact: Callable[[], bool], within_s: float = SERVER_PATIENCE_S) -> None
     while not fact():
         assert time.monotonic() < limit, "what was waited for did not come"
         time.sleep(LOOK_S)
-
-
-def essence(snapshot: ClusterSnapshot) -> dict[str, Any]:
-    """What two who look at one cluster at about the same time both see."""
-    return {
-        "cluster": (snapshot.cluster_id, snapshot.mode, snapshot.metadata_version),
-        "controller": snapshot.controller and (snapshot.controller.id, snapshot.controller.epoch),
-        "brokers": [(b.id, b.host, b.port, b.rack, b.state) for b in snapshot.brokers],
-        "topics": {
-            t.name: (
-                t.id,
-                t.settings.min_isr,
-                [(p.leader, p.leader_epoch, p.replicas, p.isr) for p in partitions(t.table)],
-            )
-            for t in snapshot.topics
-        },
-    }
 
 
 def until_same(recorder: Recorder, live: Live, fact: Callable[[ClusterSnapshot], bool] = is_whole) -> None:
@@ -144,24 +117,6 @@ def set_secrets(sandbox: Sandbox, mark: str = "") -> None:
     broker = ConfigResource(ResourceType.BROKER, "1", incremental_configs=[entry])
     for altered in admin.incremental_alter_configs([broker]).values():
         altered.result(SERVER_PATIENCE_S)
-
-
-def unpacked(path: Path) -> bytes:
-    """Everything that is in a recording, as it was before compression."""
-    data, parts, stream = path.read_bytes(), list[bytes](), zlib.decompressobj()
-    for chapter in Recording(path).index.chapters:
-        place = chapter.offset
-        while (header := parse_frame_header(data, place)) is not None:
-            payload = read_payload(data, place, header)
-            if payload is None or (place != chapter.offset and header.kind is FrameKind.STATE):
-                break
-            if header.kind is FrameKind.STATE:
-                parts.append(zlib.decompress(payload))
-                stream = zlib.decompressobj()
-            else:
-                parts.append(stream.decompress(payload))
-            place += FRAME_HEADER_BYTES + header.size
-    return b"".join(parts)
 
 
 @pytest.mark.thorough

@@ -29,7 +29,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.traffic import Traffic
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
-from tests.integration.test_record import PLANTED, essence, target_of, unpacked
+from tests.integration.recording_helpers import PLANTED, essence, target_of, unpacked
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole
 from tests.support.patience import SERVER_PATIENCE_S

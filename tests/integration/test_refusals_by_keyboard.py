@@ -14,9 +14,9 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
+from tests.integration.keyboard_steps import PATIENCE_S, answer, ask, go, has
 from tests.integration.real import WITHIN_S, Real
-from tests.integration.test_administration_by_keyboard import PATIENCE_S, answer, ask, go, has
-from tests.integration.test_topic_changes import is_taken
+from tests.integration.topic_checks import is_taken
 from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.programs.terminal import Terminal, ktui
 

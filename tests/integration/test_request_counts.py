@@ -15,7 +15,7 @@ from confluent_kafka import ConsumerGroupTopicPartitions, Producer, TopicPartiti
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.test_watch_metrics import commit
+from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PROCESS_PATIENCE_S

@@ -14,8 +14,8 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.integration.may_stop_command import PATIENT, named, told
 from tests.integration.real import ROOT, Real
-from tests.integration.test_may_stop_is_true import PATIENT, named, told
 from tests.support.clients.independent import wait_until
 from tests.support.clients.round_of_restarts import AtWork
 from tests.support.figures import Report

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.adapters.records.decoding.test_decoder import avro, framed
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.integration.apicurio import Apicurio, apicurio
-from tests.integration.test_tail_command import run
+from tests.integration.ktui_process import run
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
 from tests.support.tails import Pen

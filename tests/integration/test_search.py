@@ -13,8 +13,8 @@ import pytest
 
 from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.test_produce import read_topic
-from tests.integration.test_tail_command import begin, run
+from tests.integration.ktui_process import begin, run
+from tests.integration.produced_topics import read_topic
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.tails import Pen

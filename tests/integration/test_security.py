@@ -3,51 +3,41 @@
 from __future__ import annotations
 
 import asyncio
-import subprocess
-import time
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass
-from pathlib import Path
+from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.common.errors import ConnectionLostError, ConnectStep
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
-from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.launch import Runtime
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
-from ktui.adapters.sandbox.spec import HOST, SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
+from tests.integration.security_node import (
+    ALICE,
+    CERTIFICATES,
+    PLAIN,
+    SCRAM,
+    SESSION_MS,
+    Node,
+    ask,
+    format_with_users,
+    login,
+    refusal,
+    running,
+    server_properties,
+    until_it_answers,
+)
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft]
 
-CERTIFICATES = Path(__file__).parents[1] / "support" / "certificates"
 TRUST = f"ssl.truststore.type=PEM\nssl.truststore.location={CERTIFICATES / 'authority.pem'}"
 IDENTITY = f"ssl.keystore.type=PEM\nssl.keystore.location={CERTIFICATES / 'client.pem'}"
-PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
-SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"
-SESSION_MS = 1_000
-START_S = 180
-
-
-@dataclass(frozen=True)
-class Node:
-    """Where the listeners are."""
-
-    ports: Mapping[str, int]
-
-    def pool(self, listener: str, properties: str) -> BrokerPool:
-        return BrokerPool(
-            [Address(HOST, self.ports[listener])], parse_security(properties, "client.properties")
-        )
 
 
 @pytest.fixture(scope="module")
@@ -64,104 +54,6 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     with running(runtime, config, folder / "server.log") as server:
         asyncio.run(until_it_answers(Node(ports), server))
         yield Node(ports)
-
-
-def server_properties(folder: Path, ports: Mapping[str, int]) -> dict[str, str]:
-    return {
-        "process.roles": "broker,controller",
-        "node.id": "1",
-        "controller.quorum.bootstrap.servers": f"{HOST}:{ports['CONTROLLER']}",
-        "controller.listener.names": "CONTROLLER",
-        "listeners": ",".join(f"{name}://{HOST}:{port}" for name, port in ports.items()),
-        "listener.security.protocol.map": ",".join(f"{name}:{name}" for name in ports).replace(
-            "CONTROLLER:CONTROLLER", "CONTROLLER:PLAINTEXT"
-        ),
-        "inter.broker.listener.name": "PLAINTEXT",
-        "log.dirs": str(folder / "data"),
-        "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
-        "listener.name.sasl_plaintext.plain.sasl.jaas.config": f'{PLAIN} user_alice="pa\\"ss word";',
-        "listener.name.sasl_plaintext.plain.connections.max.reauth.ms": str(SESSION_MS),
-        "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config": f"{SCRAM};",
-        "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": f"{SCRAM};",
-        "listener.name.ssl.ssl.client.auth": "required",
-        "ssl.keystore.type": "PEM",
-        "ssl.keystore.location": str(CERTIFICATES / "server.pem"),
-        "ssl.truststore.type": "PEM",
-        "ssl.truststore.location": str(CERTIFICATES / "authority.pem"),
-        "log.cleaner.dedupe.buffer.size": "2097152",
-        "offsets.topic.replication.factor": "1",
-        "auto.create.topics.enable": "false",
-    }
-
-
-def format_with_users(runtime: Runtime, config: Path) -> None:
-    users = [
-        "--add-scram=SCRAM-SHA-256=[name=bob,password=bobs-256]",
-        "--add-scram=SCRAM-SHA-512=[name=bob,password=bobs-512]",
-    ]
-    tool = ["kafka.tools.StorageTool", "format", "--standalone", f"--config={config}", *users]
-    command = [*java_command(runtime), *tool, "--cluster-id=MkU3OEVBNTcwNTJENDM2Qg"]
-    done = subprocess.run(
-        command, env=server_environment(), capture_output=True, text=True, timeout=START_S, check=False
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
-
-
-@contextmanager
-def running(
-    runtime: Runtime, config: Path, log: Path, *, main: str = "kafka.Kafka", inside: Sequence[str] = ()
-) -> Iterator[subprocess.Popen[bytes]]:
-    """`inside`: what stands before a command that runs in another network."""
-    command = [*inside, *java_command(runtime, "-Xmx192m"), main, str(config)]
-    with log.open("wb") as output:
-        server = subprocess.Popen(
-            command, env=server_environment(), stdin=subprocess.DEVNULL, stdout=output, stderr=output
-        )
-        try:
-            yield server
-        finally:
-            server.kill()
-            server.wait()
-
-
-async def until_it_answers(node: Node, server: subprocess.Popen[bytes]) -> None:
-    pool = node.pool("PLAINTEXT", "")
-    last: AdapterError | None = None
-    started = time.monotonic()
-    while server.poll() is None and time.monotonic() - started < START_S:
-        try:
-            await ask(pool)
-            await pool.close()
-            return
-        except AdapterError as error:
-            last = error
-            await asyncio.sleep(0.1)
-    pytest.fail(f"the node does not answer: {last}")
-
-
-async def ask(pool: BrokerPool) -> None:
-    """One request that needs a finished login."""
-    assert (await fetch_metadata(pool.bootstrap_link(Lane.READ, timeout_s=30), ())).data
-
-
-async def refusal(pool: BrokerPool) -> ConnectError:
-    try:
-        with pytest.raises(ConnectError) as caught:
-            await ask(pool)
-    finally:
-        await pool.close()
-    return caught.value
-
-
-def login(mechanism: str, module: str, user: str, password: str) -> str:
-    return (
-        f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism={mechanism}\n"
-        f'sasl.jaas.config={module} username="{user}" password="{password}";\n'
-    )
-
-
-# In a properties file a backslash is written twice, and in the value that Java reads once before the quote.
-ALICE = login("PLAIN", PLAIN, "alice", 'pa\\\\"ss word')
 
 
 @pytest.mark.parametrize(

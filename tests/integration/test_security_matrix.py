@@ -21,6 +21,7 @@ from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.security.secured_files import unsecured_token
+from tests.integration.connection_checks import does_it_all
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live
@@ -44,18 +45,6 @@ SESSIONS: Final = 3
 RECORDS: Final = 24
 PAUSE_S: Final = 0.5
 """Times the records: more than three sessions of three seconds."""
-
-
-def does_it_all(secured: Secured, listener: str, config: Path, topic: str) -> None:
-    """Creates, lists, writes, tails and deletes."""
-    layout = ("--partitions", "2", "--replication-factor", "1")
-    secured.done(listener, config, "topic", "create", topic, *layout)
-    assert topic in secured.client.look().topics
-    assert topic in secured.done(listener, config, "topic", "list")
-    secured.done(listener, config, "produce", topic, typed=f"to {topic}\n")
-    assert f"to {topic}" in secured.done(listener, config, "tail", topic)
-    secured.done(listener, config, "topic", "delete", topic, "--confirm", topic)
-    assert not secured.client.topic(topic)
 
 
 @MATRIX

@@ -20,8 +20,8 @@ from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
-from tests.integration import test_zookeeper_logins as zookeeper
-from tests.integration.test_security import (
+from tests.integration import secured_zookeeper as zookeeper
+from tests.integration.security_node import (
     Node,
     ask,
     format_with_users,
@@ -31,7 +31,7 @@ from tests.integration.test_security import (
     until_it_answers,
 )
 from tests.support.keytool_stores import PASSWORD, VARIANTS, create_stores
-from tests.tui.cli.test_root import ktui
+from tests.tui.cli.ktui_runner import ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
 

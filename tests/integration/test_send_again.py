@@ -10,8 +10,8 @@ from confluent_kafka.schema_registry import SchemaRegistryClient
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.apicurio import Apicurio, apicurio
-from tests.integration.test_other_serializers import CONTENT, ORDER, Serdes, register
-from tests.integration.test_produce import read_topic
+from tests.integration.confluent_serdes import CONTENT, ORDER, Serdes, register
+from tests.integration.produced_topics import read_topic
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.tails import Pen

@@ -12,26 +12,8 @@ from ktui.adapters.records.tail_snapshot import StopReason, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.support.tails import CODECS, Pen, Sent, Watched, as_sent, assert_same, read, whole
-
-
-def write_of_every_kind(cluster: Sandbox, name: str, count: int = 300) -> list[Sent]:
-    """With each codec: keys and values that are absent, empty, binary, and headers."""
-    sent: list[Sent] = []
-    for codec in CODECS:
-        pen = Pen(cluster.bootstrap_servers, name, **{"compression.type": codec})
-        for number in range(count):
-            key = None if number % 7 == 0 else b"" if number % 11 == 0 else b"key-%d" % (number % 50)
-            value = None if number % 5 == 0 else b"" if number % 13 == 0 else bytes([number % 256]) * number
-            headers: list[tuple[str, bytes | None]] = [
-                ("trace", b"%d" % number),
-                ("trace", None),
-                ("ü", b"\xff"),
-            ]
-            pen.write(key, value, headers[: number % 4])
-        pen.flush()
-        sent += pen.sent
-    return sent
+from tests.integration.sample_records import write_of_every_kind
+from tests.support.tails import Pen, Watched, as_sent, assert_same, read, whole
 
 
 @pytest.mark.both_kinds

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import json
-import os
 import re
 import signal
 import subprocess
@@ -13,41 +12,21 @@ import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import psutil
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
-from tests.integration.test_tail import write_of_every_kind
+from tests.integration.ktui_process import begin, environment, run, tail
+from tests.integration.sample_records import write_of_every_kind
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import Pen, Sent, as_sent, assert_same, read, whole
 
 pytestmark = pytest.mark.integration
-ROOT: Final = Path(__file__).resolve().parents[2]
-
-
-def tail(cluster: Sandbox, *words: str) -> list[str]:
-    return [sys.executable, "-m", "ktui", "tail", "-b", cluster.bootstrap_servers, *words]
-
-
-def environment() -> dict[str, str]:
-    return {**os.environ, "PYTHONPATH": str(ROOT / "src")}
-
-
-def run(cluster: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        tail(cluster, *words), env=environment(), capture_output=True, text=True, timeout=120, check=False
-    )
-
-
-def begin(cluster: Sandbox, *words: str) -> subprocess.Popen[str]:
-    return subprocess.Popen(
-        tail(cluster, *words), env=environment(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
-    )
 
 
 def as_bytes(reported: Any) -> bytes | None:

@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.sandbox.artifacts.downloads import ensure_jars
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.locked_jars import locked_jars
-from tests.integration.test_tail_command import ROOT, run
+from tests.integration.ktui_process import ROOT, run
 from tests.support.programs.kafka_java import STREAMS
 
 pytestmark = [

@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from confluent_kafka import KafkaError, KafkaException
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -23,6 +22,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.integration.topic_checks import is_taken
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -243,17 +243,6 @@ async def test_a_controller_that_moves_in_between_is_found_again(harmed: Real) -
     assert outcome.topic is not None, outcome
     assert set(harmed.client.topic("moved")) == {0, 1, 2}
     harmed.client.delete("moved")
-
-
-def is_taken(client: Librdkafka, name: str, partitions: int) -> bool:
-    """Create it; False while a topic of that name is still being deleted (ZooKeeper mode)."""
-    try:
-        client.create(name, partitions)
-    except KafkaException as error:
-        if error.args[0].code() != KafkaError.TOPIC_ALREADY_EXISTS:
-            raise
-        return False
-    return True
 
 
 @pytest.mark.matrix

@@ -21,7 +21,7 @@ from tests.integration.real import Real
 from tests.integration.watching import row
 from tests.support.live import Live, is_whole, target
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.tui.views.topic.test_history_order import history
+from tests.tui.views.topic.sample_history import history
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 

@@ -31,7 +31,7 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.adapters.changes.little_groups import READ
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
-from tests.integration.test_topic_review import DAY_S, Writer
+from tests.integration.review_helpers import DAY_S, Writer
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 

@@ -17,8 +17,8 @@ from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.releases import VERSIONS
 from ktui.adapters.sandbox.spec import FaultAction, SandboxSpec
+from tests.integration.authorizers import AUTHORIZERS
 from tests.integration.real import WITHIN_S, Real
-from tests.integration.test_missing_permission import AUTHORIZERS
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 

@@ -25,8 +25,8 @@ from ktui.tui.actions.screens import SCREENS
 from ktui.tui.resources import topics
 from ktui.tui.resources.brokers import BROKER
 from ktui.tui.resources.groups import GROUP as GROUP_NAME
+from tests.integration.command_bar import into_bar
 from tests.integration.lone_node import LoneNode, lone_node
-from tests.integration.test_keyboard import into_bar
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network import far_network, sshd
 from tests.support.network.far_network import FarNetwork

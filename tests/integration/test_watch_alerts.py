@@ -22,10 +22,10 @@ from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
 from ktui.adapters.sandbox.security.secured_files import ADMIN, read_passwords
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.connect_worker import WithConnect
+from tests.integration.connector_settings import TEXT
+from tests.integration.faulty_groups import GroupsIll
 from tests.integration.real import Real
 from tests.integration.secured import Secured
-from tests.integration.test_kinds_of_connector_problems import TEXT
-from tests.integration.test_kinds_of_group_problems import GroupsIll
 from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
 from tests.support.clients.sick_groups import SickGroups
 from tests.support.figures import Report

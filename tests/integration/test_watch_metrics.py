@@ -7,12 +7,12 @@ import signal
 import subprocess
 import time
 from collections.abc import Iterator, Mapping
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
 import pytest
-from confluent_kafka import Consumer, KafkaException, TopicPartition
+from confluent_kafka import TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.recordings.directories.files import list_recordings
@@ -24,8 +24,9 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
 from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
+from tests.integration.offset_commits import commit
+from tests.integration.offset_tool import WITH_TOOL
 from tests.integration.real import Real
-from tests.integration.test_group_offsets import WITH_TOOL
 from tests.support.clients.independent import wait_until, while_it_passes
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
@@ -41,19 +42,6 @@ ODD: Final = 'a "b" \\c ü'
 ADVICE: Final = re.compile(r'kafka_consumergroup_(lag|current_offset)_sum .* should not have "_sum" suffix')
 """Dashboards know them by these names."""
 Values = Mapping[tuple[str, ...], float]
-
-
-def commit(cluster: Sandbox, group: str, topic: str, offsets: Mapping[int, int]) -> None:
-    """Again while the topic of the offsets is being made, or its coordinator moves."""
-    settings = {"bootstrap.servers": cluster.bootstrap_servers, "group.id": group, "log_level": 0}
-    places = [TopicPartition(topic, index, offset) for index, offset in offsets.items()]
-
-    def is_taken() -> bool:
-        with closing(Consumer(settings)) as consumer, suppress(KafkaException):
-            return not any(one.error for one in consumer.commit(offsets=places, asynchronous=False))
-        return False
-
-    wait_until(is_taken, SERVER_PATIENCE_S, f"{group} has committed")
 
 
 def delete_group(cluster: Sandbox, name: str) -> None:

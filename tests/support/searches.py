@@ -14,7 +14,7 @@ from ktui.adapters.records.reading.start import make_filter_adapter, registry_fo
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.reading.made_batches import Made, batch
-from tests.adapters.records.reading.test_scan import job
+from tests.adapters.records.reading.scan_helpers import job
 
 
 async def search(

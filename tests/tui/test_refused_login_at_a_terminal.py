@@ -6,9 +6,9 @@ import asyncio
 import sys
 from pathlib import Path
 
+from tests.adapters.client.connections.authenticating_cluster import Cluster
+from tests.adapters.client.connections.sasl_stubs import PLAIN
 from tests.adapters.client.connections.stub import running
-from tests.adapters.client.connections.test_connection_sasl import PLAIN
-from tests.adapters.client.connections.test_refused_logins import Cluster
 from tests.support.programs.terminal import Terminal
 
 

@@ -13,16 +13,7 @@ from ktui.adapters.acls.evaluate import (
 )
 from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-
-ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
-
-
-def rule(operation: str, **changes: str) -> AclEntry:
-    values = {
-        "principal": ALICE, "kind": ResourceKind.TOPIC, "name": "orders", "pattern": AclPatternType.LITERAL,
-        "operation": operation, "permission": Permission.ALLOW, **changes,
-    }  # fmt: skip
-    return AclEntry(**values)
+from tests.adapters.acls.sample_acls import ALICE, ALL_USERS, BOB, rule
 
 
 def answer(

@@ -12,7 +12,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.tui.cli.acls.reading import verdict_document
-from tests.adapters.acls.test_evaluate import ALICE, rule
+from tests.adapters.acls.sample_acls import ALICE, rule
 
 READ = AclOperation.READ
 

@@ -34,7 +34,7 @@ from ktui.adapters.connectors.worker import ConnectWorker
 from ktui.adapters.schemas.subjects import SubjectRegistry
 from ktui.adapters.zookeeper.connection.zk_config import parse_zk_config
 from tests.adapters.client.connections.stub import Stub, running
-from tests.adapters.tunnels.test_json_client import serving
+from tests.adapters.tunnels.http_stub import serving
 from tests.support.keytool_stores import KEY_PASSWORD, PASSWORD, STORES, VARIANTS
 from tests.support.patience import PATIENCE_S
 

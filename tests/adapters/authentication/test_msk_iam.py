@@ -18,8 +18,8 @@ from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import AwsLogin
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.errors import ConfigError, ConnectError
+from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, offers, verdict
 from tests.adapters.client.connections.stub import Stub, running
-from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, HANDSHAKE, offers, verdict
 
 AS_JAVA: Final = """
 security.protocol=SASL_PLAINTEXT

@@ -11,7 +11,7 @@ import pytest
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.token_source import create_token_source
 from ktui.adapters.common.errors import ConfigError
-from tests.adapters.client.connections.test_connection_sasl import TokenEndpoint, another_endpoint
+from tests.adapters.client.connections.sasl_stubs import TokenEndpoint, another_endpoint
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 MODULE = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"

@@ -6,7 +6,6 @@ from collections.abc import Callable
 from zlib import crc32
 
 import pytest
-from aiokafka.partitioner import murmur2
 
 from ktui.adapters.changes.operations.produce import Produce
 from ktui.adapters.client.connections.codec import ApiKey
@@ -16,29 +15,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import LittleLetters
-
-KEYS = [b"k%d" % number for number in range(30)]
-
-
-def java(key: bytes) -> int:
-    return int(murmur2(key)) & 0x7FFFFFFF
-
-
-def fill(
-    admin: FakeAdmin,
-    place: Callable[[bytes], int],
-    policy: str = "compact",
-    keys: int = 30,
-    topic: str = "users",
-) -> None:
-    logs = LittleLetters(admin)
-    logs.make(topic, 6)
-    for key in KEYS[:keys]:
-        logs.put((topic, place(key) % 6), key, b"v")
-    configs = [{"name": "cleanup.policy", "value": policy}]
-    result = {"resource_type": 2, "resource_name": topic, "configs": configs}
-    admin.link.answer(ApiKey.DESCRIBE_CONFIGS, lambda _: {"results": [result]})
+from tests.adapters.changes.keyed_records import KEYS, fill, java
 
 
 def tombstones(partitioner: str | None = None) -> Produce:

@@ -11,7 +11,7 @@ from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.operations.test_groups import Stage, stage
+from tests.adapters.changes.operations.group_stage import Stage, stage
 
 __all__ = ["stage"]
 

@@ -6,9 +6,10 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.client.reader import OffsetOutOfRangeError, RecordSet
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
+from tests.adapters.client.reader_helpers import reader_of
 from tests.support.clusters.log_cluster import ZSTD, LogCluster
 
 
@@ -17,10 +18,6 @@ def cluster() -> LogCluster:
     cluster = LogCluster()
     cluster.create("t", 2)[1].leader = 2
     return cluster
-
-
-def reader_of(cluster: LogCluster, *, read_committed: bool = True) -> PartitionReader:
-    return PartitionReader(cluster.client, cluster.topic("t"), read_committed=read_committed)
 
 
 async def reads(stream: RecordStream) -> list[list[int]]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from importlib import import_module
 from typing import Any
 
 import pytest
@@ -15,11 +14,8 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AuthorizationError
 from tests.adapters.client.fake_cluster import FakeCluster
+from tests.adapters.compat.released_calls import released
 from tests.support.patience import PATIENCE_S
-
-
-def released(module: str) -> Any:
-    return import_module(f"ktui.adapters.{module}")
 
 
 def admin_of(cluster: Any) -> BrokerAdmin:

@@ -17,9 +17,8 @@ from ktui.adapters.dead_letters.journal import (
 )
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import NOW_MS
+from tests.adapters.dead_letters.old_journals import FORMAT_1
 
-FORMAT_1 = Path(__file__).with_name("journal-format-1.jsonl")
-"""Written by the last release with format 1: it sent three dead letters, then lost the commit of two more."""
 IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]
 
 

@@ -27,7 +27,7 @@ from ktui.tui.cli.groups import history, reading
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
-from tests.adapters.groups.test_poller import until, watching
+from tests.adapters.groups.poller_helpers import until, watching
 from tests.tui.builders import NOW, partition, small, topic
 from tests.tui.made_up_groups import listed, view
 

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
 
 import pytest
 
@@ -16,7 +14,6 @@ from ktui.adapters.groups import poller as watch_module
 from ktui.adapters.groups.jobs import CoordinatorJob, JobKind
 from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.oneshot import GroupReader
-from ktui.adapters.groups.poller import GroupPoller
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
 from tests.adapters.changes.answering_link import AnsweringLink
@@ -36,32 +33,8 @@ from tests.adapters.groups.coordinators import (
     pool_of,
     snapshot_of,
 )
+from tests.adapters.groups.poller_helpers import until, watching
 from tests.support.patience import PATIENCE_S
-
-
-async def until(condition: Callable[[], bool]) -> None:
-    async with asyncio.timeout(PATIENCE_S):
-        while True:
-            if condition():
-                return
-            await asyncio.sleep(0.01)
-
-
-@asynccontextmanager
-async def watching(
-    *coordinators: Coordinator, on_view: Callable[[GroupsSnapshot], None] = lambda view: None
-) -> AsyncIterator[GroupPoller]:
-    async with running(*coordinators):
-        brokers = {number: one.address for number, one in enumerate(coordinators, 1)}
-        pool, snapshot = pool_of(brokers), snapshot_of(brokers)
-        watch = GroupPoller(pool, lambda: snapshot, on_view)
-        task = asyncio.create_task(watch.run())
-        try:
-            yield watch
-        finally:
-            task.cancel()
-            await asyncio.wait([task])
-            await pool.close()
 
 
 def names(first: int, count: int) -> list[str]:

@@ -26,7 +26,7 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.tui.problems.descriptions import problem_title
-from tests.adapters.groups.test_problems import NOW, detail, found, part, view
+from tests.adapters.groups.problem_builders import NOW, detail, found, part, view
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
 HOUR_S, DAY_S = 3_600.0, 86_400.0

@@ -15,7 +15,8 @@ from ktui.adapters.metadata_log.follower import LogFollower
 from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
 from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
-from tests.adapters.metadata_log.test_image import change, partition, topic
+from tests.adapters.metadata_log.record_builders import change, partition, topic
+from tests.adapters.metadata_log.sample_log import a_log
 from tests.adapters.polling.poll_states import state as poll_state
 
 EMPTY = batch_bytes([b""], keys=[b"\0\0\0\x03"])
@@ -49,12 +50,6 @@ class Following:
 
 def of(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
     return [event for event in events if isinstance(event, kind)]
-
-
-def a_log() -> Quorum:
-    quorum = Quorum()
-    quorum.append(batch_of([topic(), partition(0), partition(1)], 0), 3)
-    return quorum
 
 
 async def test_a_short_log_is_read_from_its_start_and_told_as_a_whole() -> None:

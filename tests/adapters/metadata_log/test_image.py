@@ -27,8 +27,7 @@ from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of, leader_change
-
-ORDERS, OTHER = b"o" * 16, b"p" * 16
+from tests.adapters.metadata_log.record_builders import ORDERS, OTHER, broker, change, partition, topic
 
 
 class Log:
@@ -51,34 +50,6 @@ class Log:
 def only(events: list[ClusterEvent], kind: type[Any]) -> Any:
     (event,) = [event for event in events if isinstance(event, kind)]
     return event
-
-
-def topic(name: str = "orders", topic_id: bytes = ORDERS) -> Record:
-    return Record(2, {"name": name, "id": topic_id})
-
-
-def partition(index: int = 0, topic_id: bytes = ORDERS, **more: Any) -> Record:
-    fields = {
-        "partition": index, "topic": topic_id, "replicas": [1, 2, 3], "isr": [1, 2, 3], "removing": [],
-        "adding": [], "leader": 1, "leader_epoch": 0, "epoch": 0, "dirs": [bytes(16)] * 3,
-    }  # fmt: skip
-    return Record(3, fields | more, 2)
-
-
-def change(index: int = 0, topic_id: bytes = ORDERS, **more: Any) -> Record:
-    return Record(5, {"partition": index, "topic": topic_id, **more}, 2)
-
-
-def broker(broker_id: int, **more: Any) -> Record:
-    fields = {
-        "broker": broker_id, "migrating": False, "incarnation": bytes(16), "epoch": 100 + broker_id,
-        "endpoints": [
-            {"name": "INTERNAL", "host": "inside", "port": 9091, "protocol": 3},
-            {"name": "PLAIN", "host": "outside", "port": 40_001, "protocol": 0},
-        ],
-        "features": [], "rack": "r1", "fenced": False, "shutting_down": False,
-    }  # fmt: skip
-    return Record(0, fields | more, 3)
 
 
 def config(kind: int, resource: str, name: str, value: str | None) -> Record:

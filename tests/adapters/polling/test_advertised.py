@@ -23,8 +23,8 @@ from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
 from tests.support.network.strangers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
-from tests.tui.clusters.test_known import Knowing, becomes, profile
-from tests.tui.clusters.test_known import knowing as knowing
+from tests.tui.clusters.known_clusters import Knowing, becomes, profile
+from tests.tui.clusters.known_clusters import knowing as knowing
 
 
 @pytest.fixture

@@ -14,9 +14,9 @@ from ktui.adapters.client.requests.describe_cluster import ClusterDescription, D
 from ktui.adapters.cluster.events import SourceState
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.polling import brokers
-from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE
-from tests.adapters.client.connections.test_pool import ask
-from tests.adapters.client.connections.test_refused_logins import Cluster, login
+from tests.adapters.client.connections.authenticating_cluster import Cluster, login
+from tests.adapters.client.connections.pool_helpers import ask
+from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE
 from tests.adapters.polling.poll_states import Told, state
 from tests.support.patience import PATIENCE_S
 

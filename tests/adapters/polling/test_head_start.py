@@ -11,8 +11,8 @@ from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.polling.head_start import prefetch_metadata
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.requests.metadata.answers import answer
+from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.patience import PATIENCE_S
-from tests.test_import_hygiene import REPORT, loaded_by
 
 ID_VERSION = 4
 NO_TOPICS = answer(ID_VERSION, [])

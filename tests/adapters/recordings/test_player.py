@@ -20,8 +20,8 @@ from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.event_group import TimelineSnapshot
 from tests.adapters.cluster.clusters import broker, partition
 from tests.adapters.cluster.histories import BEGAN, picture
+from tests.adapters.recordings.sample_rates import everything
 from tests.adapters.recordings.studio import Studio
-from tests.adapters.recordings.test_rates_codec import everything
 
 
 @pytest.fixture

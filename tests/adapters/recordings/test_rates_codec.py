@@ -1,8 +1,6 @@
 from __future__ import annotations
 
 import random
-from array import array
-from typing import Any
 
 import pytest
 
@@ -10,7 +8,6 @@ from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
 from ktui.adapters.recordings.rates_codec import (
@@ -22,6 +19,7 @@ from ktui.adapters.recordings.rates_codec import (
 from ktui.adapters.recordings.rates_state import RatesState
 from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, Cluster, topic
+from tests.adapters.recordings.sample_rates import everything
 
 
 class Recorded:
@@ -46,37 +44,6 @@ class Recorded:
         self.bytes.append(len(payload))
         apply_rates_delta(self.state, *unpack_payload(payload))
         return self.state.view()
-
-
-def bits(values: array[float]) -> bytes:
-    return values.tobytes()
-
-
-def of_picture(snapshot: SeriesSnapshot[Any]) -> Any:
-    tiers = [[(f.at, f.clock, bits(f.values)) for f in tier] for tier in snapshot.tiers]
-    return dict(snapshot.slots), tiers, bits(snapshot.shown)
-
-
-def everything(view: RatesSnapshot) -> dict[str, Any]:
-    return {
-        "heads": (
-            view.at,
-            view.clock,
-            view.own,
-            view.active_period_s,
-            view.shortened,
-            view.began,
-            view.stopped,
-        ),
-        "topics": of_picture(view.topics),
-        "totals": of_picture(view.totals),
-        "partitions": {
-            name: [(f.at, f.clock, bits(f.values)) for f in frames]
-            for name, frames in view.partitions.items()
-        },
-        "books": (dict(view.quiet), dict(view.record_sizes), dict(view.total_record_sizes)),
-        "exact": dict(view.exact),
-    }
 
 
 @pytest.mark.thorough_except("0")

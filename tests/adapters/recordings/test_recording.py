@@ -29,8 +29,8 @@ from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
 from tests.adapters.cluster.clusters import stamp
 from tests.adapters.cluster.histories import picture
+from tests.adapters.recordings.sample_rates import everything
 from tests.adapters.recordings.studio import PLENTY, Studio
-from tests.adapters.recordings.test_rates_codec import everything
 
 MAPS = Path("/proc/self/maps")
 

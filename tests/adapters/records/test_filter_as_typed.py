@@ -18,7 +18,7 @@ from ktui.adapters.records.filters.conditions import (
     Negation,
 )
 from ktui.adapters.records.filters.parser import parse_filter
-from tests.adapters.records.filters.test_parser import NOW, record
+from tests.adapters.records.filters.sample_records import NOW, record
 
 VALUE = (
     b'{"@timestamp": "2026-01-01T00:00:00Z", "order-id": 7, "id": {"$oid": "x"}, "customer": "c42", "amount": 294,'

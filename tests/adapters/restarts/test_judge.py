@@ -7,40 +7,13 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ControllerProbe, Quorum, QuorumReplica
+from ktui.adapters.cluster.model import BrokerState, ControllerProbe, Quorum, QuorumReplica
 from ktui.adapters.cluster.partitions import NO_LEADER
-from ktui.adapters.cluster.topics import Topic, TopicSettings
+from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.restarts.judge import assess_stop, combine_verdicts
-from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, StopVerdict, UnsafeReason
+from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, UnsafeReason
+from tests.adapters.restarts.verdict_builders import YES, orders, said, verdict, voters
 from tests.tui.builders import broker, kraft, partition, topic, zookeeper
-
-YES = ("yes",)
-
-
-def orders(
-    replicas: Sequence[int],
-    isr: Sequence[int],
-    minimum: int | None,
-    *,
-    strict: bool = False,
-    **fields: object,
-) -> Topic:
-    settings = TopicSettings(min_isr=minimum, is_strict=strict)
-    return topic("orders", [partition(0, replicas, isr)], settings=settings, **fields)
-
-
-def verdict(snapshot: ClusterSnapshot, node: int = 1, **options: int | Sequence[int]) -> StopVerdict:
-    found = assess_stop(snapshot, **options).verdict_for(node)  # type: ignore[arg-type]
-    assert found is not None
-    return found
-
-
-def said(found: StopVerdict) -> tuple[str, ...]:
-    """`block offline 2`: what speaks against it, and for whom it waits."""
-    reasons = [("block", reason) for reason in found.blocks] + [
-        ("warning", reason) for reason in found.warnings
-    ]
-    return tuple(" ".join((how, reason.kind, *map(str, reason.waits_for))) for how, reason in reasons) or YES
 
 
 @pytest.mark.parametrize(
@@ -159,13 +132,6 @@ def test_topics_that_are_being_deleted_do_not_matter() -> None:
 
 def test_topics_that_may_not_be_seen_forbid_a_yes() -> None:
     assert said(verdict(kraft([], is_loaded=False))) == ("block unknown",)
-
-
-def voters(*ages: float, leader: int = 101) -> Quorum:
-    ids = range(101, 101 + len(ages))
-    return Quorum(
-        leader, 7, 500, tuple(QuorumReplica(i, 500, 0, age) for i, age in zip(ids, ages, strict=True)), ()
-    )
 
 
 @pytest.mark.parametrize(

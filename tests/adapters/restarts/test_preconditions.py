@@ -19,7 +19,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.restarts.judge import assess_stop
-from tests.adapters.restarts.test_judge import orders, said, verdict, voters
+from tests.adapters.restarts.verdict_builders import orders, said, verdict, voters
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 
 HEALTHY = [orders((1, 2, 3), (1, 2, 3), 2)]

@@ -21,7 +21,7 @@ from ktui.adapters.restarts import probes, stop_check
 from ktui.adapters.restarts.model import StopVerdict
 from ktui.adapters.restarts.stop_check import StopCheck
 from tests.adapters.restarts.living_brokers import LivingBrokers
-from tests.adapters.restarts.test_stop_check import WELL, check, snapshot
+from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
 from tests.tui.builders import zookeeper
 
 DENIED = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")

@@ -7,32 +7,22 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.restarts import stop_check
 from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssessment
 from ktui.adapters.restarts.stop_check import StopCheck
-from tests.adapters.client.requests.metadata.answers import P, T, topic
+from tests.adapters.client.requests.metadata.answers import P, T
 from tests.adapters.restarts.living_brokers import LivingBrokers
-from tests.tui.builders import broker, kraft
-from tests.tui.builders import topic as known_topic
+from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
+from tests.tui.builders import broker
 
-WELL = (topic("orders", 2),)
 SHORT = (T("orders", (P(0), P(1, isr=(1, 2)))),)
 
 
 @pytest.fixture(autouse=True)
 def _at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(stop_check, "RECHECK_DELAY_S", 0)
-
-
-def snapshot() -> ClusterSnapshot:
-    return kraft([known_topic("orders", 2, id=WELL[0].id.bytes if WELL[0].id else None)])
-
-
-def check(brokers: LivingBrokers, *nodes: int, known: ClusterSnapshot | None = None) -> StopCheck:
-    held = snapshot() if known is None else known
-    return StopCheck(brokers.pool, lambda: held, nodes or None, timeout_s=5)
 
 
 def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, tuple[int, ...]]]:

@@ -21,7 +21,7 @@ from ktui.adapters.review import consumers
 from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
 from ktui.adapters.review.unused import find_unused
 from ktui.tui.text.topic_review import explain
-from tests.adapters.changes.groups.test_recent_commits import NOW, commit
+from tests.adapters.changes.groups.sample_commits import NOW, commit
 from tests.adapters.review.simulated import Log, Simulated, review_of
 from tests.tui.builders import small, topic
 

@@ -15,7 +15,7 @@ from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, load_state, save_state
 from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
 from ktui.tui.cli.sandboxes.commands import sandbox
-from tests.adapters.sandbox.test_properties import FOLDER, read, state_of
+from tests.adapters.sandbox.properties_helpers import FOLDER, read, state_of
 
 
 def test_the_first_three_brokers_are_also_the_controllers() -> None:

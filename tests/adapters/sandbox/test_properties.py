@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.layout import check_spec, new_id, new_state, ports_needed, with_controller
+from ktui.adapters.sandbox.layout import check_spec, new_id, with_controller
 from ktui.adapters.sandbox.properties import (
     check_properties,
     properties_text,
@@ -16,17 +16,7 @@ from ktui.adapters.sandbox.properties import (
 )
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import Node, SandboxState
-
-FOLDER = Path("/data")
-
-
-def state_of(mode: SandboxMode, **given: object) -> SandboxState:
-    spec = SandboxSpec(mode, FOLDER, **given)  # type: ignore[arg-type]
-    return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
-
-
-def read(text: str) -> dict[str, str]:
-    return dict(line.split("=", 1) for line in text.splitlines())
+from tests.adapters.sandbox.properties_helpers import FOLDER, read, state_of
 
 
 def named(state: SandboxState, name: str) -> Node:

@@ -14,7 +14,7 @@ from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, SandboxState, load_state, save_state
 from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
-from tests.adapters.sandbox.test_properties import FOLDER, read, state_of
+from tests.adapters.sandbox.properties_helpers import FOLDER, read, state_of
 
 
 def values(state: SandboxState, key: str) -> list[str | None]:

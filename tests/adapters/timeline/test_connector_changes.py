@@ -4,40 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.adapters.connectors.model import ConnectorTask
 from ktui.tui.text.events import summarize_event_group
-from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic
+from tests.adapters.timeline.watched_connectors import Watched, sink
 
-TRACE = "a.b.ConnectException: outer\nCaused by: a.b.LoginException: no bucket"
 OTHER = "a.b.DataException: no such table"
-
-
-def sink(name: str, *tasks: str, state: str = "RUNNING", trace: str = TRACE) -> Connector:
-    return Connector(
-        name,
-        "sink",
-        state,
-        "w",
-        tuple(
-            ConnectorTask(place, task, "w", trace if task == "FAILED" else None)
-            for place, task in enumerate(tasks)
-        ),
-        trace=trace if state == "FAILED" else None,
-    )
-
-
-class Watched(ScriptedCluster):
-    def __init__(self, *connectors: Connector) -> None:
-        super().__init__()
-        self.load(topic("a"))
-        self.see(*connectors)
-
-    def see(self, *connectors: Connector) -> list[str]:
-        """The stories as `ktui events` writes them, a second later."""
-        self.now += 1
-        self.reducer.timeline.connectors_changed(self.stamp(), connectors)
-        self.reducer.settle()
-        return [summarize_event_group(story) for story in self.stories]
 
 
 def test_a_task_that_fails_and_runs_again_is_one_story() -> None:

@@ -15,14 +15,10 @@ from ktui.adapters.cluster.events import (
 from ktui.adapters.cluster.model import BrokerState, Controller, Mode
 from ktui.adapters.cluster.partitions import build_table, partitions
 from tests.adapters.cluster.clusters import partition
+from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, counts, topic, up
 
 A = topic("a")
-
-
-def one(leader: int, isr: tuple[int, ...], epoch: int, version: int) -> TopicState:
-    row = replace(partition(0, leader, isr=isr, epoch=epoch), version=version)
-    return topic("a", row)
 
 
 @pytest.mark.parametrize(

@@ -33,8 +33,8 @@ from ktui.adapters.timeline.kinds import LEADER_KINDS
 from ktui.tui.console.snoozed_problems import SnoozedProblems
 from ktui.tui.problems.descriptions import describe_effect, problem_title
 from tests.adapters.cluster.clusters import partition
+from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic
-from tests.adapters.timeline.test_details import one
 
 CLEAN, UNCLEAN, POSSIBLY = "leader-moved", "unclean-election", "possibly-unclean-election"
 

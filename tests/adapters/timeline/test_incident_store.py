@@ -1,18 +1,8 @@
 from __future__ import annotations
 
-from ktui.adapters.live.reducer import TimelineReducer
-from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, counts, topic, without
-
-LIMIT = 60_000
-
-
-def small_memory() -> ScriptedCluster:
-    scripted = ScriptedCluster()
-    scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now, limit_bytes=LIMIT))
-    scripted.reducer.timeline.listen(scripted._hear)
-    return scripted
+from tests.adapters.timeline.small_store import small_memory
 
 
 def test_the_oldest_stories_go_first_and_are_counted() -> None:

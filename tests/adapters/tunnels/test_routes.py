@@ -21,7 +21,6 @@ import pytest
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.connection import ConnectionOpener
-from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
@@ -29,13 +28,13 @@ from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.adapters.tunnels.web import create_opener
 from tests.adapters.client.connections.stub import METADATA, Stub, running
-from tests.adapters.client.connections.test_connection_tls import TRUST, server
-from tests.adapters.rates.test_metrics_text import STRIMZI
+from tests.adapters.client.connections.tls_stubs import TRUST, server
+from tests.adapters.rates.sample_metrics import STRIMZI
+from tests.adapters.tunnels.route_helpers import REQUEST, children
 from tests.support.network.proxies import RELAY, HttpConnect, Socks
 from tests.support.network.strangers import black_hole, closed_port, web_server
 from tests.support.patience import PROCESS_PATIENCE_S
 
-REQUEST = RawRequest(METADATA, 12, b"", is_flexible=True)
 LOGIN = "ann:hunter%202@"
 
 
@@ -47,18 +46,6 @@ def via(request: pytest.FixtureRequest) -> Iterator[str]:
         return
     with (Socks if request.param == "socks5" else HttpConnect)() as proxy:
         yield f"{request.param}://{proxy.address}"
-
-
-def children(part: str) -> list[psutil.Process]:
-    """Those of this process with these words in their command."""
-    found = []
-    for child in psutil.Process().children(recursive=True):
-        try:
-            if part in " ".join(child.cmdline()) and child.status() != psutil.STATUS_ZOMBIE:
-                found.append(child)
-        except psutil.NoSuchProcess:
-            continue
-    return found
 
 
 def wait_until(holds: Callable[[], object]) -> None:

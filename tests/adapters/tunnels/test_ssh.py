@@ -27,7 +27,7 @@ from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.adapters.tunnels.web import create_opener
 from tests.adapters.client.connections.stub import METADATA, Stub, running
-from tests.adapters.tunnels.test_routes import REQUEST, children
+from tests.adapters.tunnels.route_helpers import REQUEST, children
 from tests.support.network import sshd
 from tests.support.network.sshd import NAMES, Sshd
 from tests.support.network.strangers import closed_port

@@ -15,7 +15,7 @@ from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.watching.active_groups import DELETED_AFTER_S, ActiveGroups
 from ktui.adapters.watching.state_store import WatchStateStore
-from tests.adapters.groups.test_problems import NOW, detail, view
+from tests.adapters.groups.problem_builders import NOW, detail, view
 
 
 @pytest.fixture

@@ -29,9 +29,9 @@ from ktui.adapters.watching.auth_failures import (
 from ktui.adapters.watching.day import HealthState, read_health_history
 from ktui.adapters.watching.state_store import WatchStateStore
 from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
+from tests.adapters.client.connections.authenticating_cluster import Cluster
+from tests.adapters.client.connections.sasl_stubs import PLAIN
 from tests.adapters.client.connections.stub import running
-from tests.adapters.client.connections.test_connection_sasl import PLAIN
-from tests.adapters.client.connections.test_refused_logins import Cluster
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import Webhook
 

@@ -20,7 +20,7 @@ from tests.benchmarks.peers.figures import Figures, Value
 from tests.benchmarks.peers.places import READY_S, TOPICS, Place
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import resident_mb, usual_cores
-from tests.integration.test_watch_metrics import commit
+from tests.integration.offset_commits import commit
 from tests.support.clients.independent import becomes_so
 from tests.support.programs.terminal import ROOT
 from tests.support.programs.watch_process import HOST, answers, fetch, free_port

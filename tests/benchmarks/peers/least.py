@@ -17,12 +17,12 @@ from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.tui.tty.terminal import tune_for_responsiveness
 from tests.benchmarks.observed_source import loaded_source
+from tests.benchmarks.offsets_sweep import NEWEST, Sweep
 from tests.benchmarks.peers.commands import SEARCHED, listings, tail
 from tests.benchmarks.peers.figures import LEAST, Figures
 from tests.benchmarks.peers.places import Place
 from tests.benchmarks.peers.runs import Command, Ran, run
 from tests.benchmarks.peers.tools import Tool
-from tests.benchmarks.test_offsets_sweep import NEWEST, Sweep
 from tests.support.network.noted_traffic import PART, NotingProxy
 from tests.support.network.strangers import black_hole
 from tests.support.programs.terminal import ROOT

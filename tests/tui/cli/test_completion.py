@@ -9,7 +9,7 @@ import pytest
 
 from ktui.tui.profiles.config import config_path
 from tests.support.patience import PROCESS_PATIENCE_S
-from tests.tui.cli.test_root import ktui
+from tests.tui.cli.ktui_runner import ktui
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])

@@ -13,8 +13,8 @@ from ktui.tui.cli.kafka_hints import HINTS
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.suggestions import GUARD_OPTIONS
 from tests.tui.cli.command_tree import COMMANDS, flags_of
-from tests.tui.cli.test_help_pages import check_values, parse
-from tests.tui.cli.test_suggestions import usage_error
+from tests.tui.cli.example_parser import check_values, parse
+from tests.tui.cli.usage_errors import usage_error
 
 
 def parsed(line: str) -> dict[str, Any]:

@@ -35,8 +35,8 @@ from ktui.tui.cli.records.produce import build_line_parser
 from ktui.tui.profiles.config import _parse_config
 from tests.adapters.changes.examples import EXAMPLES
 from tests.support.patience import PATIENCE_S
-from tests.tui.cli.test_help_pages import parse
-from tests.tui.cli.test_suggestions import usage_error
+from tests.tui.cli.example_parser import parse
+from tests.tui.cli.usage_errors import usage_error
 
 NAME_FIELDS = ("name", "topic", "group", "connector", "subject", "user")
 NAMED = [

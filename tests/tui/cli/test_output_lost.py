@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -11,18 +10,10 @@ from contextlib import contextmanager
 import pytest
 
 from ktui.tui.cli.printing import print_change_result, print_lines
-from tests.support.patience import PROCESS_PATIENCE_S
+from tests.tui.cli.shell_runner import shell
 
 FULL = "/dev/full"
 COMMANDS = ("--version", "--help", "completion bash")
-
-
-def shell(line: str) -> subprocess.CompletedProcess[str]:
-    """`ktui` in it is this one; ends with the code of the first command of a pipe."""
-    line = f'ktui() {{ "{sys.executable}" -m ktui "$@"; }}; {line}; exit "${{PIPESTATUS[0]}}"'
-    return subprocess.run(
-        ["bash", "-c", line], capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
-    )
 
 
 @pytest.mark.parametrize("command", COMMANDS)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import socket
 import subprocess
 import sys
@@ -14,19 +13,7 @@ import pytest
 from ktui.tui.cli.recordings import demo
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.schemas import commands as schemas
-from tests.support.patience import PROCESS_PATIENCE_S
-
-
-def ktui(*arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [sys.executable, "-m", "ktui", *arguments],
-        capture_output=True,
-        text=True,
-        timeout=PROCESS_PATIENCE_S,
-        env={**os.environ, **environment},
-        stdin=subprocess.DEVNULL,
-        check=False,
-    )
+from tests.tui.cli.ktui_runner import ktui
 
 
 @pytest.mark.parametrize("arguments", [["--version"], ["-V"]])

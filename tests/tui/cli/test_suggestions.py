@@ -7,21 +7,14 @@ from collections.abc import Collection
 from difflib import get_close_matches
 from typing import Any
 
-import click
 import pytest
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.tui.cli import missing_names, suggestions
 from ktui.tui.cli.context_keys import TARGET
-from ktui.tui.cli.root import _format_click_error, command_line
-from tests.tui.cli.test_help_pages import parse
-
-
-def usage_error(line: str) -> str:
-    with pytest.raises(click.UsageError) as raised:
-        command_line().main(line.split(), prog_name="ktui", standalone_mode=False)
-    return _format_click_error(raised.value)
+from tests.tui.cli.example_parser import parse
+from tests.tui.cli.usage_errors import usage_error
 
 
 @pytest.mark.parametrize(

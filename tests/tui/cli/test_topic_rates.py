@@ -13,7 +13,7 @@ from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.adapters.rates.sampling.measure import ThroughputMeasurement
 from ktui.tui.cli.topics.commands import topic
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
-from tests.tui.cli.topics.test_commands import Stage, stage
+from tests.tui.cli.topics.topic_stage import Stage, stage
 
 __all__ = ["stage"]
 

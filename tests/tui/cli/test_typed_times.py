@@ -12,7 +12,7 @@ from ktui.adapters.parsing.fields import FieldTimeContext, parse_zoned_timestamp
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_start import Since, parse_start
 from ktui.tui.cli.groups.changing import build_resets
-from tests.adapters.records.filters.test_parser import record
+from tests.adapters.records.filters.sample_records import record
 
 AT: Final = "2026-10-25T01:00:00"
 AT_MS: Final = 1_792_890_000_000

@@ -17,7 +17,7 @@ from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.network.proxies import RELAY, Socks
 from tests.support.network.strangers import closed_port
-from tests.tui.cli.test_root import ktui
+from tests.tui.cli.ktui_runner import ktui
 
 HANDSHAKE, AUTHENTICATE = 17, 36
 OFFERS_TOKENS = b"\0\0\0\0\0\1\0\x0bOAUTHBEARER"

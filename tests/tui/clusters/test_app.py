@@ -14,7 +14,7 @@ from ktui.tui.profiles.config import read_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import closed_port
 from tests.support.patience import PATIENCE_S
-from tests.tui.clusters.test_known import TYPED_PASSWORD, Knowing, knowing, profile
+from tests.tui.clusters.known_clusters import TYPED_PASSWORD, Knowing, knowing, profile
 
 __all__ = ["knowing"]
 

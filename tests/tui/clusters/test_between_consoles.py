@@ -19,7 +19,7 @@ from ktui.tui.clusters.app import EditProfile
 from ktui.tui.connect.choices import KeepCluster
 from ktui.tui.tty import terminal
 from tests.support.network.strangers import closed_port
-from tests.tui.clusters.test_known import profile
+from tests.tui.clusters.known_clusters import profile
 
 BY_NAME = ConnectionConfig(name="chosen by name")
 Starting = Callable[..., tuple[ClusterSwitcher, dict[str, Any]]]

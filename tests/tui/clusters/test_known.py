@@ -6,7 +6,6 @@ import asyncio
 import os
 import socket
 import time
-from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -19,49 +18,17 @@ from ktui.adapters.tunnels.login_gate import login_gate_for
 from ktui.adapters.watching import day
 from ktui.adapters.watching.state_store import WatchStateStore
 from ktui.tui.clusters.known import KnownClusters
-from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
-from ktui.tui.profiles.config import read_config
+from ktui.tui.clusters.summary import ClusterHealth
 from ktui.tui.profiles.connection import profile_connection_config
+from tests.adapters.client.connections.authenticating_cluster import Cluster
 from tests.adapters.client.connections.stub import running
-from tests.adapters.client.connections.test_refused_logins import Cluster
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import black_hole, closed_port
 from tests.support.patience import PATIENCE_S
+from tests.tui.clusters.known_clusters import TYPED_PASSWORD, Knowing, becomes, knowing, profile
 
-TYPED_PASSWORD = """
-client."security.protocol" = "SASL_PLAINTEXT"
-client."sasl.mechanism" = "PLAIN"
-client."sasl.username" = "ann"
-client."sasl.password" = { prompt = true }
-"""
-Knowing = Callable[..., KnownClusters]
-
-
-def profile(name: str, address: object, more: str = "") -> str:
-    return f'[profiles.{name}]\nbootstrap_servers = "{address}"\n{more}\n'
-
-
-@pytest.fixture
-def knowing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Knowing]:
-    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    made: list[KnownClusters] = []
-
-    def know(*profiles: str, is_read_only: bool = False) -> KnownClusters:
-        (tmp_path / "config.toml").write_text("".join(profiles))
-        config = read_config(tmp_path / "config.toml")
-        made[:] = made or [KnownClusters(config, is_read_only=is_read_only)]
-        made[0].apply_config(config)
-        return made[0]
-
-    yield know
-    for known in made:
-        known.stop()
-
-
-def becomes(known: KnownClusters, name: str, fact: Callable[[ClusterSummary], bool]) -> ClusterSummary:
-    wait_until(lambda: fact(known.by_name[name].summary(time.time())), PATIENCE_S, f"{name} is as expected")
-    return known.by_name[name].summary(time.time())
+__all__ = ["knowing"]
 
 
 def feed_of(known: KnownClusters, name: str) -> Feed:

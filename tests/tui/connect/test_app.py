@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -10,42 +9,21 @@ from typing import Any
 import pytest
 from textual.app import App
 from textual.events import Paste
-from textual.pilot import Pilot
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.live.detected_security import DetectedSecurity
-from ktui.tui.cli.choose_cluster import picker_entries
 from ktui.tui.connect import form
 from ktui.tui.connect.app import ConnectApp
-from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile
-from ktui.tui.profiles.config import read_config
+from ktui.tui.connect.choices import ChoiceLine, KeepCluster, RunCommand, UseProfile
 from tests.support.keytool_stores import STORES
 from tests.support.network.strangers import Stranger, black_hole, closed_port, tls_server, web_server
-from tests.support.patience import PATIENCE_S
-
-
-def made(tmp_path: Path, text: str = "") -> ConnectApp:
-    file = tmp_path / "config.toml"
-    file.write_text(text)
-    config = read_config(file)
-    return ConnectApp(list(picker_entries(config, None)), file=file, taken=frozenset(config.profiles))
-
-
-def lines(app: ConnectApp) -> str:
-    return "\n".join(strip.text.rstrip() for strip in app.screen._compositor.render_strips())
+from tests.tui.connect.connect_helpers import lines, made, wait_for
 
 
 def underlined(app: App[Any]) -> str:
     """The first words that are."""
     segments = (segment for strip in app.screen._compositor.render_strips() for segment in strip)
     return next((each.text.strip() for each in segments if each.style and each.style.underline), "")
-
-
-async def wait_for(app: ConnectApp, pilot: Pilot[Choice], part: str) -> None:
-    until = time.monotonic() + PATIENCE_S
-    while part not in " ".join(lines(app).replace("│", " ").split()):
-        assert time.monotonic() < until, lines(app)
-        await pilot.pause(0.05)
 
 
 async def test_profiles_come_first_and_are_chosen_with_enter(tmp_path: Path) -> None:

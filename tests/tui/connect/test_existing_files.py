@@ -12,7 +12,7 @@ from ktui.tui.connect.choices import UseServerConfig
 from ktui.tui.connect.pasted import ConsentRequiredError, parse_connection_text
 from tests.support.network.strangers import closed_port
 from tests.support.sample_files import PASSWORD, write_samples
-from tests.tui.connect.test_app import made, wait_for
+from tests.tui.connect.connect_helpers import made, wait_for
 
 
 @pytest.fixture(autouse=True)

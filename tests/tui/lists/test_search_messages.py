@@ -4,40 +4,17 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_snapshot import (
-    PartitionPosition,
-    TailCounts,
     TailProgress,
-    TailSnapshot,
     TailState,
 )
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, parse_start
+from ktui.adapters.records.tail_start import parse_start
 from ktui.tui.cli.records.tail_runner import SearchProgress
 from ktui.tui.lists.search_messages import describe_search_estimate, describe_topic_matches, format_time_delta
 from ktui.tui.views.tail.search_lines import search_status_lines
+from tests.tui.lists.sample_topics import LONG, SPEC, search, topic
 from tests.tui.scripted_tail import AT_MS
-
-SPEC = TailSpec("*", EARLIEST, filter=parse_filter("key=c42", 0))
-
-
-def topic(name: str, matched: int, *, is_read_through: bool = True) -> TailSnapshot:
-    places = tuple(PartitionPosition(at, 0, 1, 1, is_read=at == 0) for at in range(6))
-    return TailSnapshot(
-        TailSpec(name), counts=TailCounts(matched=matched), places=places, is_read_through=is_read_through
-    )
-
-
-def search(*topics: TailSnapshot) -> TailSnapshot:
-    return TailSnapshot(SPEC, topics=topics)
-
-
-LONG = replace(
-    search(topic("a", 0), topic("b", 0)),
-    state=TailState.READING,
-    progress=TailProgress(500, 5_000, 54.0, 3 << 30),
-)
 
 
 @pytest.mark.parametrize(

@@ -7,18 +7,9 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication.credential_reloader import CredentialReloader
-from ktui.adapters.authentication.security import PasswordLogin, Security
+from ktui.adapters.authentication.security import Security
 from ktui.tui.profiles.config import read_config
-
-PROFILE = """
-inline_secrets = true
-[profiles.p]
-bootstrap_servers = "h:1"
-[profiles.p.client]
-"security.protocol" = "SASL_PLAINTEXT"
-"sasl.mechanism" = "PLAIN"
-"sasl.username" = "ann"
-"sasl.password" = """
+from tests.tui.profiles.secret_profiles import PROFILE, password_of
 
 
 def security(folder: Path, password: str) -> Security:
@@ -29,10 +20,6 @@ def security(folder: Path, password: str) -> Security:
     found = read_config(file).profile("p").security()
     assert found is not None
     return found
-
-
-def password_of(found: Security | None) -> str | None:
-    return found.login.password.reveal() if found and isinstance(found.login, PasswordLogin) else None
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ from ktui.tui.profiles.profile import Profile
 from tests.support.network import sshd
 from tests.support.network.strangers import closed_port
 from tests.support.patience import PATIENCE_S
-from tests.tui.profiles.test_changed_secrets import PROFILE, password_of
+from tests.tui.profiles.secret_profiles import PROFILE, password_of
 
 
 def opened(folder: Path, password: str) -> ConnectionConfig:

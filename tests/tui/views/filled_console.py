@@ -58,13 +58,13 @@ from tests.tui.made_up_rates import rates
 from tests.tui.mirror_report import MIRROR_REPORT
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.scripted_tail import record
-from tests.tui.views.test_access_views import RULES
-from tests.tui.views.test_group_history import history
-from tests.tui.views.test_may_stop_view import Brokers, quorum_of
-from tests.tui.views.test_review_view import REVIEW, Reviewer
-from tests.tui.views.test_upgrade_view import Check
-from tests.tui.views.topic.test_keys import STATS
-from tests.tui.views.topic.test_producers import WRITER
+from tests.tui.views.may_stop_stubs import Brokers, quorum_of
+from tests.tui.views.review_stubs import REVIEW, Reviewer
+from tests.tui.views.sample_acls import RULES
+from tests.tui.views.sample_group_history import history
+from tests.tui.views.topic.sample_key_stats import STATS
+from tests.tui.views.topic.sample_producers import WRITER
+from tests.tui.views.upgrade_stubs import Check
 
 SUBJECTS: Final[Mapping[str, str | int]] = {
     "topic": "orders",

@@ -16,13 +16,7 @@ from ktui.tui.views.topic.tabs import access as tab
 from ktui.tui.views.users import view as users
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
-
-RULES = (
-    AclEntry("User:*", "Topic", "orders", "literal", "Describe", "Allow"),
-    AclEntry("User:alice", "Topic", "ord", "prefixed", "Read", "Allow"),
-    AclEntry("User:alice", "Topic", "orders", "literal", "Delete", "Deny"),
-    AclEntry("User:bob", "Cluster", "kafka-cluster", "literal", "All", "Allow", "10.0.0.1"),
-)
+from tests.tui.views.sample_acls import RULES
 
 
 class Cluster:

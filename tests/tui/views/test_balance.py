@@ -22,7 +22,7 @@ from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.adapters.recordings.derived.recorded_cluster import incident
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
-from tests.tui.views.test_replay import replay
+from tests.tui.views.replay_console import replay
 
 
 @asynccontextmanager

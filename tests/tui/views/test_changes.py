@@ -28,7 +28,7 @@ from tests.adapters.changes.fake_admin import FIRST_ID, FakeAdmin
 from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
-from tests.tui.views.topic.test_summary import value
+from tests.tui.views.topic.summary_values import value
 
 SNAPSHOT = small()
 

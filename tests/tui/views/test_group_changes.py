@@ -25,7 +25,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.acls import view as access
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import READ, LittleGroups, with_groups
-from tests.adapters.changes.operations.test_groups import MEMBER
+from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import BILLING, detail, part, view

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from array import array
 from dataclasses import replace
 from typing import Any
 
 import pytest
 
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.history.commits import Commits
-from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod, LagPoint
-from ktui.adapters.groups.history.model import Generation, GroupLog
+from ktui.adapters.groups.history.lag import GroupHistory
+from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import PAST_STEP_S, LagStatus
 from ktui.tui.cli.groups.history import history_document
 from ktui.tui.text.times import TimeFormatter
@@ -20,27 +18,8 @@ from ktui.tui.views.group_history import view as shown
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import BILLING, OTHER, READER, detail, part, view
-
-NOW_MS = round(NOW * 1000)
-HOUR_MS = 3_600_000
-PART = ("orders", 0)
-
-
-def history(since_ms: int) -> GroupHistory:
-    """Somebody left three hours ago; since then it is behind."""
-    generations = (
-        Generation(NOW_MS - 9 * HOUR_MS, 4, (READER, OTHER)),
-        Generation(NOW_MS - 3 * HOUR_MS, 5, (OTHER,)),
-    )
-    points = tuple(
-        LagPoint(NOW_MS - hours * HOUR_MS, {PART: 1_000 * max(0, 3 - hours)}, hours < 3)
-        for hours in range(8, -1, -1)
-    )
-    commits = {PART: Commits(array("q", [NOW_MS - 8 * HOUR_MS]), array("q", [5]))}
-    past = GroupLog("billing", commits, generations, NOW_MS - 9 * HOUR_MS, NOW_MS)
-    behind = LagPeriod(NOW_MS - 3 * HOUR_MS, None, points[-1], was_so_before=False)
-    return GroupHistory(past, max(since_ms, NOW_MS - 9 * HOUR_MS), points, (behind,))
+from tests.tui.made_up_groups import BILLING, detail, part, view
+from tests.tui.views.sample_group_history import HOUR_MS, NOW_MS, history
 
 
 async def open_history(ui: Console) -> None:

@@ -31,7 +31,7 @@ from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import listed, view
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views import administration
-from tests.tui.views.test_access_views import RULES
+from tests.tui.views.sample_acls import RULES
 
 GROUPS = ("billing", "dead-1", "dead-2")
 USERS = ("ann", "bob", "cat")

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import AsyncIterator, Callable, Collection
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
@@ -11,13 +10,12 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, Quorum, ReadFailure
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.adapters.restarts.judge import assess_stop
-from ktui.adapters.restarts.model import NodeRole, ReasonKind, StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.restarts.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
 from ktui.adapters.restarts.rolling_restart import SETTLE_TIME_S
 from ktui.adapters.restarts.stop_check import MAX_CHECK_AGE_S
 from ktui.tui.actions.selection import Selection
@@ -28,34 +26,7 @@ from ktui.tui.views.may_stop.rows import summarize_stop_impact
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import SMALL, Console, console
-
-
-class Brokers:
-    """They answer when they may."""
-
-    def __init__(self) -> None:
-        self.is_held = False
-        self.error: NoResponseError | None = None
-
-    def check(
-        self,
-        pool: object,
-        snapshot: Callable[[], ClusterSnapshot],
-        nodes: Collection[int] | None,
-        **_: object,
-    ) -> SimpleNamespace:
-        async def look() -> StopAssessment:
-            while self.is_held:  # noqa: ASYNC110 - the test runs on another loop
-                await asyncio.sleep(0.01)
-            if self.error is not None:
-                raise self.error
-            return assess_stop(snapshot(), nodes)
-
-        return SimpleNamespace(check=look)
-
-
-async def quorum_of(_: object, snapshot: ClusterSnapshot) -> Quorum | None:
-    return snapshot.quorum
+from tests.tui.views.may_stop_stubs import Brokers, quorum_of
 
 
 @pytest.fixture

@@ -23,7 +23,7 @@ from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.mirror_report import MIRROR_REPORT
-from tests.tui.views.test_replay import replay
+from tests.tui.views.replay_console import replay
 
 CLUSTER = SimpleNamespace(
     pool=None, target=ConnectionConfig(name="standby"), pictures=SimpleNamespace(snapshot=small)

@@ -1,25 +1,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
-from datetime import UTC
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from ktui.adapters.cluster.events import BrokersChanged, ControllerChanged, SourceName, Stamp
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.recordings.documents import SourceHealth
-from ktui.adapters.recordings.player import Player
-from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.recordings.replay_feed import ReplayFeed
-from ktui.tui.application.app import KtuiApp
-from ktui.tui.console.settings import ConsoleSettings
 from tests.adapters.cluster.clusters import broker
 from tests.adapters.recordings.studio import Studio
-from tests.tui.harness import SMALL, Console
+from tests.tui.harness import Console
+from tests.tui.views.replay_console import reach, replay
 
 
 @pytest.fixture(scope="module")
@@ -40,23 +32,6 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
         studio.recorder.tick(SourceHealth(0.1))
     studio.recorder.close()
     return made
-
-
-@asynccontextmanager
-async def replay(path: Path, **options: Any) -> AsyncIterator[Console]:
-    feed = ReplayFeed(Player(Recording(path)), is_running=False)
-    settings = ConsoleSettings(name="made-up", is_read_only=True, uses_utc=True, **options)
-    app = KtuiApp(feed, settings, player=feed, zone=UTC, ticks=False)
-    async with app.run_test(size=SMALL, notifications=True) as pilot:
-        running = Console(app, feed, pilot)  # type: ignore[arg-type]
-
-        await running.until(lambda: app.state.snapshot.is_loaded)
-        yield running
-
-
-async def reach(console: Console, part: str) -> None:
-    """Wait until the header has it."""
-    await console.until(lambda: part in console.header)
 
 
 async def test_a_replay_has_no_topic_review(path: Path) -> None:

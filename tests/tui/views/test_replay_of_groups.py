@@ -12,7 +12,7 @@ from ktui.adapters.recordings.directories.writer import RecordingDirectory, Reco
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, group, groups, incident
 from tests.tui.harness import Console, console
-from tests.tui.views.test_replay import reach, replay
+from tests.tui.views.replay_console import reach, replay
 
 
 async def command(running: Console, text: str) -> None:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
@@ -13,61 +13,17 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.review.log_config import parse_log_config
 from ktui.adapters.review.model import (
     DAY_MS,
     EndOffsets,
-    Finding,
-    FindingKind,
-    Footprint,
-    Skew,
-    TopicReview,
-    Unchecked,
-    Usage,
 )
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.views.review import view
-from tests.adapters.review.simulated import DEFAULT_CONFIGS, review_of
-from tests.tui.builders import GIB, small, topic
+from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
+from tests.tui.views.review_stubs import REVIEW, Reviewer
 
 CLUSTER = SimpleNamespace(pool=None, target=ConnectionConfig(), pictures=SimpleNamespace(snapshot=small))
-USAGE = Usage(9, None, (), (), None, is_fetched=False, is_dead_letter=False)
-CONFIG = parse_log_config(DEFAULT_CONFIGS)
-REVIEW = review_of(
-    Finding("payments", FindingKind.IDLE, Footprint({0: 9 * GIB}, True), USAGE, CONFIG),
-    Finding("orders", FindingKind.NO_CONSUMER_SEEN, Footprint({0: GIB, 1: GIB}, True), USAGE, CONFIG),
-    Finding(
-        "orders",
-        FindingKind.SKEWED,
-        Footprint({1: GIB}, True),
-        Skew(DAY_MS, (1, 900, 1)),
-        CONFIG,
-        1,
-        None,
-        False,
-    ),
-    Finding("invoices", FindingKind.UNKNOWN, Footprint({}, False), Unchecked("invoices-0 has no leader")),
-)
-
-
-@dataclass
-class Reviewer:
-    """A stand-in for `TopicReviewer` that records the idle time of each review."""
-
-    review: TopicReview = REVIEW
-    idle_times: list[int] = field(default_factory=list)
-    may_finish: asyncio.Event | None = None
-
-    def __call__(self, *_: object, idle_ms: int, progress: Callable[[str], None]) -> Reviewer:
-        self.idle_times.append(idle_ms)
-        progress("step 2 of 5")
-        return self
-
-    async def run(self, earlier: object) -> TopicReview:
-        if self.may_finish is not None:
-            await self.may_finish.wait()
-        return replace(self.review, idle_ms=self.idle_times[-1])
 
 
 @pytest.fixture

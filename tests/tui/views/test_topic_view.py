@@ -18,7 +18,7 @@ from ktui.tui.views.topic.tabs import TABS
 from ktui.tui.views.topics.edit_config import EditConfigForm
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import console
-from tests.tui.views.topic.test_summary import value
+from tests.tui.views.topic.summary_values import value
 
 
 class Cluster:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
@@ -13,13 +13,11 @@ import pytest
 from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.upgrades.facts import UpgradeFacts
-from ktui.adapters.upgrades.findings import UpgradeReport
-from ktui.adapters.upgrades.levels import Release
 from ktui.tui.views.upgrade import view
-from tests.adapters.upgrades.builders import facts, node, report
+from tests.adapters.upgrades.builders import facts, node
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
+from tests.tui.views.upgrade_stubs import Check
 
 CLUSTER = SimpleNamespace(
     pool=None,
@@ -28,19 +26,6 @@ CLUSTER = SimpleNamespace(
     target=ConnectionConfig(),
     pictures=SimpleNamespace(snapshot=small),
 )
-
-
-@dataclass
-class Check:
-    facts: UpgradeFacts = field(
-        default_factory=lambda: facts(node(1, "3.9", {"min.insync.replicas": "2"}), node(101))
-    )
-    error: NoResponseError | None = None
-
-    async def run(self, snapshot: object, target: Release, format_command: object) -> UpgradeReport:
-        if self.error is not None:
-            raise self.error
-        return report(self.facts, str(target))
 
 
 @pytest.fixture

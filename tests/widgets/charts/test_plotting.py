@@ -7,7 +7,7 @@ import pytest
 from ktui.widgets.charts.chart_axes import AxisTick
 from ktui.widgets.charts.plotting import DOCUMENTATION, AxesFrame, Curve, plot
 from ktui.widgets.text.cells import Tone
-from tests.test_import_hygiene import REPORT, loaded_by
+from tests.support.loaded_modules import REPORT, loaded_by
 
 FRAME = AxesFrame(
     (0.0, 10.0),

@@ -13,7 +13,7 @@ from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
-from tests.adapters.changes.dead_letters.test_send_back import ALL, Stage, stage
+from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage, stage
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.little_letters import DLQ, NOW_MS
 from tests.support.clients.dead_letters import connect_headers

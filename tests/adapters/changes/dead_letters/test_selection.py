@@ -22,11 +22,11 @@ from ktui.adapters.common.errors import AuthorizationError, NothingToDoError, Re
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import journal_path
 from tests.adapters.changes import little_letters
-from tests.adapters.changes.dead_letters.test_send_back import ALL, Stage
-from tests.adapters.changes.dead_letters.test_targets import java
+from tests.adapters.changes.dead_letters.java_partitioner import java
+from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, NOW_MS, with_letters
-from tests.adapters.dead_letters.test_journal import FORMAT_1
+from tests.adapters.dead_letters.old_journals import FORMAT_1
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, spring_headers
 
 KEYS = [b"c%d" % number for number in range(40)]

@@ -5,17 +5,14 @@ from __future__ import annotations
 import asyncio
 import os
 import time
-from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.dead_letters.selection import SendBack
-from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, OutcomeState
+from ktui.adapters.changes.plan import ChangeProgress, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -25,81 +22,21 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import (
     ConfigError,
-    ConnectionLostError,
     NoResponseError,
     NothingToDoError,
     RequestError,
-    UnknownOutcomeError,
 )
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import Journal
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage, stage
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.little_groups import LittleGroups
-from tests.adapters.changes.little_letters import DLQ, LittleLetters, Stored, with_letters
+from tests.adapters.changes.little_letters import DLQ, Stored
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, streams_headers
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
 
-ALL = [b"v%d" % number for number in range(6)]
-
-
-@dataclass
-class Stage:
-    """Six letters, sent two at a time; no time passes."""
-
-    little: LittleLetters
-    folder: Path
-    patch: pytest.MonkeyPatch
-    target: ConnectionConfig
-
-    @property
-    def operator(self) -> ChangeExecutor:
-        return ChangeExecutor(
-            self.little.admin, self.target, paths=ChangePaths(self.folder / "audit", self.folder)
-        )
-
-    @property
-    def seen(self) -> list[bytes]:
-        return sorted(self.little.offsets)
-
-    @property
-    def journal(self) -> Path:
-        (path,) = self.folder.glob("sent-back/*.jsonl")
-        return path
-
-    def plan(self, **given: Any) -> ChangePlan:
-        return run_virtual(self.operator.plan(replace(SendBack(DLQ, rate=8, wait_s=0), **given)), self.patch)
-
-    def apply(self, plan: ChangePlan, report: Any = None) -> ChangeOutcome:
-        return run_virtual(self.operator.apply(plan, typed="yes", report=report), self.patch)
-
-    def send(self, **given: Any) -> ChangeOutcome:
-        return self.apply(self.plan(**given))
-
-    def break_off(self, api: ApiKey, *, has_effect: bool) -> None:
-        """From this request on the cluster cannot be reached, until ktui has given up."""
-        plan, link = self.plan(), self.little.admin.link
-        own, is_gone = link.request, [False]
-
-        async def request(api_key: int, *args: Any, **named: Any) -> bytes:
-            if api_key == api and has_effect and not is_gone[0]:
-                await own(api_key, *args, **named)
-            is_gone[0] |= api_key == api
-            if is_gone[0]:
-                raise ConnectionLostError("the network is gone")
-            return await own(api_key, *args, **named)
-
-        with self.patch.context() as patch:
-            patch.setattr(link, "request", request)
-            with pytest.raises(UnknownOutcomeError, match=r"last batch \(2 records\) was stored"):
-                self.apply(plan)
-
-
-@pytest.fixture
-def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
-    monkeypatch.setattr(os, "fsync", lambda handle: None)
-    return Stage(with_letters(FakeAdmin(), 6), tmp_path, monkeypatch, ConnectionConfig())
+__all__ = ["stage"]
 
 
 def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:

@@ -8,17 +8,13 @@ from dataclasses import replace
 from zlib import crc32
 
 import pytest
-from aiokafka.partitioner import murmur2
 
 from ktui.adapters.changes.dead_letters.targets import TargetTopic
 from ktui.adapters.records.record import Record, TimestampType
+from tests.adapters.changes.dead_letters.java_partitioner import java
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 KEYS = [b"c%d" % number for number in range(40)]
-
-
-def java(key: bytes) -> int:
-    return int(murmur2(key)) & 0x7FFFFFFF
 
 
 def target(count: int, place: Callable[[bytes], int]) -> TargetTopic:

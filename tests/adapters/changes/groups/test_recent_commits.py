@@ -2,22 +2,12 @@
 
 from __future__ import annotations
 
-from array import array
-from typing import Any
-
 import pytest
 
 from ktui.adapters.changes.groups.recent_commits import commit_age
 from ktui.adapters.changes.optional_reads import UNKNOWN
-from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import Generation, GroupLog
-
-NOW = 10_000_000
-
-
-def commit(age_s: int, topic: str = "orders", offset: int = 5) -> dict[str, Any]:
-    return {"commits": {(topic, 0): Commits(array("q", [NOW - age_s * 1000]), array("q", [offset]))}}
-
+from tests.adapters.changes.groups.sample_commits import NOW, commit
 
 CASES = {
     "running": (commit(9), 9),

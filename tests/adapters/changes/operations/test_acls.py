@@ -28,7 +28,7 @@ from ktui.tui.cli.acls.commands import create
 from ktui.tui.cli.changes.change_command import parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.little_groups import READ
-from tests.adapters.changes.operations.test_groups import Stage
+from tests.adapters.changes.operations.group_stage import Stage
 
 WRITE = replace(READ, operation="Write")
 CREATE = OPERATIONS_BY_NAME["create-acls"]

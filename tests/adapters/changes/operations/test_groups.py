@@ -5,13 +5,12 @@ from __future__ import annotations
 import time
 from dataclasses import replace
 from datetime import timedelta, timezone
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.readers import ReadingGroup, consumer_warnings, find_consuming_groups
 from ktui.adapters.changes.groups.reset_change import (
     PlannedOffset,
@@ -23,9 +22,8 @@ from ktui.adapters.changes.groups.reset_change import (
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
-from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -40,47 +38,14 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_groups import LittleGroups, with_groups
-from tests.adapters.groups.requests.test_groups import assignment
+from tests.adapters.changes.operations.group_stage import MEMBER, Stage, stage
+from tests.adapters.groups.requests.assignments import assignment
+
+__all__ = ["stage"]
 
 DAY_MS = 86_400_000
 AN_HOUR_AHEAD = timezone(timedelta(hours=1))
-MEMBER = {
-    "member_id": "m", "client_id": "app", "client_host": "/h", "member_assignment": assignment(("orders", (0,))),
-}  # fmt: skip
-
-
-class Stage:
-    def __init__(self, folder: Path) -> None:
-        self.admin = FakeAdmin()
-        self.groups: LittleGroups = with_groups(self.admin)
-        self.paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
-        self.operator = ChangeExecutor(
-            self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(0.02, 0.005)
-        )
-
-    @property
-    def offsets(self) -> dict[tuple[str, int], int]:
-        return self.groups.offsets["billing"]
-
-    async def plan(self, change: Change) -> ChangePlan:
-        return await self.operator.plan(change)
-
-    async def do(self, change: Change) -> ChangeOutcome:
-        plan = await self.plan(change)
-        return await self.operator.apply(plan, typed=plan.confirmation.expected)
-
-    async def refused(self, change: Change) -> str:
-        with pytest.raises(RequestError) as caught:
-            await self.do(change)
-        return str(caught.value)
-
-
-@pytest.fixture
-def stage(tmp_path: Path) -> Stage:
-    return Stage(tmp_path)
 
 
 @pytest.mark.parametrize(

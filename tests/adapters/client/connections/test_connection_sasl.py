@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-import ssl
-import struct
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
@@ -19,36 +16,18 @@ from ktui.adapters.authentication.client_properties import parse_security, read_
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectionLostError, ConnectStep
-from tests.adapters.client.connections.stub import METADATA, Answer, Asked, Stub, running
-
-HANDSHAKE, AUTHENTICATE = 17, 36
-PLAIN = """
-security.protocol=SASL_PLAINTEXT
-sasl.mechanism=PLAIN
-sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="s3cret";
-"""
-
-
-def text(value: str | None) -> bytes:
-    return struct.pack(">h", -1) if value is None else struct.pack(">h", len(value)) + value.encode()
-
-
-def offers(*mechanisms: str, error: int = 0) -> bytes:
-    return struct.pack(">hi", error, len(mechanisms)) + b"".join(map(text, mechanisms))
-
-
-def verdict(error: int = 0, message: str | None = None, data: bytes = b"", lifetime_ms: int = 0) -> bytes:
-    return (
-        struct.pack(">h", error)
-        + text(message)
-        + struct.pack(">i", len(data))
-        + data
-        + struct.pack(">q", lifetime_ms)
-    )
-
-
-def stub(authenticate: Answer | bytes, handshake: bytes | None = None) -> Stub:
-    return Stub(answers={HANDSHAKE: handshake or offers("PLAIN", "OAUTHBEARER"), AUTHENTICATE: authenticate})
+from tests.adapters.client.connections.sasl_stubs import (
+    AUTHENTICATE,
+    HANDSHAKE,
+    PLAIN,
+    TokenEndpoint,
+    another_endpoint,
+    oauth,
+    offers,
+    stub,
+    verdict,
+)
+from tests.adapters.client.connections.stub import METADATA, Asked, Stub, running
 
 
 async def login(node: Stub, properties: str = PLAIN) -> Connection:
@@ -205,60 +184,10 @@ async def test_an_answer_that_makes_no_sense() -> None:
     assert await refusal(node, scram) == "malformed authentication response"
 
 
-class TokenEndpoint(BaseHTTPRequestHandler):
-    answer: tuple[int, bytes] = (200, b'{"access_token": "t1", "expires_in": 3600}')
-    asked: list[tuple[str | None, bytes]]
-    url: str
-    moved_to = ""
-
-    def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"] or 0))
-        self.asked.append((self.headers["Authorization"], body))
-        status, answer = self.answer
-        self.send_response(status)
-        if self.moved_to:
-            self.send_header("Location", self.moved_to)
-        self.end_headers()
-        self.wfile.write(answer)
-
-    do_GET = do_POST
-
-    def log_message(self, format: str, *args: object) -> None:
-        pass
-
-
 @pytest.fixture
 def endpoint() -> Iterator[type[TokenEndpoint]]:
     with another_endpoint() as running_one:
         yield running_one
-
-
-@contextmanager
-def another_endpoint(tls: ssl.SSLContext | None = None) -> Iterator[type[TokenEndpoint]]:
-    class Endpoint(TokenEndpoint):
-        pass
-
-    Endpoint.asked = []
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Endpoint)
-    if tls is not None:
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-    Endpoint.url = f"http{'' if tls is None else 's'}://127.0.0.1:{server.server_port}/token"
-    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
-    thread.start()
-    yield Endpoint
-    server.shutdown()
-    thread.join()
-    server.server_close()
-
-
-def oauth(url: str) -> str:
-    return f"""
-security.protocol=SASL_PLAINTEXT
-sasl.mechanism=OAUTHBEARER
-sasl.oauthbearer.token.endpoint.url={url}
-sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \\
-  clientId="me" clientSecret="passphrase" scope="kafka" extension_logicalCluster="lkc-1";
-"""
 
 
 @pytest.mark.parametrize("lifetime", [b"3600", b'"3599"'])

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import socket
-import ssl
 from pathlib import Path
 from typing import Any
 
@@ -21,20 +20,9 @@ from ktui.adapters.client.connections.transport import Transport
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.stub import METADATA, Stub, running, speaking
+from tests.adapters.client.connections.tls_stubs import AUTHORITY, CERTIFICATES, TRUST, server
 
-CERTIFICATES = Path(__file__).parents[3] / "support" / "certificates"
-AUTHORITY = CERTIFICATES / "authority.pem"
-TRUST = f"ssl.truststore.type=PEM\nssl.truststore.location={AUTHORITY}\n"
 IDENTITY = f"ssl.keystore.type=PEM\nssl.keystore.location={CERTIFICATES / 'client.pem'}\n"
-
-
-def server(certificate: str = "server.pem", *, wants_client: bool = False) -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(CERTIFICATES / certificate)
-    if wants_client:
-        context.verify_mode = ssl.CERT_REQUIRED
-        context.load_verify_locations(AUTHORITY)
-    return context
 
 
 def connector(properties: str) -> ConnectionOpener:

@@ -15,8 +15,8 @@ from ktui.adapters.client.connections.muting import throttle_s
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.common.errors import RequestError
+from tests.adapters.client.connections.pool_helpers import answering, ask, pool_of
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA
-from tests.adapters.client.connections.test_pool import answering, ask, pool_of
 
 
 @pytest.mark.parametrize("is_shared", [False, True])

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator
 from functools import partial
 
 import pytest
@@ -13,7 +12,7 @@ from ktui.adapters.authentication.certificate_validity import CertificateValidit
 from ktui.adapters.client.connections import backoff
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.addresses import Address
@@ -26,7 +25,8 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
 )
 from ktui.adapters.live.advice import with_advice
-from tests.adapters.client.connections.blocking.test_guard import until
+from tests.adapters.client.connections.blocking.guard_helpers import until
+from tests.adapters.client.connections.pool_helpers import answering, ask, asked_for, pool_of
 from tests.adapters.client.connections.stub import (
     CREATE_TOPICS,
     DESCRIBE_QUORUM,
@@ -42,34 +42,9 @@ FOR_EVER_S = 3600
 """A time-out: what ends although it waits so long waits for something else."""
 
 
-@contextlib.asynccontextmanager
-async def pool_of(*stubs: Stub, idle_s: float = 60) -> AsyncIterator[BrokerPool]:
-    async with running(*stubs):
-        pool = BrokerPool([stub.address for stub in stubs], idle_s=idle_s)
-        try:
-            yield pool
-        finally:
-            await pool.close()
-
-
-def answering(text: bytes = b"yes") -> Stub:
-    return Stub(answers={METADATA: text, CREATE_TOPICS: text})
-
-
-async def ask(link: Link, api_key: int = METADATA) -> bytes:
-    return await link.request(api_key, 5, b"?", is_flexible=False)
-
-
 async def quorum(pool: BrokerPool, stub: Stub, timeout_s: float = 5) -> bytes:
     link = pool.link(stub.address, Lane.FORWARD, timeout_s=timeout_s)
     return await link.request(DESCRIBE_QUORUM, 0, b"", is_flexible=True)
-
-
-async def asked_for(stub: Stub, api_key: int) -> None:
-    """Wait until the stub was asked this."""
-    async with asyncio.timeout(PATIENCE_S):
-        while not any(request.api_key == api_key for request in stub.asked):  # noqa: ASYNC110 - it has no events
-            await asyncio.sleep(0.001)
 
 
 async def test_a_link_to_an_address_and_to_a_broker() -> None:

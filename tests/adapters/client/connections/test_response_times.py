@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.response_times import Timing, record_timing, timed
-from tests.adapters.client.connections.test_pool import answering, ask, pool_of
+from tests.adapters.client.connections.pool_helpers import answering, ask, pool_of
 
 LATE_S = 0.05
 

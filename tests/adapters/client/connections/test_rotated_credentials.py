@@ -15,8 +15,7 @@ from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
 from ktui.adapters.authentication.security import KerberosLogin, Security, SecurityProtocol
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.errors import ConnectError, FailureKind
-from tests.adapters.client.connections.stub import Stub, running
-from tests.adapters.client.connections.test_connection_sasl import (
+from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     another_endpoint,
     oauth,
@@ -24,7 +23,8 @@ from tests.adapters.client.connections.test_connection_sasl import (
     stub,
     verdict,
 )
-from tests.adapters.client.connections.test_connection_tls import AUTHORITY, CERTIFICATES, server
+from tests.adapters.client.connections.stub import Stub, running
+from tests.adapters.client.connections.tls_stubs import AUTHORITY, CERTIFICATES, server
 from tests.support.patience import PATIENCE_S
 
 

@@ -4,48 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 
 import pytest
 
-from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections import timeouts
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.topic_settings import encode_request
-from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
-from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, Asked, Stub, running
-from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, HANDSHAKE, offers, verdict
-from tests.adapters.client.connections.test_pool import answering, ask, asked_for
-from tests.adapters.client.connections.test_refused_logins import login
+from tests.adapters.client.connections.authenticating_cluster import login
+from tests.adapters.client.connections.pool_helpers import answering, ask, asked_for
+from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE
+from tests.adapters.client.connections.slow_network import SHORT_S, behind, with_sasl
+from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, Asked, Stub
 from tests.adapters.client.requests.metadata.answers import answer
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
-
-SHORT_S = 0.4
-
-
-@asynccontextmanager
-async def behind(link: SlowLink, *stubs: Stub, security: Security = PLAINTEXT) -> AsyncIterator[BrokerPool]:
-    """Yield a pool that reaches the stubs through the link, as brokers 1, 2 and so on."""
-    async with running(*stubs):
-        with link:
-            addresses = parse_addresses(link.route(",".join(str(stub.address) for stub in stubs)), "brokers")
-            pool = BrokerPool(addresses, security, connect_timeout_s=PATIENCE_S)
-            pool.learn(dict(enumerate(addresses, 1)))
-            try:
-                yield pool
-            finally:
-                await pool.close()
-
-
-def with_sasl(lifetime_ms: int = 0) -> Stub:
-    accepted = verdict(lifetime_ms=lifetime_ms)
-    return Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: accepted, METADATA: b"yes"})
 
 
 async def read(pool: BrokerPool, lane: Lane = Lane.READ, timeout_s: float = SHORT_S) -> bytes:

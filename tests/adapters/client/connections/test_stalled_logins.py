@@ -9,11 +9,11 @@ import pytest
 from ktui.adapters.authentication import login_limiter
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep
+from tests.adapters.client.connections.authenticating_cluster import MINUTE, Cluster, login
+from tests.adapters.client.connections.pool_helpers import ask, asked_for
+from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, verdict
+from tests.adapters.client.connections.slow_network import SHORT_S, behind, with_sasl
 from tests.adapters.client.connections.stub import Stub
-from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, verdict
-from tests.adapters.client.connections.test_pool import ask, asked_for
-from tests.adapters.client.connections.test_refused_logins import MINUTE, Cluster, login
-from tests.adapters.client.connections.test_slow_networks import SHORT_S, behind, with_sasl
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
 

@@ -20,8 +20,8 @@ from ktui.adapters.groups.history.lag import (
     compute_history,
 )
 from ktui.adapters.groups.history.model import GroupLog
-from ktui.adapters.groups.model import PartitionOffset
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
+from tests.adapters.groups.history.lag_follower import Following
 
 NOW_MS = 1_700_000_000_000
 HOUR_MS = 3_600_000
@@ -54,15 +54,6 @@ class Ends:
                 self.asked += len(requested)
                 is_late = LATE_FROM_MS <= at_ms < LATE_TO_MS
                 self.found[at_ms] = {key: 1_000 if is_late and key[1] < 10 else 0 for key in requested}
-
-
-class Following:
-    def __init__(self, *_: object) -> None: ...
-
-    async def fetch(self, places: Iterable[PartitionOffset]) -> None: ...
-
-    def after(self, place: PartitionOffset) -> int:
-        return place.offset
 
 
 async def history(

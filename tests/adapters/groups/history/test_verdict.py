@@ -18,7 +18,7 @@ from ktui.adapters.groups.history.model import Generation, GroupLog
 from ktui.tui.cli.groups.history import history_lines
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
-from tests.adapters.groups.history.test_lag import Following
+from tests.adapters.groups.history.lag_follower import Following
 from tests.tui.made_up_groups import READER
 
 KEY = (TOPIC, 0)

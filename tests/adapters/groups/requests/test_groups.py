@@ -1,13 +1,11 @@
 from __future__ import annotations
 
 import random
-import struct
 from typing import Any
 
 import pytest
 from kio.index import load_response_schema
-from kio.schema.consumer_protocol_assignment.v3 import data as assignment_v3
-from kio.serial import entity_reader, entity_writer
+from kio.serial import entity_reader
 from kio.serial.errors import SerialError
 
 from ktui.adapters.client.connections.link import Link
@@ -20,6 +18,7 @@ from ktui.adapters.groups.requests.describe_groups import describe_groups, group
 from ktui.adapters.groups.requests.group_offsets import decode_offsets, fetch_offsets, fetch_share_offsets
 from ktui.adapters.groups.requests.list_groups import decode_groups, list_groups
 from tests.adapters.client.connections.scripted_link import response, scripted
+from tests.adapters.groups.requests.assignments import assignment
 
 LIST, DESCRIBE, OFFSETS, CONSUMER, SHARE, SHARE_OFFSETS, STREAMS, FIND = 16, 15, 9, 69, 77, 90, 89, 10
 
@@ -108,21 +107,6 @@ def test_broken_lists_are_refused_or_read_as_kio_reads_them(version: int) -> Non
         assert [(g.name, g.protocol) for g in result] == [
             (g.group_id, g.protocol_type) for g in oracle.groups
         ]
-
-
-def assignment(*topics: tuple[str, tuple[int, ...]]) -> bytes:
-    import io
-
-    stream = io.BytesIO()
-    made = assignment_v3.ConsumerProtocolAssignment(
-        assigned_partitions=tuple(
-            assignment_v3.TopicPartition(topic=topic, partitions=parts)  # type: ignore[arg-type]
-            for topic, parts in topics
-        ),
-        user_data=None,
-    )
-    entity_writer(assignment_v3.ConsumerProtocolAssignment)(stream, made)
-    return struct.pack(">h", 3) + stream.getvalue()
 
 
 def test_assignments_of_classic_members() -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from ktui.adapters.common.errors import ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
-from tests.adapters.rates.test_metrics_text import STRIMZI
+from tests.adapters.rates.sample_metrics import STRIMZI
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -2,15 +2,10 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import io
 import json
-import struct
 from collections.abc import Iterator
-from datetime import UTC, datetime
-from decimal import Decimal
 from pathlib import Path
 
-import fastavro
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2
 
@@ -20,22 +15,9 @@ from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding import decoder as decoder_module
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from tests.adapters.records.decoding.avro_samples import CONTENT, ORDER, avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.patience import PATIENCE_S
-
-ORDER = {
-    "type": "record", "name": "Order", "namespace": "shop",
-    "fields": [
-        {"name": "id", "type": "long"},
-        {"name": "customer", "type": ["null", "string"]},
-        {"name": "amount", "type": {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}},
-        {"name": "at", "type": {"type": "long", "logicalType": "timestamp-millis"}},
-        {"name": "raw", "type": "bytes"},
-    ],
-}  # fmt: skip
-CONTENT = {
-    "id": 7, "customer": "c42", "amount": Decimal("3.10"), "at": datetime(2026, 1, 2, tzinfo=UTC), "raw": b"\xff",
-}  # fmt: skip
 
 
 @pytest.fixture
@@ -59,16 +41,6 @@ class Reader:
             return first
         await asyncio.wait_for(self._changed.wait(), PATIENCE_S)
         return self.decoder.read(data, "orders", RecordPart.VALUE)
-
-
-def framed(number: int, payload: bytes) -> bytes:
-    return b"\0" + struct.pack(">I", number) + payload
-
-
-def avro(schema: object, content: object) -> bytes:
-    buffer = io.BytesIO()
-    fastavro.schemaless_writer(buffer, fastavro.parse_schema(schema), content)  # type: ignore[arg-type]
-    return buffer.getvalue()
 
 
 async def test_avro_with_logical_types(stub: StubRegistry) -> None:

@@ -20,9 +20,9 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.cli.records import tail_text
 from ktui.tui.cli.records.decoding import create_decoder
 from ktui.tui.exports.record_json import record_document, record_line
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
-from tests.adapters.records.matching.test_displayed_is_found import WRITERS, envelope
+from tests.adapters.records.matching.encoded_values import WRITERS, envelope
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
-from uuid import UUID
 
 import pytest
 
@@ -17,17 +16,10 @@ from ktui.adapters.records.decoding.registry_client import (
 )
 from ktui.adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
 from ktui.adapters.records.resend.loader import create_resend_draft
+from tests.adapters.records.decoding.avro_samples import framed
+from tests.adapters.records.decoding.registry_samples import GUID, WRITTEN
 from tests.adapters.records.decoding.stub_registry import GENERATIONS, Generation, StubRegistry
-from tests.adapters.records.decoding.test_decoder import framed
 from tests.support.records import record
-
-GUID = UUID("89791762-2336-4186-9674-299b90a802e2")
-PROTO = '\ufeff// Bestellung im Geschäft\nsyntax = "proto3";\nmessage Order { string shop = 1; }'
-WRITTEN = {
-    "AVRO": ({"type": "record", "name": "O", "fields": [{"name": "shop", "type": "string"}]}, b"\x04c2"),
-    "JSON": ({"type": "object"}, b'{"shop":"c2"}'),
-    "PROTOBUF": (PROTO, b"\x00\x0a\x02c2"),
-}
 
 
 async def read(stub: StubRegistry, data: bytes) -> DecodedText:

@@ -17,9 +17,9 @@ from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.decoding.writer_schema import WriterSchema, detect_writer_schema
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.record import Record, TimestampType
+from tests.adapters.records.decoding.avro_samples import avro, framed
+from tests.adapters.records.decoding.registry_samples import GUID, WRITTEN
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
-from tests.adapters.records.decoding.test_registry_client import GUID, WRITTEN
 
 IN_HEADER = b"\x01" + GUID.bytes
 

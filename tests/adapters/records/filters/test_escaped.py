@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.records.filters.parser import parse_filter
 from tests.adapters.records.reading.made_batches import Made, batch
-from tests.adapters.records.reading.test_scan import Wanted, job, scanned
+from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 
 PHP = r'{"t":"https:\/\/shop\/Z\u00fcrich"}'
 GSON = r'{"t":"a\u003db\u0026c \u003ci\u003e it\u0027s"}'

@@ -15,7 +15,7 @@ from ktui.adapters.records.filters.conditions import RecordContents
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.record import Record
-from tests.adapters.records.matching.test_displayed_is_found import envelope
+from tests.adapters.records.matching.encoded_values import envelope
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any
 
 import pytest
 
@@ -19,9 +18,10 @@ from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.reading.start import LiveTail
 from ktui.adapters.records.tail_spec import TailSpec
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
 from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.unconnected import Unconnected
 from tests.support.patience import PATIENCE_S
 
 ORDER = {
@@ -79,17 +79,6 @@ async def test_fields_are_read_by_the_schema_and_what_cannot_be_is_told(registry
 async def test_without_a_registry_only_plain_json_has_fields() -> None:
     run = TailContext(TailSpec("t", filter=parse_filter(WANTED, 0)), RecordBuffer(1 << 20, None))
     assert await given(run) == [9]
-
-
-class Unconnected:
-    """A cluster that is never asked."""
-
-    def __init__(self, target: ConnectionConfig) -> None:
-        self.target = target
-        self.pool: Any = self
-
-    def sibling(self) -> Any:
-        return self.pool
 
 
 async def test_records_that_are_kept_are_looked_through_once_the_schema_is_there(

@@ -27,10 +27,10 @@ from ktui.adapters.records.reading.undecodable import (
     KeyTextReader,
 )
 from ktui.adapters.records.tail_spec import TailSpec
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
 from tests.adapters.records.reading.made_batches import Made, batch
-from tests.adapters.records.reading.test_scan import job
+from tests.adapters.records.reading.scan_helpers import job
 
 
 @pytest.fixture(scope="module")

@@ -16,7 +16,7 @@ from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from tests.adapters.records.reading.test_fields_by_schema import Unconnected
+from tests.adapters.records.reading.unconnected import Unconnected
 from tests.support.patience import PATIENCE_S
 
 

@@ -17,10 +17,10 @@ from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.scan import scan
 from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
 from ktui.adapters.records.tail_spec import TailSpec
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
 from tests.adapters.records.reading.made_batches import Made, batch
-from tests.adapters.records.reading.test_scan import job
+from tests.adapters.records.reading.scan_helpers import job
 
 ORDER = {
     "type": "record",

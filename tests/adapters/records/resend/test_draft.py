@@ -5,20 +5,17 @@ from __future__ import annotations
 import io
 import json
 from collections.abc import Iterator
-from typing import Any
 
 import fastavro
 import pytest
 
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.registry_client import RegistryClient
-from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.adapters.records.resend.draft import EditResult, ResendDraft
 from ktui.adapters.records.resend.loader import create_resend_draft
 from ktui.adapters.records.resend.parts import MAX_EDITABLE_BYTES, EditFormat
+from tests.adapters.records.decoding.avro_samples import CONTENT, ORDER, avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import CONTENT, ORDER, avro, framed
+from tests.adapters.records.resend.draft_helpers import changed, opened
 from tests.support.records import record
 
 ODD_HEADERS = (("n", None), ("raw", b"\0\xff"), ("raw", b"0x00ff"), ("a=b\x1b", b"two\nlines"), ("", b""))
@@ -32,19 +29,6 @@ def stub() -> Iterator[StubRegistry]:
         registry.add(9, ORDER)
         registry.answers["/schemas/ids/9"]["ruleSet"] = {"domainRules": [{"name": "hide", "type": "ENCRYPT"}]}
         yield registry
-
-
-async def opened(stub: StubRegistry | None = None, **fields: Any) -> ResendDraft:
-    if stub is None:
-        return await create_resend_draft(record(**fields), Decoder(), None)
-    return await create_resend_draft(
-        record(**fields), Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 30)
-    )
-
-
-def changed(draft: ResendDraft, name: str, old: str, new: str) -> EditResult:
-    assert old in draft.texts[name]
-    return draft.apply_edits({name: draft.texts[name].replace(old, new)})
 
 
 @pytest.mark.parametrize(

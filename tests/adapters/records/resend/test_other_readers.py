@@ -14,9 +14,9 @@ from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import json_format
 from google.protobuf.source_context_pb2 import SourceContext
 
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
-from tests.adapters.records.resend.test_draft import changed, opened
+from tests.adapters.records.resend.draft_helpers import changed, opened
 
 AVRO = {"type": "record", "name": "Source", "fields": [{"name": "file_name", "type": "string"}]}
 JSON = {"type": "object", "properties": {"file_name": {"type": "string"}}, "required": ["file_name"]}

@@ -20,7 +20,6 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations import delete_topic
 from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
-from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, GuardError, WrongClusterError
 from ktui.tui.cli import options
@@ -33,6 +32,7 @@ from ktui.tui.cli.topics import changing
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
+from tests.tui.cli.changes.change_runner import executor_for, run
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 
 DOCUMENTED = {
@@ -50,11 +50,6 @@ CHANGING = sorted(
     }
 )
 """Every command that changes something. Each operation must document its commands, so none can be missed."""
-
-
-def executor_for(admin: FakeAdmin, target: ConnectionConfig, directory: Path) -> ChangeExecutor:
-    paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
-    return ChangeExecutor(admin, target, paths=paths, patience=WaitPolicy(0.02, 0.005))
 
 
 class StoppedError(Exception):
@@ -141,12 +136,6 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
     for name in ("changes.change_command", "topics.changing", "groups.deleting", "records.produce"):
         monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "run_command", run_command)
     return admin
-
-
-def run(line: str) -> object:
-    with pytest.raises(SystemExit) as exited:
-        command_line().main([*line.split(), "-b", "127.0.0.1:1"], standalone_mode=False)
-    return exited.value.code
 
 
 @pytest.mark.parametrize(

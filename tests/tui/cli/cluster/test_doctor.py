@@ -19,9 +19,9 @@ from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
 from ktui.tui.profiles.redaction import redact_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import closed_port
-from tests.tui.cli.cluster.test_status_all import status as run_with_config
-from tests.tui.cli.test_root import ktui
-from tests.tui.clusters.test_known import profile
+from tests.tui.cli.cluster.status_runner import status as run_with_config
+from tests.tui.cli.ktui_runner import ktui
+from tests.tui.clusters.known_clusters import profile
 
 
 def test_an_address_that_refuses_is_told_with_its_step_and_what_to_try() -> None:

@@ -19,18 +19,10 @@ from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.network.strangers import black_hole, closed_port
 from tests.support.patience import PROCESS_PATIENCE_S, patient
 from tests.support.programs.terminal import ktui
-from tests.tui.clusters.test_known import TYPED_PASSWORD, profile
+from tests.tui.cli.cluster.status_runner import status
+from tests.tui.clusters.known_clusters import TYPED_PASSWORD, profile
 
 NOTHING_OPTIONAL = dict.fromkeys(OPTIONAL, MISSING)
-
-
-def status(folder: Path, config: str, *words: str, **env: str) -> subprocess.CompletedProcess[str]:
-    (folder / "ktui").mkdir(exist_ok=True)
-    (folder / "ktui" / "config.toml").write_text(config)
-    environment = {**os.environ, "XDG_CONFIG_HOME": str(folder), **env}
-    return subprocess.run(
-        ktui(*words), env=environment, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
-    )
 
 
 def limited_status(

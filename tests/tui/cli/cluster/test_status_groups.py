@@ -11,7 +11,6 @@ from ktui.adapters.groups import lag
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cli.cluster.status_groups import check_groups
-from tests.adapters.changes.operations.test_groups import assignment
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import Asked, running
 from tests.adapters.groups.coordinators import (
@@ -24,6 +23,7 @@ from tests.adapters.groups.coordinators import (
     read,
     snapshot_of,
 )
+from tests.adapters.groups.requests.assignments import assignment
 
 NOW = 1_800_000_000.0
 MEMBER = {"member_id": "m", "client_id": "app", "client_host": "/h"}

@@ -25,7 +25,7 @@ from ktui.tui.cli.groups.changing import build_resets, export_offsets, has_reset
 from ktui.tui.cli.printing import print_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import LittleGroups, with_groups
-from tests.adapters.changes.operations.test_groups import MEMBER
+from tests.adapters.changes.operations.group_stage import MEMBER
 
 NOWHERE = {
     "to_earliest": False, "to_latest": False, "to_offset": None, "to_time": None, "shift_by": None,

@@ -10,7 +10,7 @@ from ktui.adapters import recordings
 from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
 from ktui.tui.cli.recordings.replay import LEAD_S, seek_before_first_problem
-from tests.tui.views.test_replay import replay
+from tests.tui.views.replay_console import replay
 
 DEMO = Path(recordings.__file__).with_name("demo.ktui")
 

@@ -18,7 +18,7 @@ from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, incident
-from tests.tui.cli.test_root import ktui
+from tests.tui.cli.ktui_runner import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
 

@@ -14,8 +14,8 @@ from ktui.adapters.recordings.writer import RecordingFile
 from ktui.tui.cli.recordings.record import _start_message
 from tests.adapters.cluster.clusters import broker
 from tests.adapters.recordings.studio import Studio
-from tests.tui.cli.test_output_lost import shell
-from tests.tui.cli.test_root import ktui
+from tests.tui.cli.ktui_runner import ktui
+from tests.tui.cli.shell_runner import shell
 
 
 @pytest.fixture(scope="module")

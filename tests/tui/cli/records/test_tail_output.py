@@ -13,8 +13,8 @@ from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.records import tail_runner
 from ktui.tui.cli.records.decoding import create_decoder
 from ktui.tui.exports.record_json import record_line
+from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import avro, framed
 from tests.tui.scripted_tail import record
 
 

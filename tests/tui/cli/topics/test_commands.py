@@ -6,111 +6,37 @@ import os
 import shlex
 import subprocess
 import sys
-from collections import defaultdict
-from collections.abc import AsyncIterator, Mapping
-from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from collections.abc import Mapping
 from pathlib import Path
 from unittest.mock import AsyncMock
 
 import click
 import pytest
 
-from ktui.adapters._topic_users import quick
 from ktui.adapters._topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
-from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
-from ktui.adapters.cluster.partitions import Partition, build_table
-from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui.adapters.cluster.model import Mode, ReadFailure
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError, RequestError
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.changes.change_command import parse_field_values
-from ktui.tui.cli.topics import changing as topic_changing
 from ktui.tui.cli.topics import reading as topic_reading
 from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.patience import PROCESS_PATIENCE_S
+from tests.tui.cli.topics.topic_stage import ID, Stage, stage
+
+__all__ = ["stage"]
 
 ROOT = Path(__file__).resolve().parents[4]
-ID = bytes(range(16))
-
-
-def rows(*isrs: tuple[int, ...], leaderless: tuple[int, ...] = ()) -> bytes:
-    return build_table(
-        Partition(index, -1 if index in leaderless else 1, 4, (1, 2, 3), isr, (), -1)
-        for index, isr in enumerate(isrs)
-    )
-
-
-FULL = (1, 2, 3)
-TOPICS = (
-    Topic("orders", ID, False, rows(FULL, FULL), TopicSettings(min_isr=2)),
-    Topic("short", None, False, rows(FULL, (1,), (1, 2), (3,), leaderless=(3,)), TopicSettings(min_isr=2)),
-    Topic("__consumer_offsets", None, True, rows((1, 2)), TopicSettings(min_isr=1)),
-)
-SNAPSHOT = ClusterSnapshot(
-    cluster_id="cluster-a",
-    mode=Mode.KRAFT,
-    topics=TopicMap.of(TOPICS),
-    is_loaded=True,
-    sizes=DiskSizes(by_topic={"orders": 5000}),
-    faults=(ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", 1.5),),
-)
-
-
-@dataclass
-class FakeCluster:
-    operator: ChangeExecutor
-    pool: object = None
-    snapshots: int = 0
-
-    async def snapshot(self) -> ClusterSnapshot:
-        self.snapshots += 1
-        return SNAPSHOT
-
-    async def _preliminary_snapshot(self, complete: object) -> None:
-        """The cluster is not distant."""
-
-    async def topic_names(self) -> list[str]:
-        return [topic.name for topic in TOPICS]
-
-    async def wait_until_reachable(self) -> None:
-        """A broker has answered."""
-
-
-@dataclass
-class Stage:
-    admin: FakeAdmin = field(default_factory=FakeAdmin)
-    target: ConnectionConfig = field(default_factory=ConnectionConfig)
-    users: dict[str, TopicUsers] = field(default_factory=lambda: defaultdict(TopicUsers))
-
-
-@pytest.fixture
-def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
-    made = Stage()
-
-    @asynccontextmanager
-    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[FakeCluster]:
-        paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-        patience = WaitPolicy(0.05, 0.005)
-        yield FakeCluster(
-            ChangeExecutor(made.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT)
-        )
-
-    for module in (run_change, topic_changing, topic_reading):
-        monkeypatch.setattr(module, "open_cluster", open_cluster)
-    monkeypatch.setattr(quick, "find_topic_users", AsyncMock(return_value=made.users))
-    return made
 
 
 async def test_list_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:

@@ -6,8 +6,8 @@ import pytest
 
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.record import Record
+from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import framed
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give, tail_of
 

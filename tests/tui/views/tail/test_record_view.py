@@ -13,8 +13,8 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.tui.views.tail.export import export_records
 from ktui.tui.views.tail.record_view import MAX_COPY_LENGTH
+from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.decoding.test_decoder import framed
 from tests.tui.builders import NOW
 from tests.tui.scripted_tail import AT_MS, EVIDENCE, Tails, record, take_over
 from tests.tui.views.tailing import give, open_record, screen_of, tail_of

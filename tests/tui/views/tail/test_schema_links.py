@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.adapters.records.decoding.test_decoder import framed
+from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.schemas.living_registry import LivingRegistry
 from tests.tui.builders import small
 from tests.tui.harness import console

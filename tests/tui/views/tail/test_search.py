@@ -11,7 +11,7 @@ from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_snapshot import TailState
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Since
 from ktui.tui.views.tail.trace_form import LOOKBACK_MS, trace_filters
-from tests.tui.lists.test_search_messages import LONG, topic
+from tests.tui.lists.sample_topics import LONG, topic
 from tests.tui.scripted_tail import AT_MS, Tails, record
 from tests.tui.views.tailing import give, tail_of
 

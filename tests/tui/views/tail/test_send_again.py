@@ -17,7 +17,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.tui.dialogs.records import produce_form
 from ktui.tui.views.resend import form
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.test_key_placement import KEYS, fill, java
+from tests.adapters.changes.keyed_records import KEYS, fill, java
 from tests.tui.made_up_groups import view
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give, tail_of

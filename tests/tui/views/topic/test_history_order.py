@@ -5,24 +5,15 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.events import describe_entry, summarize_event_group
 from ktui.tui.views.events.rows import EventGroupFilter
 from ktui.tui.views.topic import history_rows
-from ktui.tui.views.topic.history_rows import HistorySearch, describe_entry_cause
+from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import POLL, ScriptedCluster
-from tests.adapters.timeline.test_details import one
-
-
-def history(timeline: TimelineSnapshot, topic: str) -> list[tuple[TimelineEntry, str]]:
-    """Return the rows of the history tab: each entry with its cause."""
-    found = run_steps_sync(HistorySearch(topic, NameFilter()).find(timeline))
-    return [
-        (story.entry(number), describe_entry_cause(story, story.entry(number))) for story, number in found
-    ]
+from tests.tui.views.topic.sample_history import history
 
 
 def overlapping_outages() -> TimelineSnapshot:

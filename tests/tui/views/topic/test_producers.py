@@ -9,23 +9,15 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
-from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers
+from ktui.adapters.polling.topic_producers import TopicProducers
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from ktui.tui.actions.page_stack import Location, ScreenName
-from tests.tui.builders import NOW, small
+from tests.tui.builders import small
 from tests.tui.harness import Console, console
-
-AT_MS = round(NOW * 1000)
-WRITER = TopicProducer(
-    7,
-    {1: ActiveProducer(7, 2, 0, AT_MS, 1_234), 4: ActiveProducer(7, 2, 0, AT_MS, None)},
-    Transaction("payer", 7, 2, "Ongoing", 60.0, NOW - 90),
-    {1: TransactionVerdict(TransactionStatus.LIVE)},
-)
+from tests.tui.views.topic.sample_producers import AT_MS, WRITER
 
 
 def answer(monkeypatch: pytest.MonkeyPatch, result: TopicProducers | AdapterError) -> None:

@@ -1,9 +1,8 @@
 from __future__ import annotations
 
-from types import SimpleNamespace
 from typing import Any
 
-from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.text import setting_rows as configuration
@@ -12,6 +11,7 @@ from ktui.tui.views.topic.partition_rows import COLUMNS, TopicPartitionRows
 from ktui.tui.views.topic.summary import summary_lines, title
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import kraft, partition, small, topic
+from tests.tui.views.topic.summary_values import value
 
 SHORT = topic("orders", [partition(0, [1, 2, 3], [1, 2]), partition(1, [1, 2, 3], [], leader=-1)])
 
@@ -88,11 +88,6 @@ def test_partitions_with_offsets_once_they_are_known() -> None:
         "-",
     )
     assert [plain(cell) for cell in rows.row(1).cells][-3:] == ["?", "?", "3"]
-
-
-def value(name: str, text: str | None, source: ConfigSource, *, secret: bool = False) -> ConfigValue:
-    made: Any = SimpleNamespace(name=name, value=text, source=source, is_sensitive=secret)
-    return made
 
 
 def test_configuration_overrides_first_and_secrets_hidden() -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
-from tests.adapters.client.connections.blocking.test_guard import CLUSTER_ID, until
+from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID, until
 from tests.adapters.client.connections.blocking.zookeeper_brokers import stub_cluster
 from tests.support.patience import PROCESS_PATIENCE_S
 

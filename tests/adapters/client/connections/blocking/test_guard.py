@@ -6,7 +6,7 @@ import asyncio
 import errno
 import os
 import sys
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
@@ -28,10 +28,10 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     RequestWithheldError,
 )
+from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID, until
 from tests.adapters.client.connections.blocking.zookeeper_brokers import StubCluster, stub_cluster, text
 from tests.support.patience import PROCESS_PATIENCE_S
 
-CLUSTER_ID = "stub-cluster"
 OTHER_PROCESS = """
 import asyncio, sys
 from ktui.adapters.common.addresses import Address
@@ -72,12 +72,6 @@ def link_to(pool: BrokerPool, broker: int = 1, lane: Lane = Lane.BULK) -> Link:
 
 async def describe(link: Link) -> None:
     await fetch_topic_settings(link, ["orders"], [])
-
-
-async def until(condition: Callable[[], object]) -> None:
-    async with asyncio.timeout(PROCESS_PATIENCE_S):
-        while not condition():  # noqa: ASYNC110 - the stubs have no event for it
-            await asyncio.sleep(0.005)
 
 
 async def give_up_on(cluster: StubCluster, link: Link) -> None:

@@ -13,7 +13,8 @@ from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.answers import answer, read_by_kio
-from tests.adapters.client.requests.metadata.test_decoder import expected_rows, random_topics
+from tests.adapters.client.requests.metadata.mutations import mutated
+from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
 
 ANSWERS = 6
 MUTATIONS = 60
@@ -31,26 +32,6 @@ def by_kio(version: int, data: bytes) -> Any:
         return read_by_kio(version, data)
     except Exception:  # noqa: BLE001 - whatever kio raises, it does not take the bytes for an answer
         return None
-
-
-def mutated(rng: random.Random, data: bytes) -> bytes:
-    parts = bytearray(data)
-    for _ in range(rng.choice((1, 1, 1, 2, 5))):
-        parts = parts or bytearray(1)
-        at = rng.randrange(len(parts))
-        kind = rng.random()
-        if kind < 0.5:
-            parts[at] = rng.choice((0, 1, 2, 4, 0x7F, 0x80, 0xFF, rng.randrange(256)))
-        elif kind < 0.65:
-            del parts[at : at + rng.randint(1, 8)]
-        elif kind < 0.8:
-            parts[at:at] = rng.randbytes(rng.randint(1, 8))
-        elif kind < 0.9:
-            del parts[at:]
-        else:
-            other = rng.randrange(len(parts))
-            parts[at : at + 4] = parts[other : other + 4]
-    return bytes(parts)
 
 
 @pytest.mark.thorough_except("4", "12")

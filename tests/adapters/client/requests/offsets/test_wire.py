@@ -15,7 +15,7 @@ from ktui.adapters.client.requests.offsets.template import RepeatedResponses
 from ktui.adapters.client.requests.offsets.wire import encode, offsets_format, version_for
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from ktui.adapters.common.steps import run_steps_sync
-from tests.adapters.client.requests.metadata.test_fuzz import mutated
+from tests.adapters.client.requests.metadata.mutations import mutated
 from tests.adapters.client.requests.offsets.answers import (
     LIST_OFFSETS,
     VERSIONS,

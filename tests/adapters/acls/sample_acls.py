@@ -1,0 +1,15 @@
+"""Builds ACLs for tests."""
+
+from __future__ import annotations
+
+from ktui.adapters.acls.model import AclEntry, AclPatternType, Permission, ResourceKind
+
+ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
+
+
+def rule(operation: str, **changes: str) -> AclEntry:
+    values = {
+        "principal": ALICE, "kind": ResourceKind.TOPIC, "name": "orders", "pattern": AclPatternType.LITERAL,
+        "operation": operation, "permission": Permission.ALLOW, **changes,
+    }  # fmt: skip
+    return AclEntry(**values)

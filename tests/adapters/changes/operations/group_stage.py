@@ -1,0 +1,54 @@
+"""A fake cluster with consumer groups to change."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import (
+    RequestError,
+)
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_groups import LittleGroups, with_groups
+from tests.adapters.groups.requests.assignments import assignment
+
+MEMBER = {
+    "member_id": "m", "client_id": "app", "client_host": "/h", "member_assignment": assignment(("orders", (0,))),
+}  # fmt: skip
+
+
+class Stage:
+    def __init__(self, folder: Path) -> None:
+        self.admin = FakeAdmin()
+        self.groups: LittleGroups = with_groups(self.admin)
+        self.paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+        self.operator = ChangeExecutor(
+            self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(0.02, 0.005)
+        )
+
+    @property
+    def offsets(self) -> dict[tuple[str, int], int]:
+        return self.groups.offsets["billing"]
+
+    async def plan(self, change: Change) -> ChangePlan:
+        return await self.operator.plan(change)
+
+    async def do(self, change: Change) -> ChangeOutcome:
+        plan = await self.plan(change)
+        return await self.operator.apply(plan, typed=plan.confirmation.expected)
+
+    async def refused(self, change: Change) -> str:
+        with pytest.raises(RequestError) as caught:
+            await self.do(change)
+        return str(caught.value)
+
+
+@pytest.fixture
+def stage(tmp_path: Path) -> Stage:
+    return Stage(tmp_path)

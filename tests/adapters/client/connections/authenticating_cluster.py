@@ -1,0 +1,83 @@
+"""A stub cluster that requires authentication."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AuthenticationError
+from tests.adapters.client.connections.sasl_stubs import (
+    AUTHENTICATE,
+    HANDSHAKE,
+    PLAIN,
+    offers,
+    verdict,
+)
+from tests.adapters.client.connections.stub import Asked, Stub, running
+
+MINUTE, HOUR, DAY = 60, 3_600, 86_400
+
+
+class Cluster:
+    """Brokers that look a password up in one place, and somebody who wants to be connected to all of them."""
+
+    def __init__(self, password: str, brokers: int) -> None:
+        self.password = password
+        self.refused: list[int] = []
+        """By which brokers."""
+        self.unaware: set[int] = set()
+        """Brokers that do not know the user."""
+        self.nodes = [self._node(number) for number in range(brokers)]
+        self.now = 0.0
+        self.pool: BrokerPool
+
+    def _node(self, number: int) -> Stub:
+        def judge(request: Asked) -> bytes:
+            if request.tail.endswith(f"\0{self.password}".encode()) and number not in self.unaware:
+                return verdict()
+            self.refused.append(number)
+            return verdict(58, "no such user or password")
+
+        return Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: judge})
+
+    @asynccontextmanager
+    async def reached_by(self, security: Security) -> AsyncIterator[None]:
+        async with running(*self.nodes):
+            opener = ConnectionOpener(security, clock=lambda: self.now)
+            self.pool = BrokerPool([node.address for node in self.nodes], connector=opener)
+            try:
+                yield
+            finally:
+                await self.pool.close()
+
+    async def want(self, lane: Lane = Lane.READ) -> list[bool]:
+        """To each broker, at once and without patience: which are connected."""
+        links = [self.pool.link(node.address, lane, timeout_s=5, is_urgent=True) for node in self.nodes]
+        answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
+        assert all(
+            isinstance(each, AuthenticationError) for each in answers if isinstance(each, BaseException)
+        )
+        return [not isinstance(each, BaseException) for each in answers]
+
+    async def wait(self, seconds: float, step_s: float = 5) -> None:
+        """All want to be connected again and again meanwhile."""
+        until = self.now + seconds
+        while self.now < until:
+            self.now += step_s
+            await self.want()
+
+    async def cut(self) -> None:
+        for node in self.nodes:
+            node.cut()
+            while self.pool.endpoint(node.address).is_connected:  # noqa: ASYNC110 - until it is noticed
+                await asyncio.sleep(0)
+
+
+def login(password: str) -> Security:
+    return parse_security(PLAIN.replace("s3cret", password), "client.properties")

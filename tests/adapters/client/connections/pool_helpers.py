@@ -1,0 +1,42 @@
+"""Builds connection pools over stub brokers."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator
+
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from tests.adapters.client.connections.stub import (
+    CREATE_TOPICS,
+    METADATA,
+    Stub,
+    running,
+)
+from tests.support.patience import PATIENCE_S
+
+
+@contextlib.asynccontextmanager
+async def pool_of(*stubs: Stub, idle_s: float = 60) -> AsyncIterator[BrokerPool]:
+    async with running(*stubs):
+        pool = BrokerPool([stub.address for stub in stubs], idle_s=idle_s)
+        try:
+            yield pool
+        finally:
+            await pool.close()
+
+
+def answering(text: bytes = b"yes") -> Stub:
+    return Stub(answers={METADATA: text, CREATE_TOPICS: text})
+
+
+async def ask(link: Link, api_key: int = METADATA) -> bytes:
+    return await link.request(api_key, 5, b"?", is_flexible=False)
+
+
+async def asked_for(stub: Stub, api_key: int) -> None:
+    """Wait until the stub was asked this."""
+    async with asyncio.timeout(PATIENCE_S):
+        while not any(request.api_key == api_key for request in stub.asked):  # noqa: ASYNC110 - it has no events
+            await asyncio.sleep(0.001)

@@ -1,0 +1,10 @@
+"""Builds readers over a fake cluster."""
+
+from __future__ import annotations
+
+from ktui.adapters.client.reader import PartitionReader
+from tests.support.clusters.log_cluster import LogCluster
+
+
+def reader_of(cluster: LogCluster, *, read_committed: bool = True) -> PartitionReader:
+    return PartitionReader(cluster.client, cluster.topic("t"), read_committed=read_committed)

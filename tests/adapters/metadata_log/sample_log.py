@@ -1,0 +1,13 @@
+"""Builds a small metadata log."""
+
+from __future__ import annotations
+
+from tests.adapters.metadata_log.plain_log import batch_of
+from tests.adapters.metadata_log.quorum import Quorum
+from tests.adapters.metadata_log.record_builders import partition, topic
+
+
+def a_log() -> Quorum:
+    quorum = Quorum()
+    quorum.append(batch_of([topic(), partition(0), partition(1)], 0), 3)
+    return quorum

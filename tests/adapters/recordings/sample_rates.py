@@ -1,0 +1,40 @@
+"""Builds a rates snapshot with every field set."""
+
+from __future__ import annotations
+
+from array import array
+from typing import Any
+
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
+
+
+def bits(values: array[float]) -> bytes:
+    return values.tobytes()
+
+
+def of_picture(snapshot: SeriesSnapshot[Any]) -> Any:
+    tiers = [[(f.at, f.clock, bits(f.values)) for f in tier] for tier in snapshot.tiers]
+    return dict(snapshot.slots), tiers, bits(snapshot.shown)
+
+
+def everything(view: RatesSnapshot) -> dict[str, Any]:
+    return {
+        "heads": (
+            view.at,
+            view.clock,
+            view.own,
+            view.active_period_s,
+            view.shortened,
+            view.began,
+            view.stopped,
+        ),
+        "topics": of_picture(view.topics),
+        "totals": of_picture(view.totals),
+        "partitions": {
+            name: [(f.at, f.clock, bits(f.values)) for f in frames]
+            for name, frames in view.partitions.items()
+        },
+        "books": (dict(view.quiet), dict(view.record_sizes), dict(view.total_record_sizes)),
+        "exact": dict(view.exact),
+    }

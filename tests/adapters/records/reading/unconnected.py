@@ -1,0 +1,18 @@
+"""A stand-in for scans that need no connection."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+
+
+class Unconnected:
+    """A cluster that is never asked."""
+
+    def __init__(self, target: ConnectionConfig) -> None:
+        self.target = target
+        self.pool: Any = self
+
+    def sibling(self) -> Any:
+        return self.pool

@@ -1,0 +1,21 @@
+"""Builds snapshots and runs safe-to-stop checks."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.restarts.stop_check import StopCheck
+from tests.adapters.client.requests.metadata.answers import topic
+from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.tui.builders import kraft
+from tests.tui.builders import topic as known_topic
+
+WELL = (topic("orders", 2),)
+
+
+def snapshot() -> ClusterSnapshot:
+    return kraft([known_topic("orders", 2, id=WELL[0].id.bytes if WELL[0].id else None)])
+
+
+def check(brokers: LivingBrokers, *nodes: int, known: ClusterSnapshot | None = None) -> StopCheck:
+    held = snapshot() if known is None else known
+    return StopCheck(brokers.pool, lambda: held, nodes or None, timeout_s=5)

@@ -1,0 +1,16 @@
+"""Limits the incident store's memory in tests."""
+
+from __future__ import annotations
+
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.timeline.timeline import Timeline
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster
+
+LIMIT = 60_000
+
+
+def small_memory() -> ScriptedCluster:
+    scripted = ScriptedCluster()
+    scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now, limit_bytes=LIMIT))
+    scripted.reducer.timeline.listen(scripted._hear)
+    return scripted

@@ -1,0 +1,59 @@
+"""A local HTTP server for tests."""
+
+from __future__ import annotations
+
+import ssl
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+from ktui.adapters.common.web_address import WebAddress, parse_web_address
+
+
+class Lasting(BaseHTTPRequestHandler):
+    """Leaves connections open, as most servers do; `/…` of `answers` is what it says."""
+
+    protocol_version = "HTTP/1.1"
+    answers: Any
+
+    def do_GET(self) -> None:
+        body = self.server.answers.get(self.path)  # type: ignore[attr-defined]
+        self.send_response(404 if body is None else 200)
+        self.send_header("Content-Length", str(len(body or b"no")))
+        self.end_headers()
+        self.wfile.write(body or b"no")
+
+    def log_message(self, format: str, *arguments: object) -> None:
+        """Nothing is printed."""
+
+
+class Server(ThreadingHTTPServer):
+    daemon_threads = True
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Lasting)
+        self.answers: dict[str, bytes] = {"/a": b"[1]"}
+        self.connections: list[Any] = []
+
+    def process_request(self, request: Any, client_address: Any) -> None:
+        self.connections.append(request)
+        super().process_request(request, client_address)
+
+    @property
+    def address(self) -> WebAddress:
+        return parse_web_address(f"http://127.0.0.1:{self.server_port}", "")
+
+
+@contextmanager
+def serving(tls: ssl.SSLContext | None = None) -> Iterator[Server]:
+    server = Server()
+    if tls is not None:
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+    threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+    try:
+        yield server
+    finally:
+        server.shutdown()
+        server.server_close()

@@ -1,0 +1,15 @@
+"""Types into the console's command bar."""
+
+from __future__ import annotations
+
+from tests.support.programs.terminal import Terminal
+
+
+def into_bar(terminal: Terminal, key: str, text: str) -> None:
+    """Open the filter or the command bar, and enter a text."""
+    terminal.press(key)
+    terminal.wait_for(lambda lines: lines[-2].startswith(key), 5)
+    terminal.type(text)
+    terminal.wait_for(lambda lines: lines[-2].startswith(key + text), 5)
+    terminal.press("enter")
+    terminal.wait_gone(lambda lines: lines[-2].startswith(key), 5)

@@ -1,0 +1,107 @@
+"""Consumer groups that each have a different problem."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import Final
+
+from confluent_kafka import Producer, TopicPartition
+from confluent_kafka.admin import AdminClient
+
+from tests.support.clients.independent import wait_until
+from tests.support.clients.readers import KINDS, Habit, Kind
+from tests.support.clients.sick_groups import SickGroups
+from tests.support.patience import SERVER_PATIENCE_S
+
+READER: Final = KINDS[1]
+HOUR_S: Final = 3_600.0
+
+
+@dataclass(frozen=True)
+class Ill:
+    """What is to be told of a group: the first key is the cause of the others."""
+
+    rows: tuple[str, ...]
+    """As `red group-stuck:NAME`."""
+    since: float
+    heal: Callable[[], None]
+    effect: Mapping[str, float] = field(default_factory=dict)
+    """At least so much."""
+
+
+class GroupsIll:
+    """Makes them; each gives how it is healed."""
+
+    def __init__(self, groups: SickGroups) -> None:
+        self._groups = groups
+        self._admin = AdminClient({"bootstrap.servers": groups.servers, "log_level": 0})
+
+    def stuck(self, kind: Kind = READER) -> Ill:
+        """At a record that is in the way."""
+        name, heal = self._stands_at(kind, 7)
+        return Ill((f"red group-stuck:{name}",), time.time(), heal, {"records": 13})
+
+    def losing(self) -> Ill:
+        """Retention overtakes it while it stands still."""
+        name, heal = self._stands_at(READER, 7)
+        since = time.time()
+        for done in self._admin.delete_records([TopicPartition(name, 1, 12)]).values():
+            done.result(SERVER_PATIENCE_S)
+        return Ill((f"red group-stuck:{name}", f"red group-losing-records:{name}"), since, heal)
+
+    def _stands_at(self, kind: Kind, offset: int) -> tuple[str, Callable[[], None]]:
+        groups = self._groups
+        name = groups.topic(2)
+        groups.fill(name, {0: 20, 1: 20})
+        leave = groups.join(kind, name, Habit(stuck_at=(1, offset)))
+        wait_until(
+            lambda: groups.committed(name, 1) == offset, SERVER_PATIENCE_S, f"{name} stands at the record"
+        )
+        return name, lambda: self._replace(leave, name)
+
+    def _replace(self, leave: Callable[[], None], name: str) -> None:
+        leave()
+        self._groups.join(READER, name)
+
+    def behind(self) -> Ill:
+        """It reads all the time, and more is written."""
+        groups, late_s = self._groups, 1_200.0
+        name, since = groups.topic(), time.time() - late_s
+        self._write(name, 2_000, since)
+        groups.write(name, {0: 30})
+        leave = groups.join(READER, name, Habit(pause_s=0.2))
+        groups.wait_for(name, 1)
+
+        def heal() -> None:
+            groups.write_no_more(name)
+            self._replace(leave, name)
+
+        return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": late_s})
+
+    def creeps(self) -> Ill:
+        """It is an hour behind, and its lag gets less so slowly that it needs hours."""
+        groups = self._groups
+        name, since = groups.topic(), time.time() - HOUR_S
+        self._write(name, 20_000, since)
+        leave = groups.join(READER, name, Habit(pause_s=1.0))
+        groups.wait_for(name, 1)
+
+        def heal() -> None:
+            leave()
+            groups.join(READER, name, Habit(batch_s=1.0))
+
+        return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": HOUR_S})
+
+    def waits(self) -> Ill:
+        """For the end of a transaction whose producer is gone."""
+        groups = self._groups
+        name = groups.open_transaction(KINDS[0]).group
+        return Ill((f"amber open-transaction:{name}",), time.time(), groups.end_transactions)
+
+    def _write(self, topic: str, count: int, at: float) -> None:
+        producer = Producer({"bootstrap.servers": self._groups.servers, "log_level": 0})
+        for _ in range(count):
+            producer.produce(topic, b"v", partition=0, timestamp=round(1_000 * at))
+        assert producer.flush(SERVER_PATIENCE_S) == 0

@@ -1,0 +1,33 @@
+"""Runs ktui as a subprocess."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.sandbox.cluster import Sandbox
+
+ROOT: Final = Path(__file__).resolve().parents[2]
+
+
+def tail(cluster: Sandbox, *words: str) -> list[str]:
+    return [sys.executable, "-m", "ktui", "tail", "-b", cluster.bootstrap_servers, *words]
+
+
+def environment() -> dict[str, str]:
+    return {**os.environ, "PYTHONPATH": str(ROOT / "src")}
+
+
+def run(cluster: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        tail(cluster, *words), env=environment(), capture_output=True, text=True, timeout=120, check=False
+    )
+
+
+def begin(cluster: Sandbox, *words: str) -> subprocess.Popen[str]:
+    return subprocess.Popen(
+        tail(cluster, *words), env=environment(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+    )

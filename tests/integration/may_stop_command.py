@@ -1,0 +1,32 @@
+"""Runs `ktui broker may-stop` and reads its verdict."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any, Final
+
+from tests.integration.real import Real
+
+PATIENT: Final = {
+    "replica.lag.time.max.ms": "30000",
+    "broker.session.timeout.ms": "9000",
+    "initial.broker.registration.timeout.ms": "120000",
+    "controller.quorum.fetch.timeout.ms": "5000",
+    "controller.quorum.election.timeout.ms": "2000",
+    "controller.quorum.request.timeout.ms": "4000",
+}
+"""With the short times of a sandbox, a busy machine loses copies, brokers and elections that nobody touched."""
+
+
+def told(real: Real, *words: str) -> Mapping[int, Any]:
+    """What is said of each node."""
+    ran = real.ktui("broker", "may-stop", "--json", *words)
+    assert ran.stdout, ran.stderr
+    return {node["id"]: node for node in json.loads(ran.stdout)["nodes"]}
+
+
+def named(node: Mapping[str, Any], *kinds: str) -> frozenset[str]:
+    """Partitions to which this would happen, whether one could wait for better times or not."""
+    reasons = [reason for reason in (*node["blocks"], *node["warnings"]) if reason["kind"] in kinds]
+    return frozenset(name for reason in reasons for name in reason["partitions"] if not name.startswith("__"))

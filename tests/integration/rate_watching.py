@@ -1,0 +1,40 @@
+"""Watches the throughput of a real cluster."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Sequence
+
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.sandbox.cluster import Sandbox
+from tests.support.clients.independent import wait_until
+from tests.support.live import Live, target
+
+
+class Watched(Live):
+    """Also keeps every view of the rates."""
+
+    def views(self, seconds: float) -> list[RatesSnapshot]:
+        """Those of the next seconds."""
+        return list(self.each(seconds))
+
+    def each(self, seconds: float) -> Iterator[RatesSnapshot]:
+        """The same, one by one as they come."""
+        until, last = time.monotonic() + seconds, None
+        while time.monotonic() < until:
+            if self.rates is not last:
+                last = self.rates
+                yield last
+            time.sleep(0.02)
+
+    def sparks(self, name: str, seconds: float) -> list[float]:
+        """The values of the next seconds, read as each view comes: the history of a topic that goes is wiped."""
+        return [value for view in self.each(seconds) for value in view.spark(name, 300) if value is not None]
+
+    def wait_for_rates(self, names: Sequence[str]) -> None:
+        self.feed.look_at(names)
+        wait_until(lambda: all(self.rates.per_s(name) is not None for name in names), 20, "all rates known")
+
+
+def watch(cluster: Sandbox) -> Watched:
+    return Watched(target(cluster.bootstrap_servers, zookeeper=cluster.zookeeper))

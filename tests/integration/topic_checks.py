@@ -1,0 +1,18 @@
+"""Checks topics on a real cluster."""
+
+from __future__ import annotations
+
+from confluent_kafka import KafkaError, KafkaException
+
+from tests.support.clients.independent import Librdkafka
+
+
+def is_taken(client: Librdkafka, name: str, partitions: int) -> bool:
+    """Create it; False while a topic of that name is still being deleted (ZooKeeper mode)."""
+    try:
+        client.create(name, partitions)
+    except KafkaException as error:
+        if error.args[0].code() != KafkaError.TOPIC_ALREADY_EXISTS:
+            raise
+        return False
+    return True

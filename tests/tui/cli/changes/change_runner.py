@@ -1,0 +1,24 @@
+"""Runs change commands against a fake cluster."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.root import command_line
+from tests.adapters.changes.fake_admin import FakeAdmin
+
+
+def executor_for(admin: FakeAdmin, target: ConnectionConfig, directory: Path) -> ChangeExecutor:
+    paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
+    return ChangeExecutor(admin, target, paths=paths, patience=WaitPolicy(0.02, 0.005))
+
+
+def run(line: str) -> object:
+    with pytest.raises(SystemExit) as exited:
+        command_line().main([*line.split(), "-b", "127.0.0.1:1"], standalone_mode=False)
+    return exited.value.code

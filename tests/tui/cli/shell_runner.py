@@ -1,0 +1,16 @@
+"""Runs ktui from a shell."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+from tests.support.patience import PROCESS_PATIENCE_S
+
+
+def shell(line: str) -> subprocess.CompletedProcess[str]:
+    """`ktui` in it is this one; ends with the code of the first command of a pipe."""
+    line = f'ktui() {{ "{sys.executable}" -m ktui "$@"; }}; {line}; exit "${{PIPESTATUS[0]}}"'
+    return subprocess.run(
+        ["bash", "-c", line], capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
+    )

@@ -1,0 +1,17 @@
+"""Builds the history of a topic."""
+
+from __future__ import annotations
+
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.topic.history_rows import HistorySearch, describe_entry_cause
+
+
+def history(timeline: TimelineSnapshot, topic: str) -> list[tuple[TimelineEntry, str]]:
+    """Return the rows of the history tab: each entry with its cause."""
+    found = run_steps_sync(HistorySearch(topic, NameFilter()).find(timeline))
+    return [
+        (story.entry(number), describe_entry_cause(story, story.entry(number))) for story, number in found
+    ]
