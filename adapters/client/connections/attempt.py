@@ -78,7 +78,7 @@ class ConnectAttempt:
                 await asyncio.wait({self._task, unless or self._task}, return_when=asyncio.FIRST_COMPLETED)
         except TimeoutError:
             self._network.node(self._address).record_timeout(max(timeout_s, 0.0))
-            self._timeout = self._progress.timeout_error(self._address, max(round(timeout_s, 1), RECHECK_S))
+            self._timeout = self._timeout_error(timeout_s)
             raise self._timeout from None
         finally:
             self._waiters -= 1
@@ -86,6 +86,10 @@ class ConnectAttempt:
             raise NoResponseError(f"{self._address}: the connections were closed")
         if self._task.done():
             self._task.result()
+
+    def _timeout_error(self, timeout_s: float) -> ConnectError:
+        """Return the error for a caller that has waited this long, which names the step that did not finish."""
+        return self._progress.timeout_error(self._address, max(round(timeout_s, 1), RECHECK_S))
 
     def cancel(self) -> None:
         self._task.cancel()

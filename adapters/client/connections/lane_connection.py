@@ -233,7 +233,7 @@ class LaneConnection:
 
     @asynccontextmanager
     async def _lock_lane(self, deadline: float, timeout_s: float) -> AsyncIterator[None]:
-        """Hold the lane's lock for the block. Raises NoResponseError if the requests ahead make no progress."""
+        """Hold the lane's lock for the block. Raises NoResponseError or ConnectError if it does not become free."""
         is_alone = self._callers == 1
         try:
             async with (
@@ -243,6 +243,9 @@ class LaneConnection:
             ):
                 await self._lock.acquire()
         except TimeoutError:
+            if self._connection is None and (attempt := self._supply.attempt(self._lane)) is not None:
+                # The caller ahead is still connecting. This one may have spent most of its time in another queue.
+                raise (attempt._timeout or attempt._timeout_error(timeout_s)).with_traceback(None) from None
             raise NoResponseError(f"{self._address}: still busy with an earlier request") from None
         try:
             yield

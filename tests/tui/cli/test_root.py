@@ -80,6 +80,7 @@ def test_a_port_that_accepts_and_says_nothing_is_named(option: str) -> None:
         done = ktui("status", option, address, "--timeout", "2")
     assert (done.returncode, done.stdout) == (2, "")
     assert f"{address}: protocol: " in done.stderr
+    assert option == "-z" or "within 2 s" in done.stderr
     assert done.stderr.count("\n") == 1
 
 
