@@ -18,8 +18,8 @@ from xdist.scheduler import LoadScopeScheduling
 from ktui.adapters.common import _running_work
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from tests.support import patience
+from tests.support.idle_loop import look_instead_of_sleeping
 from tests.support.parsed_styles import parse_styles_once
-from tests.support.quiet_loop import look_instead_of_sleeping
 
 pytest_plugins = ["pytester", "tests.support.figures", "tests.support.shards", "tests.support.thorough"]
 

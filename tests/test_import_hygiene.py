@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.loaded_modules import REPORT, ROOT, loaded_by
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 
 TERMINAL = ("textual", "rich", "plotext")
 KAFKA = ("aiokafka", "kazoo", "kio")

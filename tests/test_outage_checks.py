@@ -10,8 +10,8 @@ import pytest
 
 from ktui.adapters.sandbox.spec import FaultAction, Role
 from tests.support.outages import checks, health_checks
+from tests.support.outages.ground_truth import ClusterTruth
 from tests.support.outages.partitions import PartitionTruth
-from tests.support.outages.truth import ClusterTruth
 
 
 @pytest.fixture

@@ -40,7 +40,7 @@ from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.secret_sources import read_secret
 from ktui.tui.profiles.table import ConfigTable
-from tests.support.as_saved import check_saved
+from tests.support.file_encodings import check_saved
 
 Chance = random.Random
 SCRAM: Final = "org.apache.kafka.common.security.scram.ScramLoginModule"

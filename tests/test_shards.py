@@ -28,5 +28,5 @@ def test_the_option_collects_one_shard_and_nothing_else():
     )
     assert {line.partition("::")[0] for line in done.stdout.splitlines() if "::" in line} == {
         "tests/integration/test_busy_cluster.py",
-        "tests/integration/test_record_long.py",
+        "tests/integration/test_recording_long.py",
     }

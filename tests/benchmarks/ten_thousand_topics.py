@@ -24,7 +24,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint_bytes
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
-from tests.support.network.strangers import Stranger
+from tests.support.network.non_kafka_servers import Stranger
 from tests.support.programs.terminal import ktui
 
 TOPICS: Final = 10_000

@@ -31,7 +31,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import Writers
 from tests.support.clusters.big_cluster import BigCluster
 from tests.support.figures import Report
-from tests.support.network.strangers import black_hole, closed_port
+from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.programs.terminal import Terminal, ktui
 from tests.tui.clusters.known_clusters import profile
 

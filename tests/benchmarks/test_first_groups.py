@@ -17,7 +17,7 @@ from kio.serial import entity_reader
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS
 from tests.integration.authorizers import KINDS
-from tests.integration.lone_node import LoneNode, lone_node
+from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.network.cutting_proxy import CuttingProxy
@@ -37,10 +37,10 @@ WHOLE_ROW: Final = re.compile(rf"group-\d{{5}} +(Empty|NO CONSUMERS) +\d+[smh] +
 
 
 @pytest.fixture(scope="module", params=KINDS)
-def many(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LoneNode]:
+def many(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[SingleNode]:
     """One coordinator of ten thousand groups, each with a committed offset."""
     folder = tmp_path_factory.mktemp("groups")
-    with lone_node(request.param, folder, is_outer_elsewhere=True) as node:
+    with single_node(request.param, folder, is_outer_elsewhere=True) as node:
         Librdkafka(node.inner).create("read")
         producer = Producer({"bootstrap.servers": node.inner})
         for _ in range(RECORDS):
@@ -77,7 +77,7 @@ def is_whole(lines: list[str]) -> bool:
     return len(rows) > 30 and all(WHOLE_ROW.search(row) for row in rows)
 
 
-def test_the_first_page(many: LoneNode, request: pytest.FixtureRequest, report: Report) -> None:
+def test_the_first_page(many: SingleNode, request: pytest.FixtureRequest, report: Report) -> None:
     kind = request.node.callspec.id
     rounds = [first_page(many.inner) for _ in range(ROUNDS)]
     for what, seconds in (
@@ -92,7 +92,7 @@ def test_the_first_page(many: LoneNode, request: pytest.FixtureRequest, report: 
     assert max(page_s for _, page_s, _ in rounds) < PAGE_S
 
 
-def test_nothing_is_asked_for_that_is_not_shown(many: LoneNode, report: Report) -> None:
+def test_nothing_is_asked_for_that_is_not_shown(many: SingleNode, report: Report) -> None:
     with CuttingProxy(int(many.outer.rpartition(":")[2]), many.outer_port) as proxy:
         proxy.listen_to(
             ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.CONSUMER_GROUP_DESCRIBE, ApiKey.OFFSET_FETCH

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.partitions import count_partitions
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
-from tests.adapters.metadata_log.plain_log import PlainReader
+from tests.adapters.metadata_log.reference_log import PlainReader
 from tests.benchmarks.log_storm import BROKERS, DEAD, LogStorm
 from tests.benchmarks.peers.least import received
 from tests.support.figures import Report

@@ -8,7 +8,7 @@ from ktui.adapters.rates.store import MEMORY_BYTES
 from ktui.adapters.timeline.timeline import LIMIT_BYTES
 from tests.support.clusters.faults import PARTITIONS, TOPICS, FaultyCluster
 from tests.support.figures import Report
-from tests.support.held import held_bytes
+from tests.support.retained_memory import held_bytes
 
 pytestmark = pytest.mark.bench
 

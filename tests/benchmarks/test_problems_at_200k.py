@@ -21,8 +21,8 @@ from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
 from ktui.adapters.polling.topics import TopicsPoller
 from ktui.adapters.problems.model import ProblemKind
 from tests.adapters.polling.poll_states import state
-from tests.benchmarks import everything_changes as made
-from tests.benchmarks.loop_pieces import LoopPieces, loop_pieces
+from tests.benchmarks import churning_cluster as made
+from tests.benchmarks.loop_slices import LoopPieces, loop_pieces
 from tests.benchmarks.process_costs import usual_cores
 from tests.support.figures import Report
 from tests.tui.builders import quorum

@@ -15,7 +15,7 @@ from confluent_kafka import Producer
 
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.targets import judge
-from tests.integration.lone_node import lone_node
+from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.network.slow_link import SlowLink
@@ -50,7 +50,7 @@ def seconds_to_find(command: list[str]) -> float:
 
 
 def test_a_distant_key_search_is_no_slower_than_kcat(tmp_path: Path, report: Report) -> None:
-    with lone_node(SandboxMode.KRAFT, tmp_path) as node, SlowLink(rtt_s=0.3) as link:
+    with single_node(SandboxMode.KRAFT, tmp_path) as node, SlowLink(rtt_s=0.3) as link:
         fill(node.inner, TOPIC)
         servers = link.route(node.outer)
         own = ktui("tail", TOPIC, "--key", KEY, "--json", "-b", servers)

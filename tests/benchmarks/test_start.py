@@ -11,7 +11,7 @@ import pytest
 
 from tests.benchmarks.timing import ROUNDS, medians, seconds_of
 from tests.support.figures import Report
-from tests.support.network import strangers
+from tests.support.network import non_kafka_servers
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.bench
@@ -38,7 +38,7 @@ def seconds_to(command: Sequence[str], text: str) -> float:
 
 
 def test_the_first_paint_is_as_quick_as_the_least_application(report: Report) -> None:
-    with strangers.black_hole() as server:
+    with non_kafka_servers.black_hole() as server:
         console = ktui("-b", server.address)
         static, first, whole = medians(
             lambda: seconds_to([sys.executable, "-c", ONE_STATIC], "one static"),
@@ -53,7 +53,7 @@ def test_the_first_paint_is_as_quick_as_the_least_application(report: Report) ->
 
 def test_leaving_waits_for_no_answer(report: Report) -> None:
     took: list[float] = []
-    with strangers.black_hole() as server:
+    with non_kafka_servers.black_hole() as server:
         for _ in range(ROUNDS):
             with Terminal(ktui("-b", server.address)) as terminal:
                 terminal.wait_for(KEY_BAR)

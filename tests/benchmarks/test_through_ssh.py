@@ -13,12 +13,12 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.integration.lone_node import LoneNode, lone_node
+from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.network import sshd
+from tests.support.network.non_kafka_servers import Stranger
 from tests.support.network.sshd import NAMES, Sshd
-from tests.support.network.strangers import Stranger
 from tests.support.programs.terminal import ROOT, Terminal, ktui
 from tests.support.tails import Pen
 
@@ -39,7 +39,7 @@ AWAY_S: Final = 8.0
 class Far:
     """A broker that is called by a name which only the ssh server knows."""
 
-    node: LoneNode
+    node: SingleNode
     gate: Sshd
 
     @property
@@ -70,7 +70,7 @@ def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
         pytest.skip(reason)
     with (
         Sshd(tmp_path_factory.mktemp("gate")) as gate,
-        lone_node(SandboxMode.KRAFT, tmp_path_factory.mktemp("far"), outer_host=NAMES[0]) as node,
+        single_node(SandboxMode.KRAFT, tmp_path_factory.mktemp("far"), outer_host=NAMES[0]) as node,
     ):
         yield Far(node, gate)
 

@@ -12,7 +12,7 @@ from confluent_kafka.admin import AdminClient
 
 from tests.support.clients.independent import wait_until
 from tests.support.clients.readers import KINDS, Habit, Kind
-from tests.support.clients.sick_groups import SickGroups
+from tests.support.clients.unhealthy_groups import SickGroups
 from tests.support.patience import SERVER_PATIENCE_S
 
 READER: Final = KINDS[1]

@@ -18,9 +18,9 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.sick_groups import SickGroups
+from tests.support.clients.unhealthy_groups import SickGroups
 from tests.support.figures import Report
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.tui.clusters.known_clusters import TYPED_PASSWORD, profile

@@ -40,8 +40,8 @@ from tests.integration.backups import (
     started,
     transaction,
 )
-from tests.integration.lone_node import LoneNode, lone_node
 from tests.integration.real import Real
+from tests.integration.single_node import SingleNode, single_node
 from tests.support.backups import FORMAT_1, FORMAT_1_DELETION, stored, write_backup
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network.cutting_proxy import CuttingProxy
@@ -65,21 +65,21 @@ EVERYTHING = ("--all-groups", "--execute")
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LoneNode]:
-    with lone_node(
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SingleNode]:
+    with single_node(
         SandboxMode.KRAFT, tmp_path_factory.mktemp("node"), PROPERTIES, is_outer_elsewhere=True
     ) as made:
         yield made
 
 
 @pytest.fixture(scope="module")
-def proxy(node: LoneNode) -> Iterator[CuttingProxy]:
+def proxy(node: SingleNode) -> Iterator[CuttingProxy]:
     with CuttingProxy(int(node.outer.rpartition(":")[2]), node.outer_port) as made:
         yield made
 
 
 @pytest.fixture
-def real(node: LoneNode, proxy: CuttingProxy, tmp_path: Path) -> Real:
+def real(node: SingleNode, proxy: CuttingProxy, tmp_path: Path) -> Real:
     proxy.light()
     return Real(node, tmp_path, Librdkafka(node.inner))  # type: ignore[arg-type]
 

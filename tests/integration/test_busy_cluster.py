@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.watching import row
 from tests.support.clients.independent import Librdkafka
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.sick_groups import SickGroups, healthy
+from tests.support.clients.unhealthy_groups import SickGroups, healthy
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole, target
 

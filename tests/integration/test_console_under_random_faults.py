@@ -28,9 +28,9 @@ from tests.support.clients import independent
 from tests.support.clients.independent import wait_until
 from tests.support.figures import Report
 from tests.support.outages import checks, health_checks, workloads
+from tests.support.outages.ground_truth import FLAPPING_DROPS, ClusterTruth
 from tests.support.outages.health_checks import Check
 from tests.support.outages.traffic import PartitionWriter
-from tests.support.outages.truth import FLAPPING_DROPS, ClusterTruth
 from tests.support.patience import PATIENCE_S, PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess, fetch

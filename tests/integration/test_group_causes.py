@@ -24,7 +24,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Kind
-from tests.support.clients.sick_groups import AT_ONCE, Sick, SickGroups, healthy
+from tests.support.clients.unhealthy_groups import AT_ONCE, Sick, SickGroups, healthy
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 

@@ -17,7 +17,7 @@ from ktui.adapters.problems.model import Severity
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.sick_groups import SickGroups
+from tests.support.clients.unhealthy_groups import SickGroups
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 

@@ -19,12 +19,12 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.tui.actions.permissions import READ_ACCESS, RequiredPermission
 from tests.benchmarks.peers.tools import kafka_tools
-from tests.integration.lone_node import lone_node
+from tests.integration.acl_grants import Rights
 from tests.integration.real import WITHIN_S, Real
-from tests.integration.rights import Rights
 from tests.integration.secured import PLAINTEXT, Secured
+from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.clients.newer_members import ShareMember, StreamsMember
+from tests.support.clients.share_and_streams_members import ShareMember, StreamsMember
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 kraft = pytest.mark.kraft
@@ -147,7 +147,7 @@ def test_group_configs_agree_with_kafka_configs(real: Real) -> None:
 
 @pytest.mark.zookeeper
 def test_group_configs_on_kafka_3_name_the_required_version(tmp_path: Path) -> None:
-    with lone_node(SandboxMode.ZOOKEEPER, tmp_path) as node:
+    with single_node(SandboxMode.ZOOKEEPER, tmp_path) as node:
         old = Real(node, tmp_path, Librdkafka(node.inner))  # type: ignore[arg-type]
         for command in (("get",), ("set", f"{RESET}=earliest"), ("delete", RESET)):
             ran = old.ktui("config", *command, "--group", "workers")

@@ -13,7 +13,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.integration.lone_node import LoneNode, lone_node
+from tests.integration.single_node import SingleNode, single_node
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -28,12 +28,12 @@ LOG4J2: Final = (
 """The sandbox's Kafka 4 logs through slf4j-simple, so Log4j 2 knows only the loggers in its config."""
 
 
-def start_node(mode: SandboxMode, folder: Path) -> AbstractContextManager[LoneNode]:
+def start_node(mode: SandboxMode, folder: Path) -> AbstractContextManager[SingleNode]:
     resources = folder / "resources"
     resources.mkdir()
     (resources / "log4j2.properties").write_text(LOG4J2)
     (resources / "log4j.properties").write_text("log4j.rootLogger=INFO\n")
-    return lone_node(mode, folder, more_on_class_path=(resources,))
+    return single_node(mode, folder, more_on_class_path=(resources,))
 
 
 @pytest.fixture(
@@ -42,22 +42,22 @@ def start_node(mode: SandboxMode, folder: Path) -> AbstractContextManager[LoneNo
         pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode
     ],
 )
-def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LoneNode]:
+def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[SingleNode]:
     with start_node(request.param, tmp_path_factory.mktemp("log-levels")) as started:
         yield started
 
 
-def command(node: LoneNode, *words: str) -> list[str]:
+def command(node: SingleNode, *words: str) -> list[str]:
     return ktui("broker", "log-level", "1", *words, "-b", node.inner)
 
 
-def output(node: LoneNode, *words: str) -> str:
+def output(node: SingleNode, *words: str) -> str:
     ran = run(command(node, *words), capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=False)
     assert ran.returncode == 0, ran.stderr
     return ran.stdout
 
 
-def level(node: LoneNode) -> str:
+def level(node: SingleNode) -> str:
     loggers = json.loads(output(node, LOGGER.lower(), "--json"))["loggers"]
     return str(next(logger["level"] for logger in loggers if logger["name"] == LOGGER))
 
@@ -78,7 +78,7 @@ def set_in_console(console: Terminal) -> None:
     console.wait_for("in 9m, to its parent's level")
 
 
-def test_a_temporary_level_is_restored_and_inherits_again(node: LoneNode) -> None:
+def test_a_temporary_level_is_restored_and_inherits_again(node: SingleNode) -> None:
     assert output(node, LOGGER, "debug", "--for", "1s").splitlines() == [
         f"Set {LOGGER} on broker 1 to DEBUG for 1s.",
         RESTORED,
@@ -90,7 +90,7 @@ def test_a_temporary_level_is_restored_and_inherits_again(node: LoneNode) -> Non
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_a_signal_makes_the_command_restore_the_level(node: LoneNode, number: int) -> None:
+def test_a_signal_makes_the_command_restore_the_level(node: SingleNode, number: int) -> None:
     with Terminal(command(node, LOGGER, "DEBUG", "--for", "1h")) as shell:
         shell.wait_for("waiting to restore", SERVER_PATIENCE_S)
         assert level(node) == "DEBUG"
@@ -101,7 +101,7 @@ def test_a_signal_makes_the_command_restore_the_level(node: LoneNode, number: in
 
 
 @pytest.mark.parametrize("ending", ["quit", "terminate", "hang-up"])
-def test_the_console_restores_the_level_however_it_ends(node: LoneNode, ending: str) -> None:
+def test_the_console_restores_the_level_however_it_ends(node: SingleNode, ending: str) -> None:
     with Terminal(ktui("-b", node.inner, "--screen", "brokers"), columns=160) as console:
         set_in_console(console)
         assert level(node) == "DEBUG"

@@ -25,7 +25,7 @@ from tests.integration.metadata_log_helpers import (
 )
 from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
 from tests.support.clusters.log_workload import LogWorkload
-from tests.support.clusters.made_up_brokers import ControllerSocket, create_topics
+from tests.support.clusters.simulated_brokers import ControllerSocket, create_topics
 from tests.support.live import Live
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft]

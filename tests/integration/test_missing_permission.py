@@ -29,7 +29,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxSpec
 from tests.integration.authorizers import AUTHORIZERS, CLUSTER, KINDS
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.clusters.made_up_brokers import ControllerSocket
+from tests.support.clusters.simulated_brokers import ControllerSocket
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 

@@ -20,7 +20,7 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
-from tests.support.clients.sick_groups import Transaction
+from tests.support.clients.unhealthy_groups import Transaction
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]

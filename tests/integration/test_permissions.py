@@ -31,14 +31,14 @@ from ktui.tui.actions.permissions import (
     RequiredPermission,
 )
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
+from tests.integration.acl_grants import PRINCIPAL, Rights
 from tests.integration.balance_runs import MB, PATIENT
 from tests.integration.real import NO_LIMIT
-from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.backups import FORMAT_1
 from tests.support.clients.independent import wait_until
 from tests.support.clients.ledger import Ledger
-from tests.support.clients.sick_groups import Transaction
+from tests.support.clients.unhealthy_groups import Transaction
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 

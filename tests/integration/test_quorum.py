@@ -20,8 +20,8 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.tui.actions.permissions import RequiredPermission
 from tests.benchmarks.peers.tools import kafka_tools
+from tests.integration.acl_grants import Rights
 from tests.integration.real import Real
-from tests.integration.rights import Rights
 from tests.integration.secured import Secured
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S

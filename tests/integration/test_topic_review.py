@@ -30,7 +30,7 @@ from tests.integration.authorizers import AUTHORIZERS, CLUSTER
 from tests.integration.real import Real
 from tests.integration.review_helpers import DAY_S, HOUR_S, Json, Writer, findings
 from tests.support.clients.independent import wait_until
-from tests.support.clients.newer_members import ShareMember
+from tests.support.clients.share_and_streams_members import ShareMember
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]

@@ -26,11 +26,11 @@ from ktui.tui.resources import topics
 from ktui.tui.resources.brokers import BROKER
 from ktui.tui.resources.groups import GROUP as GROUP_NAME
 from tests.integration.command_bar import into_bar
-from tests.integration.lone_node import LoneNode, lone_node
+from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.network import far_network, sshd
-from tests.support.network.far_network import FarNetwork
+from tests.support.network import remote_network, sshd
 from tests.support.network.proxies import RELAY, Socks
+from tests.support.network.remote_network import FarNetwork
 from tests.support.network.sshd import NAMES, Sshd
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
@@ -89,7 +89,7 @@ class Far:
 
     network: FarNetwork
     gate: Sshd
-    node: LoneNode
+    node: SingleNode
     words: tuple[str, ...]
     via: str
 
@@ -131,7 +131,7 @@ def tls_of_broker(folder: Path) -> dict[str, str]:
 
 @pytest.fixture(scope="module")
 def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
-    if (reason := far_network.why_not() or sshd.why_not()) is not None:
+    if (reason := remote_network.why_not() or sshd.why_not()) is not None:
         pytest.skip(reason)
     mode, folder = request.param, tmp_path_factory.mktemp("far")
     tls = tls_of_broker(folder / "tls")
@@ -140,7 +140,7 @@ def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
     with ExitStack() as stack:
         network = stack.enter_context(FarNetwork(folder, NAMES))
         gate = stack.enter_context(Sshd(tmp_path_factory.mktemp("gate"), network))
-        node = stack.enter_context(lone_node(mode, folder, tls, outer_host=NAMES[0], network=network))
+        node = stack.enter_context(single_node(mode, folder, tls, outer_host=NAMES[0], network=network))
         words = ["-b", node.outer, "-c", str(config)]
         if mode is SandboxMode.ZOOKEEPER:
             words += ["-z", node.keeper.replace("127.0.0.1", NAMES[1])]

@@ -27,7 +27,7 @@ from tests.integration.faulty_groups import GroupsIll
 from tests.integration.real import Real
 from tests.integration.secured import Secured
 from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
-from tests.support.clients.sick_groups import SickGroups
+from tests.support.clients.unhealthy_groups import SickGroups
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager

@@ -29,7 +29,7 @@ from tests.integration.offset_tool import WITH_TOOL
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until, while_it_passes
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.sick_groups import SickGroups
+from tests.support.clients.unhealthy_groups import SickGroups
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import Prometheus, prometheus, promtool_complaints

@@ -13,7 +13,7 @@ from ktui.adapters.records.reading.scan import scan
 from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.batch_builders import Made, batch
 from tests.adapters.records.reading.scan_helpers import job
 
 

@@ -23,37 +23,39 @@ SHARDS: Final = {
     # Of `benchmarks/`, `test-all` selects only the tests of the harness: the rest is marked `bench`.
     "unit": ("test_*", "adapters/*", "benchmarks/*", "tui/*", "widgets/*"),
     "changes": integration(
-        "administration* application_rules crossed_clusters keyboard lost_answers quotas rarer_changes"
-        " refusals_by_keyboard topic_changes users"
+        "administration* application_acls wrong_cluster topics_by_keyboard lost_responses quotas"
+        " uncommon_changes refusals_by_keyboard topic_changes users"
     ),
-    "security": integration("asks docker_page missing_permission permissions security* via zookeeper_logins"),
+    "security": integration(
+        "client_requests docker_page missing_permission permissions security* via zookeeper_authentication"
+    ),
     "latency": integration("slow_broker*"),
     "hosts": integration("bundle existing_files"),
     "remote": integration("remote"),
     "credentials": integration("certificate_rotation kerberos oauth"),
     "records": integration(
-        "connectors dead_letters* hostile_records other_serializers produce* schema_registry search send_again tail*"
+        "connectors dead_letters* hostile_records confluent_serializers produce* schema_registry search resend tail*"
         " topic_keys"
     ),
-    "groups": integration("group* kinds_of_group_problems lag newer_groups open_transactions"),
+    "groups": integration("group* lag share_and_streams_groups open_transactions"),
     "metadata": integration(
-        "controller_moves events first_address metadata_log* migration nobody_decides questions rates reaction"
-        " placement_map record request_counts truth zookeeper_source"
+        "controller_failover events connect_form metadata_log* migration quorum_loss polling_requests"
+        " rates reaction_time placement_map recording request_counts snapshot_accuracy zookeeper_source"
     ),
     "problems": integration(
-        "all_clusters false_all_clear full_disk kinds_of_connector_problems kinds_of_problems* start_order"
-        " unclean_election what_is_wrong"
+        "all_clusters false_healthy full_disk connector_problems cluster_problems* start_order"
+        " unclean_election problems_screen"
     ),
     "restarts": integration(
-        "may_stop may_stop_is_true may_stop_topologies quorum round_of_restarts zookeeper_outage"
+        "may_stop may_stop_accuracy may_stop_topologies quorum rolling_restart zookeeper_outage"
     ),
     "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
-    "backup": integration("backup* leaving"),
+    "backup": integration("backup* interrupted_backups"),
     "balance": integration("balance*"),
     "random-faults": integration("may_stop_under_random_faults"),
     "outages": integration("console_under_random_faults"),
     "watch": integration("watch_*"),
-    "sandbox": integration("first_run manners sandbox* twelve_jobs"),
+    "sandbox": integration("first_run terminal_behaviour sandbox* common_tasks"),
     "upgrade": integration("upgrade*"),
     "review": integration(
         "config_risks data_loss time_lookup topic_review topic_traffic topic_users undo_advice"
@@ -61,7 +63,7 @@ SHARDS: Final = {
     "mirror": integration("mirror* topic_diff"),
     "versions": integration("versions"),
     "compatible": integration("kfake"),
-    "soak": integration("busy_cluster record_long"),
+    "soak": integration("busy_cluster recording_long"),
 }
 """The files of each shard, as shell patterns relative to `tests/`."""
 

@@ -27,7 +27,7 @@ from ktui.tui.profiles.config import read_config
 from tests.support.clients.dead_letters import Written, spring_headers, write
 from tests.support.clients.independent import Librdkafka
 from tests.support.live import is_whole, target
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 
 FOLDER: Final = Path(__file__).parents[2] / "screenshots"
 SIZE: Final = (100, 28)

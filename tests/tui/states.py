@@ -47,9 +47,9 @@ from tests.tui.builders import (
     without_broker_2,
     zookeeper,
 )
-from tests.tui.made_up_groups import detail, listed, part
-from tests.tui.made_up_groups import view as groups_of
-from tests.tui.made_up_rates import rates
+from tests.tui.group_builders import detail, listed, part
+from tests.tui.group_builders import view as groups_of
+from tests.tui.rate_builders import rates
 
 KRAFT: Final = FIRST_RELEASE
 ZOOKEEPER: Final = Path(__file__).with_name("zookeeper.ktui")

@@ -21,7 +21,7 @@ IDLE_S: Final = 2.2
 
 @pytest.fixture
 def moving() -> Terminal:
-    command = (sys.executable, "-m", "tests.tui.moving_console", "overview")
+    command = (sys.executable, "-m", "tests.tui.changing_console", "overview")
     return Terminal(command, env={"PYTHONPATH": PATHS, "COLORTERM": "truecolor"}, keeps_bytes=True)
 
 

@@ -36,7 +36,7 @@ from tests.adapters.latency.measurements import FAST, diagnosed
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, without_broker_2
-from tests.tui.made_up_groups import detail, listed, part, view
+from tests.tui.group_builders import detail, listed, part, view
 
 LONG_S = 100_000.0
 SILENT_WORKER = ConnectorsSnapshot(reason="No worker answers")

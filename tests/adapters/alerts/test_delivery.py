@@ -33,7 +33,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import Webhook
 

@@ -66,15 +66,15 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
-from tests.adapters.changes.little_features import LittleFeatures
-from tests.adapters.changes.little_groups import READ, with_groups
-from tests.adapters.changes.little_incidents import LittleLoggers, with_offline_orders
-from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
-from tests.adapters.changes.little_quorum import LittleQuorum
-from tests.adapters.changes.little_quotas import LittleQuotas
-from tests.adapters.changes.little_transactions import LittleTransactions
-from tests.adapters.changes.little_users import NEW, with_users
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_dead_letters import DLQ, LittleLetters, with_letters
+from tests.adapters.changes.in_memory_features import LittleFeatures
+from tests.adapters.changes.in_memory_groups import READ, with_groups
+from tests.adapters.changes.in_memory_incidents import LittleLoggers, with_offline_orders
+from tests.adapters.changes.in_memory_quorum import LittleQuorum
+from tests.adapters.changes.in_memory_quotas import LittleQuotas
+from tests.adapters.changes.in_memory_transactions import LittleTransactions
+from tests.adapters.changes.in_memory_users import NEW, with_users
 from tests.support.backups import FORMAT_1
 
 INTERNAL = "__consumer_offsets"

@@ -24,7 +24,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
-from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.changes.responding_link import AnsweringLink
 
 T = TypeVar("T")
 FIRST_ID = bytes(range(16))

@@ -8,7 +8,7 @@ from aiokafka.partitioner import murmur2
 
 from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import LittleLetters
+from tests.adapters.changes.in_memory_dead_letters import LittleLetters
 
 KEYS = [b"k%d" % number for number in range(30)]
 

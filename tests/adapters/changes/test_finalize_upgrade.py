@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_features import LittleFeatures
+from tests.adapters.changes.in_memory_features import LittleFeatures
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from ktui.adapters.changes.mistaken_timestamps import looks_like_timestamp
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 from tests.adapters.changes.operations.group_stage import Stage, stage
 
 __all__ = ["stage"]

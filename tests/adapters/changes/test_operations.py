@@ -43,7 +43,7 @@ from ktui.adapters.common.errors import (
 from tests.adapters.changes.audit_lines import audit_lines, phases
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
 from tests.tui.builders import topic
 
 DAY_MS = 86_400_000

@@ -14,7 +14,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 from tests.support.virtual_time import run_virtual
 
 

@@ -27,7 +27,7 @@ from ktui.adapters.schemas.subjects import SubjectRegistry
 from ktui.tui.cli.topics.changing import _plan_deletions
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.in_memory_groups import with_groups
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.records import record
 

@@ -21,7 +21,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError, UnknownOutcomeError
 from ktui.adapters.parsing.fields import FieldTimeContext
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_quorum import LOG_END, OTHER_DISK, LittleQuorum
+from tests.adapters.changes.in_memory_quorum import LOG_END, OTHER_DISK, LittleQuorum
 from tests.support.broker_faults import OLD_DISK
 
 DOWN_MS = 60_000

@@ -11,7 +11,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from tests.adapters.changes.audit_lines import audit_lines
-from tests.adapters.changes.reassignments.batched.moving_cluster import SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, MovingCluster
 from tests.tui import builders
 
 

@@ -23,7 +23,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import LittleLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import LittleLetters, with_letters
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.support.patience import PROCESS_PATIENCE_S
 

@@ -6,7 +6,7 @@ import struct
 from collections.abc import Mapping
 
 from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.answering_link import Answering
+from tests.adapters.changes.responding_link import Answering
 
 
 def metadata(worker: str) -> bytes:

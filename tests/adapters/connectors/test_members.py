@@ -9,7 +9,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector, ConnectorTask
 from ktui.adapters.timeline.connector_changes import ConnectorChangeDetector
-from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.changes.responding_link import AnsweringLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 

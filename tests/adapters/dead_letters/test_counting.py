@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters import causes as module
 from ktui.adapters.dead_letters.causes import CauseCounter, CauseReport, detect_dead_letter_writer
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import DLQ, NOW_MS, LittleLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, LittleLetters, with_letters
 from tests.support.clusters.log_cluster import ZSTD, LogCluster
 
 NOWHERE = Path("/nonexistent")

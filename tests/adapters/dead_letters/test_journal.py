@@ -16,7 +16,7 @@ from ktui.adapters.dead_letters.journal import (
     read_journal,
 )
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import NOW_MS
+from tests.adapters.changes.in_memory_dead_letters import NOW_MS
 from tests.adapters.dead_letters.old_journals import FORMAT_1
 
 IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]

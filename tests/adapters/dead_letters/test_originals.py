@@ -9,7 +9,7 @@ from ktui.adapters.dead_letters.letter import parse_dead_letter
 from ktui.adapters.dead_letters.originals import ORIGINAL_GONE, OriginalFetcher
 from ktui.adapters.dead_letters.topic_log import TopicLog
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import DLQ, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, with_letters
 
 
 @pytest.mark.parametrize(

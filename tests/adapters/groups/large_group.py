@@ -20,7 +20,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.groups.coordinators import TOPIC
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.batch_builders import Made, batch
 
 VERSIONS: Final = {
     ApiKey.FETCH: 12,

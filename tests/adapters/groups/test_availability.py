@@ -29,7 +29,7 @@ from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
 from tests.adapters.groups.poller_helpers import until, watching
 from tests.tui.builders import NOW, partition, small, topic
-from tests.tui.made_up_groups import listed, view
+from tests.tui.group_builders import listed, view
 
 STORED_OFFLINE, STORED_ONLINE = "b", "a"
 

@@ -11,8 +11,8 @@ from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cells.lag_cells import time_lag_cell
-from tests.adapters.groups.causes import made_facts
-from tests.adapters.groups.causes.made_facts import NOW
+from tests.adapters.groups.causes import fact_builders
+from tests.adapters.groups.causes.fact_builders import NOW
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
 
@@ -48,11 +48,11 @@ def test_a_group_that_keeps_up_is_healthy(monkeypatch: pytest.MonkeyPatch) -> No
 
 @pytest.mark.parametrize(("watched_s", "causes"), [(0, []), (40, [LagCause.STUCK_RECORD])])
 def test_group_why_watches_until_it_finds_the_record(watched_s: int, causes: list[LagCause]) -> None:
-    stuck = made_facts.part(
+    stuck = fact_builders.part(
         ends=[OffsetMove(NOW - watched_s, 9), OffsetMove(NOW, 9)],
         moves=[OffsetMove(NOW - 300, 5)],
-        unread=made_facts.unread(5, -1_800),
+        unread=fact_builders.unread(5, -1_800),
         watched_s=watched_s,
     )
-    facts = made_facts.group(stuck, watched_s=watched_s)
+    facts = fact_builders.group(stuck, watched_s=watched_s)
     assert ([one.cause for one in diagnose_lag(facts)], is_inconclusive(facts)) == (causes, not causes)

@@ -18,7 +18,7 @@ from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.tui.views.causes.explanations import no_cause_message
-from tests.adapters.groups.causes import made_facts
+from tests.adapters.groups.causes import fact_builders
 from tests.adapters.groups.watched_group import Clock
 
 NOTE = {("group-off-by-one", "note")}
@@ -130,9 +130,9 @@ def test_skipping_one_of_two_bad_records_is_not_taken_for_off_by_one(group: Grou
 
 @pytest.mark.parametrize(("record_age_s", "is_stuck"), [(301, False), (200, True)])
 def test_group_why_compares_the_last_commits_with_the_last_records(record_age_s: int, is_stuck: bool) -> None:
-    moves, record = [OffsetMove(made_facts.NOW - 300, 4)], made_facts.unread(4, record_age_s)
-    facts = made_facts.group(
-        *(made_facts.part(index, end=5, moves=moves, unread=record) for index in range(3))
+    moves, record = [OffsetMove(fact_builders.NOW - 300, 4)], fact_builders.unread(4, record_age_s)
+    facts = fact_builders.group(
+        *(fact_builders.part(index, end=5, moves=moves, unread=record) for index in range(3))
     )
     assert {one.cause for one in diagnose_lag(facts)} == ({LagCause.STUCK_RECORD} if is_stuck else set())
     assert ("instead of the next one" in no_cause_message(facts)) is not is_stuck

@@ -16,7 +16,7 @@ from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
-from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.changes.responding_link import AnsweringLink
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups import coordinators

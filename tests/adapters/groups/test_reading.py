@@ -14,7 +14,7 @@ from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.store import GroupStore
-from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.changes.responding_link import AnsweringLink
 
 HIDDEN = 29
 NONE: frozenset[str] = frozenset()

@@ -16,7 +16,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import read_first_records
 from tests.adapters.client.connections.scripted_link import Sent, response
-from tests.adapters.records.reading.made_batches import Made, batch, legacy
+from tests.adapters.records.reading.batch_builders import Made, batch, legacy
 
 TRANSACTIONAL = 0x10
 CONTROL = 0x30

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.clusters.faults import FaultyCluster
-from tests.support.held import held_bytes
+from tests.support.retained_memory import held_bytes
 
 LIMIT_BYTES = 50_000
 UNTIL_FULL = 40

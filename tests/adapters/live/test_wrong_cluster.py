@@ -22,7 +22,7 @@ from ktui.adapters.polling import brokers, mismatches
 from ktui.adapters.problems.model import Severity
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.live import Live, target
-from tests.support.network.strangers import black_hole
+from tests.support.network.non_kafka_servers import black_hole
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import PATIENCE_S
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.adapters.metadata_log.plain_log import Record
+from tests.adapters.metadata_log.reference_log import Record
 
 ORDERS, OTHER = b"o" * 16, b"p" * 16
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from tests.adapters.metadata_log.plain_log import batch_of
 from tests.adapters.metadata_log.quorum import Quorum
 from tests.adapters.metadata_log.record_builders import partition, topic
+from tests.adapters.metadata_log.reference_log import batch_of
 
 
 def a_log() -> Quorum:

@@ -13,9 +13,9 @@ from ktui.adapters.common.errors import AdapterError, AuthorizationError, Connec
 from ktui.adapters.metadata_log.controllers import ControllerDirectory, parse_voters
 from ktui.adapters.metadata_log.follower import LogFollower
 from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
-from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.metadata_log.record_builders import change, partition, topic
+from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.sample_log import a_log
 from tests.adapters.polling.poll_states import state as poll_state
 

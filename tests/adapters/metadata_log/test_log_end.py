@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
 from ktui.adapters.metadata_log.follower import LogTail
-from tests.adapters.metadata_log.plain_log import Record, batch_of
+from tests.adapters.metadata_log.reference_log import Record, batch_of
 
 NO_OP = Record(20, {})
 

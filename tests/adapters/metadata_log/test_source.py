@@ -16,9 +16,9 @@ from ktui.adapters.metadata_log import source as source_module
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.metadata_log.source import MetadataLogSource
 from ktui.adapters.polling.log_coverage import LogCoverage, LogState
-from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.metadata_log.record_builders import topic
+from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.sample_log import a_log
 from tests.adapters.polling.poll_states import state as poll_state
 from tests.support.patience import PATIENCE_S

@@ -6,7 +6,7 @@ import random
 from collections.abc import Iterator
 from typing import Any
 
-from tests.adapters.metadata_log.plain_log import Record
+from tests.adapters.metadata_log.reference_log import Record
 
 
 class Workload:

@@ -31,7 +31,7 @@ from ktui.adapters.watching.watcher import WatcherHealth
 from ktui.tui.cli.watch.runner import parse_listen_address
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic
-from tests.tui.made_up_groups import READER, detail, listed, part, view
+from tests.tui.group_builders import READER, detail, listed, part, view
 
 ORDERS = topic("orders", [partition(0, (1, 2, 3)), partition(1, (2, 3, 1), (3, 1))])
 CLUSTER = kraft([ORDERS, topic("old", [partition(0, (2,), ())])])

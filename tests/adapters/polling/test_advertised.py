@@ -20,7 +20,7 @@ from ktui.tui.clusters.summary import ClusterHealth
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
 from tests.tui.clusters.known_clusters import Knowing, becomes, profile

@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.polling.head_start import prefetch_metadata
 from tests.adapters.client.connections.stub import METADATA, Stub, running
-from tests.adapters.client.requests.metadata.answers import answer
+from tests.adapters.client.requests.metadata.responses import answer
 from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.patience import PATIENCE_S
 

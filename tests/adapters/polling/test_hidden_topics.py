@@ -19,7 +19,7 @@ from ktui.adapters.polling import hidden_topics, mode_and_log_dirs
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
 from ktui.adapters.polling.topics import TopicsPoller
-from tests.adapters.client.requests.metadata.answers import T, answer, topic
+from tests.adapters.client.requests.metadata.responses import T, answer, topic
 from tests.adapters.polling.poll_states import NowhereLink, state
 
 VERSION = 12

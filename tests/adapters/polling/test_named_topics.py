@@ -9,7 +9,7 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.polling.named_topics import NamedTopicsPoller
 from ktui.adapters.polling.scope import Scope
 from tests.adapters.client.connections.scripted_link import Sent
-from tests.adapters.client.requests.metadata.answers import answer, topic
+from tests.adapters.client.requests.metadata.responses import answer, topic
 from tests.adapters.polling.poll_states import state
 
 OFFSETS = "__consumer_offsets"

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import TopicsReplaced
 from ktui.adapters.polling.topics import TopicsPoller
-from tests.adapters.client.requests.metadata.answers import answer, topic
+from tests.adapters.client.requests.metadata.responses import answer, topic
 from tests.adapters.polling.poll_states import state
 
 VERSION = 12

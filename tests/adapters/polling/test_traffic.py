@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling.poller import BURST_WINDOW_S
 from tests.adapters.client.connections.stub import Asked, Stub, running
-from tests.adapters.client.requests.metadata.answers import answer, topic
+from tests.adapters.client.requests.metadata.responses import answer, topic
 from tests.adapters.polling.poll_states import Told
 
 METADATA, DESCRIBE_CLUSTER = 3, 60

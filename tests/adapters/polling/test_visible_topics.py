@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
-from tests.adapters.client.requests.metadata.answers import T, answer, topic
+from tests.adapters.client.requests.metadata.responses import T, answer, topic
 from tests.adapters.polling.poll_states import Told, state
 
 VERSION = 12

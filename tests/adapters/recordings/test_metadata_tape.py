@@ -15,8 +15,8 @@ from ktui.adapters.recordings.documents import ChapterState, DataLossStep
 from ktui.adapters.recordings.metadata_tape import MetadataLogTape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.timeline.kinds import EventKind
-from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of, leader_change
 from tests.adapters.metadata_log.record_builders import broker, change, partition, topic
+from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of, leader_change
 
 BEGAN = 1_700_000_000
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.restarts.stop_check import StopCheck
-from tests.adapters.client.requests.metadata.answers import topic
-from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.adapters.client.requests.metadata.responses import topic
+from tests.adapters.restarts.fake_brokers import LivingBrokers
 from tests.tui.builders import kraft
 from tests.tui.builders import topic as known_topic
 

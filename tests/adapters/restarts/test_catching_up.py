@@ -4,7 +4,7 @@ import pytest
 
 from ktui.adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
 from ktui.adapters.restarts.judge import assess_stop
-from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.adapters.restarts.fake_brokers import LivingBrokers
 from tests.tui.builders import kraft, partition, topic
 
 LACKING = kraft([topic("orders", [partition(0, (1, 2, 3)), partition(1, (1, 2, 3), (1, 2))])])

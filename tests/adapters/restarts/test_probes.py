@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResp
 from ktui.adapters.restarts import probes, stop_check
 from ktui.adapters.restarts.model import StopVerdict
 from ktui.adapters.restarts.stop_check import StopCheck
-from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.adapters.restarts.fake_brokers import LivingBrokers
 from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
 from tests.tui.builders import zookeeper
 

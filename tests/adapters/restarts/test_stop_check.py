@@ -12,8 +12,8 @@ from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.restarts import stop_check
 from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssessment
 from ktui.adapters.restarts.stop_check import StopCheck
-from tests.adapters.client.requests.metadata.answers import P, T
-from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.adapters.client.requests.metadata.responses import P, T
+from tests.adapters.restarts.fake_brokers import LivingBrokers
 from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
 from tests.tui.builders import broker
 

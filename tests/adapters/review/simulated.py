@@ -28,7 +28,7 @@ from ktui.adapters.review.model import DAY_MS, DEFAULT_IDLE_MS, Finding, Finding
 from ktui.adapters.review.names import is_managed
 from ktui.adapters.review.offsets import OffsetReader
 from ktui.adapters.review.reviewer import judge_topics
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.batch_builders import Made, batch
 from tests.tui.builders import GIB, NOW, topic
 
 NOW_MS: Final = round(NOW * 1000)

@@ -22,8 +22,8 @@ from tests.adapters.records.decoding.stub_registry import (
     Generation,
     StubRegistry,
 )
-from tests.adapters.schemas.living_registry import APICURIO as LIVING_APICURIO
-from tests.adapters.schemas.living_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import APICURIO as LIVING_APICURIO
+from tests.adapters.schemas.stateful_registry import LivingRegistry
 
 ID = {"name": "id", "type": "int"}
 BARE = {"is_compatible": False}

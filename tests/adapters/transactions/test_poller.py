@@ -27,7 +27,7 @@ from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
-from tests.adapters.changes.little_transactions import LittleTransactions
+from tests.adapters.changes.in_memory_transactions import LittleTransactions
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import broker, kraft, topic
 

@@ -5,7 +5,7 @@ import tracemalloc
 
 from ktui.adapters.transactions.stable_offsets import HeldRange, scan_offsets
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_transactions import END, LittleTransactions
+from tests.adapters.changes.in_memory_transactions import END, LittleTransactions
 from tests.tui.builders import topic
 
 BROKERS = tuple(range(1, 21))

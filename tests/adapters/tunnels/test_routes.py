@@ -31,8 +31,8 @@ from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.connections.tls_stubs import TRUST, server
 from tests.adapters.rates.sample_metrics import STRIMZI
 from tests.adapters.tunnels.route_helpers import REQUEST, children
+from tests.support.network.non_kafka_servers import black_hole, closed_port, web_server
 from tests.support.network.proxies import RELAY, HttpConnect, Socks
-from tests.support.network.strangers import black_hole, closed_port, web_server
 from tests.support.patience import PROCESS_PATIENCE_S
 
 LOGIN = "ann:hunter%202@"

@@ -29,8 +29,8 @@ from ktui.adapters.tunnels.web import create_opener
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.tunnels.route_helpers import REQUEST, children
 from tests.support.network import sshd
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.network.sshd import NAMES, Sshd
-from tests.support.network.strangers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal
 

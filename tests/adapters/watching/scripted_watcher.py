@@ -22,7 +22,7 @@ from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
 from ktui.tui.cli.watch.output import alert_annotations
 from tests.support.patience import patient
 from tests.tui.builders import NOW, small
-from tests.tui.made_up_groups import view
+from tests.tui.group_builders import view
 
 
 class Pager(Receiver):

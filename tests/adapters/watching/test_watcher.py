@@ -28,7 +28,7 @@ from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, fai
 from tests.support.patience import PATIENCE_S
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, topic
-from tests.tui.made_up_groups import detail, listed, part, view
+from tests.tui.group_builders import detail, listed, part, view
 
 RELEASED_STATE = Path(__file__).with_name("released_state")
 """Written by the first release of `ktui watch`, 200 s after NOW."""

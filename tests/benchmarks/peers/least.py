@@ -23,8 +23,8 @@ from tests.benchmarks.peers.figures import LEAST, Figures
 from tests.benchmarks.peers.places import Place
 from tests.benchmarks.peers.runs import Command, Ran, run
 from tests.benchmarks.peers.tools import Tool
-from tests.support.network.noted_traffic import PART, NotingProxy
-from tests.support.network.strangers import black_hole
+from tests.support.network.non_kafka_servers import black_hole
+from tests.support.network.recorded_traffic import PART, NotingProxy
 from tests.support.programs.terminal import ROOT
 
 PARTITIONS_A_TOPIC: Final = 20

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from kio.schema.metadata.v9 import request, response
 from kio.schema.types import TopicName
 
-from tests.support.clusters.made_up_brokers import ControllerSocket
+from tests.support.clusters.simulated_brokers import ControllerSocket
 
 ANSWER_S = 5.0
 

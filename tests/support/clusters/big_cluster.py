@@ -28,7 +28,7 @@ from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening
 from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import Node, ProcessIdentity, save_state
 from ktui.adapters.sandbox.storage import format_storage, write_configs
-from tests.support.clusters.made_up_brokers import (
+from tests.support.clusters.simulated_brokers import (
     UNREACHABLE_PORT,
     ControllerSocket,
     MadeUpBrokers,

@@ -19,7 +19,7 @@ from kio.serial import entity_reader, entity_writer
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import made
-from tests.support.network.strangers import Stranger
+from tests.support.network.non_kafka_servers import Stranger
 
 MISSING: Final = None
 """In place of an error code: the request is not among those that the server knows."""

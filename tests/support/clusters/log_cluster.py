@@ -25,7 +25,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
-from tests.adapters.records.reading.made_batches import Made, batch, signed
+from tests.adapters.records.reading.batch_builders import Made, batch, signed
 
 NOW_MS: Final = 1_798_000_000_000
 BROKERS: Final = (1, 2)

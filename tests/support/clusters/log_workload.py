@@ -24,7 +24,7 @@ from kio.schema.incremental_alter_configs.v1 import response as config_response
 from kio.schema.types import BrokerId, TopicName
 from kio.static.primitive import i8, i32, i32Timedelta
 
-from tests.support.clusters.made_up_brokers import ControllerSocket
+from tests.support.clusters.simulated_brokers import ControllerSocket
 
 ANSWER_S: Final = 60.0
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from tests.support.network.strangers import Stranger, pump_both
+from tests.support.network.non_kafka_servers import Stranger, pump_both
 
 RELAY: Final = f"{sys.executable} {Path(__file__).with_name('relay.py')} {{host}} {{port}}"
 """A command that carries a connection."""

@@ -16,7 +16,7 @@ from typing import Final, Self
 
 import psutil
 
-from tests.support.network.far_network import FarNetwork
+from tests.support.network.remote_network import FarNetwork
 from tests.support.patience import PROCESS_PATIENCE_S
 
 NAMES: Final = ("kafka-1.ktui.invalid", "kafka-2.ktui.invalid")

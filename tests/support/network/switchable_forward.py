@@ -7,7 +7,7 @@ import socket
 import threading
 from collections import defaultdict
 
-from tests.support.network.strangers import Stranger, _pump
+from tests.support.network.non_kafka_servers import Stranger, _pump
 
 
 class SwitchableForward(Stranger):

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.sandbox.spec import NodeStatus
-from tests.support.outages.truth import ClusterTruth
+from tests.support.outages.ground_truth import ClusterTruth
 
 RATE_TOLERANCE: Final = 0.15
 _STATE: Final = (

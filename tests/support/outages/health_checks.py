@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import wraps
 from typing import Any, Final
 
+from tests.support.outages.ground_truth import ClusterTruth
 from tests.support.outages.partitions import PartitionTruth, topic_states, totals, without_min_isr
-from tests.support.outages.truth import ClusterTruth
 from tests.support.programs.watch_process import samples
 
 Partitions = Sequence[PartitionTruth]

@@ -10,7 +10,7 @@ from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, C
 
 from tests.benchmarks.peers.tools import kafka_tools
 from tests.support.clients.independent import at_the_controller
-from tests.support.outages.truth import ClusterTruth
+from tests.support.outages.ground_truth import ClusterTruth
 from tests.support.patience import SERVER_PATIENCE_S
 
 

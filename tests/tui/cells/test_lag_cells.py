@@ -4,7 +4,7 @@ import pytest
 
 from ktui.adapters.groups.model import LagStatus
 from ktui.tui.cells.lag_cells import NONE, catch_up_cell, status_cell
-from tests.tui.made_up_groups import detail, part
+from tests.tui.group_builders import detail, part
 
 
 @pytest.mark.parametrize(("behind_s", "words"), [(3.0, ("keeping up", NONE)), (90.0, ("lagging", "never"))])

@@ -24,7 +24,7 @@ from ktui.tui.views.topic.summary import summary_lines
 from ktui.tui.views.topics import rows as topics
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, partition, small, topic
-from tests.tui.made_up_rates import busy, rates
+from tests.tui.rate_builders import busy, rates
 
 UTC = TimeFormatter(is_utc=True)
 LOOK = RateRenderer(busy(), 8)

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.tui.cli.log import start_log
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.programs.terminal import ktui
 
 JAAS = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="ops" password="hunter2";'

@@ -20,7 +20,7 @@ import pytest
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
-from tests.support.network import sshd, strangers
+from tests.support.network import non_kafka_servers, sshd
 from tests.support.network.proxies import Socks
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
@@ -107,7 +107,7 @@ def serving(*words: str, **variables: str) -> Iterator[tuple[str, int]]:
 @pytest.fixture
 def served() -> Iterator[tuple[str, int]]:
     """For a cluster that is not there."""
-    with serving("-b", strangers.closed_port()) as page:
+    with serving("-b", non_kafka_servers.closed_port()) as page:
         yield page
 
 
@@ -170,7 +170,7 @@ async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password(
     """Not to those either who look at what runs on this machine."""
     import aiohttp
 
-    port = strangers.closed_port().partition(":")[2]
+    port = non_kafka_servers.closed_port().partition(":")[2]
     with (
         Socks(wants_login=True) as proxy,
         serving("-b", f"b1.invalid:{port}", KTUI_VIA=f"socks5://ann:hunter%202@{proxy.address}") as (

@@ -12,11 +12,11 @@ import pytest
 
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.stub import METADATA, Stub, running
-from tests.adapters.client.requests.metadata.answers import answer, topic
+from tests.adapters.client.requests.metadata.responses import answer, topic
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.network.proxies import RELAY, Socks
-from tests.support.network.strangers import closed_port
 from tests.tui.cli.ktui_runner import ktui
 
 HANDSHAKE, AUTHENTICATE = 17, 36

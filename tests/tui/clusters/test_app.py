@@ -12,7 +12,7 @@ from ktui.tui.clusters.app import ClusterListState, ClustersApp, OpenConsole
 from ktui.tui.connect.choices import KeepCluster, UseTarget
 from ktui.tui.profiles.config import read_config
 from tests.support.clusters.foreign import Foreign
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
 from tests.tui.clusters.known_clusters import TYPED_PASSWORD, Knowing, knowing, profile
 

@@ -24,7 +24,7 @@ from tests.adapters.client.connections.authenticating_cluster import Cluster
 from tests.adapters.client.connections.stub import running
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.foreign import Foreign
-from tests.support.network.strangers import black_hole, closed_port
+from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.patience import PATIENCE_S
 from tests.tui.clusters.known_clusters import TYPED_PASSWORD, Knowing, becomes, knowing, profile
 

@@ -16,7 +16,7 @@ from ktui.tui.connect import form
 from ktui.tui.connect.app import ConnectApp
 from ktui.tui.connect.choices import ChoiceLine, KeepCluster, RunCommand, UseProfile
 from tests.support.keytool_stores import STORES
-from tests.support.network.strangers import Stranger, black_hole, closed_port, tls_server, web_server
+from tests.support.network.non_kafka_servers import Stranger, black_hole, closed_port, tls_server, web_server
 from tests.tui.connect.connect_helpers import lines, made, wait_for
 
 

@@ -10,7 +10,7 @@ from textual.events import Paste
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.connect.choices import UseServerConfig
 from ktui.tui.connect.pasted import ConsentRequiredError, parse_connection_text
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.sample_files import PASSWORD, write_samples
 from tests.tui.connect.connect_helpers import made, wait_for
 

@@ -5,7 +5,7 @@ from ktui.adapters.rates.keys import CLUSTER
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
-from tests.tui.made_up_rates import rates
+from tests.tui.rate_builders import rates
 
 LOST = partition(0, [2], [2], leader=-1)
 TOPICS = (

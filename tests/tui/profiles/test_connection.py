@@ -17,7 +17,7 @@ from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
 from tests.support.network import sshd
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
 from tests.tui.profiles.secret_profiles import PROFILE, password_of
 

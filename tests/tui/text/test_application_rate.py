@@ -6,7 +6,7 @@ from ktui.tui.text.application_rate import application_history, split_produce_ra
 from ktui.tui.text.header import HeaderContext, header_segments
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
-from tests.tui.made_up_rates import rates
+from tests.tui.rate_builders import rates
 
 VIEW = rates(
     {

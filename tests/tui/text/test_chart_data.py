@@ -14,7 +14,7 @@ from ktui.tui.text.chart_data import (
 )
 from ktui.widgets.charts.chart_rendering import render_chart
 from tests.tui.builders import NOW, small
-from tests.tui.made_up_rates import busy, rates
+from tests.tui.rate_builders import busy, rates
 
 
 def test_a_topic_with_its_partitions() -> None:

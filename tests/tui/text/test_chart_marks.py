@@ -4,7 +4,7 @@ from ktui.tui.text.chart_data import SPANS, ChartQuery, chart_data
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, small
-from tests.tui.made_up_rates import busy
+from tests.tui.rate_builders import busy
 from tests.tui.states import _broker_2_dies, _broker_2_returns, _controller_moves, _history, _topic_is_made
 
 HISTORY = _history(_topic_is_made, _controller_moves, _broker_2_dies)

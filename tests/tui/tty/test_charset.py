@@ -17,7 +17,7 @@ from ktui.widgets.text.fitting import text_width
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.builders import kraft, small, topic, without_broker_2
 from tests.tui.harness import console
-from tests.tui.made_up_rates import busy
+from tests.tui.rate_builders import busy
 
 UTF8 = {"LANG": "en_US.UTF-8", "TERM": "xterm-256color"}
 

@@ -59,7 +59,7 @@ def test_a_signal_while_it_stands_restores_the_terminal(number: signal.Signals) 
 
 
 def test_keys_that_are_typed_before_the_console_is_there_are_not_lost() -> None:
-    command = (sys.executable, "-m", "tests.tui.moving_console", "overview")
+    command = (sys.executable, "-m", "tests.tui.changing_console", "overview")
     with Terminal(command, env={**ENV, "PYTHONPATH": f"{ROOT / 'src'}:{ROOT}"}) as terminal:
         terminal.wait_for("made up…")
         terminal.press("3", "/", "pay")

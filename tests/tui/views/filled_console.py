@@ -44,18 +44,18 @@ from ktui.tui.views.topic.tabs import access
 from ktui.tui.views.upgrade import view as upgrade_view
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import DLQ, with_letters
-from tests.adapters.groups.causes import made_facts
+from tests.adapters.changes.in_memory_dead_letters import DLQ, with_letters
+from tests.adapters.groups.causes import fact_builders
 from tests.adapters.latency.measurements import STALLING, activity, diagnosed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clients.dead_letters import spring_headers
 from tests.support.queries import serve_records
-from tests.tui import made_up_groups as groups
+from tests.tui import group_builders as groups
 from tests.tui import states
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import Console, console
-from tests.tui.made_up_rates import rates
 from tests.tui.mirror_report import MIRROR_REPORT
+from tests.tui.rate_builders import rates
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.scripted_tail import record
 from tests.tui.views.may_stop_stubs import Brokers, quorum_of
@@ -122,12 +122,12 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
         Quota({"user": "bob"}, {"consumer_byte_rate": 2e6}),
     )
     stuck = (
-        made_facts.part(
-            index, end=50, committed=7, unread=made_facts.unread(7, 60), seen_from=made_facts.NOW - 60
+        fact_builders.part(
+            index, end=50, committed=7, unread=fact_builders.unread(7, 60), seen_from=fact_builders.NOW - 60
         )
         for index in (1, 2)
     )
-    facts = made_facts.group(*stuck, made_facts.part(3, end=5, committed=9))
+    facts = fact_builders.group(*stuck, fact_builders.part(3, end=5, committed=9))
     for module, name, result in (
         (acls_view, "fetch_acls", RULES),
         (access, "fetch_acls", RULES),

@@ -8,7 +8,7 @@ from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod, LagPoint
 from ktui.adapters.groups.history.model import Generation, GroupLog
 from tests.tui.builders import NOW
-from tests.tui.made_up_groups import OTHER, READER
+from tests.tui.group_builders import OTHER, READER
 
 NOW_MS = round(NOW * 1000)
 HOUR_MS = 3_600_000

@@ -22,7 +22,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tabs import current_tab
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import line, plain
-from tests.adapters.changes.little_cluster import SlowCluster
+from tests.adapters.changes.in_memory_cluster import SlowCluster
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, on_topics, opened

@@ -15,11 +15,11 @@ from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.views.causes import view as causes_view
-from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
+from tests.adapters.groups.causes.fact_builders import NOW, commits, group, member, part, unread, written
 from tests.tui.builders import small, without_broker_2
+from tests.tui.group_builders import detail, listed, view
+from tests.tui.group_builders import part as lagging
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import detail, listed, view
-from tests.tui.made_up_groups import part as lagging
 
 CLUSTER = SimpleNamespace(pool=None, pictures=SimpleNamespace(snapshot=None))
 STUCK = group(part(1, end=50, committed=7, unread=unread(7, 60), seen_from=NOW - 60))

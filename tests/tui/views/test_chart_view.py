@@ -8,7 +8,7 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.views.tail.export import export_records
 from tests.tui.builders import small
 from tests.tui.harness import console
-from tests.tui.made_up_rates import busy, rates
+from tests.tui.rate_builders import busy, rates
 
 
 async def test_the_chart_of_the_row_under_the_cursor() -> None:

@@ -21,9 +21,9 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import small, without_broker_2
+from tests.tui.group_builders import detail, listed, part
+from tests.tui.group_builders import view as groups_of
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import detail, listed, part
-from tests.tui.made_up_groups import view as groups_of
 
 CAUSE = "task 1 failed: no bucket orders (LoginException)"
 

@@ -16,9 +16,9 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
 from ktui.tui.views.tail.read_options import create_decoder
-from tests.adapters.changes import little_letters
+from tests.adapters.changes import in_memory_dead_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, LittleLetters, with_letters
 from tests.support.clients.dead_letters import quarkus_headers, spring_headers
 from tests.support.records import record
 from tests.tui.builders import small, topic
@@ -123,7 +123,7 @@ async def test_the_value_that_quarkus_copies_into_a_header_is_not_shown(
 async def test_a_time_in_nanoseconds_is_not_known(
     little: LittleLetters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(little_letters, "NOW_MS", little_letters.NOW_MS * 1_000_000)
+    monkeypatch.setattr(in_memory_dead_letters, "NOW_MS", in_memory_dead_letters.NOW_MS * 1_000_000)
     little.logs[DLQ, 0].clear()
     little.put((DLQ, 0), b"c42", ORDER, spring_headers("orders", 1, 0, "X", "no"))
     async with on(little, tmp_path) as ui:

@@ -24,11 +24,11 @@ from ktui.tui.dialogs import change_dialog
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.acls import view as access
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import READ, LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import READ, LittleGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.tui.builders import NOW, small
+from tests.tui.group_builders import BILLING, detail, part, view
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import BILLING, detail, part, view
 from tests.tui.scripted_feed import SilentPool
 
 

@@ -13,11 +13,11 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_groups import with_groups
 from tests.tui.builders import small
+from tests.tui.group_builders import view
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import view
 from tests.tui.scripted_feed import SilentPool
 
 RESET = "share.auto.offset.reset"

@@ -11,7 +11,7 @@ from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import TextRun, plain
-from tests.tui.made_up_groups import ARCHIVER, BILLING, detail, part
+from tests.tui.group_builders import ARCHIVER, BILLING, detail, part
 
 LOOK = GroupDetailOptions(TimeFormatter(is_utc=True, zone=UTC))
 

@@ -17,8 +17,8 @@ from ktui.tui.views.group_history import rows
 from ktui.tui.views.group_history import view as shown
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
+from tests.tui.group_builders import BILLING, detail, part, view
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import BILLING, detail, part, view
 from tests.tui.views.sample_group_history import HOUR_MS, NOW_MS, history
 
 

@@ -6,7 +6,7 @@ from ktui.adapters.groups.model import GroupPartition, LagStatus, Stall
 from ktui.tui.cells.lag_cells import status_cell
 from ktui.tui.views.groups.notes import TopicRetention, offset_warnings, retention_seconds
 from ktui.widgets.text.cells import plain
-from tests.tui.made_up_groups import part
+from tests.tui.group_builders import part
 
 DAY_S = 86_400.0
 

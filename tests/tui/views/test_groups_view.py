@@ -9,8 +9,8 @@ from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST, GroupIntere
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.resources.groups import SelectedGroup
 from tests.tui.builders import NOW, small
+from tests.tui.group_builders import BILLING, READER, detail, listed, part, readers, view
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import BILLING, READER, detail, listed, part, readers, view
 
 
 async def give(ui: Console, groups: GroupsSnapshot) -> None:

@@ -23,12 +23,12 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import with_groups
-from tests.adapters.changes.little_incidents import LittleLoggers
-from tests.adapters.changes.little_users import OLD, with_users
+from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.in_memory_incidents import LittleLoggers
+from tests.adapters.changes.in_memory_users import OLD, with_users
 from tests.tui.builders import small
+from tests.tui.group_builders import listed, view
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import listed, view
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views import administration
 from tests.tui.views.sample_acls import RULES

@@ -16,7 +16,7 @@ from ktui.tui.cells.rates import sparkline_samples
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
-from tests.tui.made_up_rates import rates
+from tests.tui.rate_builders import rates
 
 NOW_MS: Final = round(1000 * NOW)
 LIVE: Final = rates({"orders": (5.0, 5.0), CLUSTER: (5.0, 5.0)})

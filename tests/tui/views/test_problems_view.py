@@ -11,8 +11,8 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.views.problems.view import ProblemsView
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
+from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import console
-from tests.tui.made_up_groups import detail, listed, part, view
 
 
 async def test_nothing_is_wrong() -> None:

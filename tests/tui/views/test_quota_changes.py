@@ -16,7 +16,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.quotas import view as quotas_view
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_quotas import ALICE, LittleQuotas
+from tests.adapters.changes.in_memory_quotas import ALICE, LittleQuotas
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool

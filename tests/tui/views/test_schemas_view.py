@@ -12,7 +12,7 @@ from ktui.adapters.schemas.subject_cache import RETRY_INTERVAL_S
 from ktui.tui.views.schemas import view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.schemas.living_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import LivingRegistry
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 

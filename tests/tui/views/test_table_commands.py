@@ -20,9 +20,9 @@ from ktui.tui.views.connectors import page_rows
 from ktui.tui.views.topics.last_write_times import LastWrites
 from ktui.widgets.tables.rows import TupleModel
 from tests.tui.builders import GIB, large, partition, small, topic, without_broker_2
+from tests.tui.group_builders import listed, view
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import listed, view
-from tests.tui.made_up_rates import busy
+from tests.tui.rate_builders import busy
 from tests.tui.views.filled_console import exported_files
 
 

@@ -15,7 +15,7 @@ from ktui.adapters.rates.keys import CLUSTER
 from ktui.tui.application import heartbeat as watchman
 from tests.tui.builders import NOW, kraft, small
 from tests.tui.harness import Console, console
-from tests.tui.made_up_rates import busy, rates
+from tests.tui.rate_builders import busy, rates
 
 WIDE = (160, 45)
 

@@ -11,7 +11,7 @@ from ktui.tui.lists.cached_order import RESORT_S
 from ktui.widgets.text.cells import SELECTED_MARK
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
-from tests.tui.made_up_rates import rates
+from tests.tui.rate_builders import rates
 
 
 def names(ui: Console) -> list[str]:

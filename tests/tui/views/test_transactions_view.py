@@ -17,7 +17,7 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.transactions.model import TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
-from tests.adapters.changes.little_transactions import LittleTransactions
+from tests.adapters.changes.in_memory_transactions import LittleTransactions
 from tests.tui.builders import broker, kraft, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool

@@ -14,7 +14,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_users import NEW, LittleUsers, with_users
+from tests.adapters.changes.in_memory_users import NEW, LittleUsers, with_users
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool

@@ -14,8 +14,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage, stage
-from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_letters import DLQ, NOW_MS
+from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS
 from tests.support.clients.dead_letters import connect_headers
 
 __all__ = ["stage"]

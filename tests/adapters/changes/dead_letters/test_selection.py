@@ -21,11 +21,11 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import AuthorizationError, NothingToDoError, RequestError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import journal_path
-from tests.adapters.changes import little_letters
+from tests.adapters.changes import in_memory_dead_letters
 from tests.adapters.changes.dead_letters.java_partitioner import java
 from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_letters import DLQ, NOW_MS, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, with_letters
 from tests.adapters.dead_letters.old_journals import FORMAT_1
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, spring_headers
 
@@ -76,7 +76,7 @@ def sent_partitions(stage: Stage) -> dict[bytes, int]:
         record.key: partition
         for (topic, partition), log in logs.items()
         for batch in log
-        for record in little_letters.DefaultRecordBatch(batch.data)
+        for record in in_memory_dead_letters.DefaultRecordBatch(batch.data)
         if topic == "orders" and record.value == b"again"
     }
 
@@ -213,7 +213,7 @@ def test_an_overlong_topic_name_is_shortened(stage: Stage) -> None:
 
 def test_a_record_written_seconds_after_the_dead_letter_is_not_its_original(stage: Stage) -> None:
     stage.little.put((DLQ, 0), None, None, pointer("orders"))
-    stage.patch.setattr(little_letters, "NOW_MS", NOW_MS + 3_000)
+    stage.patch.setattr(in_memory_dead_letters, "NOW_MS", NOW_MS + 3_000)
     stage.little.put(("orders", 0), b"k", b"written after the topic was recreated")
     with pytest.raises(RequestError, match="is newer than the dead letter"):
         stage.plan()
@@ -267,7 +267,7 @@ def test_keep_timestamp_uses_the_timestamp_in_springs_header(stage: Stage, prefi
 
 def test_keep_timestamp_uses_an_identical_original_where_no_header_has_it(stage: Stage) -> None:
     stage.little.put(("orders", 0), b"k", b"v")
-    stage.patch.setattr(little_letters, "NOW_MS", NOW_MS + 60_000)
+    stage.patch.setattr(in_memory_dead_letters, "NOW_MS", NOW_MS + 60_000)
     stage.little.put((DLQ, 0), b"k", b"v", quarkus_headers("orders", 0, 0, "X", "no"))
     stage.send(keeps_timestamp=True)
     assert [record.timestamp for record in stage.little.read("orders")] == [NOW_MS, NOW_MS]

@@ -29,9 +29,9 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import Journal
 from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage, stage
-from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_groups import LittleGroups
-from tests.adapters.changes.little_letters import DLQ, Stored
+from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_dead_letters import DLQ, Stored
+from tests.adapters.changes.in_memory_groups import LittleGroups
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, streams_headers
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic

@@ -9,8 +9,8 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.common.errors import NotSupportedError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_groups import with_groups
 
 RESET, TIMEOUT = "share.auto.offset.reset", "consumer.session.timeout.ms"
 

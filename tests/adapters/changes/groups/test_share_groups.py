@@ -19,7 +19,7 @@ from ktui.adapters.common.errors import (
 )
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
 
 FIRST, SECOND = ("orders", 0), ("orders", 1)
 TO_EARLIEST = ResetOffsets("billing", ResetTarget.EARLIEST)

@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
 from tests.adapters.groups.requests.assignments import assignment
 
 MEMBER = {

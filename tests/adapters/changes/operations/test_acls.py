@@ -27,7 +27,7 @@ from ktui.adapters.common.errors import (
 from ktui.tui.cli.acls.commands import create
 from ktui.tui.cli.changes.change_command import parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
-from tests.adapters.changes.little_groups import READ
+from tests.adapters.changes.in_memory_groups import READ
 from tests.adapters.changes.operations.group_stage import Stage
 
 WRITE = replace(READ, operation="Write")

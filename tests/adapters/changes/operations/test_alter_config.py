@@ -16,7 +16,7 @@ from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSyno
 from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 
 NAMES = ("orders", "payments", "refunds")
 OWNERS = tuple(map(ConfigOwner.topic, NAMES))

@@ -15,7 +15,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
 from tests.adapters.cluster.clusters import broker
 
 CLEAR = ClearThrottle(("orders", "others"))

@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.in_memory_groups import with_groups
 
 
 async def test_offsets_on_a_protected_topic_keep_the_group(admin: FakeAdmin, operator_of: Make) -> None:

@@ -12,8 +12,8 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_groups import with_groups
 
 
 @pytest.mark.parametrize(

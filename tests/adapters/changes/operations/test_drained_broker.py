@@ -10,7 +10,7 @@ from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 from tests.tui.builders import kraft, partition, topic
 
 OFF_2 = Reassign({("orders", 0): (1, 3)}, drained=2)

@@ -18,8 +18,8 @@ from ktui.adapters.common.errors import GuardError, NoResponseError, NothingToDo
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_incidents import DOWN, with_offline_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_incidents import DOWN, with_offline_orders
 
 Executors = Callable[..., ChangeExecutor]
 SEEN = ElectUnclean("orders", observed=LastEndOffsets(FIRST_ID, {0: (40, 0)}))

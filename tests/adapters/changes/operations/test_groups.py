@@ -38,7 +38,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage, stage
 from tests.adapters.groups.requests.assignments import assignment
 

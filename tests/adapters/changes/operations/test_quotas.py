@@ -28,7 +28,7 @@ from ktui.adapters.common.errors import (
 from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_quotas import ALICE, LittleQuotas
+from tests.adapters.changes.in_memory_quotas import ALICE, LittleQuotas
 
 Limits = Mapping[str, float | None]
 PRODUCER, CONSUMER, REQUESTS = "producer_byte_rate", "consumer_byte_rate", "request_percentage"

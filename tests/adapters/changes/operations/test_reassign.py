@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import SlowCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import SlowCluster, with_orders
 
 ORDERS = ("orders", 0)
 OTHERS = ("others", 0)

@@ -18,7 +18,7 @@ from ktui.adapters.common.errors import ConfigError, ConnectionLostError, Reques
 from ktui.adapters.records.decoding.registry_client import RegistryError
 from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.schemas.living_registry import (
+from tests.adapters.schemas.stateful_registry import (
     APICURIO,
     CONFLUENT_5_4,
     CONFLUENT_6,

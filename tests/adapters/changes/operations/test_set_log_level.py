@@ -18,7 +18,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_incidents import LittleLoggers
+from tests.adapters.changes.in_memory_incidents import LittleLoggers
 
 ALTER = ApiKey.INCREMENTAL_ALTER_CONFIGS
 REQUESTS = "kafka.request.logger"

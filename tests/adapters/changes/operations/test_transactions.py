@@ -21,7 +21,11 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import ConfigError, GuardError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make, phases
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
-from tests.adapters.changes.little_transactions import HANGING_PRODUCER, CoordinatorState, LittleTransactions
+from tests.adapters.changes.in_memory_transactions import (
+    HANGING_PRODUCER,
+    CoordinatorState,
+    LittleTransactions,
+)
 
 ABORT = AbortTransaction("orders", 0, 12)
 FENCE = FenceProducer("payer")

@@ -24,7 +24,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.audit_lines import Make, audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_users import NEW, OLD, LittleUsers, with_users
+from tests.adapters.changes.in_memory_users import NEW, OLD, LittleUsers, with_users
 
 ALTER = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
 BOTH = ("SCRAM-SHA-256", "SCRAM-SHA-512")

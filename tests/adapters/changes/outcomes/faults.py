@@ -25,10 +25,10 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryRejectedError,
     RegistryResponseLostError,
 )
-from tests.adapters.changes.answering_link import QUESTIONS
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import LittleGroups
+from tests.adapters.changes.in_memory_groups import LittleGroups
+from tests.adapters.changes.responding_link import QUESTIONS
 
 SLOW_S: Final = 4.0
 """Longer than a plan waits for what is only good to know."""

@@ -39,7 +39,7 @@ from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, 
 from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.examples import EXAMPLES, Example
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_users import NEW
+from tests.adapters.changes.in_memory_users import NEW
 from tests.adapters.changes.outcomes.faults import Fault, Faults
 from tests.support.virtual_time import run_virtual
 

@@ -11,7 +11,7 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.common.errors import GuardError
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 
 
 def given(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:

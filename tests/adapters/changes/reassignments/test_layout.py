@@ -18,7 +18,7 @@ from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
 from tests.adapters.placement.layouts import disk
 from tests.tui.builders import broker, kraft, partition, topic
 

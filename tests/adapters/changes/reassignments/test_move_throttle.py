@@ -17,7 +17,7 @@ from ktui.adapters.changes.reassignments.throttle import (
 )
 from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
 
 ORDERS = ("orders", 0)
 NOW, MOVES = {ORDERS: (1, 2)}, {ORDERS: (2, 3)}

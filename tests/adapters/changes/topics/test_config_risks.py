@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import GuardError
 from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
 
 TOPIC, BROKER = ConfigOwner.topic("orders"), ConfigOwner.broker(1)
 TIERED = "remote.storage.enable"

@@ -16,7 +16,7 @@ from ktui.tui.views.topics.rows import is_listed
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 
 INDEX = "__remote_log_metadata"
 

@@ -21,7 +21,7 @@ from ktui.adapters.client.batches.python_reader import read_plain_records
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, parse_batches
 from ktui.adapters.client.protocol.compression import decompress
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
-from tests.adapters.records.reading.made_batches import Made, batch, legacy, oracle, signed, some_records
+from tests.adapters.records.reading.batch_builders import Made, batch, legacy, oracle, signed, some_records
 
 CODECS = range(5)
 

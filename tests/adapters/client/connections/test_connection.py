@@ -25,7 +25,7 @@ from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConnectError, ConnectionLostError, ConnectStep, ProtocolError
 from tests.adapters.client.connections.stub import METADATA, Asked, Stub, running, speaking, versions_body
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 
 REQUEST = RawRequest(METADATA, 12, b"question", is_flexible=True)

@@ -28,7 +28,7 @@ from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.tunnels.command import CommandTunnel
 from ktui.adapters.tunnels.proxies import SocksProxy
 from tests.adapters.client.connections.stub import Stub, running, speaking
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 
 SASL_HANDSHAKE = 17

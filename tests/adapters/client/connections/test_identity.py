@@ -20,7 +20,7 @@ from ktui.adapters.client.requests.metadata.request import encode_metadata
 from ktui.adapters.common.errors import ClusterMismatchError, ConnectError
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Answer, Asked, Stub, running
-from tests.adapters.client.requests.metadata.answers import answer
+from tests.adapters.client.requests.metadata.responses import answer
 from tests.support.patience import PATIENCE_S
 
 NO_TAGS = b"\0"

@@ -19,7 +19,7 @@ from tests.adapters.client.connections.pool_helpers import answering, ask, asked
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE
 from tests.adapters.client.connections.slow_network import SHORT_S, behind, with_sasl
 from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, Asked, Stub
-from tests.adapters.client.requests.metadata.answers import answer
+from tests.adapters.client.requests.metadata.responses import answer
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
 

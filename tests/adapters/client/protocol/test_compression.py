@@ -22,7 +22,7 @@ from ktui.adapters.client.protocol.compression import (
     max_decompressed_size,
 )
 from ktui.adapters.common.errors import AdapterError, ProtocolError
-from tests.adapters.records.reading.made_batches import Made, batch, legacy
+from tests.adapters.records.reading.batch_builders import Made, batch, legacy
 
 PACK: Final[dict[int, Callable[[bytes], bytes]]] = {
     1: lambda data: bytes(cramjam.gzip.compress(data)),

@@ -17,7 +17,7 @@ from ktui.adapters.client.requests.describe_quorum import NotQuorumLeaderError, 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, scripted
-from tests.adapters.client.requests.metadata.answers import answer
+from tests.adapters.client.requests.metadata.responses import answer
 
 KEYS = [{"api_key": 3, "min_version": 0, "max_version": 12}]
 

@@ -27,7 +27,7 @@ from ktui.adapters.groups.causes.finding import (
 )
 from ktui.adapters.groups.causes.inconclusive import is_inconclusive
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from tests.adapters.groups.causes.made_facts import (
+from tests.adapters.groups.causes.fact_builders import (
     NOW,
     TOPIC,
     commits,

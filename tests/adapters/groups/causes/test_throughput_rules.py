@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.groups.causes.finding import LagCause
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
+from tests.adapters.groups.causes.fact_builders import NOW, commits, group, member, part, unread, written
 
 
 @pytest.mark.parametrize(("watched_s", "told"), [(600, {LagCause.STUCK_RECORD}), (1, set())])

@@ -12,7 +12,7 @@ from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.history.commits import Commit, Commits
 from ktui.adapters.groups.history.log_scan import LogScan
 from ktui.adapters.groups.history.offsets_topic import partition_of
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.batch_builders import Made, batch
 
 TRANSACTIONAL, CONTROL = 0x10, 0x30
 COMMIT, ABORT = 1, 0

@@ -19,7 +19,7 @@ from ktui.tui.cli.groups.history import history_lines
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.adapters.groups.history.lag_follower import Following
-from tests.tui.made_up_groups import READER
+from tests.tui.group_builders import READER
 
 KEY = (TOPIC, 0)
 STEADY = [(age_s, (600 - age_s) // 5 + 1) for age_s in range(600, 0, -5)]

@@ -10,7 +10,7 @@ import pytest
 from crc32c import crc32c
 
 from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, iter_log_batches, read_batch_at
-from tests.adapters.metadata_log.plain_log import (
+from tests.adapters.metadata_log.reference_log import (
     Record,
     batch_bytes,
     batch_of,

@@ -17,7 +17,7 @@ from ktui.adapters.metadata_log.decoding.records import (
     PartitionChangeRun,
     UnreadableRecord,
 )
-from tests.adapters.metadata_log.plain_log import Record, batch_of
+from tests.adapters.metadata_log.reference_log import Record, batch_of
 
 ORDERS = bytes(range(16))
 

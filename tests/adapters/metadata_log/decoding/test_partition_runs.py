@@ -18,7 +18,7 @@ from ktui.adapters.metadata_log.decoding.records import (
     PartitionSet,
     TopicCreated,
 )
-from tests.adapters.metadata_log.plain_log import Record, batch_of
+from tests.adapters.metadata_log.reference_log import Record, batch_of
 
 
 def topic_of(number: int, sizes: Sequence[int], version: int, **more: Any) -> Iterator[Record]:

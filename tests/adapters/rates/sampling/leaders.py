@@ -23,7 +23,7 @@ from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannel
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.client.connections.stub import Asked, Stub, running
-from tests.adapters.client.requests.offsets.answers import Row, answer
+from tests.adapters.client.requests.offsets.responses import Row, answer
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.polling.poll_states import Told
 from tests.support.patience import PATIENCE_S

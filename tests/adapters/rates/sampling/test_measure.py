@@ -20,7 +20,7 @@ from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.adapters.rates.sampling import measure as module
 from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
 from tests.adapters.client.connections.stub import Stub
-from tests.adapters.client.requests.offsets.answers import Row, answer
+from tests.adapters.client.requests.offsets.responses import Row, answer
 from tests.adapters.rates.sampling.leaders import VERSION, Leaders, topic, watched
 
 SECONDS = 0.3

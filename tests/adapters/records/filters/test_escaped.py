@@ -7,7 +7,7 @@ import json
 import pytest
 
 from ktui.adapters.records.filters.parser import parse_filter
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.batch_builders import Made, batch
 from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 
 PHP = r'{"t":"https:\/\/shop\/Z\u00fcrich"}'

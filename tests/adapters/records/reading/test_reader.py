@@ -28,7 +28,7 @@ from ktui.adapters.records.reading.undecodable import NO_TIME
 from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from tests.adapters.records.reading.made_batches import Made, batch, legacy
+from tests.adapters.records.reading.batch_builders import Made, batch, legacy
 from tests.support.patience import PATIENCE_S
 
 

@@ -10,7 +10,7 @@ from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record, TimestampType
-from tests.adapters.records.reading.made_batches import Made, batch, legacy, some_records
+from tests.adapters.records.reading.batch_builders import Made, batch, legacy, some_records
 from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 
 
@@ -93,7 +93,7 @@ def test_damage_is_told_and_the_rest_is_read() -> None:
     assert damage == ["partition 3: the batch at offset 1 is corrupt (checksum mismatch)"]
     unknown = bytearray(batch([Made(0, 1, b"k", b"v", [])]))
     unknown[22] |= 6
-    from tests.adapters.records.reading.made_batches import signed
+    from tests.adapters.records.reading.batch_builders import signed
 
     _, _, damage = scanned(job(signed(unknown)), Wanted())
     assert damage == ["partition 3: a batch uses the unsupported compression codec 6"]

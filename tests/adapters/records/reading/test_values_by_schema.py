@@ -19,7 +19,7 @@ from ktui.adapters.records.reading.start import make_filter_adapter, registry_fo
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.batch_builders import Made, batch
 from tests.adapters.records.reading.scan_helpers import job
 
 ORDER = {

@@ -21,7 +21,7 @@ from ktui.adapters.zookeeper.connection.wire import MULTI_READ, NO_AUTH, NO_NODE
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
 
 Opened = Callable[..., KazooSession]

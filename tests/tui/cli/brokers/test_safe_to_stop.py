@@ -30,8 +30,8 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.restarts import stop_check
 from ktui.tui.cli.brokers import safe_to_stop as command
-from tests.adapters.client.requests.metadata.answers import P, T
-from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.adapters.client.requests.metadata.responses import P, T
+from tests.adapters.restarts.fake_brokers import LivingBrokers
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)

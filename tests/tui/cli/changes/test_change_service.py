@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.adapters.connectors.stub_worker import CLUSTER, StubWorker
-from tests.adapters.schemas.living_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import LivingRegistry
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 

@@ -31,7 +31,7 @@ from ktui.tui.cli.root import command_line
 from ktui.tui.cli.topics import changing
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.in_memory_groups import with_groups
 from tests.tui.cli.changes.change_runner import executor_for, run
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 

@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.tui.cli.exits import exit_code_for, print_error
 from ktui.tui.cli.partitions import unclean
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_incidents import with_offline_orders
+from tests.adapters.changes.in_memory_incidents import with_offline_orders
 from tests.tui.cli.changes.change_runner import executor_for, run
 
 ELECT = "partition elect --unclean orders"

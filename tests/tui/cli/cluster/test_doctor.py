@@ -18,7 +18,7 @@ from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCh
 from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
 from ktui.tui.profiles.redaction import redact_config
 from tests.support.clusters.foreign import Foreign
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.cli.cluster.status_runner import status as run_with_config
 from tests.tui.cli.ktui_runner import ktui
 from tests.tui.clusters.known_clusters import profile

@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.root import command_line
 from tests.support.clusters.compatible import mock_cluster
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
-from tests.support.network.strangers import black_hole, closed_port
+from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.patience import PROCESS_PATIENCE_S, patient
 from tests.support.programs.terminal import ktui
 from tests.tui.cli.cluster.status_runner import status

@@ -18,7 +18,7 @@ from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import oneshot
 from ktui.tui.cli.cluster import status_connectors
 from ktui.tui.cli.cluster.status import _run_status
-from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.changes.responding_link import AnsweringLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 from tests.adapters.connectors.stub_worker import WORKER, StubWorker

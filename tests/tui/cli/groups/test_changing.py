@@ -24,7 +24,7 @@ from ktui.tui.cli.groups import changing
 from ktui.tui.cli.groups.changing import build_resets, export_offsets, has_reset_target, reset_groups
 from ktui.tui.cli.printing import print_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
 
 NOWHERE = {

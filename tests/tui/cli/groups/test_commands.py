@@ -18,7 +18,7 @@ from ktui.tui.cli.groups import reading as group_reading
 from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.reading import describe_groups
 from tests.tui.builders import NOW
-from tests.tui.made_up_groups import ARCHIVER, BILLING, LOST, detail, listed, part, view
+from tests.tui.group_builders import ARCHIVER, BILLING, LOST, detail, listed, part, view
 
 FAULT = ReadFailure("list of groups", "broker 2", "no response within 5 s", NOW)
 

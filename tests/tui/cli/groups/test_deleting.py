@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.groups.deleting import delete_groups
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
 
 BOTH = ("billing", "audit")

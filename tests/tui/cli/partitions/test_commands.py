@@ -24,7 +24,7 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.tui.cli.partitions import changing as partition_changing
 from ktui.tui.cli.partitions.reading import reassignments_document, throttle_notes
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, SlowCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import LittleCluster, SlowCluster, with_orders
 from tests.tui.builders import NOW, kraft, partition, topic
 
 

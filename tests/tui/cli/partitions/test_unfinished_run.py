@@ -24,7 +24,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.placement.model import Move
 from ktui.tui.cli.partitions import reading
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import LittleCluster
 from tests.tui.builders import kraft
 
 

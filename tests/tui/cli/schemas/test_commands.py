@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.schemas.subjects import SchemaVersion
 from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.schemas.living_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import LivingRegistry
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 

@@ -21,7 +21,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.users.commands import user
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_users import NEW, LittleUsers, with_users
+from tests.adapters.changes.in_memory_users import NEW, LittleUsers, with_users
 
 WHERE = ("-b", "127.0.0.1:9092")
 

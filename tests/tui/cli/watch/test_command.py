@@ -26,7 +26,7 @@ from ktui.tui.cli.watch import command, runner
 from ktui.tui.cli.watch.output import alert_annotations
 from ktui.tui.cli.watch.selection import WatchTarget
 from ktui.tui.profiles.config import config_path, read_config
-from tests.support.network.strangers import closed_port
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess, Webhook, free_port
 

@@ -60,8 +60,8 @@ from tests.tui.builders import (
     without_broker_2,
     zookeeper,
 )
-from tests.tui.made_up_groups import detail, listed, part, view
-from tests.tui.made_up_rates import busy, rates
+from tests.tui.group_builders import detail, listed, part, view
+from tests.tui.rate_builders import busy, rates
 
 UTC = TimeFormatter(is_utc=True)
 SIZES = (Size(60, 12), Size(80, 20), Size(120, 36), Size(160, 41), Size(240, 56))

@@ -20,7 +20,7 @@ from ktui.tui.views.problems.affected_clients import KnownClients, affected_clie
 from ktui.tui.views.topics.consumers import ConsumerIndexer
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import kraft, partition, small, topic, without_broker_2
-from tests.tui.made_up_groups import detail, listed, part, view
+from tests.tui.group_builders import detail, listed, part, view
 
 STUCK = part(2, 55, 2_648, topic="payments", status=LagStatus.STALLED)
 WELL = part(0, 60, 60, status=LagStatus.OK)

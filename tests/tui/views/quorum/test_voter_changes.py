@@ -8,7 +8,7 @@ from uuid import UUID
 
 from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from tests.adapters.changes.little_quorum import LittleQuorum
+from tests.adapters.changes.in_memory_quorum import LittleQuorum
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened

@@ -7,8 +7,8 @@ import pytest
 from ktui.adapters.records.tail_start import LastRecords, Offset
 from ktui.tui.views.tail.read_options import INITIAL_OFFSETS_BACK
 from tests.tui.builders import small
+from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import detail, listed, part, view
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give, screen_of
 

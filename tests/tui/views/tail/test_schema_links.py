@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.adapters.records.decoding.avro_samples import framed
-from tests.adapters.schemas.living_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import LivingRegistry
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import Tails, record

@@ -11,7 +11,7 @@ from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.views.topics import rows
 from tests.tui.builders import small
 from tests.tui.harness import console
-from tests.tui.made_up_rates import busy
+from tests.tui.rate_builders import busy
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give
 

@@ -13,7 +13,7 @@ from ktui.tui.views.topics.consumers import BATCH_SIZE, ConsumerIndex, ConsumerI
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cut_line
 from tests.tui.builders import NOW, topic
-from tests.tui.made_up_groups import detail, listed, part, view
+from tests.tui.group_builders import detail, listed, part, view
 
 STUCK = part(0, 10, 60, topic="payments", status=LagStatus.STALLED)
 WELL = part(0, 60, 60, status=LagStatus.OK)

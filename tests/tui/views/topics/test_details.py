@@ -15,8 +15,8 @@ from ktui.tui.views.topics.consumers import ConsumerIndexer
 from ktui.tui.views.topics.details import MAX_UNHEALTHY_SCANNED, TopicDetailContext, topic_lines
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import partition, topic
-from tests.tui.made_up_groups import detail, listed, part, view
-from tests.tui.made_up_rates import busy
+from tests.tui.group_builders import detail, listed, part, view
+from tests.tui.rate_builders import busy
 
 STATES = BrokerStates.from_brokers((), is_loaded=True)
 NAMES = ("a", "b", "c", "d", "e")

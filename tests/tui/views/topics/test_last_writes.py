@@ -16,7 +16,7 @@ from ktui.tui.views.topics.last_write_sweep import BUDGET_SHARE
 from ktui.tui.views.topics.last_writes import MIN_INTERVAL_S, UNSUPPORTED_RETRY_S
 from tests.tui.builders import NOW, large, small
 from tests.tui.harness import console
-from tests.tui.made_up_rates import rates
+from tests.tui.rate_builders import rates
 
 WIDE = (200, 30)
 HALF_A_MINUTE_AGO = int((NOW - 30) * 1_000)

@@ -15,7 +15,7 @@ from ktui.tui.views.topics import rows
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import DAY_MS, NOW, kraft, large, partition, small, topic, without_broker_2
-from tests.tui.made_up_rates import busy
+from tests.tui.rate_builders import busy
 
 RATE_UNKNOWN = "?"
 LOOK = rows.TopicRowContext({"orders": 12 * 1024**3, "invoices": 0})

@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.changes.reassignments import rollback
 from ktui.adapters.changes.reassignments.batched import cluster_watch, journal_file
 from ktui.adapters.common.atomic_file import write_atomically
-from tests.adapters.changes.reassignments.batched.moving_cluster import MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import MovingCluster
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.changes.reassignments.batched import cluster_watch
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView, ReplicationWatch
 from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.reassignments.batched.moving_cluster import MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import MovingCluster
 
 IDLE = ClusterView(frozenset({1, 2}), {})
 

@@ -32,7 +32,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.placement.model import Move
-from tests.adapters.changes.reassignments.batched.moving_cluster import SETTINGS, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, MovingCluster
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 EARLIER = {

@@ -19,7 +19,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
-from tests.adapters.changes.reassignments.batched.moving_cluster import SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, MovingCluster
 
 MOVES = {("orders", index): (1, 4) for index in range(3)}
 

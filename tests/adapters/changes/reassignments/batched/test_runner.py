@@ -23,7 +23,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AuthorizationError, ConnectionLostError, NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import SECOND_ID
-from tests.adapters.changes.reassignments.batched.moving_cluster import SETTINGS, SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, SIZE, MovingCluster
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 TO_FOUR = ((1, 2), (1, 4))

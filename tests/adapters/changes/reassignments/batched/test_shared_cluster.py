@@ -16,7 +16,7 @@ from ktui.adapters.changes.reassignments.reassignment_file import read_reassignm
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, RATE_CONFIGS
 from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import SECOND_ID
-from tests.adapters.changes.reassignments.batched.moving_cluster import SETTINGS, SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, SIZE, MovingCluster
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 OFF_ONE = ((1, 2), (3, 2))

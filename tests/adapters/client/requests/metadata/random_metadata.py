@@ -7,7 +7,7 @@ import uuid
 from typing import Any
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
-from tests.adapters.client.requests.metadata.answers import P, T
+from tests.adapters.client.requests.metadata.responses import P, T
 
 
 def random_topics(rng: random.Random, count: int) -> list[T]:

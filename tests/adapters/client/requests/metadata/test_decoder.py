@@ -14,8 +14,8 @@ from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition, partitions
 from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.adapters.common.steps import run_steps_sync
-from tests.adapters.client.requests.metadata.answers import P, T, answer, read_by_kio, topic
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
+from tests.adapters.client.requests.metadata.responses import P, T, answer, read_by_kio, topic
 from tests.support.calls import calls_of
 
 VERSIONS = range(1, 14)

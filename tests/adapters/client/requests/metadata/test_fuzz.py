@@ -12,9 +12,9 @@ from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.adapters.common.steps import run_steps_sync
-from tests.adapters.client.requests.metadata.answers import answer, read_by_kio
 from tests.adapters.client.requests.metadata.mutations import mutated
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
+from tests.adapters.client.requests.metadata.responses import answer, read_by_kio
 
 ANSWERS = 6
 MUTATIONS = 60

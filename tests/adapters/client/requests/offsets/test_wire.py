@@ -16,7 +16,7 @@ from ktui.adapters.client.requests.offsets.wire import encode, offsets_format, v
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.mutations import mutated
-from tests.adapters.client.requests.offsets.answers import (
+from tests.adapters.client.requests.offsets.responses import (
     LIST_OFFSETS,
     VERSIONS,
     Row,

@@ -1,0 +1,132 @@
+"""Changes of several things of which some were made: both halves are told, and what was never sent is not a riddle."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.create_acls import CreateAcls
+from ktui.adapters.changes.operations.delete_acls import DeleteAcls
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectError,
+    ConnectionLostError,
+    ConnectStep,
+    NoResponseError,
+    UnknownOutcomeError,
+)
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_groups import READ, with_groups
+
+WRITE, ALTER = (replace(READ, operation=word) for word in ("Write", "Alter"))
+BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
+
+
+async def run(operator_of: Make, change: Change) -> ChangeOutcome:
+    operator = operator_of()
+    plan = await operator.plan(change)
+    return await operator.apply(plan, typed=plan.confirmation.expected)
+
+
+@pytest.mark.parametrize(
+    ("error", "note"),
+    [
+        (ConnectError("one:9092", ConnectStep.CONNECT, "connection refused"), "connection refused"),
+        (None, "the policy says no"),
+    ],
+)
+async def test_topics_of_which_one_was_not_deleted_are_not_called_queued(
+    admin: FakeAdmin, operator_of: Make, error: AdapterError | None, note: str
+) -> None:
+    with_orders(admin)
+    admin.put("others", ((1, 2),), topic_id=SECOND_ID)
+    delete = admin.delete
+
+    async def only_orders(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+        if spec.name == "orders":
+            return await delete(spec, timeout_s=timeout_s)
+        if error is not None:
+            raise error
+        return ChangeResult(44, "the policy says no")
+
+    admin.delete = only_orders  # type: ignore[method-assign]
+    outcome = await run(operator_of, BOTH)
+    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Deleted 1 of 2 topics.")
+    (actual,) = outcome.notes
+    assert actual.startswith("others was not deleted: ")
+    assert note in actual
+
+
+@pytest.mark.parametrize(
+    ("change", "sentence", "left"),
+    [
+        (CreateAcls((WRITE, ALTER)), "Created 1 of 2 ACLs.", [READ, WRITE]),
+        (DeleteAcls((READ, ALTER)), "Deleted 1 of 2 ACLs.", [ALTER]),
+    ],
+)
+async def test_rules_of_which_one_was_refused(
+    admin: FakeAdmin, operator_of: Make, change: CreateAcls | DeleteAcls, sentence: str, left: list[object]
+) -> None:
+    groups = with_groups(admin)
+    groups.refused = (ALTER,)
+    groups.rules = [READ, ALTER] if isinstance(change, DeleteAcls) else [READ]
+    outcome = await run(operator_of, change)
+    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, sentence)
+    assert ALTER.text in outcome.notes[0]
+    assert groups.rules == left
+
+
+RECORDS = DeleteRecords("orders", 5)
+
+
+@pytest.mark.parametrize("why", ["it has no leader", "cannot reach broker 2"])
+async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
+    admin: FakeAdmin, operator_of: Make, why: str
+) -> None:
+    """Its leader went between plan and request."""
+    with_orders(admin)
+    LittleCluster(admin)
+    operator = operator_of()
+    plan, later = [await operator.plan(replace(RECORDS, offset=offset)) for offset in (5, 7)]
+    if why == "it has no leader":
+        admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
+    else:
+        admin.dead = {2}
+    outcome = await operator.apply(plan, typed="orders")
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert outcome.sentence.startswith(f"Deleted records in 1 of 2 partitions. Partition 1 failed: {why}")
+    admin.dead = {1, 2}
+    with pytest.raises(NoResponseError, match=r"orders was not changed\. Partition 0 failed: "):
+        await operator.apply(later, typed="orders")
+
+
+async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, operator_of: Make) -> None:
+    with_orders(admin)
+    LittleCluster(admin)
+    answers, admin.takes_effect = admin.link.answers[ApiKey.DELETE_RECORDS], False
+    requested: list[int] = []
+
+    def respond(request: object) -> object:
+        (part,) = request.topics[0].partitions  # type: ignore[attr-defined]
+        requested.append(part.partition_index)
+        if part.partition_index == 1:
+            raise ConnectionLostError("it broke")
+        return answers(request)
+
+    admin.link.answer(ApiKey.DELETE_RECORDS, respond)  # type: ignore[arg-type]
+    with pytest.raises(
+        UnknownOutcomeError,
+        match=r"It is unknown whether records were deleted in partition 1\. Deleted records in 1 of 2 partitions",
+    ):
+        await run(operator_of, RECORDS)
+    assert requested.count(1) > 1

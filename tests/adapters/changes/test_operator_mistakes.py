@@ -1,0 +1,176 @@
+from __future__ import annotations
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.admin import ClusterInfo
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    ConnectError,
+    ConnectionLostError,
+    ConnectStep,
+    UnknownOutcomeError,
+)
+from tests.adapters.changes.audit_lines import Make, phases
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+
+
+async def test_connection_lost_and_the_topic_is_there(admin: FakeAdmin, operator_of: Make) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 2, 2))
+    admin.error = ConnectionLostError("one:9092 closed the connection")
+    stages: list[ChangeProgress] = []
+    outcome = await operator.apply(plan, report=stages.append)
+    assert outcome.is_done
+    assert "connection was lost" in outcome.notes[0]
+    assert stages[-1].stage is ChangeStage.LOST
+    assert "Checking whether" in stages[-1].sentence
+
+
+async def test_connection_lost_and_nothing_to_be_seen(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 2, 2))
+    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    with pytest.raises(UnknownOutcomeError, match="is unknown"):
+        await operator.apply(plan)
+    assert phases(paths)[-1] == ("result", "unknown")
+
+
+async def test_connection_lost_and_a_different_topic_is_there(admin: FakeAdmin, operator_of: Make) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 2, 2))
+    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    admin.on_change = lambda: admin.put("orders", ((1,),))
+    with pytest.raises(UnknownOutcomeError, match="without the requested partitions"):
+        await operator.apply(plan)
+
+
+async def test_connection_lost_while_deleting(admin: FakeAdmin, operator_of: Make) -> None:
+    admin.put("orders", ((1, 2),))
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    with pytest.raises(UnknownOutcomeError, match="still report it"):
+        await operator.apply(plan, typed="orders")
+    admin.takes_effect = True
+    assert (await operator.apply(plan, typed="orders")).is_done
+
+
+async def test_the_controller_being_slow_is_looked_after(admin: FakeAdmin, operator_of: Make) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+    admin.answer = ChangeResult(7)
+    admin.on_change = lambda: admin.put("orders", ((1,),))
+    outcome = await operator.apply(plan)
+    assert outcome.is_done
+    assert "did not finish before the request timed out" in outcome.notes[0]
+
+
+async def test_not_sent_is_told_from_unknown(admin: FakeAdmin, operator_of: Make, paths: ChangePaths) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+    admin.error, admin.takes_effect = ConnectError("one:9092", ConnectStep.CONNECT, "refused"), False
+    with pytest.raises(ConnectError):
+        await operator.apply(plan)
+    assert phases(paths)[-1] == ("result", "not sent")
+
+
+async def test_all_rights_are_named_with_the_first_that_is_missing(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders")
+    with pytest.raises(
+        AuthorizationError, match=r"^needs Describe on topic orders\. To delete a topic, you need Delete"
+    ):
+        await operator_of().plan(DeleteTopic("orders"))
+
+
+async def test_the_definition_of_a_topic_that_stays_is_not_kept(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    admin.put("orders", ((1,),))
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.error, admin.takes_effect = ConnectError("one:9092", ConnectStep.CONNECT, "refused"), False
+    with pytest.raises(ConnectError):
+        await operator.apply(plan, typed="orders")
+    assert list(paths.definitions.iterdir()) == []
+
+
+async def test_an_interrupted_change_is_written_down(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+    admin.takes_effect = False
+    sent = asyncio.Event()
+    admin.on_change = sent.set
+    reports: list[ChangeProgress] = []
+    task = asyncio.create_task(operator.apply(plan, report=reports.append))
+    await sent.wait()
+    task.cancel()
+    with pytest.raises(asyncio.CancelledError):
+        await task
+    assert phases(paths) == [("intent", None), ("result", "unknown")]
+    message = "Interrupted: the cluster has accepted the change to orders and will continue to apply it."
+    assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, message)
+
+
+def test_what_is_told_of_an_interrupted_change_fits_how_far_it_was() -> None:
+    spec = DeleteTopic("orders")
+    messages = {stage: operation_for(spec).interruption_message(spec, stage) for stage in ChangeStage}
+    assert messages[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
+    unknown = "Interrupted before the response arrived. It is unknown whether orders was deleted."
+    assert messages[ChangeStage.SENT] == messages[ChangeStage.LOST] == unknown
+
+
+async def test_a_result_that_cannot_be_written_is_told(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+
+    def break_audit() -> None:
+        paths.audit.unlink()
+        Path(paths.audit).mkdir()
+
+    admin.on_change = break_audit
+    outcome = await operator.apply(plan)
+    assert outcome.is_done
+    assert "could not be written to the audit log" in outcome.notes[-1]
+
+
+@pytest.mark.parametrize(
+    ("change", "undone"),
+    [
+        (DeleteTopic("orders"), "orders was not deleted"),
+        (Reassign({("orders", 0): (2, 3), ("others", 0): (2, 3)}), "2 topics were not moved"),
+    ],
+)
+async def test_what_was_never_sent_is_said_not_to_be_done(
+    admin: FakeAdmin, operator_of: Make, change: Change, undone: str
+) -> None:
+    """Everybody has gone between plan and request; the reason alone would leave it open."""
+    with_orders(admin)
+    LittleCluster(admin)
+    operator = operator_of()
+    plan = await operator.plan(change)
+
+    async def nobody() -> ClusterInfo:
+        raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
+
+    admin.identity = nobody  # type: ignore[method-assign]
+    with pytest.raises(ConnectError, match=f"^{undone}: one:9092: connect: connection refused$"):
+        await operator.apply(plan, typed=plan.confirmation.expected)

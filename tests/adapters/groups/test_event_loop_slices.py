@@ -1,0 +1,77 @@
+"""However large a group is, the loop that asks the brokers comes round again soon."""
+
+from __future__ import annotations
+
+import struct
+
+import pytest
+
+from ktui.adapters.common.steps import STEP_S, run_steps
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.history.generations import GroupMetadataRecord, build_generations
+from ktui.adapters.groups.oneshot import GroupReader
+from tests.adapters.groups.coordinators import TOPIC
+from tests.adapters.groups.large_group import COMMITTED, END, NAME, LargeGroup
+from tests.support.loop_slices import Pieces
+from tests.support.patience import PATIENCE_S
+
+MEMBERS, PARTITIONS = 300, 10_000
+MOST_CALLS = 60_000
+"""Some 10 ms of work."""
+
+
+@pytest.fixture
+def pieces(monkeypatch: pytest.MonkeyPatch) -> Pieces:
+    return Pieces(monkeypatch)
+
+
+async def test_the_lag_of_a_large_group(pieces: Pieces) -> None:
+    with pieces.left_out():
+        cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
+        reader = GroupReader(cluster, cluster.snapshot, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
+    detail = (await reader.details([await reader.find(NAME)]))[NAME]
+    assert (detail.lag, detail.behind_s is not None) == (PARTITIONS * (END - COMMITTED), True)
+    assert await pieces.most() < MOST_CALLS, pieces.where
+
+
+@pytest.mark.thorough
+async def test_the_log_of_a_restless_group(pieces: Pieces) -> None:
+    """Ten megabytes of rebalances."""
+    with pieces.left_out():
+        value = rebalance(MEMBERS)
+        key = struct.pack(">hh5s", 2, 5, NAME.encode())
+        records = [
+            GroupMetadataRecord(number, 1_000 * number, key, value)
+            for number in range(10_000_000 // len(value))
+        ]
+    pieces.look_s = STEP_S  # A record of this size is more than a step.
+    folded = await run_steps(build_generations(records, 0, {}, is_complete=True))
+    assert {len(one.members or ()) for one in folded.generations} == {MEMBERS}
+    assert await pieces.most() < MOST_CALLS, pieces.where
+
+
+def rebalance(members: int) -> bytes:
+    """What a coordinator writes of a classic group after each."""
+
+    def text(value: str) -> bytes:
+        return struct.pack(">h", len(value)) + value.encode()
+
+    held = struct.pack(">hi", 0, 1) + text(TOPIC) + struct.pack(">i33ii", 33, *range(33), -1)
+    wants = struct.pack(">hi", 0, 1) + text(TOPIC) + struct.pack(">i", -1)
+    one = (
+        text("reader-0a1b2c3d-0a1b-0a1b-0a1b-0a1b2c3d4e5f") + struct.pack(">h", -1) + text("reader") + text("/10.0.0.1")
+        + struct.pack(">iii", 300_000, 45_000, len(wants)) + wants + struct.pack(">i", len(held)) + held
+    )  # fmt: skip
+    head = struct.pack(">h", 3) + text("consumer") + struct.pack(">i", 1) + text("range") + text("reader")
+    return head + struct.pack(">qi", 0, members) + members * one
+
+
+@pytest.mark.thorough
+async def test_why_a_large_group_is_behind(pieces: Pieces) -> None:
+    with pieces.left_out():
+        cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
+        inspection = GroupInspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
+    facts = await inspection.poll()
+    with pieces.left_out():
+        assert sum(part.lag for part in facts.parts) == PARTITIONS * (END - COMMITTED)
+    assert await pieces.most() < MOST_CALLS, pieces.where

@@ -1,0 +1,93 @@
+"""All topics by brokers, while the metadata log comes and goes."""
+
+from __future__ import annotations
+
+from typing import cast
+
+import pytest
+
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.events import SourceName, SourceState, TopicsReplaced
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.poll_source import PollSource
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.polling import topics as module
+from ktui.adapters.polling.log_coverage import LogState
+from tests.adapters.client.requests.metadata.responses import answer, topic
+from tests.adapters.cluster.clusters import stamp, state
+from tests.adapters.polling.poll_states import NowherePool
+
+VERSION = 12
+LOG = stamp(source=SourceName.METADATA_LOG)
+
+
+class Console:
+    """Brokers and the log both know one topic; the log is given up."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        pool = cast(BrokerPool, NowherePool())
+        pool.security = PLAINTEXT  # type: ignore[misc]
+        self.polling = PollSource(ConnectionConfig(live_log=True), pool, pool)
+        self.reducer = TimelineReducer()
+        self.polling.state.sink = self.reducer.apply
+        self.polling.state.is_oriented.set()
+        monkeypatch.setattr(module, "fetch_metadata", self.fetch)
+        self.log_is_given_up()
+
+    async def fetch(self, *_: object) -> RawMetadata:
+        return RawMetadata(VERSION, answer(VERSION, [topic("orders", 3)]))
+
+    def log_is_given_up(self) -> None:
+        self.reducer.apply([SourceState(LOG, "metadata log", "controllers", "no leader now", blocks=True)])
+        self.polling.state.log.set_state(LogState.STALE)
+
+    def log_is_live(self) -> None:
+        self.reducer.apply([SourceState(LOG, "metadata log", "controllers", None)])
+        self.reducer.apply([TopicsReplaced(LOG, [state("orders")], is_complete=True)])
+        self.polling.state.log.set_state(LogState.LIVE)
+
+    async def shown(self) -> list[str]:
+        """The topics on the screen after brokers were asked."""
+        await self.polling.topics.poll()
+        return [topic.name for topic in self.reducer.snapshot.topics]
+
+
+async def test_topics_stay_when_the_log_was_live_for_a_moment(monkeypatch: pytest.MonkeyPatch) -> None:
+    console = Console(monkeypatch)
+    assert await console.shown() == ["orders"]
+    console.log_is_live()
+    console.log_is_given_up()
+    assert await console.shown() == ["orders"]
+
+
+async def test_topics_stay_when_that_moment_was_while_brokers_answered(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    console = Console(monkeypatch)
+    assert await console.shown() == ["orders"]
+
+    async def meanwhile(*_: object) -> RawMetadata:
+        console.log_is_live()
+        console.log_is_given_up()
+        return await console.fetch()
+
+    monkeypatch.setattr(module, "fetch_metadata", meanwhile)
+    assert await console.shown() == ["orders"]
+
+
+async def test_what_brokers_did_not_tell_is_no_fault_once_the_log_tells_it(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    console = Console(monkeypatch)
+    polling = console.polling
+    for question in (polling.topics, polling.settings, polling.moving):
+        question.on_failure(NoResponseError("silent"))
+    polling.state.set_fault("some topics", "cluster", "orders: broken")
+    assert len(console.reducer.snapshot.faults) == 5
+    console.log_is_live()
+    for question in (polling.topics, polling.settings, polling.moving):
+        question.on_covered()
+    assert console.reducer.snapshot.faults == ()

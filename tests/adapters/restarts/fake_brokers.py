@@ -1,0 +1,95 @@
+"""Brokers that each answer for themselves: what they take for in sync, how far their copies are, and the quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, cast
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.fake_cluster import KnownBrokers
+from tests.adapters.client.requests.metadata.responses import T, answer
+
+_RANGES = {ApiKey.METADATA: 12, ApiKey.DESCRIBE_LOG_DIRS: 4, ApiKey.DESCRIBE_QUORUM: 1}
+
+
+@dataclass
+class LivingBrokers(KnownBrokers):
+    """Takes the place of a pool."""
+
+    topics: dict[int, Sequence[T]]
+    """By broker: what it says of all topics. One that is not here does not answer."""
+    bytes: dict[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
+    """By broker, topic and index."""
+    voters: Mapping[int, int] = field(default_factory=lambda: {101: 0, 102: 0, 103: 0})
+    """Controllers, each with the milliseconds since it had all of the log. The first one leads."""
+    quorum_error: AdapterError | None = None
+    errors: dict[tuple[int, int], AdapterError] = field(default_factory=dict)
+    """By broker and API key."""
+    asked: list[tuple[int | None, int]] = field(default_factory=list)
+    """Brokers with the keys of requests."""
+
+    @property
+    def pool(self) -> BrokerPool:
+        return cast(BrokerPool, self)
+
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> _Link:
+        assert isinstance(node, int)
+        return _Link(self, node)
+
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> _Link:
+        return _Link(self, None)
+
+    def answer(self, node: int | None, key: int) -> bytes:
+        self.asked.append((node, key))
+        if key == ApiKey.DESCRIBE_QUORUM:
+            return self._quorum()
+        if node not in self.topics:
+            raise NoResponseError(f"broker {node} is silent")
+        assert node is not None
+        if (node, key) in self.errors:
+            raise self.errors[node, key]
+        return answer(12, self.topics[node]) if key == ApiKey.METADATA else self._log_dirs(node)
+
+    def _quorum(self) -> bytes:
+        if self.quorum_error is not None:
+            raise self.quorum_error
+        now = 1_000_000
+        voters = [
+            {"replica_id": voter, "log_end_offset": 5, "last_caught_up_timestamp": now - age}
+            for voter, age in self.voters.items()
+        ]
+        part = {"leader_id": next(iter(self.voters)), "leader_epoch": 1, "current_voters": voters}
+        topics = [{"topic_name": "__cluster_metadata", "partitions": [part]}]
+        return response(ApiKey.DESCRIBE_QUORUM, 1, {"topics": topics})
+
+    def _log_dirs(self, node: int) -> bytes:
+        topics = [
+            {
+                "name": name,
+                "partitions": [
+                    {"partition_index": index, "partition_size": size} for index, size in sizes.items()
+                ],
+            }
+            for name, sizes in self.bytes.get(node, {}).items()
+        ]
+        values: dict[str, Any] = {"results": [{"log_dir": "/data", "topics": topics}]}
+        return response(ApiKey.DESCRIBE_LOG_DIRS, 4, values)
+
+
+@dataclass
+class _Link:
+    brokers: LivingBrokers
+    node: int | None
+
+    async def versions(self) -> Mapping[int, VersionRange]:
+        return {key: VersionRange(version, version) for key, version in _RANGES.items()}
+
+    async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        return self.brokers.answer(self.node, api_key)

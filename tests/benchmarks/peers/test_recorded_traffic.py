@@ -1,0 +1,58 @@
+"""What was asked through the proxy is asked again, and as much comes back."""
+
+from __future__ import annotations
+
+import socket
+import struct
+from itertools import count
+
+import pytest
+
+from tests.support.network.non_kafka_servers import Stranger
+from tests.support.network.recorded_traffic import LARGE, NotingProxy
+
+
+def answering(connection: socket.socket, filling: bytes = b"\0") -> None:
+    """Each question is the length of its answer."""
+    stream = connection.makefile("rb")
+    while head := stream.read(4):
+        (wanted,) = struct.unpack(">i", stream.read(int.from_bytes(head, "big")))
+        connection.sendall(struct.pack(">i", wanted) + filling * wanted)
+
+
+def ask(connection: socket.socket, wanted: int) -> int:
+    connection.sendall(struct.pack(">ii", 4, wanted))
+    size = int.from_bytes(connection.recv(4, socket.MSG_WAITALL), "big")
+    return len(connection.recv(size, socket.MSG_WAITALL))
+
+
+def note(proxy: NotingProxy, server: Stranger, sizes: list[int]) -> None:
+    """Ask for answers of these sizes through the proxy."""
+    host, port = proxy.address.split(":")
+    with socket.create_connection((host, int(port)), 10) as connection:
+        connection.sendall(b"\5\1\0")
+        assert connection.recv(2, socket.MSG_WAITALL) == b"\5\0"
+        to = int(server.address.rpartition(":")[2])
+        connection.sendall(b"\5\1\0\3" + bytes([9]) + b"127.0.0.1" + struct.pack(">H", to))
+        assert len(connection.recv(10, socket.MSG_WAITALL)) == 10
+        assert [ask(connection, size) for size in sizes] == sizes
+
+
+def test_the_large_answers_are_received_again() -> None:
+    with Stranger(answering) as server, NotingProxy() as proxy:
+        note(proxy, server, [7, 3 * LARGE, 20, LARGE])
+        seconds, received = proxy.seconds_to_ask_again()
+    assert seconds > 0
+    assert received == 7 + 3 * LARGE + LARGE
+
+
+def test_other_bytes_than_those_that_were_noted_are_no_measure() -> None:
+    fillings = count()
+
+    def changing(connection: socket.socket) -> None:
+        answering(connection, bytes([next(fillings)]))
+
+    with Stranger(changing) as server, NotingProxy() as proxy:
+        note(proxy, server, [7, LARGE])
+        with pytest.raises(ConnectionError, match="others came"):
+            proxy.seconds_to_ask_again()

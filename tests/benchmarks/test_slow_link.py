@@ -1,0 +1,69 @@
+"""Over a line of 20 kB/s every key is answered, also when all of a cluster changes once a second."""
+
+from __future__ import annotations
+
+import signal
+import statistics
+import sys
+import threading
+import time
+from functools import partial
+from typing import Final
+
+import pytest
+
+from tests.integration.live_console import SCREENS, is_titled
+from tests.support.figures import Report
+from tests.support.programs.slow_terminal import SlowTerminal
+from tests.support.programs.terminal import ROOT
+
+pytestmark = pytest.mark.bench
+
+CONSOLE: Final = (sys.executable, "-m", "tests.tui.changing_console", "overview")
+ENV: Final = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "SSH_CONNECTION": "1 2 3 4"}
+TITLES: Final = {key: SCREENS[key] for key in "23451"}
+ROUNDS: Final = 4
+PAUSE_S: Final = 1.0
+"""Between two keys of a person who looks at what came."""
+ANSWER_S: Final = 0.5
+
+
+def waits(terminal: SlowTerminal) -> list[float]:
+    """Seconds from each key to the frame that answers it."""
+    found: list[float] = []
+    for _ in range(ROUNDS):
+        for key, title in TITLES.items():
+            time.sleep(PAUSE_S)
+            pressed_at = terminal.press(key)
+            shown = terminal.wait_for(partial(is_titled, title=title), 20, since=pressed_at)
+            found.append(shown)
+    return found
+
+
+def told(found: list[float]) -> str:
+    return f"{statistics.median(found) * 1000:.0f} ms, worst {max(found) * 1000:.0f} ms"
+
+
+def test_every_key_is_answered(report: Report) -> None:
+    with SlowTerminal(CONSOLE, columns=100, rows=30, env=ENV) as terminal:
+        terminal.wait_for("● OK", 60)
+        terminal.wait_for("Messages per second", 30)
+        waits(terminal)  # the first visit of a screen makes it
+        still = waits(terminal)
+        is_over = threading.Event()
+
+        def change() -> None:
+            while not is_over.wait(1.0):
+                terminal.signal(signal.SIGUSR1)
+
+        changing = threading.Thread(target=change, daemon=True)
+        changing.start()
+        try:
+            moving = waits(terminal)
+        finally:
+            is_over.set()
+            changing.join()
+    limit = f"< {ANSWER_S * 1000:.0f} ms"
+    report("screen by a key over 20 kB/s", told(still), limit)
+    report("the same, all of the cluster changing at 1 Hz", told(moving), limit)
+    assert max(*still, *moving) < ANSWER_S

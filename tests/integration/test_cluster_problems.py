@@ -1,0 +1,213 @@
+"""Each kind of problem of a cluster itself, made on purpose on real clusters: seen, told the same by all, healed.
+
+What needs brokers of its own is in `test_cluster_problems_custom_brokers.py`.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+import pytest
+from confluent_kafka import Producer
+
+from ktui.adapters.cluster.disks import reassignment_progress
+from ktui.adapters.polling import mode_and_log_dirs, throttles
+from ktui.adapters.problems.model import ProblemKind, SuggestedAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
+from tests.integration.watching import Watcher, watching, watching_brokers
+from tests.support.figures import Report
+from tests.support.live import target
+from tests.support.patience import SERVER_PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+OFTEN_S: Final = 2.0
+SLOW: Final = "1"
+"""Bytes a second."""
+THROTTLED: Final = ("leader.replication.throttled.replicas=*", "follower.replication.throttled.replicas=*")
+MUCH: Final = 20
+"""Megabytes: under a throttle a copy gets one in ten seconds."""
+
+
+@pytest.fixture(autouse=True)
+def _often(monkeypatch: pytest.MonkeyPatch) -> None:
+    """What is asked once a minute is asked every two seconds, and a move is stuck after five."""
+    monkeypatch.setattr(throttles, "PERIOD_S", OFTEN_S)
+    monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", OFTEN_S)
+    monkeypatch.setattr(reassignment_progress, "STALLED_AFTER_S", 2 * OFTEN_S)
+
+
+@pytest.fixture
+def watcher(emptied: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
+    """Of a cluster that is well."""
+    yield from watching_brokers(emptied, tmp_path, report)
+
+
+@pytest.fixture
+def spread(watcher: Watcher) -> Iterator[str]:
+    """A topic with a copy on each broker: with ZooKeeper, brokers tell of others only where these hold something."""
+    watcher.real.client.create("spread", 1, 3)
+    yield "spread"
+    watcher.real.client.delete("spread")
+
+
+@pytest.fixture
+def throttled(watcher: Watcher) -> Iterator[Watcher]:
+    """Whatever is copied now and is throttled does not get on."""
+    for broker in ("1", "2", "3"):
+        for side in ("leader", "follower"):
+            watcher.real.done(
+                "config", "set", "--broker", broker, f"{side}.replication.throttled.rate={SLOW}"
+            )
+    yield watcher
+    watcher.real.done("partition", "reassignments", "--clear-throttle")
+
+
+def slow_down(watcher: Watcher, *topics: str) -> None:
+    """After they were made: with ZooKeeper brokers do not look at these settings of a new topic."""
+    for topic in topics:
+        watcher.real.done("config", "set", "--topic", topic, *THROTTLED)
+
+
+def fill(watcher: Watcher, *topics: str) -> None:
+    """With records that the leader alone has to take."""
+    producer = Producer({"bootstrap.servers": watcher.real.cluster.bootstrap_servers, "acks": 1})
+    for topic in topics:
+        for _ in range(MUCH):
+            producer.produce(topic, b"x" * 900_000)
+            producer.poll(0)
+    assert producer.flush(SERVER_PATIENCE_S) == 0
+
+
+@pytest.mark.usefixtures("spread")
+def test_a_broker_says_goodbye(watcher: Watcher) -> None:
+    cluster = watcher.real.cluster
+    cluster.inject_fault(FaultAction.STOP, "broker-3")
+    (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").counted_problems
+    assert (problem.next, problem.is_at_least, problem.effect.offline) == (SuggestedAction.START, False, 0)
+    (reported,) = watcher.status().values()
+    assert (reported["key"], reported["severity"], reported["next"]) == (
+        "broker-missing:3",
+        "amber",
+        "start broker 3",
+    )
+    watcher.comes_late("amber broker-missing:3")
+    if cluster.zookeeper is None:
+        watcher.comes_late("amber broker-missing:3", live_log=True)
+    cluster.inject_fault(FaultAction.RESTART, "broker-3")
+    watcher.wait("it is back")
+    assert not watcher.status()
+
+
+@pytest.mark.usefixtures("spread")
+def test_a_broker_hangs(watcher: Watcher) -> None:
+    cluster = watcher.real.cluster
+    cluster.inject_fault(FaultAction.HANG, "broker-3")
+    watcher.wait("a broker hangs", "amber broker-missing:3")
+    assert [*watcher.status()] == ["amber broker-missing:3"]
+    watcher.comes_late("amber broker-missing:3")
+    cluster.inject_fault(FaultAction.RESUME, "broker-3")
+    watcher.wait("it goes on")
+
+
+def test_copies_come_back_slowly(watcher: Watcher, throttled: Watcher) -> None:
+    """All brokers are there, and two topics lack copies all the same."""
+    real, slowed = watcher.real, "amber throttle-left"
+    assert not watcher.status(), "a rate that is for no replica slows nothing"
+    topics = ("lagging", "refusing")
+    for name in topics:
+        real.client.create(name, 1, 3)
+    try:
+        slow_down(watcher, *topics)
+        watcher.wait("a throttle is left", slowed)
+        real.cluster.inject_fault(FaultAction.KILL, "broker-3")
+        watcher.wait("a broker is killed", "amber broker-missing:3", slowed)
+        fill(watcher, *topics)
+        real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
+        real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3")
+        wrong = ("red broker-catching-up:3", slowed)
+        view = watcher.wait("copies come back slowly", *wrong)
+        refusing, lagging = view.by_key["under-min-isr:refusing"], view.by_key["under-replicated:lagging"]
+        assert {refusing.explained_by, lagging.explained_by} == {"broker-catching-up:3"}
+        assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.LOOK)
+        assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.WAIT)
+        assert {*watcher.status()} == {*wrong}
+        watcher.comes_late(*wrong)
+        real.done(*shlex.split(watcher.status()[slowed]["next"])[1:])
+        watcher.wait("the throttle is off")
+    finally:
+        real.cluster.up()
+        for name in topics:
+            real.client.delete(name)
+
+
+def test_a_move_stands_still(throttled: Watcher) -> None:
+    watcher, real = throttled, throttled.real
+    real.client.create("moved", assignment=[[1]])
+    try:
+        slow_down(watcher, "moved")
+        fill(watcher, "moved")
+        real.done("partition", "reassign", "--move", "moved:0=2", "--execute", "--no-wait")
+        view = watcher.wait("a move stands still", "amber move-stuck:moved")
+        assert view.by_key["move-stuck:moved"].about.partitions == (0,)
+        real.done("partition", "reassignments", "--clear-throttle")
+        watcher.wait("it gets on")
+    finally:
+        real.client.delete("moved")
+
+
+def test_a_topic_has_one_copy(watcher: Watcher) -> None:
+    """What `ktui status` says next is what helps."""
+    watcher.real.client.create("single", assignment=[[1]])
+    try:
+        view = watcher.wait_for("a topic has one copy", lambda view: "one-copy:single" in view.by_key)
+        assert not view.counted_problems
+        problem = watcher.listed()["one-copy:single"]
+        assert problem["severity"] == "note"
+        watcher.real.done(*shlex.split(problem["next"])[1:], "--execute")
+        watcher.wait_for("it has two", lambda view: "one-copy:single" not in view.by_key)
+    finally:
+        watcher.real.client.delete("single")
+
+
+def test_leaders_are_away(watcher: Watcher) -> None:
+    watcher.real.client.create("led", assignment=[[1, 2], [1, 3]])
+    try:
+        watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-1")
+        view = watcher.wait_for(
+            "leaders are away",
+            lambda view: not view.counted_problems and str(ProblemKind.LEADERS_AWAY) in view.by_key,
+        )
+        assert (view.by_key["leaders-away"].effect.count or 0) >= 2
+        problem = watcher.listed()["leaders-away"]
+        watcher.real.done(*shlex.split(problem["next"])[1:])
+        watcher.wait_for(
+            "they are back", lambda view: not view.counted_problems and "leaders-away" not in view.by_key
+        )
+    finally:
+        watcher.real.client.delete("led")
+
+
+@pytest.mark.zookeeper
+@pytest.mark.usefixtures("emptied")
+def test_a_deletion_waits(healed: Sandbox, tmp_path: Path, report: Report) -> None:
+    """KRaft deletes at once; with ZooKeeper every broker with a copy has to take part."""
+    assert healed.zookeeper is not None
+    of = target(healed.bootstrap_servers, zookeeper=healed.zookeeper)
+    for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
+        watcher.real.client.create("doomed", 1, 3)
+        healed.inject_fault(FaultAction.STOP, "broker-3")
+        watcher.wait("a broker says goodbye", "amber broker-missing:3")
+        watcher.real.ktui("topic", "delete", "doomed", "--confirm", "doomed")
+        view = watcher.wait_for("a deletion waits", lambda view: "deletion-waits:doomed" in view.by_key)
+        assert view.by_key["deletion-waits:doomed"].explained_by == "broker-missing:3"
+        assert watcher.listed()["deletion-waits:doomed"]["explained_by"] == "broker-missing:3"
+        healed.inject_fault(FaultAction.RESTART, "broker-3")
+        watcher.wait_for(
+            "it is done",
+            lambda view: not view.counted_problems and "deletion-waits:doomed" not in view.by_key,
+        )

@@ -1,0 +1,188 @@
+"""Kinds of problems for which a broker must be another one than the sandbox's: two disks, another version, a network
+of its own, certificates that end."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from ktui.adapters.polling import mode_and_log_dirs
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.layout import new_id
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
+from ktui.tui.views.problems.details import offers_unclean_election
+from tests.integration.custom_broker import by_hand, cut_off
+from tests.integration.secured import Secured
+from tests.integration.watching import Watcher, row, watching, watching_brokers
+from tests.support.clients.independent import wait_until
+from tests.support.figures import Report
+from tests.support.network import remote_network
+from tests.support.patience import SERVER_PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+OFTEN_S: Final = 2.0
+SPREAD: Final = 4
+"""Partitions: a broker gives some of them to each of its disks."""
+VERSIONS: Final = {SandboxMode.KRAFT: ("4.0", "4.4"), SandboxMode.ZOOKEEPER: ("3.6", "3.9")}
+"""Of the cluster, and of a broker that is upgraded."""
+
+
+@pytest.fixture(autouse=True)
+def _often(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Brokers are asked for their disks and versions every two seconds."""
+    monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", OFTEN_S)
+    monkeypatch.setattr(mode_and_log_dirs, "MODE_PERIOD_S", OFTEN_S)
+
+
+@pytest.fixture
+def watcher(emptied: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
+    """Of a cluster that is well."""
+    yield from watching_brokers(emptied, tmp_path, report)
+
+
+def format_like(one: Path, other: Path) -> None:
+    """For the same broker, with an id of its own."""
+    text = (one / "meta.properties").read_text(encoding="ascii")
+    changed = re.sub("(?<=directory.id=).*", new_id(), text)
+    (other / "meta.properties").write_text(changed, encoding="ascii")
+
+
+@pytest.fixture
+def without_topics(watcher: Watcher) -> Iterator[None]:
+    """Afterwards, whatever became of the test."""
+    yield
+    watcher.real.cluster.up()
+    for name in ("there", "also-there"):
+        watcher.real.client.delete(name)
+
+
+@pytest.mark.usefixtures("without_topics")
+def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
+    """One of two: it is the cause of what lay there."""
+    cluster, client = watcher.real.cluster, watcher.real.client
+    first = cluster.status().data_dir / "data" / "broker-3"
+    second, pulled_out = tmp_path / "second", tmp_path / "pulled-out"
+    second.mkdir()
+    if cluster.zookeeper is None:
+        format_like(first, second)
+    both = {"log.dirs": f"{first},{second}"}
+    wrong = f"red log-directory-failed:3:{second}"
+    with by_hand(cluster, 3, both):
+        watcher.wait("a broker has two disks")
+        client.create("there", assignment=SPREAD * [[3]])
+        client.create("also-there", assignment=SPREAD * [[1, 3]])
+        wait_until(
+            lambda: any(second.glob("also-there-*")), SERVER_PATIENCE_S, "the follower uses the second disk"
+        )
+        second.rename(pulled_out)
+        view = watcher.wait_for(
+            "one of them is lost",
+            lambda view: (
+                [*map(row, view.counted_problems)] == [wrong]
+                and view.by_key.keys() >= {"partitions-offline:there", "under-replicated:also-there"}
+            ),
+        )
+        (lost,) = view.counted_problems
+        assert 1 <= lost.effect.offline < lost.effect.partitions
+        for key in ("partitions-offline:there", "under-replicated:also-there"):
+            assert view.by_key[key].explained_by == lost.key
+        assert [*watcher.status()] == [wrong]
+        watcher.wait_for(
+            "no election is offered",
+            lambda _: not offers_unclean_election(lost, watcher.live.feed.picture.snapshot),
+        )
+        watcher.comes_late(wrong)
+    shutil.rmtree(second, ignore_errors=True)  # the broker has begun another one
+    pulled_out.rename(second)
+    with by_hand(cluster, 3, both):
+        watcher.wait("it is back")
+
+
+@pytest.mark.kraft
+@pytest.mark.skipif(remote_network.why_not() is not None, reason=str(remote_network.why_not()))
+def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
+    """It answers, and no controller hears of it."""
+    with cut_off(watcher.real.cluster, 3, tmp_path) as to_controllers:
+        watcher.wait("a broker is somewhere else")
+        to_controllers.close()
+        watcher.wait("no controller hears of it", "amber broker-fenced:3")
+        watcher.wait_for(
+            "the cause is named",
+            lambda view: (
+                [each.next for each in view.counted_problems] == [SuggestedAction.CHECK_QUORUM_ACCESS]
+            ),
+        )
+        assert [*watcher.status()] == ["amber broker-fenced:3"]
+        watcher.comes_late("amber broker-fenced:3")
+    watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
+    watcher.wait("it is back")
+
+
+@pytest.mark.parametrize(
+    "mode",
+    [pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode],
+)
+def test_versions_differ(mode: SandboxMode, tmp_path: Path, report: Report) -> None:
+    older, newer = VERSIONS[mode]
+    spec = SandboxSpec(mode, tmp_path / "cluster", 2, 1, kafka_version=older)
+    with _up(spec) as cluster:
+        for watcher in watching_brokers(cluster, tmp_path, report):
+            level = {"inter.broker.protocol.version": older} if mode is SandboxMode.ZOOKEEPER else {}
+            with by_hand(cluster, 2, level, version=newer):
+                view = watcher.wait_for("versions differ", lambda view: "versions-differ" in view.by_key)
+                assert not view.counted_problems
+                assert newer in str(view.by_key["versions-differ"].reason)
+                assert watcher.listed()["versions-differ"]["severity"] == "note"
+            cluster.inject_fault(FaultAction.RESTART, "broker-2")
+            watcher.wait_for(
+                "they are the same",
+                lambda view: not view.counted_problems and "versions-differ" not in view.by_key,
+            )
+
+
+@contextmanager
+def _up(spec: SandboxSpec) -> Iterator[Sandbox]:
+    cluster = Sandbox(spec, is_guarded=True)
+    try:
+        cluster.up()
+        yield cluster
+    finally:
+        cluster.down(deletes_data=True)
+
+
+def test_a_certificate_ends(secured: Secured, tmp_path: Path, report: Report) -> None:
+    cluster, listener = secured.sandbox, "ENDING"
+    authority = CertificateAuthority(secured.file("authority.pem").parent)
+
+    def renew(days: int) -> None:
+        authority.issue(CertificateSpec("ending", "server", (f"IP:{HOST}",), first_day=-100, last_day=days))
+        cluster.inject_fault(FaultAction.RESTART, "broker-1")
+
+    renew(400)
+    of = secured.target(listener, secured.way("tls"))
+    where = ("-c", str(secured.way("tls")))
+    for watcher in watching(cluster, of, tmp_path, report, *where):
+        watcher.at = secured.at(listener)
+        for days, severity in ((20, "amber"), (3, "red")):
+            renew(days)
+            view = watcher.wait_for(
+                f"a certificate ends in {days} days",
+                lambda view, severity=severity: (
+                    [str(one.severity) for one in view.counted_problems] == [severity]
+                ),
+            )
+            (problem,) = view.counted_problems
+            assert (problem.kind, problem.next) == ("certificate-ends", SuggestedAction.RENEW)
+            assert (problem.effect.left_s or 0) // 86_400 == days - 1
+            assert [*watcher.status()] == [f"{severity} {problem.key}"]
+        renew(400)
+        watcher.wait("it is renewed")

@@ -1,0 +1,127 @@
+"""Groups that go wrong on real clusters of both kinds, each in its way, beside one that is deployed again and again.
+
+A console that nobody touches and `ktui status` tell the same, and nothing once they are well.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
+from pathlib import Path
+from threading import Event
+from typing import Any, Final
+
+import pytest
+
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.faulty_groups import GroupsIll, Ill
+from tests.integration.real import Real
+from tests.support.clients.readers import KINDS
+from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.figures import Report
+from tests.support.live import Live, is_whole, target
+from tests.support.patience import SERVER_PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+DOZENS: Final = 30
+SLACK_S: Final = 15.0
+"""Commits and looks are some seconds apart."""
+
+
+class Console:
+    """One that watches, with everything that it ever said."""
+
+    def __init__(self, live: Live) -> None:
+        self._live = live
+        self.said: dict[str, Problem] = {}
+
+    @property
+    def rows(self) -> Mapping[str, Problem]:
+        return {f"{each.severity} {each.key}": each for each in self._live.feed.picture.problems.problems}
+
+    def wait(self, what: str, fact: Callable[[Mapping[str, Problem]], bool]) -> Mapping[str, Problem]:
+        def is_so(_: object) -> bool:
+            rows = self.rows
+            self.said |= rows
+            return fact(rows)
+
+        try:
+            self._live.wait(is_so, 2 * SERVER_PATIENCE_S)
+        except AssertionError:
+            raise AssertionError(f"{what}: {[*self.rows]}") from None
+        return self.rows
+
+
+@pytest.fixture
+def console(healed: Sandbox) -> Iterator[Console]:
+    with Live(target(healed.bootstrap_servers)) as live:
+        live.wait(is_whole)
+        made = Console(live)
+        made.wait("nothing at first", lambda rows: not _about_groups(rows))
+        yield made
+
+
+def _is_dated(problem: Problem | None) -> bool:
+    return problem is not None and not problem.is_at_least
+
+
+def _about_groups(rows: Mapping[str, Any]) -> list[str]:
+    return [row for row in rows if row.split()[1].startswith(("group-", "open-transaction:"))]
+
+
+def deployed_again_and_again(groups: SickGroups, name: str, is_over: Event) -> int:
+    """All members leave, and others come."""
+    count = 0
+    while not is_over.is_set():
+        leave = groups.join(KINDS[count % 2], name)
+        groups.wait_for(name, groups.read(name) + DOZENS)
+        leave()
+        count += 1
+    return count
+
+
+def test_groups_go_wrong_and_get_well(
+    console: Console, healed: Sandbox, tmp_path: Path, report: Report
+) -> None:
+    real, is_over = Real.of(healed, tmp_path), Event()
+    with SickGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(1) as deploying:
+        busy, makes = groups.topic(2), GroupsIll(groups)
+        groups.write(busy, {0: 5, 1: 5})
+        deployments = deploying.submit(deployed_again_and_again, groups, busy, is_over)
+        try:
+            ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.waits()]
+            wanted, began = {row for one in ill for row in one.rows}, time.monotonic()
+            rows = console.wait("all are ill", lambda rows: all(_is_dated(rows.get(row)) for row in wanted))
+            report("groups in trouble are in the list", f"{time.monotonic() - began:.1f} s")
+            _check(ill, rows)
+            problems = json.loads(real.ktui("status", "--json", "--groups", "30s").stdout)["wrong"]
+            by_row = {f"{each['severity']} {each['key']}": each for each in problems}
+            assert {*_about_groups(by_row)} == wanted
+            for row in wanted:
+                name = row.rpartition(":")[2]
+                assert by_row[row]["next"] == f"ktui group why {name}"
+            began = time.monotonic()
+            for one in ill:
+                one.heal()
+            console.wait("all are well", lambda rows: not _about_groups(rows))
+            report("they are well", f"{time.monotonic() - began:.1f} s")
+        finally:
+            is_over.set()
+        report("deployments of a busy group meanwhile", str(deployments.result(SERVER_PATIENCE_S)))
+        assert not [row for row in _about_groups(console.said) if busy in row]
+        moments = {row: datetime.fromisoformat(by_row[row]["since"]).timestamp() for row in wanted}
+        assert moments == pytest.approx({row: rows[row].since for row in wanted}, abs=SLACK_S)
+
+
+def _check(ill: list[Ill], rows: Mapping[str, Problem]) -> None:
+    for one in ill:
+        cause, *others = (rows[row] for row in one.rows)
+        assert cause.since == pytest.approx(one.since, abs=SLACK_S), cause
+        assert {other.explained_by for other in others} <= {cause.key}
+        for name, least in one.effect.items():
+            assert getattr(cause.effect, name) >= least, cause

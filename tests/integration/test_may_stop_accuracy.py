@@ -1,0 +1,201 @@
+"""What `ktui broker may-stop` tells is what clients see when the broker is killed then."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Collection, Iterator
+from pathlib import Path
+from typing import Final, NamedTuple
+
+import pytest
+from confluent_kafka import KafkaError, KafkaException, Producer
+from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.integration.may_stop_command import PATIENT, named, told
+from tests.integration.real import Real
+from tests.support.clients.client_impact import suffering
+from tests.support.clients.independent import wait_until
+from tests.support.figures import Report
+from tests.support.patience import SERVER_PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+SEED: Final = 20_261_223
+TOPICS: Final = 30
+BROKERS: Final = (1, 2, 3, 4, 5)
+BATCH_BYTES: Final = 5_000
+HELD_BACK: Final = {
+    **PATIENT,
+    "replication.quota.window.size.seconds": "600",
+    "replica.fetch.max.bytes": str(BATCH_BYTES),
+}
+"""A fetch brings one batch, and a throttle forgets nothing while the test runs."""
+LACKING: Final = 300
+"""Batches. A broker that starts gets some before its throttle holds."""
+LATE: Final = frozenset((4, 5))
+BEHIND: Final = 15
+"""So many of the topics have their copies on the late brokers out of sync."""
+UNDECIDED_S: Final = 20
+
+
+class Drawn(NamedTuple):
+    """A random topic."""
+
+    name: str
+    assignment: list[list[int]]
+    minimum: int
+    held_back: frozenset[tuple[int, int]]
+    """Index and broker of the copies that stay out of sync."""
+
+
+@pytest.fixture
+def five(tmp_path: Path) -> Iterator[Real]:
+    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "five", 5, 3, HELD_BACK), is_guarded=True)
+    try:
+        sandbox.up()
+        yield Real.of(sandbox, tmp_path)
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+def drawn() -> Iterator[Drawn]:
+    chance = random.Random(SEED)
+    for number in range(TOPICS):
+        copies = chance.randint(1, 4)
+        assignment = [chance.sample(BROKERS, copies) for _ in range(2)]
+        held_back = frozenset(
+            (index, broker)
+            for index, replicas in enumerate(assignment)
+            if number < BEHIND and not LATE.issuperset(replicas)
+            for broker in LATE.intersection(replicas)
+        )
+        yield Drawn(f"random-{number}", assignment, chance.randint(1, 3), held_back)
+
+
+def make(real: Real, topics: Collection[Drawn]) -> None:
+    """The minimum is set last, so that every copy that is throttled is really out of sync.
+
+    Below its minimum a partition commits nothing, and a copy that has all that was committed is taken for in sync. Such
+    a copy follows freely until its leader changes. Then the throttle holds it, and it drops out after the kill.
+    """
+    for topic in topics:
+        held = ",".join(f"{index}:{broker}" for index, broker in sorted(topic.held_back))
+        settings = {"min.insync.replicas": "1", "follower.replication.throttled.replicas": held}
+        real.client.create(topic.name, settings=settings, assignment=topic.assignment)
+    leave_behind(real, topics)
+    for minimum in (2, 3):
+        names = [word for topic in topics if topic.minimum == minimum for word in ("--topic", topic.name)]
+        real.done("config", "set", *names, f"min.insync.replicas={minimum}")
+
+
+def leave_behind(real: Real, topics: Collection[Drawn]) -> None:
+    """While the late brokers are away others take records, and they may copy a byte a second."""
+    for broker in LATE:
+        real.done("config", "set", "--broker", str(broker), "follower.replication.throttled.rate=1")
+        real.cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
+    wait_until(
+        lambda: LATE.isdisjoint(real.client.brokers()), SERVER_PATIENCE_S, "the late brokers are missed"
+    )
+    producer = Producer(
+        {"bootstrap.servers": real.cluster.bootstrap_servers, "batch.num.messages": 1, "log_level": 0}
+    )
+    for topic in topics:
+        for index in {index for index, _ in topic.held_back}:
+            for _ in range(LACKING):
+                producer.produce(topic.name, b"x" * BATCH_BYTES, partition=index)
+    assert producer.flush(SERVER_PATIENCE_S) == 0
+    real.cluster.up()
+
+
+def is_settled(real: Real, topics: Collection[Drawn]) -> bool:
+    """Each copy is in sync, but for those that are held back."""
+    seen = real.client.look().partitions
+    return all(
+        seen[topic.name, index].isr == {one for one in replicas if (index, one) not in topic.held_back}
+        for topic in topics
+        for index, replicas in enumerate(topic.assignment)
+    )
+
+
+def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
+    topics, servers = list(drawn()), five.cluster.bootstrap_servers
+    make(five, topics)
+    blocks: set[str] = set()
+    warnings: set[str] = set()
+    wait_until(lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync")
+    before = suffering(servers)
+    assert not before.offline
+    for broker in BROKERS:
+        wait_until(
+            lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync"
+        )
+        node = told(five, str(broker))[broker]
+        five.cluster.inject_fault(FaultAction.KILL, f"broker-{broker}")
+        wait_until(lambda: broker not in five.client.brokers(), SERVER_PATIENCE_S, f"{broker} is missed")  # noqa: B023
+        after = suffering(servers)
+        its_own = {
+            f"{topic.name}-{index}"
+            for topic in topics
+            for index, replicas in enumerate(topic.assignment)
+            if broker in replicas
+        }
+        offline, refusing = named(node, "offline"), named(node, "refuses-writes", "may-be-the-cure")
+        assert after.offline == offline, broker
+        assert after.refusing == refusing | (before.refusing - its_own), broker
+        assert after.stalled == after.refusing, broker
+        blocks |= {reason["kind"] for reason in node["blocks"]}
+        warnings |= {reason["kind"] for reason in node["warnings"]}
+        figures = f"{len(offline)} offline and {len(refusing)} refusing writes of its {len(its_own)}, as told"
+        report(f"may-stop: broker {broker} of 5 killed", figures)
+        five.cluster.inject_fault(FaultAction.RESTART, f"broker-{broker}")
+    assert blocks >= {"offline", "refuses-writes", "may-be-the-cure"}
+    assert warnings == {"offline", "refuses-writes"}
+
+
+@pytest.mark.parametrize("controllers", [3, 5])
+def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, controllers: int) -> None:
+    """The active one each time, and the next question follows at once: amid the election."""
+    sandbox = Sandbox(
+        SandboxSpec(SandboxMode.KRAFT, tmp_path / "few", 1, controllers, PATIENT), is_guarded=True
+    )
+    try:
+        sandbox.up()
+        real = Real.of(sandbox, tmp_path)
+        killed: list[int] = []
+        for _ in range((controllers - 1) // 2):
+            active = active_one(real, killed)
+            assert told(real, str(active), "--wait", "2m")[active]["may_stop"]
+            sandbox.inject_fault(FaultAction.KILL, f"controller-{active}")
+            killed.append(active)
+            living = next(node for node in range(101, 101 + controllers) if node not in killed)
+            if len(killed) == (controllers - 1) // 2:
+                assert real.ktui("broker", "may-stop", str(living)).returncode == 1
+            real.client.create(f"decided-{active}")
+        active_one(real, killed)
+        (block,) = told(real, str(living))[living]["blocks"]
+        assert (block["kind"], block["waits_for"]) == ("no-majority", sorted(killed))
+        sandbox.inject_fault(FaultAction.KILL, f"controller-{living}")
+        admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
+        futures = admin.create_topics([NewTopic("undecided", 1, 1)], request_timeout=UNDECIDED_S)
+        with pytest.raises(KafkaException) as refused:
+            futures["undecided"].result()
+        assert refused.value.args[0].code() in (KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT)
+        assert "undecided" not in real.client.look().topics
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+def active_one(real: Real, killed: Collection[int]) -> int:
+    """The controller that leads, as soon as a living one does."""
+    found: list[int] = []
+
+    def is_elected() -> bool:
+        found[:] = [
+            id for id, node in told(real).items() if node["is_active_controller"] and id not in killed
+        ]
+        return bool(found)
+
+    wait_until(is_elected, SERVER_PATIENCE_S, "a controller is elected")
+    return found[0]

@@ -1,0 +1,268 @@
+"""Manners towards terminals and networks, in a pseudo-terminal: nothing blocks, nothing is left behind."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+import subprocess
+import sys
+from collections.abc import Callable
+from typing import Final
+
+import pytest
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
+from tests.integration.live_console import SCREENS, addressed, live, wait_for_title
+from tests.support.clients.independent import wait_until
+from tests.support.network import non_kafka_servers
+from tests.support.network.non_kafka_servers import Forwarder, Stranger
+from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.terminal import ROOT, Terminal, ktui
+
+pytestmark = pytest.mark.integration
+
+TIMEOUT_S: Final = 3.0
+FOR_EVER_S: Final = 3600.0
+"""A time-out: whoever waits for such an answer is not patient but stuck."""
+COLOUR: Final = re.compile(rb"\x1b\[(?:\d+;)*(?:3[0-8]|4[0-8]|9[0-7]|10[0-7])(?:;\d+)*m")
+MANY_COLOURS: Final = re.compile(rb"\x1b\[(?:\d+;)*[34]8[;:]")
+
+
+def leave(terminal: Terminal) -> None:
+    """Quit; with success, and with the terminal as it was."""
+    terminal.press("q")
+    assert terminal.wait_exit() == 0
+    assert_restored(terminal)
+
+
+def assert_restored(terminal: Terminal) -> None:
+    """The first screen is back, the cursor shown, the mouse not reported."""
+    assert not terminal.emulator.is_alternate
+    assert terminal.emulator.is_cursor_shown
+    for mode in (b"1000", b"1003", b"1004", b"2004"):
+        switched = [match[1] for match in re.finditer(rb"\x1b\[\?%s([hl])" % mode, terminal.raw)]
+        assert switched[-1:] in ([], [b"l"]), f"mode {mode!r} was left on"
+
+
+@pytest.mark.thorough_except("web_server-*")
+@pytest.mark.parametrize(
+    ("stranger", "sentence"),
+    [
+        (non_kafka_servers.black_hole, "no response within"),
+        (non_kafka_servers.web_server, "HTTP"),
+        (non_kafka_servers.tls_server, "TLS"),
+    ],
+)
+def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
+    stranger: Callable[[], Stranger], sentence: str
+) -> None:
+    with stranger() as server:
+        command = ktui("-b", server.address, "--timeout", str(TIMEOUT_S))
+        with Terminal(command, columns=80, rows=24, keeps_bytes=True) as terminal:
+            terminal.wait_for(server.address)
+            terminal.wait_for(sentence)
+            terminal.wait_for("NOT CONNECTED")
+            tried = len(server.connected_at)
+            wait_until(lambda: len(server.connected_at) > tried, SERVER_PATIENCE_S, "it is tried again")
+            leave(terminal)
+
+
+@pytest.mark.thorough
+def test_an_address_where_nothing_listens_and_one_without_a_name() -> None:
+    # The empty label fails in the IDNA codec, so no DNS server is queried.
+    cases = (
+        (non_kafka_servers.closed_port(), "refused"),
+        ("no..such.invalid:9092", "name: does not resolve"),
+    )
+    for address, message in cases:
+        with Terminal(ktui("-b", address), columns=80, rows=24, keeps_bytes=True) as terminal:
+            terminal.wait_for(message)
+            leave(terminal)
+
+
+def test_the_first_paint_waits_for_no_answer_and_leaving_for_none_either() -> None:
+    with non_kafka_servers.black_hole() as server:
+        command = ktui("-b", server.address, "--timeout", str(FOR_EVER_S))
+        with Terminal(command, keeps_bytes=True) as terminal:
+            terminal.wait_for("connecting…")
+            leave(terminal)
+
+
+@pytest.mark.thorough
+def test_a_name_server_that_does_not_answer_holds_nothing() -> None:
+    program = (
+        "import socket, sys, time; ask = socket.getaddrinfo\n"
+        "def silent(*a, flags=0, **k):\n"
+        "    return ask(*a, flags=flags, **k) if flags & socket.AI_NUMERICHOST else time.sleep(600)\n"
+        "socket.getaddrinfo = silent; sys.argv = ['ktui', '-b', 'broker.example:9092', '--timeout', '3']\n"
+        "from ktui.tui.cli import main; main()"
+    )
+    with Terminal([sys.executable, "-c", program], columns=80, rows=24, keeps_bytes=True) as terminal:
+        terminal.wait_for("connecting…")
+        terminal.wait_for("NOT CONNECTED")
+        terminal.press("2")
+        terminal.wait_for("Brokers")
+        leave(terminal)
+
+
+@pytest.mark.matrix
+def test_it_connects_by_itself_when_the_cluster_comes(cluster: Sandbox) -> None:
+    with non_kafka_servers.black_hole() as taken:
+        port = int(taken.address.rpartition(":")[2])
+    address = f"127.0.0.1:{port}"
+    with Terminal(ktui("-b", address), keeps_bytes=True) as terminal:
+        terminal.wait_for("NOT CONNECTED")
+        with Forwarder(cluster.bootstrap_servers.split(",")[0], port=port):
+            terminal.wait_for("● OK", 60)
+        leave(terminal)
+
+
+@pytest.mark.matrix
+def test_a_hung_broker_is_told_and_every_screen_can_be_visited(healed: Sandbox) -> None:
+    with live(healed) as terminal:
+        healed.inject_fault(FaultAction.HANG, "broker-1")
+        visit_all(terminal)
+        terminal.wait_for("▲")
+        visit_all(terminal)
+        leave(terminal)
+
+
+@pytest.mark.matrix
+def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
+    healed.inject_fault(FaultAction.HANG, "broker-1")
+    only = healed.bootstrap_servers.split(",")[0]
+    with Terminal(
+        ktui("-b", only, "--timeout", str(TIMEOUT_S)), columns=80, rows=24, keeps_bytes=True
+    ) as terminal:
+        terminal.wait_for("no response within")
+        leave(terminal)
+
+
+@pytest.mark.matrix
+@pytest.mark.zookeeper
+def test_the_console_reports_a_lost_zookeeper_and_still_quits(healed: Sandbox) -> None:
+    assert healed.zookeeper is not None
+    with live(healed) as terminal:
+        healed.inject_fault(FaultAction.KILL, "zookeeper-1")
+        terminal.wait_for("✕ ZooKeeper is not responding", 60)
+        terminal.press("2")
+        terminal.wait_for("Brokers", 2)
+        leave(terminal)
+    only = ktui("-z", healed.zookeeper, "--timeout", str(TIMEOUT_S))
+    with Terminal(only, columns=80, rows=24, keeps_bytes=True) as terminal:
+        terminal.wait_for("NOT CONNECTED")
+        leave(terminal)
+
+
+@pytest.mark.thorough_except("kraft-15-143")
+@pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129)])
+def test_signals_end_it_with_their_code_and_a_restored_terminal(
+    cluster: Sandbox, number: signal.Signals, code: int
+) -> None:
+    with live(cluster) as terminal:
+        terminal.signal(number)
+        assert terminal.wait_exit(5) == code
+        assert_restored(terminal)
+
+
+@pytest.mark.thorough
+def test_interrupting_ends_it_with_130(cluster: Sandbox) -> None:
+    with live(cluster) as terminal:
+        terminal.press("ctrl+c")
+        assert terminal.wait_exit(5) == 130
+        assert_restored(terminal)
+
+
+@pytest.mark.thorough
+def test_a_lost_terminal_ends_it(cluster: Sandbox) -> None:
+    with live(cluster) as terminal:
+        terminal.hang_up()
+        assert terminal.wait_exit(10) == 129
+
+
+@pytest.mark.thorough
+def test_a_lost_terminal_is_noticed_without_a_signal(cluster: Sandbox) -> None:
+    command = addressed(cluster)
+    ignoring = f"import os, signal; signal.signal(signal.SIGHUP, signal.SIG_IGN); os.execv({command[0]!r}, {command!r})"
+    with Terminal([sys.executable, "-c", ignoring], keeps_bytes=True) as terminal:
+        terminal.wait_for("● OK", 60)
+        terminal.hang_up()
+        assert terminal.wait_exit(10) == 129
+
+
+def test_without_a_terminal_it_is_refused() -> None:
+    done = subprocess.run(
+        ktui("-b", non_kafka_servers.closed_port()),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=SERVER_PATIENCE_S,
+        check=False,
+        env={**os.environ, "PYTHONPATH": str(ROOT / "src")},
+    )
+    assert done.returncode == 2
+    assert done.stdout == ""
+    assert "terminal" in done.stderr
+    assert len(done.stderr.splitlines()) == 1
+
+
+@pytest.mark.thorough_except("options0-*")
+@pytest.mark.parametrize(
+    ("options", "word"),
+    [({"stdin": os.devnull}, "standard input"), ({"env": {"TERM": "dumb"}}, "TERM is dumb")],
+)
+def test_poor_terminals_are_refused_in_a_sentence(options: dict[str, object], word: str) -> None:
+    with Terminal(ktui("-b", non_kafka_servers.closed_port()), **options) as terminal:  # type: ignore[arg-type]
+        assert terminal.wait_exit() == 2
+        assert terminal.shows(word)
+        assert not terminal.shows("Traceback")
+
+
+@pytest.mark.thorough
+def test_no_color_sends_no_colour(cluster: Sandbox) -> None:
+    with live(cluster, NO_COLOR="1") as terminal:
+        visit_all(terminal)
+        assert COLOUR.findall(bytes(terminal.raw)) == []
+        assert terminal.emulator.colours() == {"default"}
+
+
+@pytest.mark.thorough
+def test_a_terminal_of_sixteen_colours_gets_no_others(cluster: Sandbox) -> None:
+    with live(cluster, TERM="xterm") as terminal:
+        visit_all(terminal)
+        assert COLOUR.search(bytes(terminal.raw))
+        assert MANY_COLOURS.findall(bytes(terminal.raw)) == []
+
+
+@pytest.mark.thorough
+def test_80x24_holds_everything(cluster: Sandbox) -> None:
+    with live(cluster, columns=80, rows=24) as terminal:
+        visit_all(terminal)
+        for key, title in (("n", "Create a topic"), ("?", "Help  Topics")):
+            terminal.press("3")
+            terminal.wait_for("Topics", 5)
+            terminal.press(key)
+            terminal.wait_for(title, 10)
+            terminal.press("escape")
+            terminal.wait_gone(title, 5)
+        assert terminal.emulator.overflows == 0
+        terminal.wait_for(lambda lines: "● OK" in lines[0] and "live" in lines[0] and "? help" in lines[-1])
+
+
+@pytest.mark.thorough
+def test_resizing_keeps_the_frame(cluster: Sandbox) -> None:
+    with live(cluster, "--screen", "topics") as terminal:
+        for columns, rows in ((60, 18), (200, 50), (80, 24)):
+            terminal.resize(columns, rows)
+            terminal.wait_for(lambda lines: "● OK" in lines[0] and "help" in lines[-1], 10)
+            terminal.wait_for(lambda lines, width=columns: len(lines[0].rstrip()) == width, 10)  # type: ignore[misc]
+        leave(terminal)
+
+
+def visit_all(terminal: Terminal) -> None:
+    """Show every screen once."""
+    for key, title in SCREENS.items():
+        terminal.press(key)
+        wait_for_title(terminal, title)

@@ -1,0 +1,117 @@
+"""What `ktui status` says of servers that answer it: text, JSON and exit code agree."""
+
+from __future__ import annotations
+
+import json
+import socket
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import WrongClusterError
+from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.exits import ExitCode
+from tests.support.clusters.foreign import MISSING, Foreign, refusing
+from tests.support.network.non_kafka_servers import black_hole
+
+INVALID_REQUEST = 42
+"""Nobody tells of the quorum; that is not a trouble."""
+
+
+@pytest.fixture
+def closed_port() -> Iterator[int]:
+    """Nobody listens there, and nobody else will."""
+    with socket.socket() as bound:
+        bound.bind(("127.0.0.1", 0))
+        yield bound.getsockname()[1]
+
+
+async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tuple[int, dict[str, Any], str]:
+    """Exit code, document and text."""
+    target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
+    code = await _run_status(target, as_json=True, limit=None, watch_s=None)
+    document = json.loads(capsys.readouterr().out)
+    assert await _run_status(target, as_json=False, limit=None, watch_s=None) == code
+    return code, document, capsys.readouterr().out
+
+
+async def test_a_broker_that_refuses_connections_is_missing_before_its_cluster_knows(
+    closed_port: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with refusing(INVALID_REQUEST, elsewhere={2: closed_port}) as server:
+        code, document, text = await status_of(server, capsys)
+        server.elsewhere.clear()
+        healthy, _, _ = await status_of(server, capsys)
+    assert [broker["state"] for broker in document["brokers"]] == ["up", "missing", "up"]
+    assert "2 of 3 up" in text
+    assert "connection refused" in text
+    assert (code, healthy) == (ExitCode.UNHEALTHY, ExitCode.DONE)
+
+
+@pytest.mark.thorough
+async def test_where_no_broker_is_reached_at_its_own_address_none_is_called_missing(
+    closed_port: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """As from outside of a network: the way there is missing, and not the brokers."""
+    with refusing(INVALID_REQUEST, elsewhere=dict.fromkeys((1, 2, 3), closed_port)) as server:
+        code, document, text = await status_of(server, capsys)
+    assert {broker["state"] for broker in document["brokers"]} == {"up"}
+    assert (code, document["complete"]) == (ExitCode.NO_CONNECTION, False)
+    assert document["wrong"][0]["key"] == "cluster-unreachable"
+    assert f"broker 1 advertises 127.0.0.1:{closed_port}" in text.splitlines()[0]
+
+
+async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.CaptureFixture[str]) -> None:
+    with black_hole() as hole, refusing(INVALID_REQUEST) as server:
+        server.elsewhere.update(dict.fromkeys((1, 2, 3), int(hole.address.rpartition(":")[2])))
+        target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=2)
+        code = await _run_status(target, as_json=False, limit=None, watch_s=None, is_strict=True)
+        assert hole.address in capsys.readouterr().out.splitlines()[0]
+    assert code == ExitCode.NO_CONNECTION
+
+
+async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    with refusing(INVALID_REQUEST, keys=(ApiKey.DESCRIBE_QUORUM,), free_percent=4) as server:
+        code, document, text = await status_of(server, capsys)
+        server.free_percent = None
+        _, unknown, _ = await status_of(server, capsys)
+    red = [each["key"] for each in document["wrong"] if each["severity"] == "red"]
+    assert red == [f"disk-full:{broker}:/data" for broker in (1, 2, 3)]
+    assert text.startswith("3 problems, worst first")
+    assert (code, document["not_looked_at"]) == (ExitCode.DONE, ["groups", "connectors"])
+    assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
+
+
+async def test_reassignments_that_cannot_be_listed_are_not_zero(capsys: pytest.CaptureFixture[str]) -> None:
+    with refusing(MISSING) as server:
+        _, document, text = await status_of(server, capsys)
+    assert (document["counts"]["moving"], document["counts"]["offline"]) == (None, 0)
+    assert "reassigning ?" in text
+    assert "This server does not report: reassignments" in text
+    assert "Could not read" not in text
+
+
+async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    with refusing(MISSING, configs={}) as server:
+        _, document, text = await status_of(server, capsys)
+    assert (document["counts"]["under_min_isr"], document["counts"]["at_min_isr"]) == (None, None)
+    assert "min.insync.replicas" in document["not_known"]
+    assert "under min ISR ?  at min ISR ?" in text
+    assert "This server does not report: min.insync.replicas" in text
+
+
+async def test_one_advertised_address_of_another_cluster_fails_the_check() -> None:
+    with refusing(MISSING, cluster_id="other") as other, refusing(MISSING) as server:
+        server.elsewhere[2] = other.address.port
+        target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
+        with pytest.raises(
+            WrongClusterError, match=f"{other.address}.* cluster other, not {server.cluster_id}"
+        ):
+            await _run_status(target, as_json=False, limit=None, watch_s=None)

@@ -1,0 +1,75 @@
+"""Which target the next console gets."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import click
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.live.feed import Feed
+from ktui.tui.cli.cluster_switcher import ClusterSwitcher
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.target import target_from_options
+from ktui.tui.clusters.app import EditProfile
+from ktui.tui.connect.choices import KeepCluster
+from ktui.tui.tty import terminal
+from tests.support.network.non_kafka_servers import closed_port
+from tests.tui.clusters.known_clusters import profile
+
+BY_NAME = ConnectionConfig(name="chosen by name")
+Starting = Callable[..., tuple[ClusterSwitcher, dict[str, Any]]]
+
+
+@pytest.fixture
+def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starting]:
+    (tmp_path / "ktui").mkdir()
+    (tmp_path / "ktui" / "config.toml").write_text(
+        profile("dev", closed_port()) + profile("prod", closed_port(), 'environment = "production"')
+    )
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    for name in ("prepare", "tune_for_responsiveness"):
+        monkeypatch.setattr(terminal, name, lambda: None)
+    made: list[ClusterSwitcher] = []
+
+    def start(*words: str, keys: tuple[object, ...] = ()) -> tuple[ClusterSwitcher, dict[str, Any]]:
+        """`keys`: what the list ends with, each time that it is shown."""
+        context = command_line().make_context("ktui", list(words))
+        monkeypatch.setattr(click, "get_current_context", lambda: context)
+        wanted = list(keys)
+        monkeypatch.setattr(ClusterSwitcher, "_run_list_app", lambda *_, **__: wanted.pop(0))
+        made.append(ClusterSwitcher(context.params, lambda current: BY_NAME))
+        return made[-1], context.params
+
+    yield start
+    for others in made:
+        others.stoppable_for(Feed(ConnectionConfig(parse_addresses(closed_port(), "brokers")))).stop(1.0)
+
+
+@pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])
+def test_an_option_for_one_cluster_begins_with_the_choice_by_name(
+    starting: Starting, words: tuple[str, ...]
+) -> None:
+    assert starting(*words)[0].choose_first() is BY_NAME
+
+
+def test_the_way_back_keeps_the_options_of_that_console(starting: Starting) -> None:
+    others, given = starting("-p", "prod", "--allow-writes", keys=(KeepCluster(),))
+    target = target_from_options(given)
+    assert others.choose_next(Feed(target), "") is target
+
+
+def test_the_way_back_takes_what_was_edited_meanwhile(
+    starting: Starting, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def edit(file: Path, name: str) -> None:
+        file.write_text(file.read_text() + "read_only = true\n")
+
+    monkeypatch.setattr("ktui.tui.profiles.editing.edit_profile", edit)
+    others, given = starting("-p", "prod", "--allow-writes", keys=(EditProfile("prod"), KeepCluster()))
+    target = others.choose_next(Feed(target_from_options(given)), "")
+    assert (target.name, target.is_read_only, target.allows_writes) == ("prod", True, False)

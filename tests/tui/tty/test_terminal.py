@@ -1,0 +1,88 @@
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from ktui.tui.tty import terminal
+from tests.support.patience import PROCESS_PATIENCE_S
+
+ROOT = Path(__file__).resolve().parents[3]
+
+
+@pytest.fixture
+def on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: True)
+
+
+@pytest.mark.usefixtures("on_a_terminal")
+def test_a_terminal_is_taken_unless_it_is_dumb() -> None:
+    assert terminal.unsupported_terminal_reason({"TERM": "xterm-256color"}) is None
+    assert "TERM is dumb" in (terminal.unsupported_terminal_reason({"TERM": "dumb"}) or "")
+
+
+@pytest.mark.parametrize("missing", [0, 2])
+def test_pipes_are_refused(monkeypatch: pytest.MonkeyPatch, missing: int) -> None:
+    monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != missing)
+    assert "requires a terminal" in (terminal.unsupported_terminal_reason({"TERM": "xterm"}) or "")
+
+
+def test_standard_output_does_not_matter(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != 1)
+    assert terminal.unsupported_terminal_reason({"TERM": "xterm"}) is None
+
+
+@pytest.mark.parametrize(
+    ("environ", "are_few"),
+    [
+        ({"TERM": "xterm-256color"}, False),
+        ({"TERM": "xterm", "COLORTERM": "truecolor"}, False),
+        ({"TERM": "xterm"}, True),
+        ({"TERM": "linux"}, True),
+        ({"TERM": "xterm-256color", "NO_COLOR": "1"}, True),
+        ({"TERM": "xterm-256color", "COLORTERM": "truecolor", "NO_COLOR": ""}, True),
+    ],
+)
+def test_colours_as_far_as_there_are_any(environ: dict[str, str], are_few: bool) -> None:
+    assert terminal.has_few_colours(environ) is are_few
+
+
+def test_leaving_waits_for_a_stuck_feed_for_a_second_only() -> None:
+    program = (
+        "import threading, time\n"
+        "from ktui.tui.tty import terminal\n"
+        "class Stuck:\n"
+        "    def stop(self, limit_s=1.0):\n"
+        "        time.sleep(3600)\n"
+        "threading.Thread(target=time.sleep, args=(3600,)).start()\n"
+        "terminal.leave(3, Stuck())\n"
+    )
+    done = subprocess.run(
+        [sys.executable, "-c", program],
+        env={"PYTHONPATH": str(ROOT / "src")},
+        timeout=PROCESS_PATIENCE_S,
+        check=False,
+    )
+    assert done.returncode == 3
+
+
+def test_this_module_imports_nothing_of_textual() -> None:
+    program = "import sys, ktui.tui.tty.terminal; sys.exit('textual' in sys.modules)"
+    done = subprocess.run([sys.executable, "-c", program], env={"PYTHONPATH": str(ROOT / "src")}, check=False)
+    assert done.returncode == 0
+
+
+def test_a_process_that_ought_to_end_is_ended() -> None:
+    program = (
+        "import time\nfrom ktui.tui.tty import terminal\n"
+        "terminal.schedule_forced_exit(7, 0.1)\ntime.sleep(3600)\n"
+    )
+    done = subprocess.run(
+        [sys.executable, "-c", program],
+        env={"PYTHONPATH": str(ROOT / "src")},
+        timeout=PROCESS_PATIENCE_S,
+        check=False,
+    )
+    assert done.returncode == 7

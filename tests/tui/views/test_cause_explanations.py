@@ -1,0 +1,140 @@
+"""Every cause has a title and a sentence; masked keys are not told."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
+from ktui.adapters.groups.causes.finding import (
+    BeyondEndEvidence,
+    BrokerEvidence,
+    Evidence,
+    Finding,
+    LagCause,
+    LostRecordsEvidence,
+    MemberChurnEvidence,
+    NoMembersEvidence,
+    OpenTransactionEvidence,
+    RebalanceEvidence,
+    StuckRecordEvidence,
+    ThroughputEvidence,
+)
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.tui.views.causes.explanations import (
+    TITLES,
+    explain_finding,
+    format_finding_position,
+    no_cause_message,
+    without_masked_keys,
+)
+from tests.adapters.groups.causes.fact_builders import NOW as NOW_THERE
+from tests.adapters.groups.causes.fact_builders import commits, group, part, unread
+from tests.tui.builders import NOW
+
+LIVE = OpenTransaction(7, 12, NOW - 60, "billing-tx", 90.0, TransactionVerdict(TransactionStatus.LIVE))
+HANGING = OpenTransaction(
+    7, 12, NOW - 60, "billing-tx", verdict=TransactionVerdict(TransactionStatus.HANGING)
+)
+
+
+@pytest.mark.parametrize(
+    ("cause", "told", "said"),
+    [
+        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", (("orders", 3),)), "This also blocks orders-3 on the"),
+        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", at_once=500), "consumer commits about 500 "
+        "records at a time"),
+        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", is_pause_known=False), "The consumer may just "
+        "commit rarely"),
+        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", has_begun=False),
+         "not committed an offset for this partition for 1m, and 2 records"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE, 4), "It times out in 30s"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE._replace(timeout_s=55.0), 4), "It has timed out"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE._replace(timeout_s=2_147_483.647), 4), "It has no "
+        "timeout"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "ktui transaction abort orders --partition "
+        "2 --start-offset 12"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "permanently hides its records "
+        "on this partition"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(OpenTransaction(7, 12, None), 4),
+        "if it is live or hanging: "
+        ""
+        "the"),
+        (LagCause.MEMBERS_COME_AND_GO, MemberChurnEvidence("app-1 (10.0.0.1)", 5, 60.0), "left 5 times in 1m"),
+        (LagCause.TOO_FEW_MEMBERS, ThroughputEvidence(90, 30, 1, 6, 3),
+         "with 1 member for 6 partitions. At this rate, the group needs 3 members to keep up"),
+        (LagCause.HOT_PARTITION, ThroughputEvidence(90, 30, 3, 3, share=0.9, key_share=0.8),
+         "80% of the records have the same"),
+        (LagCause.TOO_SLOW, ThroughputEvidence(90, 30, 3, 3), "Adding members would not help"),
+        (LagCause.NO_MEMBERS, NoMembersEvidence(1), "1 record is waiting."),
+        (LagCause.NO_MEMBERS, NoMembersEvidence(2, has_others=True),
+         "No member is assigned to this topic, and 2 records are waiting."),
+        (LagCause.BROKER_TROUBLE, BrokerEvidence(3, "connection refused"), "Broker 3: connection refused."),
+        (LagCause.REBALANCING, RebalanceEvidence("Reconciling", 20.0, 2), "Reconciling for at least 20s"),
+        (LagCause.REBALANCING, RebalanceEvidence("Reconciling", 20.0, 2, NOW - 300), "the last commit was 5m ago"),
+        (LagCause.RECORDS_LOST, LostRecordsEvidence(1), "1 record was deleted before"),
+        (LagCause.RECORDS_LOST, LostRecordsEvidence(3, older_than=NOW - 7_200), "3 records older than 2h "
+        "were deleted before"),
+        (LagCause.RECORDS_LOST, LostRecordsEvidence(0, NOW + 120), "may delete the first unconsumed record in 2m."),
+        (LagCause.RECORDS_LOST, LostRecordsEvidence(0), "has nearly reached retention.bytes"),
+        (LagCause.BEYOND_END, BeyondEndEvidence(50, 5), "The committed offset is 50, but the end offset is 5"),
+    ],
+)  # fmt: skip
+def test_evidence_is_a_sentence(cause: LagCause, told: Evidence, said: str) -> None:
+    finding = Finding(cause, told, "orders", 2, 12, since=NOW - 60)
+    assert said in explain_finding(finding, NOW)
+    assert TITLES[cause]
+    assert format_finding_position(finding) == "orders-2 @ 12"
+
+
+@pytest.mark.parametrize("status", TransactionStatus)
+def test_only_a_hanging_transaction_gets_the_abort_command(status: TransactionStatus) -> None:
+    transaction = LIVE._replace(verdict=TransactionVerdict(status))
+    text = explain_finding(
+        Finding(LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(transaction, 4), "orders", 2, 12), NOW
+    )
+    is_hanging = status is TransactionStatus.HANGING
+    assert ("ktui transaction abort" in text, "Do not abort" in text) == (is_hanging, not is_hanging)
+    assert ("ktui transaction fence" in text) == (status is TransactionStatus.LIVE)
+
+
+def test_names_from_the_cluster_are_made_safe() -> None:
+    finding = Finding(LagCause.STUCK_RECORD, StuckRecordEvidence(1, "a\x1b[2J"), "orders\x1b", 0, 1)
+    assert "\x1b" not in explain_finding(finding, NOW) + format_finding_position(finding)
+
+
+def test_masked_keys_are_left_out() -> None:
+    finding = Finding(LagCause.STUCK_RECORD, StuckRecordEvidence(1, "a"), "orders", 0, 1, b"secret")
+    masks = Masks((MaskRule("orders", part=RecordPart.KEY),))
+    (shown,) = without_masked_keys([finding], masks)
+    assert shown.key is None
+    assert without_masked_keys([finding], Masks()) == (finding,)
+
+
+@pytest.mark.parametrize(
+    ("facts", "said"),
+    [
+        (group(part(end=5, committed=5)), "The group is not lagging."),
+        (group(part(end=5, committed=5, owner=None), knows_past=False),
+         "The group is not lagging on the topics that you"),
+        (group(part(end=105, committed=5, owner=None)), "The group has no members, and 100 records are waiting."),
+        (group(), "The group has no committed offsets on topics that you can describe."),
+        (group(is_partial=True), "The lag is unknown: you are not authorized to describe all of the group's"),
+        (
+            group(part(end=105, committed=5, moves=commits(5, 1, until=NOW_THERE - 8), unread=unread(5, 8))),
+            "The group was not observed for long enough to tell why 100 records are waiting.",
+        ),
+        (
+            group(part(end=105, committed=5, moves=commits(5, 1), unread=unread(5, 1)), watched_s=60),
+            "No cause was found. The group is consuming, and 100 records are waiting.",
+        ),
+        (
+            group(part(end=105, committed=5, moves=commits(5, 1, until=NOW_THERE - 30), unread=unread(5, 30)),
+                  watched_s=60),
+            "The cause is still unknown. The offset of orders-0 has not moved for 30s, and 100 records are waiting.",
+        ),
+    ],
+)  # fmt: skip
+def test_where_there_is_no_cause_it_says_how_far_that_is_known(facts: GroupFacts, said: str) -> None:
+    assert no_cause_message(facts).startswith(said)
