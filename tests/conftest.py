@@ -1,4 +1,4 @@
-"""What holds for every test: the user's settings are hidden, errors nobody waited for fail the test."""
+"""Setup for every test: isolates it from the user's settings, and fails it on unhandled event loop errors."""
 
 from __future__ import annotations
 
@@ -18,63 +18,63 @@ from xdist.scheduler import LoadScopeScheduling
 from ktui.adapters.common import _running_work
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from tests.support import patience
-from tests.support.idle_loop import look_instead_of_sleeping
+from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
 
 pytest_plugins = ["pytester", "tests.support.figures", "tests.support.shards", "tests.support.thorough"]
 
 REAL_SERVERS = ("integration", "matrix", "bench")
 REAL_SERVERS_TIMEOUT_S = 1800
-# A round keeps its cluster. What needs no servers comes last and fills the time until both processes are done.
-ROUNDS = ("kraft", "zookeeper", "own clusters", "no servers", "benchmarks")
-MORE_FROM = "tests/integration/test_n"
-"""The files from here on are the second half of those on KRaft."""
+# Tests in one phase share a cluster. Tests without servers run late, to fill the time until all workers finish.
+PHASES = ("kraft", "zookeeper", "own clusters", "no servers", "benchmarks")
+SECOND_KRAFT_WORKER_FROM = "tests/integration/test_n"
+"""The KRaft tests are split between two workers. The second one takes the files from this path on."""
 HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR", "KAFKA_OPTS", "KAFKA_HOME", "CONFLUENT_HOME")
 HIDDEN = ("NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLORFGBG", "COLUMNS", "LINES")
-OWN_FOLDERS = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR")
-own_folders = pytest.StashKey[Path]()
+XDG_VARIABLES = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR")
+temporary_root = pytest.StashKey[Path]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--renew-snapshots", action="store_true", help="write how the screens look now")
+    parser.addoption("--renew-snapshots", action="store_true", help="regenerate the screen snapshots")
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Hide the user's settings; leave real servers out of a plain `pytest`."""
+    """Hide the user's settings, and exclude tests on real servers from a plain `pytest` run."""
     for name in list(os.environ):
         if name in HIDDEN or (name.startswith(HIDDEN_PREFIXES) and not name.startswith("KTUI_TEST_")):
             del os.environ[name]
     os.environ["TERM"] = "xterm-256color"
-    # Containers often forbid bytecode. Each of the hundreds of ktui that tests start would compile itself anew.
+    # Containers often disable bytecode. Tests start ktui hundreds of times, and each run would recompile it.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     sys.dont_write_bytecode = False
-    folder = Path(tempfile.mkdtemp(prefix="ktui-tests-"))
-    config.stash[own_folders] = folder
-    for name in OWN_FOLDERS:
-        os.environ[name] = str(folder / name.lower())
+    directory = Path(tempfile.mkdtemp(prefix="ktui-tests-"))
+    config.stash[temporary_root] = directory
+    for name in XDG_VARIABLES:
+        os.environ[name] = str(directory / name.lower())
         Path(os.environ[name]).mkdir(mode=0o700)
-    asked_for_all = config.args_source is not pytest.Config.ArgsSource.ARGS
-    if asked_for_all and not config.option.markexpr:
+    has_no_paths = config.args_source is not pytest.Config.ArgsSource.ARGS
+    if has_no_paths and not config.option.markexpr:
         config.option.markexpr = " and ".join(f"not {marker}" for marker in REAL_SERVERS)
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:
-    """Remove the folders that stood for the user's."""
-    shutil.rmtree(config.stash.get(own_folders, Path("/nonexistent")), ignore_errors=True)
+    """Remove the temporary directories that replaced the user's."""
+    shutil.rmtree(config.stash.get(temporary_root, Path("/nonexistent")), ignore_errors=True)
 
 
 def pytest_report_header(config: pytest.Config) -> str:
-    """Say what is left out, so that nobody takes a part for the whole."""
+    """Show the marker selection, so that a partial run is not mistaken for a full one."""
     return f"selected by marker: {config.option.markexpr or 'everything'}"
 
 
 def needs_servers(item: pytest.Item) -> bool:
-    """Whether the test starts real servers."""
+    """Return whether the test starts real servers."""
     return any(item.get_closest_marker(marker) for marker in REAL_SERVERS)
 
 
-def round_of(item: pytest.Item) -> str:
-    """The round that a test belongs to: one of ROUNDS."""
+def phase_of(item: pytest.Item) -> str:
+    """Return the phase in which a test runs, which is one of `PHASES`."""
     if not needs_servers(item):
         return "no servers"
     if item.get_closest_marker("bench"):
@@ -92,11 +92,11 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Order the tests by round, and give those on real servers the time that a first download takes."""
+    """Sort the tests by phase, and give those on real servers enough time for a first download."""
     for item in items:
         if needs_servers(item) and not item.get_closest_marker("timeout"):
             item.add_marker(pytest.mark.timeout(REAL_SERVERS_TIMEOUT_S))
-    items.sort(key=lambda item: ROUNDS.index(round_of(item)))
+    items.sort(key=lambda item: PHASES.index(phase_of(item)))
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -107,7 +107,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection() -> Generator[None, object, object]:
-    """What is imported stays: there is little garbage to look for."""
+    """Disable garbage collection while test modules are imported, because they create little garbage."""
     gc.disable()
     try:
         return (yield)
@@ -116,14 +116,14 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_collection_finish() -> None:
-    """Keep the collector away from ten thousand tests and their modules: it would go through them again and again."""
+    """Freeze the collected tests and their modules, so that the garbage collector does not keep scanning them."""
     gc.collect()
     gc.freeze()
-    collect_with_short_pauses()  # As ktui does, and so as every test after the first that runs a command.
+    collect_with_short_pauses()  # ktui enables this, so it would start with the first test of a command.
 
 
-class ByCluster(LoadScopeScheduling):  # type: ignore[misc]
-    """Where two tests run at a time: those on one cluster are of one process, one after the other."""
+class ClusterScheduler(LoadScopeScheduling):  # type: ignore[misc]
+    """Schedules all tests that share a cluster on the same xdist worker, and other tests by file."""
 
     def _split_scope(self, nodeid: str) -> str:
         path, _, name = nodeid.partition("::")
@@ -131,27 +131,27 @@ class ByCluster(LoadScopeScheduling):  # type: ignore[misc]
             if "zookeeper" in path or "[zookeeper" in name:
                 return "zookeeper"
             if "[kraft" in name:
-                return "kraft" if path < MORE_FROM else "more kraft"
+                return "kraft" if path < SECOND_KRAFT_WORKER_FROM else "more kraft"
         return path
 
 
 @pytest.hookimpl(optionalhook=True)
-def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> ByCluster:
-    """Instead of by file."""
-    return ByCluster(config, log)
+def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> ClusterScheduler:
+    """Replace xdist's default scheduler with one that groups tests by cluster."""
+    return ClusterScheduler(config, log)
 
 
 @pytest.fixture(autouse=True)
-def own_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Give each test an empty home; real servers keep the user's, which holds their downloads."""
+def isolated_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Give each test an empty home directory. Tests on real servers keep the user's, which caches downloads."""
     if needs_servers(request.node):
         # Tests share clusters, and must not inherit each other's events and sort orders.
         shutil.rmtree(Path(os.environ["XDG_STATE_HOME"], "ktui", "consoles"), ignore_errors=True)
         return
-    # Not mktemp(): to find the next number it lists all the thousands that are there.
-    home = Path(tempfile.mkdtemp(prefix="home-", dir=request.config.stash[own_folders]))
+    # mktemp() is slow here: it lists thousands of directories to find the next number.
+    home = Path(tempfile.mkdtemp(prefix="home-", dir=request.config.stash[temporary_root]))
     monkeypatch.setenv("HOME", str(home))
-    for name in (*OWN_FOLDERS, "XDG_CACHE_HOME"):
+    for name in (*XDG_VARIABLES, "XDG_CACHE_HOME"):
         monkeypatch.setenv(name, str(home / name.lower()))
 
 
@@ -170,28 +170,28 @@ def no_fsync(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.fixture(autouse=True)
-def quiet_by_facts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have Textual's pilot look whether all is done: it would sleep, several times for each key. Parse styles once."""
+def fast_textual(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Speed up Textual: detect idleness instead of sleeping after each key, and parse style sheets only once."""
     if not needs_servers(request.node):
-        look_instead_of_sleeping(monkeypatch)
+        use_idle_detection(monkeypatch)
         parse_styles_once(monkeypatch)
 
 
 @pytest.fixture(autouse=True)
 def loop_errors(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[dict[str, Any]]]:
-    """Fail the test for errors that reach only the event loop; a test that provokes some clears the list."""
+    """Fail the test on errors that only the event loop sees. A test that expects such errors clears the list."""
     errors: list[dict[str, Any]] = []
 
-    def note(self: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
+    def record(self: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
         errors.append(context)
 
-    monkeypatch.setattr(asyncio.BaseEventLoop, "default_exception_handler", note)
+    monkeypatch.setattr(asyncio.BaseEventLoop, "default_exception_handler", record)
     yield errors
     if errors:
         pytest.fail("reached the event loop unhandled: " + "; ".join(describe(error) for error in errors))
 
 
 def describe(context: dict[str, Any]) -> str:
-    """Name one error that reached an event loop."""
+    """Describe an error that reached an event loop's exception handler."""
     where = context.get("task") or context.get("future")
     return f"{context.get('message')}: {context.get('exception')!r} in {where}"

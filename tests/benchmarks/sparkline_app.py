@@ -32,7 +32,7 @@ COLUMNS: Final = (
 )
 
 
-class SparkingApp(App[None]):
+class SparklineApp(App[None]):
     def __init__(self, per_cell: int) -> None:
         super().__init__()
         self._per_cell = per_cell
@@ -93,4 +93,4 @@ class SparkingApp(App[None]):
 
 
 if __name__ == "__main__":
-    SparkingApp(int(sys.argv[1])).run()
+    SparklineApp(int(sys.argv[1])).run()

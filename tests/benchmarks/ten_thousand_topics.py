@@ -24,7 +24,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint_bytes
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
-from tests.support.network.non_kafka_servers import Stranger
+from tests.support.network.non_kafka_servers import LocalServer
 from tests.support.programs.terminal import ktui
 
 TOPICS: Final = 10_000
@@ -61,7 +61,7 @@ class TenThousandTopics(BigCluster):
         self._replicas: dict[int, dict[str, list[int]]] = {broker: defaultdict(list) for broker in BROKERS}
         self._encoded: dict[int, dict[str, bytes]] = {}
         self._used: dict[int, int] = {}
-        self._listeners = {broker: Stranger(partial(self._serve, broker)) for broker in BROKERS}
+        self._listeners = {broker: LocalServer(partial(self._serve, broker)) for broker in BROKERS}
 
     def up(self) -> None:
         """Start the servers, and give each partition a size."""

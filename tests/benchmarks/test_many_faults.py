@@ -8,7 +8,7 @@ from ktui.adapters.rates.store import MEMORY_BYTES
 from ktui.adapters.timeline.timeline import LIMIT_BYTES
 from tests.support.clusters.faults import PARTITIONS, TOPICS, FaultyCluster
 from tests.support.figures import Report
-from tests.support.retained_memory import held_bytes
+from tests.support.retained_memory import retained_bytes
 
 pytestmark = pytest.mark.bench
 
@@ -23,7 +23,7 @@ def test_two_thousand_faults(report: Report) -> None:
     for number in range(FAULTS):
         cluster.fault(number)
         if (number + 1) % STEP == 0:
-            held_mb.append(held_bytes(cluster.scripted.reducer, cluster.rates) / 1e6)
+            held_mb.append(retained_bytes(cluster.scripted.reducer, cluster.rates) / 1e6)
     words = f"{TOPICS * PARTITIONS} partitions, held after"
     report(f"{words} 1,000 faults", f"{held_mb[1_000 // STEP - 1]:.1f} MB")
     report(f"{words} {FAULTS:,} faults", f"{held_mb[-1]:.1f} MB", f"under {LIMIT_MB} MB")

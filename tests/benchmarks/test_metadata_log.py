@@ -21,7 +21,7 @@ from ktui.tui.text.events import summarize_event_group
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
-from tests.support.clients.independent import becomes_so, time_listing, wait_until
+from tests.support.clients.independent import becomes_true, time_listing, wait_until
 from tests.support.clusters.big_cluster import BigCluster
 from tests.support.figures import Report
 from tests.support.live import Live, target
@@ -213,7 +213,7 @@ def test_the_cause_comes_before_what_it_caused(big: Big, report: Report) -> None
 
         def tells() -> bool:
             big.cluster.create_topic(f"probe-{time.monotonic_ns()}", 1)
-            return becomes_so(lambda: reader.documents, 2.0)
+            return becomes_true(lambda: reader.documents, 2.0)
 
         wait_until(tells, 120, "it tells of a topic")
         start = len(reader.documents)

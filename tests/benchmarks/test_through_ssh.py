@@ -17,10 +17,10 @@ from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.network import sshd
-from tests.support.network.non_kafka_servers import Stranger
+from tests.support.network.non_kafka_servers import LocalServer
 from tests.support.network.sshd import NAMES, Sshd
 from tests.support.programs.terminal import ROOT, Terminal, ktui
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = [pytest.mark.bench, pytest.mark.kraft, pytest.mark.timeout(600)]
 
@@ -77,13 +77,13 @@ def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
 
 def test_a_scan(far: Far, report: Report) -> None:
     Librdkafka(far.node.inner).create(TOPIC, 3)
-    pen = Pen(far.node.inner, TOPIC)
+    pen = TrackingProducer(far.node.inner, TOPIC)
     for _ in range(RECORDS):
         pen.write(None, VALUE)
     pen.flush()
     scan = ktui("tail", TOPIC, "--where", '"not there"', *far.words)
     scans, alone = [], []
-    with Stranger(lambda client: (client.sendall(bytes(SIZE)), client.close())[-1]) as source:
+    with LocalServer(lambda client: (client.sendall(bytes(SIZE)), client.close())[-1]) as source:
         for _ in range(RUNS):
             scans.append(far.seconds(scan) - far.seconds([*scan, "--from", "latest"]))
             bare = far.ssh("-W", source.address, "")[:-1]

@@ -1,4 +1,4 @@
-"""Gives and takes the rights of a secured sandbox's guest, as librdkafka does it."""
+"""Grants and revokes the permissions of a secured sandbox's guest user, through librdkafka."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ WITHIN_S: Final = 20.0
 
 
 class Rights:
-    """What the guest may do, on every topic, group and transactional ID, and on the cluster."""
+    """The guest's permissions on the cluster and on every topic, group and transactional ID."""
 
     def __init__(self, servers: str) -> None:
         self._admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
 
     def set(self, grants: Collection[RequiredPermission]) -> None:
-        """Exactly these; returns when the broker judges by them."""
+        """Grant exactly these permissions, and wait until the broker enforces them."""
         for done in self._admin.delete_acls([_ALL]).values():
             done.result(WITHIN_S)
         if grants:
@@ -64,7 +64,7 @@ def _binding(grant: RequiredPermission) -> AclBinding:
 
 
 def _name(grant: RequiredPermission) -> str:
-    """As librdkafka spells it: DESCRIBE_CONFIGS."""
+    """Return the operation's name in librdkafka, such as DESCRIBE_CONFIGS."""
     return "".join(f"_{letter}" if letter.isupper() else letter for letter in grant.operation.value)[
         1:
     ].upper()

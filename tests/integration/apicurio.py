@@ -29,7 +29,7 @@ JAVA_FLAGS: Final = ("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 
 
 class Apicurio:
-    """`root` is the server's address, `url` the one that readers of schemas are given."""
+    """A running registry. `root` is the server's address, and `url` is the address of its Confluent API."""
 
     def __init__(self, port: int) -> None:
         self.root = f"http://{HOST}:{port}"
@@ -45,7 +45,7 @@ class Apicurio:
     def register(
         self, subject: str, schema: object, kind: str = "AVRO", references: Sequence[dict[str, object]] = ()
     ) -> int:
-        """The schema's id."""
+        """Register a schema and return its ID."""
         text = schema if isinstance(schema, str) else json.dumps(schema)
         wanted = {"schema": text, "schemaType": kind, "references": list(references)}
         return int(self._ask(f"/subjects/{subject}/versions", wanted)["id"])
@@ -59,7 +59,7 @@ class Apicurio:
 
 @contextmanager
 def apicurio(folder: Path) -> Iterator[Apicurio]:
-    """Runs meanwhile; `folder` gets its files and its log."""
+    """Run a registry that keeps its files and its log in `folder`."""
     with tarfile.open(
         cached_artifact(LockedJar(GROUP, ARTIFACT, VERSION, SHA256), "all", "tar.gz")
     ) as archive:

@@ -20,7 +20,7 @@ from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxSpec
 from tests.integration.real import Real
-from tests.support.clients.independent import wait_until, while_it_passes
+from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
@@ -71,12 +71,12 @@ def consumer(real: Real, group: str) -> closing[Consumer]:
 def commit(real: Real, group: str, topic: str, offsets: Mapping[int, int]) -> None:
     wanted = [TopicPartition(topic, *item) for item in offsets.items()]
     with consumer(real, group) as client:
-        while_it_passes(lambda: client.commit(offsets=wanted, asynchronous=False))
+        retry_transient(lambda: client.commit(offsets=wanted, asynchronous=False))
 
 
 def committed(real: Real, group: str, topic: str, partition: int = 0) -> int:
     with consumer(real, group) as client:
-        (found,) = while_it_passes(
+        (found,) = retry_transient(
             lambda: client.committed([TopicPartition(topic, partition)], SERVER_PATIENCE_S)
         )
     return int(found.offset)

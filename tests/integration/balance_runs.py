@@ -24,7 +24,7 @@ PATIENT: Final = {
     "zookeeper.session.timeout.ms": "9000",
     "initial.broker.registration.timeout.ms": "120000",
 }
-"""With the sandbox's short timeouts, a busy machine loses replicas and brokers that nobody touched."""
+"""Longer timeouts. With the sandbox's defaults, a busy machine drops healthy replicas and brokers."""
 RUN_S: Final = 4 * SERVER_PATIENCE_S
 
 

@@ -3,4 +3,4 @@
 from __future__ import annotations
 
 ON_TOPIC, ON_BROKER = 1, 2
-"""ConfigSource: set on the topic itself, on one broker while it runs."""
+"""The ConfigSource values of a topic override and of a dynamic per-broker config."""

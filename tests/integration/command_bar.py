@@ -5,8 +5,8 @@ from __future__ import annotations
 from tests.support.programs.terminal import Terminal
 
 
-def into_bar(terminal: Terminal, key: str, text: str) -> None:
-    """Open the filter or the command bar, and enter a text."""
+def type_into_bar(terminal: Terminal, key: str, text: str) -> None:
+    """Open the filter bar or the command bar, and enter text."""
     terminal.press(key)
     terminal.wait_for(lambda lines: lines[-2].startswith(key), 5)
     terminal.type(text)

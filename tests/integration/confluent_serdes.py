@@ -48,7 +48,7 @@ LATEST: Final = {**BY_TOPIC, "auto.register.schemas": False, "use.latest.version
 
 
 def register(registry: Apicurio, topic: str, kind: str) -> int:
-    """With a schema that refers to another one; keys are Avro. The id."""
+    """Register a value schema with a reference and an Avro key schema, and return the value schema's ID."""
     item, order, name = {
         "AVRO": (ITEM, ORDER, "shop.Item"),
         "PROTOBUF": (ITEM_PROTO, ORDER_PROTO, "shared/item.proto"),
@@ -62,7 +62,7 @@ def register(registry: Apicurio, topic: str, kind: str) -> int:
 
 
 class Serdes:
-    """Confluent's of one kind, with the newest schema of a topic."""
+    """Confluent's serializers and deserializers for one format, with a topic's latest schema."""
 
     def __init__(
         self, registry: Apicurio, client: SchemaRegistryClient, topic: str, kind: str, number: int

@@ -1,4 +1,4 @@
-"""Clusters that the tests share: one of each kind, started when the first test needs it; one at a time in a process."""
+"""Shared KRaft and ZooKeeper clusters. Each starts on first use, and a process runs only one at a time."""
 
 from __future__ import annotations
 
@@ -14,7 +14,6 @@ import pytest
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient
 
-from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.secured import Secured
@@ -24,81 +23,82 @@ from tests.support.programs.recorder import Recorder
 
 HERE: Final = Path(__file__).parent
 HEAL_TIMEOUT_S: Final = 300.0
-ASK_TIMEOUT_S: Final = 5.0
-ASK_PAUSE_S: Final = 0.2
+REQUEST_TIMEOUT_S: Final = 5.0
+POLL_INTERVAL_S: Final = 0.2
 RECORDED_S: Final = "3600"
-"""At most: a recorder outlives tests that are killed."""
+"""The recorder's time limit, which stops it if the test run is killed."""
 
 
-MOST_LINES: Final = 40
+MAX_WARNING_LINES: Final = 40
 TRANSACTIONS: Final = "__transaction_state"
 PRODUCER_ID_S: Final = 10.0
 
 
 class SharedSandboxes:
-    """At most one is running; asking for the other kind ends it. After a test that failed its brokers are started anew.
+    """Runs at most one sandbox, and stops it when a test requests the other mode.
 
-    A broker that a test drove into a corner, such as a coordinator that never ends loading, would fail all after it.
+    The brokers are restarted after a test fails. Otherwise a stuck broker, such as a coordinator that never finishes
+    loading, would fail all later tests.
     """
 
-    def __init__(self, folder: Path, *, are_recorded: bool) -> None:
-        self._folder = folder
+    def __init__(self, directory: Path, *, are_recorded: bool) -> None:
+        self._directory = directory
         self._are_recorded = are_recorded
         self._current: Sandbox | None = None
         self._mode: SandboxMode | None = None
         self._recorder: Recorder | None = None
-        self._is_doubtful = False
+        self._needs_restart = False
 
-    def doubt(self) -> str:
-        """Note that a test has failed; returns the last that the servers complained of."""
+    def record_failure(self) -> str:
+        """Schedule a restart of the brokers, and return the servers' latest warnings."""
         if self._current is None:
             return ""
-        self._is_doubtful = True
-        logs = sorted((self._folder / str(self._mode) / "logs").glob("*.log"))
+        self._needs_restart = True
+        logs = sorted((self._directory / str(self._mode) / "logs").glob("*.log"))
         lines = [
             f"{log.stem}: {line}" for log in logs for line in log.read_text(errors="replace").splitlines()
         ]
         warnings = [line for line in lines if " WARN " in line or " ERROR " in line or " FATAL " in line]
-        return "\n".join(sorted(warnings, key=lambda line: line.partition(": ")[2])[-MOST_LINES:])
+        return "\n".join(sorted(warnings, key=lambda line: line.partition(": ")[2])[-MAX_WARNING_LINES:])
 
     def of(self, mode: SandboxMode) -> Sandbox:
-        """The running sandbox of this kind."""
-        if self._is_doubtful and self._current is not None and mode is self._mode:
+        """Return a running sandbox in this mode, starting it if necessary."""
+        if self._needs_restart and self._current is not None and mode is self._mode:
             restart_brokers(self._current)
-            self._is_doubtful = False
+            self._needs_restart = False
         if self._current is None or mode is not self._mode:
             self.stop()
-            self._current = Sandbox(SandboxSpec(mode, self._folder / mode), is_guarded=True)
+            self._current = Sandbox(SandboxSpec(mode, self._directory / mode), is_guarded=True)
             self._mode = mode
             self._current.up()
             if self._are_recorded:
-                path = self._folder / f"{mode}.ktui"
+                path = self._directory / f"{mode}.ktui"
                 path.unlink(missing_ok=True)
                 self._recorder = Recorder(self._current, path, "--for", RECORDED_S)
         return self._current
 
     def recorder_of(self, sandbox: Sandbox) -> Recorder:
-        """The one that was started with it."""
+        """Return the recorder that was started with the sandbox."""
         assert sandbox is self._current
         assert self._recorder is not None
         return self._recorder
 
     def stop(self) -> None:
-        """End whichever runs."""
+        """Stop the running sandbox and its recorder, if any."""
         if self._recorder is not None:
             self._recorder.end(signal.SIGKILL)
             self._recorder = None
         if self._current is not None:
             self._current.down(deletes_data=True)
             self._current = None
-            self._is_doubtful = False
+            self._needs_restart = False
 
 
 SHARED: Final = pytest.StashKey[SharedSandboxes]()
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Run a test of `cluster` on the kinds it is marked for, or on both."""
+    """Run each test that uses `cluster` in the modes that it is marked for, or in both if it has no marker."""
     if "cluster" not in metafunc.fixturenames:
         return
     named = [mode for mode in SandboxMode if metafunc.definition.get_closest_marker(mode)]
@@ -111,7 +111,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the tests that ask for a shared cluster; what fails on real servers is tried once more, and told."""
+    """Mark the tests that use a shared cluster, and rerun failed integration tests once."""
     for item in items:
         if "sandboxes" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.integration)
@@ -121,7 +121,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 def _leave_repetitions_to_test_all(items: list[pytest.Item]) -> None:
-    """A test that runs on KRaft is tried on ZooKeeper by `test-all`, unless it is marked `both_kinds`."""
+    """Leave the ZooKeeper case of a test that also runs on KRaft to `test-all`, unless it is marked `both_kinds`."""
     on_kraft = {_function_of(item) for item in items if item.get_closest_marker(SandboxMode.KRAFT)}
     for item in items:
         marked = {mark.name for mark in item.iter_markers()}
@@ -139,24 +139,24 @@ def _function_of(item: pytest.Item) -> str:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Before its fixtures, which ask the cluster too."""
+    """Record the cluster's mode before the fixtures run, because they send requests too."""
     is_marked = item.get_closest_marker(SandboxMode.ZOOKEEPER) is not None
     independent.is_on_zookeeper = is_marked or SandboxMode.ZOOKEEPER in item.name
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Show with a failure what the servers said, and distrust them."""
+    """Attach the servers' warnings to a failure, and schedule a restart of the brokers."""
     report = yield
     sandboxes = getattr(item, "funcargs", {}).get("sandboxes")
-    if report.failed and sandboxes is not None and (warnings := sandboxes.doubt()):
+    if report.failed and sandboxes is not None and (warnings := sandboxes.record_failure()):
         report.sections.append(("last warnings of the servers", warnings))
     return report
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> None:
-    """End the cluster after the last test on real servers: even idle, it slows the thousands that follow."""
+    """Stop the cluster after the last integration test. Even when idle, it slows down the remaining tests."""
     shared = item.session.stash.get(SHARED, None)
     if shared is not None and nextitem is not None and not nextitem.path.is_relative_to(HERE):
         shared.stop()
@@ -166,15 +166,15 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 def sandboxes(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[SharedSandboxes]:
-    """What the clusters come from; ends the last one."""
-    folder = tmp_path_factory.mktemp("sandboxes")
+    """Provide the shared sandboxes, and stop the running one at the end of the session."""
+    directory = tmp_path_factory.mktemp("sandboxes")
     are_recorded = any(
-        "from_the_start" in getattr(item, "fixturenames", ()) for item in request.session.items
+        "cluster_recorder" in getattr(item, "fixturenames", ()) for item in request.session.items
     )
-    shared = request.session.stash[SHARED] = SharedSandboxes(folder, are_recorded=are_recorded)
+    shared = request.session.stash[SHARED] = SharedSandboxes(directory, are_recorded=are_recorded)
     yield shared
     shared.stop()
-    shutil.rmtree(folder, ignore_errors=True)
+    shutil.rmtree(directory, ignore_errors=True)
 
 
 @pytest.fixture(
@@ -184,7 +184,7 @@ def sandboxes(
     ],
 )
 def secured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
-    """A listener for every way to connect, users, and an authorizer."""
+    """Provide a cluster with users, an authorizer and a listener for every security protocol."""
     made = Secured(request.param, tmp_path_factory.mktemp("secured"), tmp_path_factory.mktemp("state"))
     try:
         made.sandbox.up()
@@ -202,19 +202,19 @@ def no_unanswered_requests() -> None:
 
 @pytest.fixture
 def cluster(request: pytest.FixtureRequest, sandboxes: SharedSandboxes) -> Sandbox:
-    """Each kind in turn."""
+    """Provide the shared cluster, once for each mode."""
     return sandboxes.of(request.param)
 
 
 @pytest.fixture
-def from_the_start(cluster: Sandbox, sandboxes: SharedSandboxes) -> Recorder:
-    """Has recorded the cluster since it came up, whatever other tests did to it; one test may end it."""
+def cluster_recorder(cluster: Sandbox, sandboxes: SharedSandboxes) -> Recorder:
+    """Provide a recorder that has been running since the cluster started. Only one test may stop it."""
     return sandboxes.recorder_of(cluster)
 
 
 @pytest.fixture
 def healed(cluster: Sandbox) -> Iterator[Sandbox]:
-    """A cluster that the test may harm: whole and in sync before, and again afterwards."""
+    """Provide a cluster for fault injection. All nodes are up and in sync before and after the test."""
     heal(cluster)
     yield cluster
     heal(cluster)
@@ -238,7 +238,7 @@ def heal(cluster: Sandbox) -> None:
 
 
 def restart_brokers(cluster: Sandbox) -> None:
-    """All at once."""
+    """Kill all brokers at once, restart them, and wait until they are in sync."""
     for node in cluster.status().nodes:
         if node.name.startswith("broker"):
             cluster.inject_fault(FaultAction.KILL, node.name)
@@ -246,9 +246,12 @@ def restart_brokers(cluster: Sandbox) -> None:
 
 
 def _gives_producer_ids(cluster: Sandbox) -> bool:
-    """Kafka 3.9 on ZooKeeper: a broker whose controller dies while it is asked for new ids may never ask again."""
+    """Return whether a transactional producer can start.
+
+    In Kafka 3.9 with ZooKeeper, a broker may never retry a request for producer IDs if the controller dies during it.
+    """
     servers = {"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0}
-    if TRANSACTIONS not in AdminClient(servers).list_topics(timeout=ASK_TIMEOUT_S).topics:
+    if TRANSACTIONS not in AdminClient(servers).list_topics(timeout=REQUEST_TIMEOUT_S).topics:
         return True
     try:
         Producer({**servers, "transactional.id": f"after-harm-{uuid4().hex}"}).init_transactions(
@@ -265,14 +268,14 @@ def _wait_until_in_sync(cluster: Sandbox) -> None:
     until = time.monotonic() + HEAL_TIMEOUT_S
     while (short := out_of_sync(client)) is None or short:
         if time.monotonic() > until:
-            pytest.fail(f"not in sync after {HEAL_TIMEOUT_S:.0f} s: {short or 'no answer'}")
-        time.sleep(ASK_PAUSE_S)
+            pytest.fail(f"not in sync after {HEAL_TIMEOUT_S:.0f} s: {short or 'no response'}")
+        time.sleep(POLL_INTERVAL_S)
 
 
 def out_of_sync(client: AdminClient) -> list[str] | None:
-    """Partitions with a replica that is not in sync, or without a leader; None: no answer."""
+    """Return the partitions that are under-replicated or offline, or None if no broker responds."""
     try:
-        topics = client.list_topics(timeout=ASK_TIMEOUT_S).topics
+        topics = client.list_topics(timeout=REQUEST_TIMEOUT_S).topics
     except KafkaException:
         return None
     return [
@@ -285,7 +288,7 @@ def out_of_sync(client: AdminClient) -> list[str] | None:
 
 @pytest.fixture
 def new_topic(cluster: Sandbox) -> Iterator[Callable[..., str]]:
-    """Makes topics that are gone afterwards."""
+    """Provide a function that creates topics, which are deleted after the test."""
     client, made = Librdkafka(cluster.bootstrap_servers), []
 
     def make(partitions: int = 1, replicas: int = 3, **settings: str) -> str:

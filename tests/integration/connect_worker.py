@@ -1,4 +1,4 @@
-"""A sandbox with Kafka Connect, and what its worker itself says."""
+"""A sandbox with Kafka Connect, and direct access to its worker's REST API."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class WithConnect:
 
     @property
     def at(self) -> tuple[str, str]:
-        """The option that names it."""
+        """The command-line option that selects this worker."""
         return "--kafka-connect", self.url
 
     def ask(self, path: str, sent: object = None, method: str | None = None) -> Any:
@@ -46,7 +46,7 @@ class WithConnect:
         return json.loads(body) if body else None
 
     def states(self, name: str) -> list[str]:
-        """Of the connector, then of its tasks; none before the worker knows it."""
+        """Return the states of the connector and its tasks, or an empty list if the worker does not know it yet."""
         response = self.ask("/connectors?expand=status")
         if name not in response:
             return []
@@ -57,7 +57,7 @@ class WithConnect:
         wait_until(lambda: self.states(name) == list(states), SERVER_PATIENCE_S, f"{name} is {states}")
 
     def fail_connector(self, name: str) -> None:
-        """One whose configuration has become wrong since it was checked: it fails itself, not only its tasks."""
+        """Create a connector whose config becomes invalid after validation, so that the connector itself fails."""
         place = self.sandbox.status().data_dir / "data" / "connect-1" / "sizes.properties"
         place.write_text("size=7\n")
         config = {
@@ -69,12 +69,14 @@ class WithConnect:
         self.ask(f"/connectors/{name}/config", config, "PUT")
         self.wait_for(name, "RUNNING", "RUNNING")
         place.write_text("size=none\n")
-        with contextlib.suppress(urllib.error.HTTPError):  # it says that the connector did not start
+        with contextlib.suppress(
+            urllib.error.HTTPError
+        ):  # the response says that the connector did not start
             self.ask(f"/connectors/{name}/restart", method="POST")
 
     @classmethod
     def running(cls, folder: Path, state: Path) -> Iterator[WithConnect]:
-        """For fixtures: one broker and one worker, with connectors to practise on."""
+        """Run one broker and one Connect worker with sample connectors, for use in fixtures."""
         spec = SandboxSpec(SandboxMode.KRAFT, folder, 1, 1, connect_workers=1)
         sandbox = Sandbox(spec, is_guarded=True)
         try:
@@ -84,7 +86,7 @@ class WithConnect:
             sandbox.down(deletes_data=True)
 
     def wait_until_shared(self) -> None:
-        """Until each of two workers has something to do."""
+        """Wait until both workers have an assignment."""
 
         def workers() -> set[str]:
             response = self.ask("/connectors?expand=status").values()

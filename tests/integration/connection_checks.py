@@ -7,8 +7,8 @@ from pathlib import Path
 from tests.integration.secured import Secured
 
 
-def does_it_all(secured: Secured, listener: str, config: Path, topic: str) -> None:
-    """Creates, lists, writes, tails and deletes."""
+def check_main_features(secured: Secured, listener: str, config: Path, topic: str) -> None:
+    """Create a topic, list it, produce to it, tail it and delete it."""
     layout = ("--partitions", "2", "--replication-factor", "1")
     secured.done(listener, config, "topic", "create", topic, *layout)
     assert topic in secured.client.look().topics

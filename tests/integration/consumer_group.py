@@ -41,7 +41,7 @@ class Group:
         consumer.close()
 
     def offsets(self) -> dict[int, int]:
-        """Of its topic, as librdkafka sees them; partitions without one are absent."""
+        """Return the committed offsets that librdkafka reads, omitting partitions without one."""
         request = [ConsumerGroupTopicPartitions(self.name)]
         response = self.admin.list_consumer_group_offsets(request)[self.name].result(WITHIN_S)
         return {
@@ -55,7 +55,7 @@ class Group:
         return self.name in {group.group_id for group in listed.valid}
 
     def next_record(self, partition: int) -> int:
-        """The offset at which a member of the group goes on."""
+        """Return the offset at which a member of the group resumes."""
         consumer = self.consumer()
         try:
             consumer.subscribe([self.topic])

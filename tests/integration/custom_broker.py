@@ -1,4 +1,4 @@
-"""A broker of a sandbox that is run by hand for a while: with other properties, another version, or another network."""
+"""Temporarily runs a sandbox's broker with other properties, another version or another network."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
 from tests.integration.security_node import running
 from tests.support.clients.independent import wait_until
 from tests.support.network.non_kafka_servers import Forwarder
-from tests.support.network.remote_network import FarNetwork
+from tests.support.network.remote_network import RemoteNetwork
 from tests.support.patience import SERVER_PATIENCE_S
 
 _LISTEN: Final = """
@@ -41,7 +41,7 @@ def by_hand(
     version: str | None = None,
     inside: Sequence[str] = (),
 ) -> Iterator[None]:
-    """The sandbox's own one stands still meanwhile, and has to be started again afterwards. `inside`: see `running`."""
+    """Replace a sandbox broker during the block. The caller restarts the original. See `running` for `inside`."""
     cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
     at = cluster.status()
     runtime = Runtime(
@@ -61,10 +61,10 @@ def by_hand(
 
 @contextmanager
 def cut_off(cluster: Sandbox, broker: int, folder: Path) -> Iterator[ExitStack]:
-    """The same in a network of its own, with clients let in; closing what is given cuts it from the controllers."""
+    """Run the broker in an isolated network that clients can reach. Closing the stack cuts it off from controllers."""
     nodes = cluster.status().nodes
     (own,) = (node.port for node in nodes if node.role is Role.BROKER and node.id == broker)
-    with FarNetwork(folder, ()) as network, ExitStack() as doors, ExitStack() as to_controllers:
+    with RemoteNetwork(folder, ()) as network, ExitStack() as doors, ExitStack() as to_controllers:
         for node in nodes:
             if node.port != own:
                 way = Forwarder(f"{HOST}:{node.port}", port=_listening_in(network, node.port))
@@ -75,8 +75,8 @@ def cut_off(cluster: Sandbox, broker: int, folder: Path) -> Iterator[ExitStack]:
             yield to_controllers
 
 
-def _listening_in(network: FarNetwork, port: int) -> socket.socket:
-    """A socket that was opened there and is used here."""
+def _listening_in(network: RemoteNetwork, port: int) -> socket.socket:
+    """Return a listening socket that was opened inside the network."""
     ours, theirs = socket.socketpair()
     with ours, theirs:
         command = [*network.inside, sys.executable, "-c", _LISTEN, str(port), str(theirs.fileno())]

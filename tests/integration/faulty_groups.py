@@ -12,7 +12,7 @@ from confluent_kafka.admin import AdminClient
 
 from tests.support.clients.independent import wait_until
 from tests.support.clients.readers import KINDS, Habit, Kind
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.patience import SERVER_PATIENCE_S
 
 READER: Final = KINDS[1]
@@ -20,36 +20,36 @@ HOUR_S: Final = 3_600.0
 
 
 @dataclass(frozen=True)
-class Ill:
-    """What is to be told of a group: the first key is the cause of the others."""
+class ExpectedProblems:
+    """The problems expected for a group. The first key is the cause of the others."""
 
     rows: tuple[str, ...]
-    """As `red group-stuck:NAME`."""
+    """Rows in the form `red group-stuck:NAME`."""
     since: float
     heal: Callable[[], None]
     effect: Mapping[str, float] = field(default_factory=dict)
-    """At least so much."""
+    """The minimum expected impact."""
 
 
-class GroupsIll:
-    """Makes them; each gives how it is healed."""
+class FaultyGroups:
+    """Creates groups with problems, each with a function that fixes it."""
 
-    def __init__(self, groups: SickGroups) -> None:
+    def __init__(self, groups: UnhealthyGroups) -> None:
         self._groups = groups
         self._admin = AdminClient({"bootstrap.servers": groups.servers, "log_level": 0})
 
-    def stuck(self, kind: Kind = READER) -> Ill:
-        """At a record that is in the way."""
+    def stuck(self, kind: Kind = READER) -> ExpectedProblems:
+        """Create a group that is stuck at one record."""
         name, heal = self._stands_at(kind, 7)
-        return Ill((f"red group-stuck:{name}",), time.time(), heal, {"records": 13})
+        return ExpectedProblems((f"red group-stuck:{name}",), time.time(), heal, {"records": 13})
 
-    def losing(self) -> Ill:
-        """Retention overtakes it while it stands still."""
+    def losing(self) -> ExpectedProblems:
+        """Create a stopped group whose unread records are deleted by retention."""
         name, heal = self._stands_at(READER, 7)
         since = time.time()
         for done in self._admin.delete_records([TopicPartition(name, 1, 12)]).values():
             done.result(SERVER_PATIENCE_S)
-        return Ill((f"red group-stuck:{name}", f"red group-losing-records:{name}"), since, heal)
+        return ExpectedProblems((f"red group-stuck:{name}", f"red group-losing-records:{name}"), since, heal)
 
     def _stands_at(self, kind: Kind, offset: int) -> tuple[str, Callable[[], None]]:
         groups = self._groups
@@ -65,8 +65,8 @@ class GroupsIll:
         leave()
         self._groups.join(READER, name)
 
-    def behind(self) -> Ill:
-        """It reads all the time, and more is written."""
+    def behind(self) -> ExpectedProblems:
+        """Create a group that consumes more slowly than records are produced."""
         groups, late_s = self._groups, 1_200.0
         name, since = groups.topic(), time.time() - late_s
         self._write(name, 2_000, since)
@@ -78,10 +78,10 @@ class GroupsIll:
             groups.write_no_more(name)
             self._replace(leave, name)
 
-        return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": late_s})
+        return ExpectedProblems((f"amber group-behind:{name}",), since, heal, {"behind_s": late_s})
 
-    def creeps(self) -> Ill:
-        """It is an hour behind, and its lag gets less so slowly that it needs hours."""
+    def creeps(self) -> ExpectedProblems:
+        """Create a group that lags by an hour, and would need hours to catch up."""
         groups = self._groups
         name, since = groups.topic(), time.time() - HOUR_S
         self._write(name, 20_000, since)
@@ -92,13 +92,13 @@ class GroupsIll:
             leave()
             groups.join(READER, name, Habit(batch_s=1.0))
 
-        return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": HOUR_S})
+        return ExpectedProblems((f"amber group-behind:{name}",), since, heal, {"behind_s": HOUR_S})
 
-    def waits(self) -> Ill:
-        """For the end of a transaction whose producer is gone."""
+    def waits(self) -> ExpectedProblems:
+        """Create a group that is blocked by an open transaction whose producer is gone."""
         groups = self._groups
         name = groups.open_transaction(KINDS[0]).group
-        return Ill((f"amber open-transaction:{name}",), time.time(), groups.end_transactions)
+        return ExpectedProblems((f"amber open-transaction:{name}",), time.time(), groups.end_transactions)
 
     def _write(self, topic: str, count: int, at: float) -> None:
         producer = Producer({"bootstrap.servers": self._groups.servers, "log_level": 0})

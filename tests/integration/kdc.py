@@ -1,4 +1,4 @@
-"""A key distribution centre of its own realm (MIT Kerberos), where its programs are installed."""
+"""A private MIT Kerberos KDC, for machines that have its programs installed."""
 
 from __future__ import annotations
 
@@ -48,8 +48,8 @@ def free_address() -> str:
         return f"127.0.0.1:{listening.getsockname()[1]}"
 
 
-class Centre:
-    """Runs while it is used as a context manager."""
+class Kdc:
+    """A context manager that runs the KDC."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -62,7 +62,7 @@ class Centre:
 
     @property
     def env(self) -> Mapping[str, str]:
-        """What programs need to know of it."""
+        """The environment variables that clients of this KDC need."""
         own = {"KRB5_CONFIG": str(self.config), "KRB5CCNAME": f"FILE:{self.folder / 'tickets'}"}
         return {**os.environ, **own, "KRB5_KDC_PROFILE": str(self.folder / "kdc.conf")}
 
@@ -97,7 +97,7 @@ class Centre:
         self.run("kadmin.local", *command.split())
 
     def get_ticket(self, principal: str, keytab: Path) -> None:
-        """As a person does it; waits until the centre serves."""
+        """Get a ticket with kinit, retrying until the KDC is ready."""
         until = time.monotonic() + WITHIN_S
         while subprocess.run(["kinit", "-k", "-t", keytab, principal], env=self.env, check=False).returncode:
             assert time.monotonic() < until

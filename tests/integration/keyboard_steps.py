@@ -14,7 +14,7 @@ def has(*parts: str) -> Callable[[list[str]], bool]:
 
 
 def ask(terminal: Terminal, form: str, *keys: str) -> None:
-    """Fill in a form with these keys, from its first field on, and have the plan shown."""
+    """Fill in a form with these keys, starting at its first field, and request the plan."""
     terminal.wait_for(form, PATIENCE_S)
     for key in keys:
         terminal.press(key)
@@ -22,7 +22,7 @@ def ask(terminal: Terminal, form: str, *keys: str) -> None:
 
 
 def answer(terminal: Terminal, plan: str, typed: str, end: str) -> None:
-    """Type what the dialog asks for once the plan stands there; it closes when it is done."""
+    """Wait for the plan, type the confirmation, and wait for the dialog to close."""
     # The screen behind the dialog may contain the same text. The hint appears only with the plan.
     terminal.wait_for(has(plan, "ctrl+y copies the command"), PATIENCE_S)
     terminal.type(typed)
@@ -33,7 +33,7 @@ def answer(terminal: Terminal, plan: str, typed: str, end: str) -> None:
 
 
 def go(terminal: Terminal, words: str, until: str | Callable[[list[str]], bool]) -> None:
-    """Enter a command, and wait until its screen is there."""
+    """Enter a command, and wait for its screen."""
     terminal.wait_gone("╭", PATIENCE_S)
     terminal.press(":")
     terminal.wait_for(lambda lines: lines[-2].startswith(":"), PATIENCE_S)

@@ -11,7 +11,7 @@ from tests.support.programs.terminal import Terminal, ktui
 
 TRAFFIC: Final = "Messages per second"
 WRONG: Final = "problem"
-"""In `1 problem` and `No problems found`."""
+"""Matches both `1 problem` and `No problems found`."""
 SCREENS: Final = {
     "1": TRAFFIC,
     "2": "Brokers",
@@ -23,7 +23,7 @@ SCREENS: Final = {
 
 
 def addressed(cluster: Sandbox, *arguments: str) -> list[str]:
-    """The console on this cluster, by all that is known of it."""
+    """Return the command line that opens the console with all of the cluster's addresses."""
     zookeeper = ["-z", cluster.zookeeper] if cluster.zookeeper else []
     return ktui("-b", cluster.bootstrap_servers, *zookeeper, *arguments)
 
@@ -32,7 +32,7 @@ def addressed(cluster: Sandbox, *arguments: str) -> list[str]:
 def live(
     cluster: Sandbox, *arguments: str, rows: int = 30, columns: int = 100, **env: str
 ) -> Iterator[Terminal]:
-    """The console with a fresh picture of a healthy cluster."""
+    """Run the console, and wait until it shows a live, healthy cluster."""
     command = addressed(cluster, *arguments)
     with Terminal(command, columns=columns, rows=rows, env=env, keeps_bytes=True) as terminal:
         terminal.wait_for("● OK", 60)
@@ -41,12 +41,12 @@ def live(
 
 
 def wait_for_title(terminal: Terminal, title: str, since: float | None = None) -> float:
-    """Seconds until the screen of this title is there."""
+    """Return the seconds until the screen with this title appears."""
     return terminal.wait_for(lambda lines: is_titled(lines, title), 10, since=since)
 
 
 def is_titled(lines: list[str], title: str) -> bool:
-    """A table names itself below the tabs; the overview has its traffic in a frame, below what is wrong."""
+    """Return whether the screen has this title. Tables show it below the tabs, and the overview in a panel's border."""
     if title == WRONG:
         return WRONG in lines[2] and not lines[2].startswith("─")
     frames = ("─▌", "─ ") if title == TRAFFIC else ("─▌",)

@@ -16,17 +16,17 @@ PATIENT: Final = {
     "controller.quorum.election.timeout.ms": "2000",
     "controller.quorum.request.timeout.ms": "4000",
 }
-"""With the short times of a sandbox, a busy machine loses copies, brokers and elections that nobody touched."""
+"""Longer timeouts. With the sandbox's defaults, a busy machine loses healthy replicas, brokers and elections."""
 
 
 def told(real: Real, *words: str) -> Mapping[int, Any]:
-    """What is said of each node."""
+    """Run the command, and return its verdict for each node."""
     ran = real.ktui("broker", "may-stop", "--json", *words)
     assert ran.stdout, ran.stderr
     return {node["id"]: node for node in json.loads(ran.stdout)["nodes"]}
 
 
 def named(node: Mapping[str, Any], *kinds: str) -> frozenset[str]:
-    """Partitions to which this would happen, whether one could wait for better times or not."""
+    """Return the partitions that would suffer this effect, whether or not waiting would help."""
     reasons = [reason for reason in (*node["blocks"], *node["warnings"]) if reason["kind"] in kinds]
     return frozenset(name for reason in reasons for name in reason["partitions"] if not name.startswith("__"))

@@ -32,7 +32,7 @@ def faults_of(snapshot: ClusterSnapshot) -> list[str]:
 
 
 def facts(snapshot: ClusterSnapshot) -> dict[str, Any]:
-    """Everything that both ways tell: which replicas are offline follows from the brokers' states."""
+    """Return the fields that both sources report. Offline replicas follow from the brokers' states."""
     return {
         topic.name: (
             topic.id,
@@ -50,13 +50,13 @@ def states(snapshot: ClusterSnapshot) -> dict[int, tuple[Any, ...]]:
 
 
 async def polled(sandbox: Sandbox) -> ClusterSnapshot:
-    """The cluster as brokers alone tell it: Metadata, DescribeConfigs, DescribeCluster, reassignments."""
+    """Return a snapshot from polling alone: Metadata, DescribeConfigs, DescribeCluster and reassignments."""
     async with open_cluster(target(sandbox.bootstrap_servers), with_settings=True) as cluster:
         return await cluster.snapshot()
 
 
 def wait_until_equal(live: Live, sandbox: Sandbox) -> None:
-    """Until the log and the brokers tell the same of every topic, and of every broker."""
+    """Wait until the metadata log and the brokers agree on every topic and broker."""
     until = time.monotonic() + AGREE_S
     while True:
         polled_snapshot = asyncio.run(polled(sandbox))
@@ -69,7 +69,7 @@ def wait_until_equal(live: Live, sandbox: Sandbox) -> None:
 
 
 def noted_events(live: Live) -> list[ClusterEvent]:
-    """What the log tells from now on."""
+    """Return a list that collects the metadata log's future events."""
     log, events = live.feed.cluster.sources[0], list[ClusterEvent]()
     assert log is not None
     sink = log._sink

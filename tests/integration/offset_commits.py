@@ -13,7 +13,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 
 def commit(cluster: Sandbox, group: str, topic: str, offsets: Mapping[int, int]) -> None:
-    """Again while the topic of the offsets is being made, or its coordinator moves."""
+    """Commit offsets, retrying while the offsets topic is created or the coordinator moves."""
     settings = {"bootstrap.servers": cluster.bootstrap_servers, "group.id": group, "log_level": 0}
     places = [TopicPartition(topic, index, offset) for index, offset in offsets.items()]
 

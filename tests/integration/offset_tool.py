@@ -3,4 +3,4 @@
 from __future__ import annotations
 
 WITH_TOOL = "3.6.2"
-"""Later releases have the tool in a jar that no sandbox needs."""
+"""The release to run the tool from. Later releases have it in a jar that the sandbox does not download."""

@@ -50,7 +50,7 @@ class OwnTopic:
         )
 
     def read(self) -> list[Stored]:
-        """Everything, partition after partition."""
+        """Read all records, one partition at a time."""
         return read_topic(self.cluster.bootstrap_servers, self.topic)
 
 
@@ -86,7 +86,7 @@ def read_topic(servers: str, topic: str) -> list[Stored]:
 
 
 def make_topic(cluster: Sandbox, name: str, **config: str) -> None:
-    """One that keeps its records for ever: those with a timestamp of 1970 would go at the next look at retention."""
+    """Create a topic with unlimited retention, so that records with a timestamp in 1970 are not deleted."""
     settings = {"min.insync.replicas": "2", "retention.ms": "-1", **config}
     Librdkafka(cluster.bootstrap_servers).create(name, PARTITIONS, 3, settings=settings)
 

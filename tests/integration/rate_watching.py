@@ -12,14 +12,14 @@ from tests.support.live import Live, target
 
 
 class Watched(Live):
-    """Also keeps every view of the rates."""
+    """A feed that also keeps every rates snapshot."""
 
     def views(self, seconds: float) -> list[RatesSnapshot]:
-        """Those of the next seconds."""
+        """Return the rates snapshots of the next `seconds` seconds."""
         return list(self.each(seconds))
 
     def each(self, seconds: float) -> Iterator[RatesSnapshot]:
-        """The same, one by one as they come."""
+        """Yield the rates snapshots of the next `seconds` seconds as they arrive."""
         until, last = time.monotonic() + seconds, None
         while time.monotonic() < until:
             if self.rates is not last:
@@ -28,7 +28,7 @@ class Watched(Live):
             time.sleep(0.02)
 
     def sparks(self, name: str, seconds: float) -> list[float]:
-        """The values of the next seconds, read as each view comes: the history of a topic that goes is wiped."""
+        """Collect sparkline values from each snapshot as it arrives, because deleting a topic clears its history."""
         return [value for view in self.each(seconds) for value in view.spark(name, 300) if value is not None]
 
     def wait_for_rates(self, names: Sequence[str]) -> None:

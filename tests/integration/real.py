@@ -1,4 +1,4 @@
-"""A real cluster, `ktui` on it with a state folder of its own, and librdkafka beside it."""
+"""Runs ktui against a real cluster with a private state directory, and checks the results with librdkafka."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
+from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -59,13 +59,13 @@ class Real:
         )
 
     def done(self, *words: str, typed: str = "") -> str:
-        """Run it, which must work; its standard output."""
+        """Run a command that must succeed, and return its standard output."""
         ran = self.ktui(*words, typed=typed)
         assert ran.returncode == 0, ran.stdout + ran.stderr
         return ran.stdout
 
     def refused(self, code: int, *words: str) -> str:
-        """Run it, which must be refused in one sentence; that sentence."""
+        """Run a command that must fail with this exit code and a one-line error, and return that line."""
         ran = self.ktui(*words)
         assert ran.returncode == code, ran.stdout + ran.stderr
         error_lines = [line for line in ran.stderr.splitlines() if not line.startswith("ktui: note:")]
@@ -80,14 +80,14 @@ class Real:
     async def operator(
         self, *, wait_s: float = SERVER_PATIENCE_S, **given: Any
     ) -> AsyncIterator[ChangeExecutor]:
-        """In this process, with what the target says besides."""
+        """Yield an in-process change executor. Keyword arguments override fields of the connection config."""
         of = replace(target(self.cluster.bootstrap_servers), **given)
         async with open_cluster(of) as cluster:
             await cluster.snapshot()
             paths = ChangePaths(self.state / "ktui" / "audit.jsonl", self.state / "deleted")
             yield ChangeExecutor(BrokerAdmin(cluster.pool), of, paths=paths, patience=WaitPolicy(wait_s))
 
-    # The independent witness
+    # Independent checks with librdkafka
 
     def produce(
         self, topic: str, records: int, partition: int = 0, size: int = 10, batch_bytes: int = 1_000_000
@@ -113,7 +113,7 @@ class Real:
             made.close()
 
     def bounds(self, topic: str, partition: int = 0) -> tuple[int, int]:
-        """First and end offset."""
+        """Return the partition's start and end offsets."""
         with self.consumer() as consumer:
             found: tuple[int, int] = consumer.get_watermark_offsets(
                 TopicPartition(topic, partition), SERVER_PATIENCE_S
@@ -121,14 +121,14 @@ class Real:
             return found
 
     def dynamic(self, kind: ResourceType, name: str, source: int) -> Mapping[str, str]:
-        """Settings with this ConfigSource."""
+        """Return the configs that have this ConfigSource."""
         admin = AdminClient({"bootstrap.servers": self.cluster.bootstrap_servers, "log_level": 0})
         resource = ConfigResource(kind, name)
-        found = while_it_passes(lambda: admin.describe_configs([resource])[resource].result())
+        found = retry_transient(lambda: admin.describe_configs([resource])[resource].result())
         return {key: entry.value for key, entry in found.items() if entry.source == source}
 
     def throttles(self) -> dict[str, str]:
-        """Of all brokers."""
+        """Return the throttle configs of all brokers."""
         brokers = self.client.brokers()
         return {
             f"{broker} {key}": value

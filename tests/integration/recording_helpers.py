@@ -26,7 +26,7 @@ def target_of(sandbox: Sandbox, *, live_log: bool = False) -> ConnectionConfig:
 
 
 def essence(snapshot: ClusterSnapshot) -> dict[str, Any]:
-    """What two who look at one cluster at about the same time both see."""
+    """Return the fields on which two snapshots of a cluster agree if they were taken at about the same time."""
     return {
         "cluster": (snapshot.cluster_id, snapshot.mode, snapshot.metadata_version),
         "controller": snapshot.controller and (snapshot.controller.id, snapshot.controller.epoch),
@@ -43,7 +43,7 @@ def essence(snapshot: ClusterSnapshot) -> dict[str, Any]:
 
 
 def unpacked(path: Path) -> bytes:
-    """Everything that is in a recording, as it was before compression."""
+    """Return a recording's decompressed content."""
     data, parts, stream = path.read_bytes(), list[bytes](), zlib.decompressobj()
     for chapter in Recording(path).index.chapters:
         place = chapter.offset

@@ -6,7 +6,7 @@ import json
 from collections.abc import Mapping
 from pathlib import Path
 
-from tests.support.clients.independent import becomes_so
+from tests.support.clients.independent import becomes_true
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
 
@@ -37,11 +37,11 @@ def wait_until_blind(watch: WatchProcess, *names: str) -> None:
         samples = watch.samples(f"/metrics/{name}")
         return samples["ktui_up"] == 0 and not any(series.startswith("ktui_problem") for series in samples)
 
-    assert becomes_so(lambda: all(map(is_blind, names)), SERVER_PATIENCE_S), watch.printed
+    assert becomes_true(lambda: all(map(is_blind, names)), SERVER_PATIENCE_S), watch.printed
 
 
 def wait_for_output(watch: WatchProcess, text: str) -> None:
-    assert becomes_so(lambda: text in watch.printed, SERVER_PATIENCE_S), watch.printed
+    assert becomes_true(lambda: text in watch.printed, SERVER_PATIENCE_S), watch.printed
 
 
 def is_retry_suspended(watch: WatchProcess) -> bool:

@@ -1,4 +1,4 @@
-"""A secured sandbox as clients see it: a listener and a properties file for each way, and `ktui` by them."""
+"""A secured sandbox with a listener and a properties file for each way to connect, and helpers that run ktui."""
 
 from __future__ import annotations
 
@@ -34,9 +34,9 @@ class Secured:
     folder: Path
     state: Path
     extra: Mapping[str, str] = field(default_factory=dict)
-    """Variables of the environment."""
+    """Additional environment variables."""
     properties: Mapping[str, str] = field(default_factory=dict)
-    """Of the servers, over the sandbox's own."""
+    """Server properties that override the sandbox's."""
     brokers: int = 1
 
     @cached_property
@@ -48,7 +48,7 @@ class Secured:
 
     @cached_property
     def client(self) -> Librdkafka:
-        """By PLAINTEXT, where everybody may do everything."""
+        """A client on the PLAINTEXT listener, which has all permissions."""
         return Librdkafka(self.at(PLAINTEXT))
 
     @property
@@ -59,7 +59,7 @@ class Secured:
 
     @property
     def secrets(self) -> tuple[str, ...]:
-        """What must be seen nowhere."""
+        """The secrets that must not appear in any output."""
         return tuple(read_passwords(self.folder, self.saved).values())
 
     def at(self, listener: str) -> str:
@@ -68,14 +68,14 @@ class Secured:
         return listener_addresses(self.saved, listener)
 
     def file(self, name: str) -> Path:
-        """A file of the sandbox's folder for clients."""
+        """Return the path of one of the sandbox's client files."""
         return self.folder / FOLDER / name
 
     def way(self, name: str) -> Path:
         return self.file(f"{name}.properties")
 
     def changed(self, name: str, *changes: tuple[str, str]) -> Path:
-        """A way with other words in its file."""
+        """Return a copy of a client properties file with some text replaced."""
         text = self.way(name).read_text()
         for before, after in changes:
             assert before in text, (before, name)
@@ -110,13 +110,13 @@ class Secured:
         )
 
     def done(self, listener: str, config: Path | None, *words: str, typed: str = "") -> str:
-        """Run it, which must work; its standard output."""
+        """Run a command that must succeed, and return its standard output."""
         ran = self.ktui(listener, config, *words, typed=typed)
         assert ran.returncode == 0, ran.stdout + ran.stderr
         return ran.stdout
 
     def refused(self, code: int, listener: str, config: Path | None, *words: str) -> str:
-        """Run it, which must be refused in one sentence that holds no secret; that sentence."""
+        """Run a command that must fail with a one-line error that contains no secret, and return that line."""
         ran = self.ktui(listener, config, *words)
         assert ran.returncode == code, ran.stdout + ran.stderr
         assert ran.stdout == ""

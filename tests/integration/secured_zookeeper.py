@@ -41,7 +41,7 @@ HIDDEN: Final = ("/brokers/ids", "/brokers/topics", "/brokers/topics/orders")
 
 
 class Server:
-    """One ZooKeeper with a port for TLS beside the plain one."""
+    """A ZooKeeper server with a plaintext port and a TLS port."""
 
     def __init__(self, folder: Path, overrides: dict[str, str] | None = None) -> None:
         self.port, self.tls_port = claim_ports(folder, 2)
@@ -88,7 +88,7 @@ class Server:
 
 
 def fill(port: int) -> None:
-    """One topic on one broker; most of it may be read by whoever logs in as ops, by SASL, or as ann, by digest."""
+    """Write one broker and one topic. Most znodes are readable only by `ops` (SASL) and `ann` (digest)."""
     broker = {"version": 5, "endpoints": [f"PLAINTEXT://{HOST}:1"], "timestamp": "1", "host": HOST, "port": 1}
     with RawZooKeeper(port) as client:
         client.create([
@@ -114,7 +114,7 @@ def fill(port: int) -> None:
 
 
 async def told(server: Server, config: str, *, tls: bool = False, wants: str | None = None) -> ObservedSource:
-    """What a source says that reads with these settings: everything, or a fault with these words."""
+    """Run a source with these settings until it has loaded everything, or reports a fault with the wanted text."""
     observed = ObservedSource(f"{HOST}:{server.tls_port if tls else server.port}")
     ensemble = parse_ensemble(f"localhost:{server.tls_port if tls else server.port}", "-z")
     observed.source = ZooKeeperSource(ensemble, parse_zk_config(config, "zk.properties"))

@@ -30,7 +30,7 @@ START_S = 180
 
 @dataclass(frozen=True)
 class Node:
-    """Where the listeners are."""
+    """The addresses of a node's listeners."""
 
     ports: Mapping[str, int]
 
@@ -85,7 +85,7 @@ def format_with_users(runtime: Runtime, config: Path) -> None:
 def running(
     runtime: Runtime, config: Path, log: Path, *, main: str = "kafka.Kafka", inside: Sequence[str] = ()
 ) -> Iterator[subprocess.Popen[bytes]]:
-    """`inside`: what stands before a command that runs in another network."""
+    """Run a server. `inside` is the prefix that runs a command in another network."""
     command = [*inside, *java_command(runtime, "-Xmx192m"), main, str(config)]
     with log.open("wb") as output:
         server = subprocess.Popen(
@@ -114,7 +114,7 @@ async def until_it_answers(node: Node, server: subprocess.Popen[bytes]) -> None:
 
 
 async def ask(pool: BrokerPool) -> None:
-    """One request that needs a finished login."""
+    """Send a request that requires completed authentication."""
     assert (await fetch_metadata(pool.bootstrap_link(Lane.READ, timeout_s=30), ())).data
 
 
@@ -134,5 +134,5 @@ def login(mechanism: str, module: str, user: str, password: str) -> str:
     )
 
 
-# In a properties file a backslash is written twice, and in the value that Java reads once before the quote.
+# A properties file doubles each backslash, and the value that Java reads has one before the quote.
 ALICE = login("PLAIN", PLAIN, "alice", 'pa\\\\"ss word')

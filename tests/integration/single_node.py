@@ -19,7 +19,7 @@ from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.security_node import PLAIN, format_with_users, running
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.network.remote_network import FarNetwork
+from tests.support.network.remote_network import RemoteNetwork
 
 START_S: Final = 90.0
 ZOOKEEPER: Final = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
@@ -55,7 +55,7 @@ def single_node(
     is_outer_elsewhere: bool = False,
     outer_host: str = HOST,
     more_on_class_path: Sequence[Path] = (),
-    network: FarNetwork | None = None,
+    network: RemoteNetwork | None = None,
 ) -> Iterator[SingleNode]:
     """`is_outer_elsewhere`: the outer address is a port of its own, for whoever stands before the listener.
 

@@ -18,7 +18,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import SERVER_PATIENCE_S
@@ -104,7 +104,7 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
         tmp_path, *(profile(name, one.bootstrap_servers) for name, one in zip(names, three, strict=True))
     )
     with ExitStack() as stack:
-        groups = stack.enter_context(SickGroups(sticks.bootstrap_servers))
+        groups = stack.enter_context(UnhealthyGroups(sticks.bootstrap_servers))
         group = groups.topic()
         groups.join(KINDS[0], group, Habit(stuck_at=(0, 30)))
         for count in (10, 20):

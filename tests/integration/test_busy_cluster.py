@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.watching import row
 from tests.support.clients.independent import Librdkafka
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.unhealthy_groups import SickGroups, healthy
+from tests.support.clients.unhealthy_groups import UnhealthyGroups, healthy
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole, target
 
@@ -41,7 +41,7 @@ def topics_come_and_go(servers: str, is_over: Event) -> int:
     return count
 
 
-def deployed(groups: SickGroups, is_over: Event) -> int:
+def deployed(groups: UnhealthyGroups, is_over: Event) -> int:
     """A group whose members are replaced one after the other, without a pause."""
     name, count = groups.topic(4), 0
     groups.write(name, dict.fromkeys(range(4), 2.0))
@@ -70,7 +70,7 @@ def watch(cluster: Sandbox, stood: dict[str, float]) -> None:
 def test_nothing_is_called_wrong(healed: Sandbox, report: Report) -> None:
     stood: defaultdict[str, float] = defaultdict(float)
     is_over = Event()
-    with SickGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(2) as pool:
+    with UnhealthyGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(2) as pool:
         for number in range(SORTS):
             healthy(groups, KINDS[number % len(KINDS)], number)
         restless = groups.topic(2)

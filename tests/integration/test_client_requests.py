@@ -49,9 +49,9 @@ from ktui.adapters.common.errors import NotSupportedError, RequestError
 from ktui.adapters.polling.releases import infer_release, metadata_version_text
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import (
-    ClusterSeen,
     Librdkafka,
-    PartitionSeen,
+    ObservedCluster,
+    ObservedPartition,
     quorum_leader,
     wait_until,
 )
@@ -136,9 +136,9 @@ async def until_told(pool: BrokerPool, decoder: MetadataDecoder, name: str) -> s
     return reported
 
 
-def seen_partitions(answer: WholeMetadata) -> dict[tuple[str, int], PartitionSeen]:
+def seen_partitions(answer: WholeMetadata) -> dict[tuple[str, int], ObservedPartition]:
     return {
-        (state.name, row.index): PartitionSeen(row.leader, row.replicas, frozenset(row.isr))
+        (state.name, row.index): ObservedPartition(row.leader, row.replicas, frozenset(row.isr))
         for state in answer.changed
         for row in partitions(state.table)
     }
@@ -158,11 +158,11 @@ async def test_metadata_equals_librdkafkas_at_every_version(
 
         async def read_metadata(
             version: int = version, body: bytes = body, is_flexible: bool = is_flexible
-        ) -> ClusterSeen:
+        ) -> ObservedCluster:
             data = await link.request(API_KEY, version, body, is_flexible=is_flexible)
             answer = await run_steps(MetadataDecoder().decode_all(RawMetadata(version, data)))
             brokers = {broker.id: f"{broker.host}:{broker.port}" for broker in answer.header.brokers}
-            return ClusterSeen(brokers, seen_partitions(answer))
+            return ObservedCluster(brokers, seen_partitions(answer))
 
         await until_equal(read_metadata, Librdkafka(cluster.bootstrap_servers).look)
         assert (topic, 5) in (await read_metadata()).partitions
@@ -257,7 +257,8 @@ async def test_what_zookeeper_brokers_do_not_know(pool: BrokerPool, topic: str) 
 async def test_eligible_leaders(cluster: Sandbox, pool: BrokerPool, topic: str) -> None:
     response = await describe_topic_partitions(any_broker(pool), topic)
     rows = {
-        row.index: PartitionSeen(row.leader, row.replicas, frozenset(row.isr)) for row in response.partitions
+        row.index: ObservedPartition(row.leader, row.replicas, frozenset(row.isr))
+        for row in response.partitions
     }
     assert rows == Librdkafka(cluster.bootstrap_servers).topic(topic)
     assert all(row.eligible == () for row in response.partitions)

@@ -19,7 +19,7 @@ from ktui.widgets.text.cells import Tone
 from tests.integration.watching import Watcher, watching_brokers
 from tests.support.figures import Report
 from tests.support.network import remote_network
-from tests.support.network.remote_network import ROOT, FarNetwork
+from tests.support.network.remote_network import ROOT, RemoteNetwork
 
 pytestmark = [
     pytest.mark.integration,
@@ -38,7 +38,7 @@ def watcher(
 ) -> Iterator[Watcher]:
     """Of a cluster in a network of its own, with a door to each broker."""
     place = tmp_path / "cluster"
-    with FarNetwork(tmp_path, ()) as network:
+    with RemoteNetwork(tmp_path, ()) as network:
 
         def run(*words: str) -> None:
             command = [*network.inside, "env", f"PYTHONPATH={ROOT / 'src'}", *KTUI, *words]

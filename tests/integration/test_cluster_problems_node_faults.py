@@ -22,7 +22,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
 from tests.integration.custom_broker import by_hand
 from tests.integration.watching import Watcher, watching_brokers
-from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
+from tests.support.clients.independent import becomes_true, quorum_leader, wait_until
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole
 from tests.support.network.non_kafka_servers import Forwarder
@@ -66,7 +66,7 @@ def observed(spec: SandboxSpec, report: Report) -> Iterator[tuple[Watcher, Webho
 
 def only_alert(hook: Webhook, key: str) -> Mapping[str, Any]:
     """Wait for an alert, check that it is the only one so far, and return its labels and annotations."""
-    assert becomes_so(lambda: hook.told, LONGEST_PENDING_S + SERVER_PATIENCE_S)
+    assert becomes_true(lambda: hook.told, LONGEST_PENDING_S + SERVER_PATIENCE_S)
     assert hook.told == [("firing", key)]
     (alert,) = hook.posted[0].document["alerts"]
     return {**alert["labels"], **alert["annotations"]}

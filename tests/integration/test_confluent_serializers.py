@@ -21,7 +21,7 @@ from tests.integration.confluent_serdes import (
 )
 from tests.integration.ktui_process import run
 from tests.integration.produced_topics import OwnTopic
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
@@ -59,7 +59,7 @@ def test_both_read_what_the_other_wrote(
     key = AvroDeserializer(client, conf=BY_TOPIC)
     assert key(stored.key, SerializationContext(topic, MessageField.KEY)) == "c42"
 
-    pen = Pen(cluster.bootstrap_servers, topic)
+    pen = TrackingProducer(cluster.bootstrap_servers, topic)
     pen.write(None, serdes.write(CONTENT, serdes.context))
     pen.flush()
     read = run(cluster, topic, "--schema-registry", registry.url, "--json")

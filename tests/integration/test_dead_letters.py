@@ -28,7 +28,7 @@ from tests.support.clients.dead_letters import (
     streams_headers,
     write,
 )
-from tests.support.clients.independent import wait_until, while_it_passes
+from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.killed_in_batch import STEPS
 from tests.support.programs.terminal import Terminal, ktui
@@ -85,7 +85,7 @@ def test_causes_counts_and_targets_by_the_headers_of_spring_quarkus_and_streams(
         )
     group, first = f"reports-{uuid4().hex[:8]}", next(iter(writers))
     reader = Consumer({"bootstrap.servers": servers, "group.id": group})
-    while_it_passes(lambda: reader.commit(offsets=[TopicPartition(first, 1, 1)], asynchronous=False))
+    retry_transient(lambda: reader.commit(offsets=[TopicPartition(first, 1, 1)], asynchronous=False))
     reader.close()
 
     document = json.loads(real.done("dlq", "causes", dlq, "--json"))

@@ -14,7 +14,7 @@ from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from tests.support.clients.independent import at_the_controller, becomes_so, wait_until
+from tests.support.clients.independent import becomes_true, retry_on_controller, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.line_reader import Document, LineReader
 from tests.support.programs.terminal import ktui
@@ -33,7 +33,7 @@ def watching(cluster: Sandbox, client: AdminClient, *more: str) -> Iterator[Line
         def tells() -> bool:
             assert reader.process.poll() is None, "the command ended"
             create(client, f"probe-{uuid.uuid4().hex[:8]}", 1)
-            return becomes_so(lambda: reader.documents, 2.0)
+            return becomes_true(lambda: reader.documents, 2.0)
 
         wait_until(tells, WITHIN_S, "it tells of a topic")
         yield reader
@@ -41,7 +41,9 @@ def watching(cluster: Sandbox, client: AdminClient, *more: str) -> Iterator[Line
 
 def create(client: AdminClient, name: str, partitions: int) -> None:
     new = NewTopic(name, partitions, replication_factor=3)
-    at_the_controller(lambda: client.create_topics([new])[name], done_before=KafkaError.TOPIC_ALREADY_EXISTS)
+    retry_on_controller(
+        lambda: client.create_topics([new])[name], done_before=KafkaError.TOPIC_ALREADY_EXISTS
+    )
 
 
 def seen(wanted: Callable[[Document], bool]) -> Callable[[list[Document]], bool]:

@@ -24,7 +24,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Kind
-from tests.support.clients.unhealthy_groups import AT_ONCE, Sick, SickGroups, healthy
+from tests.support.clients.unhealthy_groups import AT_ONCE, ExpectedCause, UnhealthyGroups, healthy
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -64,7 +64,7 @@ async def inspected(
     return found
 
 
-def wrongs(made: Sequence[Sick], servers: str) -> list[str]:
+def wrongs(made: Sequence[ExpectedCause], servers: str) -> list[str]:
     """A line for each group that is told another cause, or another place."""
     ready_at = {one.group: one.made_at + one.young_s for one in made}
     seen = asyncio.run(inspected(servers, list(ready_at), ready_at=ready_at))
@@ -75,7 +75,7 @@ def wrongs(made: Sequence[Sick], servers: str) -> list[str]:
     ]
 
 
-def is_right(sick: Sick, found: Sequence[Finding]) -> bool:
+def is_right(sick: ExpectedCause, found: Sequence[Finding]) -> bool:
     """This cause once, at the right place, and no other but those that it has as well."""
     reported = [one for one in found if one.cause is sick.cause]
     others = {one.cause for one in found} - {sick.cause} - sick.besides
@@ -97,7 +97,7 @@ def kinds_of(cluster: Sandbox) -> tuple[Kind, ...]:
     return tuple(kind for kind in KINDS if is_kraft or kind.protocol == "classic")
 
 
-def lose_broker_3(cluster: Sandbox, sick: Sick) -> None:
+def lose_broker_3(cluster: Sandbox, sick: ExpectedCause) -> None:
     """Until its partition has no leader."""
     cluster.inject_fault(FaultAction.KILL, "broker-3")
     client = Librdkafka(cluster.bootstrap_servers)
@@ -111,7 +111,7 @@ def lose_broker_3(cluster: Sandbox, sick: Sick) -> None:
 def test_each_cause_is_told(healed: Sandbox, tmp_path: Path, turn: int) -> None:
     """Side by side; in each turn by other clients."""
     kinds = kinds_of(healed)
-    with SickGroups(healed.bootstrap_servers) as groups:
+    with UnhealthyGroups(healed.bootstrap_servers) as groups:
         made = groups.make(
             {cause: kinds[(number + turn) % len(kinds)] for number, cause in enumerate(LagCause)}
         )
@@ -129,7 +129,7 @@ def test_each_cause_is_told(healed: Sandbox, tmp_path: Path, turn: int) -> None:
 @pytest.mark.matrix
 def test_rarer_ways_to_be_behind(cluster: Sandbox) -> None:
     kind = KINDS[0]
-    with SickGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
         makers = (groups.stuck_at_the_first, groups.killed, groups.nearly_full)
         made = list(pool.map(lambda make: make(kind), makers))
         assert wrongs(made, cluster.bootstrap_servers) == []
@@ -138,7 +138,7 @@ def test_rarer_ways_to_be_behind(cluster: Sandbox) -> None:
 @pytest.mark.matrix
 def test_healthy_groups_have_no_cause(cluster: Sandbox) -> None:
     kinds = kinds_of(cluster)
-    with SickGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
         names = list(
             pool.map(lambda number: healthy(groups, kinds[number % len(kinds)], number), range(HEALTHY))
         )

@@ -18,10 +18,10 @@ import pytest
 
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.faulty_groups import GroupsIll, Ill
+from tests.integration.faulty_groups import ExpectedProblems, FaultyGroups
 from tests.integration.real import Real
 from tests.support.clients.readers import KINDS
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole, target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -74,7 +74,7 @@ def _about_groups(rows: Mapping[str, Any]) -> list[str]:
     return [row for row in rows if row.split()[1].startswith(("group-", "open-transaction:"))]
 
 
-def deployed_again_and_again(groups: SickGroups, name: str, is_over: Event) -> int:
+def deployed_again_and_again(groups: UnhealthyGroups, name: str, is_over: Event) -> int:
     """All members leave, and others come."""
     count = 0
     while not is_over.is_set():
@@ -89,8 +89,8 @@ def test_groups_go_wrong_and_get_well(
     console: Console, healed: Sandbox, tmp_path: Path, report: Report
 ) -> None:
     real, is_over = Real.of(healed, tmp_path), Event()
-    with SickGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(1) as deploying:
-        busy, makes = groups.topic(2), GroupsIll(groups)
+    with UnhealthyGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(1) as deploying:
+        busy, makes = groups.topic(2), FaultyGroups(groups)
         groups.write(busy, {0: 5, 1: 5})
         deployments = deploying.submit(deployed_again_and_again, groups, busy, is_over)
         try:
@@ -118,7 +118,7 @@ def test_groups_go_wrong_and_get_well(
         assert moments == pytest.approx({row: rows[row].since for row in wanted}, abs=SLACK_S)
 
 
-def _check(ill: list[Ill], rows: Mapping[str, Problem]) -> None:
+def _check(ill: list[ExpectedProblems], rows: Mapping[str, Problem]) -> None:
     for one in ill:
         cause, *others = (rows[row] for row in one.rows)
         assert cause.since == pytest.approx(one.since, abs=SLACK_S), cause

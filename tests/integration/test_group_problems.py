@@ -17,7 +17,7 @@ from ktui.adapters.problems.model import Severity
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -42,7 +42,7 @@ def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
     """Nobody looks at groups meanwhile."""
     states: list[ClusterState] = []
-    with SickGroups(cluster.bootstrap_servers) as groups:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
         leave = groups.join(KINDS[0], name, Habit(stuck_at=(1, 7)))
@@ -96,7 +96,7 @@ def test_a_group_whose_consumers_are_gone_is_critical(
 ) -> None:
     for module in (health, problems):
         monkeypatch.setattr(module, "FAR_BEHIND_S", QUICK_S)
-    with SickGroups(cluster.bootstrap_servers) as groups:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()
         groups.write(name, {0: 5})
         leave = groups.join(KINDS[0], name)
@@ -120,7 +120,7 @@ def test_a_group_whose_consumers_are_gone_is_critical(
 def test_records_dated_in_the_future_are_as_old_as_they_were_seen_waiting(
     cluster: Sandbox, picture: Callable[[], ClusterState]
 ) -> None:
-    with SickGroups(cluster.bootstrap_servers) as groups:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()
         producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
         for _ in range(4):
@@ -143,7 +143,7 @@ def test_commits_that_stop_before_the_last_record_of_each_partition_are_a_note(
     cluster: Sandbox, feed: Feed, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(lag, "REFETCH_INTERVAL_S", QUICK_S)
-    with SickGroups(cluster.bootstrap_servers) as groups:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 5, 1: 5})
         wait_until(lambda: groups.committed(name, 0) is not None, SERVER_PATIENCE_S, "it has a coordinator")

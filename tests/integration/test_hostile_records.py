@@ -13,7 +13,7 @@ from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.programs.terminal import Terminal, ktui
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = pytest.mark.integration
 WITHIN_S: Final = 60.0
@@ -43,7 +43,7 @@ Topics = Callable[..., str]
 def topic(cluster: Sandbox, new_topic: Topics) -> str:
     """One hostile record in each part of a record, and a large one."""
     name = new_topic(1, 1, max_message_bytes="30000000")
-    pen = Pen(cluster.bootstrap_servers, name, **{"compression.type": "lz4"})
+    pen = TrackingProducer(cluster.bootstrap_servers, name, **{"compression.type": "lz4"})
     header = (STEERING.decode("utf-8").replace("\x00", ""), STEERING)
     pen.write(STEERING, STEERING, [header, ("raw", NOT_UTF8), ("none", None)])
     pen.write(NOT_UTF8, NOT_UTF8)
@@ -115,7 +115,7 @@ def test_nothing_of_a_record_reaches_the_terminal_as_it_is(
 @pytest.mark.thorough
 def test_odd_logs_on_the_screen(cluster: Sandbox, new_topic: Topics, tmp_path: Path) -> None:
     empty, late = new_topic(1, 1), new_topic(1, 1, cleanup_policy="compact,delete")
-    pen = Pen(cluster.bootstrap_servers, late)
+    pen = TrackingProducer(cluster.bootstrap_servers, late)
     for number in range(60):
         pen.write(b"k%d" % (number % 3), b"value-%d" % number)
     pen.flush()

@@ -14,8 +14,8 @@ from ktui.adapters.sandbox import launch
 from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration import kdc
-from tests.integration.connection_checks import does_it_all
-from tests.integration.kdc import REALM, Centre
+from tests.integration.connection_checks import check_main_features
+from tests.integration.kdc import REALM, Kdc
 from tests.integration.rotation import (
     is_retry_suspended,
     wait_for_output,
@@ -41,14 +41,14 @@ FAILED: Final = "PREAUTH_FAILED"
 
 
 @pytest.fixture(scope="module")
-def centre(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Centre]:
+def centre(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Kdc]:
     pytest.importorskip("gssapi", reason="the extra kerberos is not installed")
-    with Centre(tmp_path_factory.mktemp("kdc")) as running:
+    with Kdc(tmp_path_factory.mktemp("kdc")) as running:
         yield running
 
 
 @pytest.fixture(scope="module")
-def kerberized(centre: Centre, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
+def kerberized(centre: Kdc, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
     """A broker that takes tickets besides passwords."""
     login = f'{MODULE} useKeyTab=true storeKey=true keyTab="{centre.keytab_of(SERVICE)}" principal="{SERVICE}@{REALM}";'
     own = "listener.name.sasl"
@@ -92,23 +92,23 @@ def config(secured: Secured, options: str, name: str) -> Path:
     return path
 
 
-def test_with_a_key_table_and_with_tickets(centre: Centre, kerberized: Secured) -> None:
+def test_with_a_key_table_and_with_tickets(centre: Kdc, kerberized: Secured) -> None:
     keytab = centre.keytab_of(ADMIN)
     by_tickets = config(kerberized, "useTicketCache=true", "tickets")
     refusal = kerberized.refused(2, "SASL", by_tickets, "status")
     assert "cannot get a Kerberos ticket" in refusal
     assert refusal.endswith("run kinit")
     options = f'useKeyTab=true keyTab="{keytab}" principal="{ADMIN}@{REALM}"'
-    does_it_all(kerberized, "SASL", config(kerberized, options, "table"), "by-key-table")
+    check_main_features(kerberized, "SASL", config(kerberized, options, "table"), "by-key-table")
     centre.get_ticket(ADMIN, keytab)
-    does_it_all(kerberized, "SASL", by_tickets, "by-tickets")
+    check_main_features(kerberized, "SASL", by_tickets, "by-tickets")
 
 
 def keytab_config(secured: Secured, keytab: Path, principal: str, flag: str = "true") -> Path:
     return config(secured, f'useKeyTab={flag} keyTab="{keytab}" principal="{principal}@{REALM}"', principal)
 
 
-def test_librdkafkas_settings(centre: Centre, kerberized: Secured, tmp_path: Path) -> None:
+def test_librdkafkas_settings(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
     client = tmp_path / "kcat.conf"
     client.write_text(
         f"security.protocol=sasl_ssl\nssl.ca.location={kerberized.file('authority.pem')}\n"
@@ -118,7 +118,7 @@ def test_librdkafkas_settings(centre: Centre, kerberized: Secured, tmp_path: Pat
     assert centre.logins("kcat", "ISSUE")
 
 
-def test_errors_say_what_to_fix(centre: Centre, kerberized: Secured, tmp_path: Path) -> None:
+def test_errors_say_what_to_fix(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
     def error(client: Path) -> str:
         return kerberized.refused(2, "SASL", client, "topic", "list")
 
@@ -132,7 +132,7 @@ def test_errors_say_what_to_fix(centre: Centre, kerberized: Secured, tmp_path: P
 
 
 def test_two_principals_renew_their_tickets_in_one_process(
-    centre: Centre, kerberized: Secured, tmp_path: Path
+    centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     profiles = {
         name: keytab_config(kerberized, centre.keytab_of(name, TICKET_S), name) for name in ("eu", "us")
@@ -145,7 +145,7 @@ def test_two_principals_renew_their_tickets_in_one_process(
 
 
 def test_a_rotated_key_costs_one_failure_and_the_new_keytab_is_used(
-    centre: Centre, kerberized: Secured, tmp_path: Path
+    centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     keytab = centre.keytab_of("ops", TICKET_S)
     profiles = dict.fromkeys(("eu", "us"), keytab_config(kerberized, keytab, "ops"))
@@ -161,7 +161,7 @@ def test_a_rotated_key_costs_one_failure_and_the_new_keytab_is_used(
 
 
 def test_a_rejected_keytab_is_retried_on_request_but_not_by_a_restart(
-    centre: Centre, kerberized: Secured, tmp_path: Path
+    centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     keytab = centre.keytab_of("stale")
     rotated = centre.rotate_key("stale", tmp_path / "new.keytab")
@@ -182,7 +182,7 @@ def test_a_rejected_keytab_is_retried_on_request_but_not_by_a_restart(
 
 
 def test_the_console_asks_for_kinit_when_the_ticket_expires(
-    centre: Centre, kerberized: Secured, tmp_path: Path
+    centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     keytab, cache = centre.keytab_of("alice"), f"FILE:{tmp_path / 'tickets'}"
     client = config(kerberized, f'useTicketCache=true ticketCache="{cache}"', "alice")

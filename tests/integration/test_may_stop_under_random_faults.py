@@ -25,7 +25,7 @@ from tests.integration.fault_topologies import SEED, TOPOLOGIES
 from tests.integration.may_stop_command import named
 from tests.integration.real import Real
 from tests.support.clients import independent
-from tests.support.clients.independent import Librdkafka, becomes_so, wait_until
+from tests.support.clients.independent import Librdkafka, becomes_true, wait_until
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -157,7 +157,7 @@ def unwritable(servers: str, partitions: Collection[Partition]) -> set[str]:
         producer.flush(SERVER_PATIENCE_S)
         return not left
 
-    becomes_so(write, SERVER_PATIENCE_S)
+    becomes_true(write, SERVER_PATIENCE_S)
     return set(left)
 
 

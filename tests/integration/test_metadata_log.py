@@ -23,7 +23,7 @@ from tests.integration.metadata_log_helpers import (
     noted_events,
     wait_until_equal,
 )
-from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
+from tests.support.clients.independent import becomes_true, quorum_leader, wait_until
 from tests.support.clusters.log_workload import LogWorkload
 from tests.support.clusters.simulated_brokers import ControllerSocket, create_topics
 from tests.support.live import Live
@@ -178,9 +178,9 @@ def _append_while_hung(live: Live, sandbox: Sandbox, others: list[str], port: in
     for node in others:
         sandbox.inject_fault(FaultAction.HANG, node)
     creating = threading.Thread(target=_create_at, args=(port, name), daemon=True)
-    if becomes_so(lambda: follower._tail.next_offset > follower.offset, 5):
+    if becomes_true(lambda: follower._tail.next_offset > follower.offset, 5):
         creating.start()
-        becomes_so(lambda: is_held_back(live, name), 5)
+        becomes_true(lambda: is_held_back(live, name), 5)
     return is_held_back(live, name)
 
 

@@ -21,7 +21,7 @@ from tests.integration.rotation import (
 )
 from tests.integration.secured import Secured
 from tests.integration.token_issuer import AUDIENCE, VALID_ASSERTION, TokenIssuer, encode
-from tests.support.clients.independent import becomes_so, wait_until
+from tests.support.clients.independent import becomes_true, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
 
@@ -79,7 +79,7 @@ def use_up_retries(watch: WatchProcess) -> None:
 
     def has_stopped() -> bool:
         os.kill(watch.pid, signal.SIGUSR1)
-        return becomes_so(lambda: is_retry_suspended(watch), 3)
+        return becomes_true(lambda: is_retry_suspended(watch), 3)
 
     wait_until(has_stopped, SERVER_PATIENCE_S, "the last automatic attempt")
 

@@ -14,7 +14,7 @@ from ktui.tui.application.app import KtuiApp
 from ktui.tui.console.settings import ConsoleSettings
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import running
-from tests.support.clients.independent import ClusterSeen, Librdkafka, PartitionSeen
+from tests.support.clients.independent import Librdkafka, ObservedCluster, ObservedPartition
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -28,7 +28,7 @@ ASSIGNMENTS = {
 }
 
 
-def symbol(seen: ClusterSeen, partition: PartitionSeen, broker: int) -> str:
+def symbol(seen: ObservedCluster, partition: ObservedPartition, broker: int) -> str:
     if broker not in partition.replicas:
         return " "
     if broker not in seen.brokers:
@@ -38,7 +38,7 @@ def symbol(seen: ClusterSeen, partition: PartitionSeen, broker: int) -> str:
     return "·" if broker in partition.isr else "!"
 
 
-def expected_cells(seen: ClusterSeen, name: str) -> list[str]:
+def expected_cells(seen: ObservedCluster, name: str) -> list[str]:
     partitions = [partition for _, partition in sorted(seen.of_topic(name).items())]
     return ["".join(symbol(seen, each, broker) for each in partitions).rstrip() for broker in BROKERS]
 

@@ -21,7 +21,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
 from tests.integration.watching import SLACK_S, Watcher, watching, watching_brokers
 from tests.support.clients.readers import KINDS
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
 from tests.support.live import target
 
@@ -150,7 +150,7 @@ def test_zookeeper_goes(
 
 @pytest.mark.matrix
 def test_a_group_stands_still_at_a_record(watcher: Watcher) -> None:
-    with SickGroups(watcher.real.cluster.bootstrap_servers) as groups:
+    with UnhealthyGroups(watcher.real.cluster.bootstrap_servers) as groups:
         sick = groups.stuck_record(KINDS[1])
         key = f"red group-stuck:{sick.group}"
         (problem,) = watcher.wait("a group is stuck", key).counted_problems

@@ -15,8 +15,8 @@ from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.dead_letters import connect_headers
-from tests.support.clients.independent import wait_until, while_it_passes
-from tests.support.tails import Pen
+from tests.support.clients.independent import retry_transient, wait_until
+from tests.support.tails import TrackingProducer
 
 pytestmark = pytest.mark.integration
 
@@ -98,7 +98,7 @@ def test_a_producer_above_its_rate_is_slowed_down(real: Real) -> None:
 def test_readers_work_or_name_the_fetch_quota(real: Real, new_topic: Callable[..., str], size: int) -> None:
     """A broker never serves a batch that is larger than ten seconds of the quota."""
     topic = new_topic(3, 1)
-    pen, group = Pen(real.cluster.bootstrap_servers, topic), f"{topic}-readers"
+    pen, group = TrackingProducer(real.cluster.bootstrap_servers, topic), f"{topic}-readers"
     for partition in range(3):
         pen.write(
             b"k", b"x" * size, connect_headers("orders", 0, 0, "DataException", "bad"), partition=partition
@@ -106,7 +106,7 @@ def test_readers_work_or_name_the_fetch_quota(real: Real, new_topic: Callable[..
     pen.flush()
     consumer = Consumer({"bootstrap.servers": real.cluster.bootstrap_servers, "group.id": group})
     offsets = [TopicPartition(topic, partition, 0) for partition in range(3)]
-    while_it_passes(lambda: consumer.commit(offsets=offsets, asynchronous=False))
+    retry_transient(lambda: consumer.commit(offsets=offsets, asynchronous=False))
     consumer.close()
     real.done("quota", "set", "--client-defaults", "--consumer-rate", "1000")
     for success, words in (

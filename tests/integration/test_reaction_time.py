@@ -24,8 +24,8 @@ from tests.integration.rate_watching import watch as watch_rates
 from tests.support.clients.independent import (
     Librdkafka,
     PlainZooKeeper,
-    at_the_controller,
     quorum_leader,
+    retry_on_controller,
     wait_until,
     watch_brokers,
     watch_quorum,
@@ -145,7 +145,7 @@ def created_and_drawn(terminal: Terminal, servers: str) -> Iterator[tuple[str, f
             future.add_done_callback(lambda _: acked.append(time.time()))
             return future
 
-        at_the_controller(created)
+        retry_on_controller(created)
         terminal.wait_for(name, 20)
         drawn = time.time() - (time.monotonic() - terminal.last_byte_at)
         wait_until(lambda acked=acked: acked, 10, "the request is answered")

@@ -42,7 +42,7 @@ from ktui.adapters.sandbox.spec import FaultAction
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.integration.recording_helpers import PLANTED, essence, target_of, unpacked
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.live import Live, is_whole
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
@@ -171,7 +171,7 @@ def goes_on_with_it(sandbox: Sandbox, path: Path) -> None:
 @pytest.mark.kraft
 def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: Sandbox, tmp_path: Path) -> None:
     """The worker is a stub whose trace repeats a password; the long run has a real one."""
-    with SickGroups(cluster.bootstrap_servers) as groups, StubWorker() as worker:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups, StubWorker() as worker:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
         groups.join(KINDS[0], name, Habit(stuck_at=(1, 7)))
@@ -223,15 +223,15 @@ def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_two_minutes_of_harm_are_in_the_recording(healed: Sandbox, from_the_start: Recorder) -> None:
+def test_two_minutes_of_harm_are_in_the_recording(healed: Sandbox, cluster_recorder: Recorder) -> None:
     """What other tests did to the cluster counts; only where they did not last long enough more is done."""
     with Lived(target_of(healed)) as live:
         live.wait(is_whole, SERVER_PATIENCE_S)
-        until(lambda: from_the_start.has(is_whole))
-        harm_for(CI_S - seconds_of(from_the_start.path), healed, live, from_the_start)
-        until(lambda: seconds_of(from_the_start.path) >= CI_S)
-        until_same(from_the_start, live)
-        ends_as_it_was_live(from_the_start, live)
+        until(lambda: cluster_recorder.has(is_whole))
+        harm_for(CI_S - seconds_of(cluster_recorder.path), healed, live, cluster_recorder)
+        until(lambda: seconds_of(cluster_recorder.path) >= CI_S)
+        until_same(cluster_recorder, live)
+        ends_as_it_was_live(cluster_recorder, live)
 
 
 def harm_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -> None:

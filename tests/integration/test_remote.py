@@ -16,7 +16,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.secured import PLAINTEXT, Secured
-from tests.support.clients.independent import wait_until, while_it_passes
+from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -69,7 +69,7 @@ def _fill(cluster: Secured) -> None:
     assert producer.flush(SERVER_PATIENCE_S) == 0
     consumer = Consumer({**servers, "group.id": GROUP})
     offsets = [TopicPartition(TOPIC, index, 6) for index in range(3)]
-    while_it_passes(lambda: consumer.commit(offsets=offsets, asynchronous=False))
+    retry_transient(lambda: consumer.commit(offsets=offsets, asynchronous=False))
     consumer.close()
 
 

@@ -14,7 +14,7 @@ from tests.integration.confluent_serdes import CONTENT, ORDER, Serdes, register
 from tests.integration.produced_topics import read_topic
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
@@ -32,7 +32,7 @@ def test_a_changed_value_is_written_by_its_schema(
     topic = new_topic(1)
     with SchemaRegistryClient({"url": registry.url}) as client:
         serdes = Serdes(registry, client, topic, kind, register(registry, topic, kind))
-        pen = Pen(cluster.bootstrap_servers, topic)
+        pen = TrackingProducer(cluster.bootstrap_servers, topic)
         pen.write(b"c42", serdes.write(CONTENT, serdes.context))
         pen.flush()
         if kind == "AVRO":  # The newest schema is not the one that it was written by.

@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.may_stop_command import PATIENT, named, told
 from tests.integration.real import ROOT, Real
 from tests.support.clients.independent import wait_until
-from tests.support.clients.rolling_restart import AtWork
+from tests.support.clients.rolling_restart import ActiveClients
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -76,7 +76,7 @@ def test_the_loop_of_the_guide_refuses_no_write_and_the_naive_one_does(five: Rea
     order = sorted(nodes, key=lambda node: (nodes[node]["is_active_controller"], node))
     servers, processes = five.cluster.bootstrap_servers, pids(five)
 
-    with AtWork(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
+    with ActiveClients(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
         ran = run(five, loop, order)
     assert pids(five).isdisjoint(processes), ran.stdout + ran.stderr
     assert clients.refused == 0
@@ -87,7 +87,7 @@ def test_the_loop_of_the_guide_refuses_no_write_and_the_naive_one_does(five: Rea
     report("a round of 5 brokers and 3 controllers", figures)
 
     wait_until(lambda: all_in_sync(five), SERVER_PATIENCE_S, "all copies are in sync")
-    with AtWork(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
+    with ActiveClients(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
         assert run(five, NAIVE, (1, 2, 3)).returncode == 0
     report("3 of these brokers without asking", f"{clients.refused} writes refused")
     assert clients.refused > 0

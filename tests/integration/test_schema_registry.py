@@ -16,7 +16,7 @@ from tests.integration.apicurio import Apicurio, apicurio
 from tests.integration.ktui_process import run
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
 
@@ -59,7 +59,7 @@ def test_avro_protobuf_and_json_schema(
     by_json = registry.register("order-json", ORDER_JSON, "JSON")
     key = registry.register("key", '"string"')
     name = new_topic(1)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     far = 2_932_897
     pen.write(framed(key, b"\x06c42"), framed(by_avro, avro(WHOLE, {"first": {"sku": "a"}, "until": far})))
     pen.write(None, framed(by_protobuf, b"\0\x0a\x03\x0a\x01p\x12\x06\x08\x80\xdc\xf5\xb6\x01"))

@@ -17,7 +17,7 @@ from tests.integration.ktui_process import begin, run
 from tests.integration.produced_topics import read_topic
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = pytest.mark.integration
 TRACE: Final = "4bf92f3577b34da6a3ce929d0e0e4736"
@@ -33,7 +33,7 @@ def steps(cluster: Sandbox, new_topic: Callable[..., str]) -> list[str]:
     """Three topics with 200 orders. c42 goes through the last one, then the first, and never reaches the second."""
     topics, now = [new_topic(4) for _ in HEADERS], round(time.time() * 1000)
     for topic, (name, value), delay in zip(topics, HEADERS, (1_500, 700, 0), strict=True):
-        pen = Pen(cluster.bootstrap_servers, topic)
+        pen = TrackingProducer(cluster.bootstrap_servers, topic)
         for number in range(200):
             if (number, topic) != (42, topics[1]):
                 headers = [(name, value.encode())] if number in (42, 43) else []
@@ -69,14 +69,14 @@ def test_no_gap_is_named_for_a_misplaced_key_or_behind_an_open_transaction(
     cluster: Sandbox, steps: list[str]
 ) -> None:
     first, gap, _ = steps
-    pen = Pen(cluster.bootstrap_servers, gap)
+    pen = TrackingProducer(cluster.bootstrap_servers, gap)
     pen.write(b"c42", b"misplaced", partition=(partition_for_key("murmur2", b"c42", 4) + 1) % 4)
     for number in range(1_000):  # Keeps it out of the samples.
         pen.write(b"later-%d" % number, b"x")
     pen.flush()
     assert "Found in both topics." in run(cluster, first, gap, "--key", "c42").stderr
 
-    other = Pen(cluster.bootstrap_servers, gap, **{"transactional.id": gap})
+    other = TrackingProducer(cluster.bootstrap_servers, gap, **{"transactional.id": gap})
     other.producer.init_transactions(SERVER_PATIENCE_S)
     other.producer.begin_transaction()
     try:
@@ -96,7 +96,7 @@ def test_it_follows_until_it_is_interrupted(cluster: Sandbox, steps: list[str]) 
         try:
             assert process.stdout is not None
             assert [json.loads(process.stdout.readline())["topic"] for _ in range(2)] == [steps[2], steps[0]]
-            pen = Pen(cluster.bootstrap_servers, steps[1])
+            pen = TrackingProducer(cluster.bootstrap_servers, steps[1])
             pen.write(b"c42", b"late")
             pen.flush()
             assert json.loads(process.stdout.readline())["value"] == "late"
@@ -119,7 +119,7 @@ def test_a_long_search_is_announced_and_keeps_what_it_has(
     """The match is younger than all of the large topic, so it waits for that until the search is stopped."""
     large, small = new_topic(1), new_topic(1)
     for topic, count, value in ((large, 3_000, b"x" * 1_000), (small, 1, b"wanted")):
-        pen = Pen(cluster.bootstrap_servers, topic, **{"batch.size": 4_000})
+        pen = TrackingProducer(cluster.bootstrap_servers, topic, **{"batch.size": 4_000})
         for _ in range(count):
             pen.write(None, value)
         pen.flush()

@@ -21,7 +21,7 @@ from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.security.secured_files import unsecured_token
-from tests.integration.connection_checks import does_it_all
+from tests.integration.connection_checks import check_main_features
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live
@@ -50,13 +50,13 @@ PAUSE_S: Final = 0.5
 @MATRIX
 @pytest.mark.parametrize("way", WAYS)
 def test_every_way_does_it_all(secured: Secured, way: str) -> None:
-    does_it_all(secured, WAYS[way], secured.way(way), f"by-{way}")
+    check_main_features(secured, WAYS[way], secured.way(way), f"by-{way}")
 
 
 @MATRIX
 def test_scram_without_tls_does_it_all(secured: Secured) -> None:
     config = secured.changed("scram-sha-512", (SASL_TLS, "security.protocol=SASL_PLAINTEXT"))
-    does_it_all(secured, "SCRAM", config, "by-scram-alone")
+    check_main_features(secured, "SCRAM", config, "by-scram-alone")
 
 
 # Tokens by client credentials

@@ -14,9 +14,9 @@ from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import (
-    ClusterSeen,
     Librdkafka,
-    PartitionSeen,
+    ObservedCluster,
+    ObservedPartition,
     PlainZooKeeper,
     quorum_leader,
     wait_until,
@@ -24,7 +24,7 @@ from tests.support.clients.independent import (
 from tests.support.live import Live, is_whole, target
 from tests.support.patience import SERVER_PATIENCE_S
 
-Partitions = dict[tuple[str, int], PartitionSeen]
+Partitions = dict[tuple[str, int], ObservedPartition]
 
 
 @pytest.fixture
@@ -39,7 +39,7 @@ def topic(cluster: Sandbox) -> Iterator[str]:
 
 def partitions_of(snapshot: ClusterSnapshot) -> Partitions:
     return {
-        (topic.name, p.index): PartitionSeen(p.leader, p.replicas, frozenset(p.isr))
+        (topic.name, p.index): ObservedPartition(p.leader, p.replicas, frozenset(p.isr))
         for topic in snapshot.topics
         for p in partitions(topic.table)
     }
@@ -49,7 +49,7 @@ def up(snapshot: ClusterSnapshot) -> set[int]:
     return {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
 
 
-def agrees(live: Live, seen: ClusterSeen) -> bool:
+def agrees(live: Live, seen: ObservedCluster) -> bool:
     mine = partitions_of(live.snapshot)
     return mine == dict(seen.partitions) and up(live.snapshot) == set(seen.brokers)
 

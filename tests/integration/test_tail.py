@@ -12,14 +12,14 @@ from ktui.adapters.records.tail_snapshot import StopReason, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.sample_records import write_of_every_kind
-from tests.support.tails import Pen, Watched, as_sent, assert_same, read, whole
+from tests.integration.sample_records import write_varied_records
+from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 
 
 @pytest.mark.both_kinds
 def test_everything_comes_out_as_it_went_in(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(4)
-    sent = write_of_every_kind(cluster, name)
+    sent = write_varied_records(cluster, name)
     view = read(cluster, whole(name))
     assert_same(view, sent)
     counts = view.counts
@@ -33,7 +33,7 @@ def test_everything_comes_out_as_it_went_in(cluster: Sandbox, new_topic: Callabl
 
 def test_following_and_changing_what_is_wanted(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(3)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     for number in range(100):
         pen.write(b"c%d" % (number % 10), b'{"n": %d}' % number)
     pen.flush()

@@ -21,10 +21,10 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.integration.ktui_process import begin, environment, run, tail
-from tests.integration.sample_records import write_of_every_kind
+from tests.integration.sample_records import write_varied_records
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.tails import Pen, Sent, as_sent, assert_same, read, whole
+from tests.support.tails import Sent, TrackingProducer, as_sent, assert_same, read, whole
 
 pytestmark = pytest.mark.integration
 
@@ -53,7 +53,7 @@ def is_held(process: psutil.Process) -> bool:
 
 def test_json_of_every_kind(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(4)
-    sent = write_of_every_kind(cluster, name, 100)
+    sent = write_varied_records(cluster, name, 100)
     done = run(cluster, name, "--json")
     assert done.returncode == 0, done.stderr
     found = [sent_of(line) for line in done.stdout.splitlines()]
@@ -72,7 +72,7 @@ def test_json_of_every_kind(cluster: Sandbox, new_topic: Callable[..., str]) -> 
 @pytest.mark.kraft
 def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(2)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     done = threading.Event()
 
     def write() -> None:
@@ -113,7 +113,7 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
 @pytest.mark.kraft
 def test_who_reads_slowly_or_not_at_all(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(3, 1)
-    pen = Pen(cluster.bootstrap_servers, name, **{"compression.type": "lz4"})
+    pen = TrackingProducer(cluster.bootstrap_servers, name, **{"compression.type": "lz4"})
     for number in range(8_000):
         pen.write(b"k%d" % number, b"v" * 1_000)
     pen.flush()
@@ -153,7 +153,7 @@ def test_who_reads_slowly_or_not_at_all(cluster: Sandbox, new_topic: Callable[..
 def test_fields_of_values_that_a_schema_was_used_for(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(1)
     schema = {"type": "record", "name": "Order", "fields": [{"name": "amount", "type": "int"}]}
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     for amount in range(10):
         pen.write(b"k", framed(5, avro(schema, {"amount": amount})))
     pen.flush()
@@ -190,7 +190,7 @@ def test_copying_by_schema(cluster: Sandbox, new_topic: Callable[..., str], tmp_
     messages = (
         'syntax = "proto3"; message Created { int32 cents = 1; } message Cancelled { int32 cents = 1; }'
     )
-    pen = Pen(cluster.bootstrap_servers, source)
+    pen = TrackingProducer(cluster.bootstrap_servers, source)
     for payload in (b"\0\x08\x05", b"\x02\x02\x08\x05"):
         pen.write(b"k", framed(5, payload))
     pen.flush()
@@ -207,7 +207,7 @@ def test_copying_by_schema(cluster: Sandbox, new_topic: Callable[..., str], tmp_
 @pytest.mark.kraft
 def test_copying_with_produce(cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path) -> None:
     source, copy = new_topic(3), new_topic(3)
-    sent = write_of_every_kind(cluster, source, 40)
+    sent = write_varied_records(cluster, source, 40)
     copy_records(cluster, source, copy, tmp_path)
     found = [as_sent(record)._replace(offset=0) for record in read(cluster, whole(copy)).window]
     assert sorted(map(repr, found)) == sorted(repr(one._replace(offset=0)) for one in sent)

@@ -18,7 +18,7 @@ from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, Sinc
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.tails import Pen, Watched, as_sent, assert_same, read, whole
+from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 
 
 def client(cluster: Sandbox) -> AdminClient:
@@ -38,7 +38,7 @@ def test_brokers_come_and_go_while_they_are_read(new_topic: Callable[..., str], 
 
 
 def harm_while_reading(cluster: Sandbox, name: str, faults: Sequence[tuple[FaultAction, str]]) -> None:
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
 
     def write() -> None:
         for _ in range(500):
@@ -62,7 +62,7 @@ def harm_while_reading(cluster: Sandbox, name: str, faults: Sequence[tuple[Fault
 
 def test_a_deleted_topic_ends_it(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(2, 3)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     pen.write(b"k", b"v")
     pen.flush()
     with Watched(cluster, TailSpec(name, EARLIEST)) as watched:
@@ -132,7 +132,7 @@ def test_transactions(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
 
 def test_a_large_message_and_many_headers(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(1, 1, max_message_bytes="30000000")
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     pen.write(b"before", b"x")
     pen.write(b"large", bytes(range(256)) * 78_125, [(f"h{n}", b"%d" % n) for n in range(1_000)])
     pen.write(b"after", b"x")
@@ -151,7 +151,7 @@ def test_empty_and_cut_off_logs(cluster: Sandbox, new_topic: Callable[..., str])
     empty = read(cluster, whole(new_topic(3, 1)))
     assert (empty.stopped, empty.counts.seen, empty.progress.part) == (StopReason.END, 0, None)
     name = new_topic(1, 1)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     for number in range(100):
         pen.write(b"k", b"%d" % number)
     pen.flush()
@@ -178,7 +178,7 @@ def test_a_compacted_topic_ends(cluster: Sandbox, new_topic: Callable[..., str])
         1, 1, cleanup_policy="compact", segment_bytes="1048576", min_cleanable_dirty_ratio="0.01",
         segment_ms="500", max_compaction_lag_ms="1000",
     )  # fmt: skip
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     for number in range(600):
         pen.write(b"key-%d" % (number % 5), b"%d" % number)
         if number % 200 == 199:
@@ -196,7 +196,7 @@ def test_a_compacted_topic_ends(cluster: Sandbox, new_topic: Callable[..., str])
 
 def test_from_a_moment_and_within_a_time(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(2, 1, retention_ms="-1")
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     for minute in range(100):
         pen.write(b"k%d" % minute, b"v", timestamp=1_700_000_000_000 + minute * 60_000)
         pen.flush()
@@ -213,7 +213,7 @@ def test_from_a_moment_and_within_a_time(cluster: Sandbox, new_topic: Callable[.
 
 def test_nothing_is_left_behind(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(3, 3)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     for number in range(30):
         pen.write(b"%d" % number, b"v")
     pen.flush()

@@ -21,7 +21,7 @@ from ktui.adapters.sandbox.launch import Runtime, java_command, server_environme
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.tails import Pen, Watched, as_sent, assert_same, read, whole
+from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 
 RECORDS: Final = 300
 
@@ -82,7 +82,7 @@ def test_a_follower_in_our_rack_is_read(tmp_path: Path) -> None:
     try:
         sandbox.up()
         Librdkafka(sandbox.bootstrap_servers).create("racked", assignment=[[1, 2, 3], [2, 3, 1]])
-        pen = Pen(sandbox.bootstrap_servers, "racked")
+        pen = TrackingProducer(sandbox.bootstrap_servers, "racked")
         for number in range(200):
             pen.write(b"%d" % number, b"v")
         pen.flush()

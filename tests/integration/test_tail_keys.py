@@ -19,7 +19,7 @@ from ktui.adapters.records.tail_start import EARLIEST
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.tails import Pen, Sent, Watched, as_sent, assert_same, read, whole
+from tests.support.tails import Sent, TrackingProducer, Watched, as_sent, assert_same, read, whole
 
 KEYS = 500
 WANTED = next(
@@ -30,7 +30,7 @@ WANTED = next(
 """It moves when six partitions become twelve."""
 
 
-def fill(pen: Pen, count: int, *, keys: int = KEYS) -> None:
+def fill(pen: TrackingProducer, count: int, *, keys: int = KEYS) -> None:
     """The same keys again and again."""
     for number in range(count):
         pen.write(b"customer-%d" % (number % keys), b"v" * 200)
@@ -62,7 +62,7 @@ def test_one_partition_is_read_and_a_tenth_of_the_bytes(
     cluster: Sandbox, new_topic: Callable[..., str], partitioner: str
 ) -> None:
     name = new_topic(12, 1)
-    pen = Pen(
+    pen = TrackingProducer(
         cluster.bootstrap_servers, name, **{"partitioner": partitioner, "batch.size": 16_384, "linger.ms": 50}
     )
     fill(pen, 50_000, keys=5_000)
@@ -82,9 +82,9 @@ def test_one_partition_is_read_and_a_tenth_of_the_bytes(
 
 def test_a_tenth_by_another_partitioner_is_noticed(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(12, 1)
-    most = Pen(cluster.bootstrap_servers, name)
+    most = TrackingProducer(cluster.bootstrap_servers, name)
     fill(most, 9_000)
-    others = Pen(cluster.bootstrap_servers, name, partitioner="consistent_random")
+    others = TrackingProducer(cluster.bootstrap_servers, name, partitioner="consistent_random")
     fill(others, 1_000)
     records, view = found(cluster, by_key(name))
     assert records == of_key(most.sent, others.sent)
@@ -97,9 +97,9 @@ def test_others_in_the_middle_are_noticed_while_reading(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(4, 1)
-    most = Pen(cluster.bootstrap_servers, name)
+    most = TrackingProducer(cluster.bootstrap_servers, name)
     fill(most, 6_000)
-    others = Pen(cluster.bootstrap_servers, name, partitioner="consistent_random")
+    others = TrackingProducer(cluster.bootstrap_servers, name, partitioner="consistent_random")
     fill(others, 1_500)
     fill(most, 6_000)
     records, view = found(cluster, by_key(name))
@@ -111,10 +111,10 @@ def test_others_in_the_middle_are_noticed_while_reading(
 
 def test_a_topic_that_was_expanded(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(6, 1)
-    before = Pen(cluster.bootstrap_servers, name)
+    before = TrackingProducer(cluster.bootstrap_servers, name)
     fill(before, 3_000)
     expand(cluster, name, 12)
-    after = Pen(cluster.bootstrap_servers, name)
+    after = TrackingProducer(cluster.bootstrap_servers, name)
     fill(after, 3_000)
     records, view = found(cluster, by_key(name))
     assert records == of_key(before.sent, after.sent)
@@ -128,12 +128,12 @@ def test_everything_is_followed_into_partitions_that_are_added(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(2, 1)
-    before = Pen(cluster.bootstrap_servers, name)
+    before = TrackingProducer(cluster.bootstrap_servers, name)
     fill(before, 500)
     with Watched(cluster, TailSpec(name, EARLIEST)) as watched:
         watched.wait(lambda view: view.counts.matched == 500)
         expand(cluster, name, 5)
-        after = Pen(cluster.bootstrap_servers, name)
+        after = TrackingProducer(cluster.bootstrap_servers, name)
         fill(after, 500)
         assert_same(watched.wait(lambda view: view.counts.matched == 1_000), [*before.sent, *after.sent])
         assert len({one.partition for one in after.sent}) == 5
@@ -142,14 +142,14 @@ def test_everything_is_followed_into_partitions_that_are_added(
 @pytest.mark.thorough
 def test_partitions_that_are_added_while_it_runs(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(6, 1)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     fill(pen, 6_000)
     spec = TailSpec(name, EARLIEST, Filter((KeyIs(WANTED),)))
     with Watched(cluster, spec) as watched:
         watched.wait(lambda view: view.state is TailState.WAITING and view.counts.matched == 12)
         assert watched.view.evidence.partition == partition_for_key("murmur2", WANTED, 6)
         expand(cluster, name, 12)
-        late = Pen(cluster.bootstrap_servers, name)
+        late = TrackingProducer(cluster.bootstrap_servers, name)
         fill(late, 3_000)
         view = watched.wait(lambda view: view.counts.matched == 18 and len(view.places) == 12)
         assert sorted(map(as_sent, view.window)) == of_key(pen.sent, late.sent)
@@ -165,7 +165,7 @@ def test_another_key_and_all_partitions_while_it_runs(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(6, 1)
-    pen = Pen(cluster.bootstrap_servers, name)
+    pen = TrackingProducer(cluster.bootstrap_servers, name)
     fill(pen, 6_000)
     spec = TailSpec(name, EARLIEST, Filter((KeyIs(WANTED),)))
     with Watched(cluster, spec) as watched:

@@ -20,7 +20,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.tails import Pen, Watched, assert_same
+from tests.support.tails import TrackingProducer, Watched, assert_same
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.both_kinds]
 
@@ -40,8 +40,8 @@ def json_tail(cluster: Sandbox, directory: Path, *words: str) -> Iterator[subpro
             process.kill()
 
 
-def write_keys(cluster: Sandbox, topic: str, value: bytes) -> Pen:
-    pen = Pen(cluster.bootstrap_servers, topic)
+def write_keys(cluster: Sandbox, topic: str, value: bytes) -> TrackingProducer:
+    pen = TrackingProducer(cluster.bootstrap_servers, topic)
     for number in range(600):
         pen.write(b"c%d" % number, value)
     pen.flush()

@@ -30,7 +30,7 @@ from tests.integration.ktui_process import run
 from tests.support.clients.independent import wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(shutil.which("kcat") is None, reason="needs kcat")]
 LATEST: Final = "(select *, max(offset) from records where key is not null group by partition, key)"
@@ -41,7 +41,7 @@ class Topic:
 
     def __init__(self, cluster: Sandbox, name: str, **producer: Any) -> None:
         self.cluster, self.name = cluster, name
-        self.pen = Pen(cluster.bootstrap_servers, name, **producer)
+        self.pen = TrackingProducer(cluster.bootstrap_servers, name, **producer)
 
     def tail(self, *options: str) -> subprocess.CompletedProcess[str]:
         self.pen.flush()

@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.live_console import SCREENS, addressed, live, wait_for_title
 from tests.support.clients.independent import wait_until
 from tests.support.network import non_kafka_servers
-from tests.support.network.non_kafka_servers import Forwarder, Stranger
+from tests.support.network.non_kafka_servers import Forwarder, LocalServer
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
 
@@ -56,7 +56,7 @@ def assert_restored(terminal: Terminal) -> None:
     ],
 )
 def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
-    stranger: Callable[[], Stranger], sentence: str
+    stranger: Callable[[], LocalServer], sentence: str
 ) -> None:
     with stranger() as server:
         command = ktui("-b", server.address, "--timeout", str(TIMEOUT_S))

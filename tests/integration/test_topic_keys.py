@@ -18,7 +18,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.tails import CODECS, Pen
+from tests.support.tails import CODECS, TrackingProducer
 
 NewTopic = Callable[..., str]
 
@@ -28,8 +28,8 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
     return Real.of(cluster, tmp_path)
 
 
-def write(real: Real, topic: str, keys: Iterable[bytes | None], **settings: Any) -> Pen:
-    pen = Pen(real.cluster.bootstrap_servers, topic, **{"batch.size": 16_384, **settings})
+def write(real: Real, topic: str, keys: Iterable[bytes | None], **settings: Any) -> TrackingProducer:
+    pen = TrackingProducer(real.cluster.bootstrap_servers, topic, **{"batch.size": 16_384, **settings})
     for key in keys:
         pen.write(key, b"v" * 100)
     pen.flush()
@@ -69,7 +69,7 @@ def test_an_empty_topic_and_then_old_records_without_keys(real: Real, new_topic:
     topic = new_topic(3, 1, retention_ms="-1")
     found = sample(real, topic)
     assert (found["records_read"], found["keys"], found["skew"], found["cause"]) == (0, [], None, None)
-    pen = Pen(real.cluster.bootstrap_servers, topic)
+    pen = TrackingProducer(real.cluster.bootstrap_servers, topic)
     for number in range(400):
         pen.write(None if number % 4 else b"", b"v" if number % 10 else None, partition=1, timestamp=10**12)
     pen.flush()
@@ -87,7 +87,7 @@ def test_only_committed_records_count_with_every_codec(real: Real, new_topic: Ne
     topic = new_topic(2, 1)
     for codec in CODECS:
         write(real, topic, [codec.encode()] * 100, **{"compression.type": codec})
-    pen = Pen(real.cluster.bootstrap_servers, topic, **{"transactional.id": topic})
+    pen = TrackingProducer(real.cluster.bootstrap_servers, topic, **{"transactional.id": topic})
     pen.producer.init_transactions(SERVER_PATIENCE_S)
     for key, end in (
         (b"aborted", pen.producer.abort_transaction),
@@ -124,7 +124,7 @@ def test_a_masked_key_field_on_a_compacted_topic(
 
 def test_a_hot_partition_that_has_lost_its_older_records(real: Real, new_topic: NewTopic) -> None:
     topic, began_ms = new_topic(3, 1), round(time.time() * 1000) - 60_000
-    pen = Pen(real.cluster.bootstrap_servers, topic)
+    pen = TrackingProducer(real.cluster.bootstrap_servers, topic)
     for number in range(5_000):
         partition = max(0, number % 10 - 7)
         pen.write(

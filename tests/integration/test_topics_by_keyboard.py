@@ -13,7 +13,7 @@ from confluent_kafka import Consumer
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.integration.command_bar import into_bar
+from tests.integration.command_bar import type_into_bar
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -135,7 +135,7 @@ def open_form(terminal: Terminal) -> None:
 
 def open_dialog(terminal: Terminal, name: str) -> None:
     """The deletion dialog of a topic that is in the list, once it shows what would be deleted."""
-    into_bar(terminal, "/", name)
+    type_into_bar(terminal, "/", name)
     terminal.wait_for(lambda lines: lines[2].startswith("Topics  1 of ") and name in lines[4], 15)
     terminal.press("ctrl+d")
     terminal.wait_for(DIALOG, 15)
@@ -184,7 +184,7 @@ def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: Wa
     watched.client.create(name, 2, 2)
     with watched.console() as watching, watched.console() as deleting:
         watching.wait_for(name, 60)
-        into_bar(watching, ":", f"topic {name}")
+        type_into_bar(watching, ":", f"topic {name}")
         watching.wait_for(lambda lines: name in lines[2], 15)
         deleting.wait_for(name, 60)
         open_dialog(deleting, name)

@@ -21,7 +21,7 @@ from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, findings, running
-from tests.support.clients.independent import Librdkafka, becomes_so, wait_until
+from tests.support.clients.independent import Librdkafka, becomes_true, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.matrix, pytest.mark.zookeeper, pytest.mark.timeout(1_500)]
@@ -63,7 +63,7 @@ def ignore_the_protocol_version(cluster: Upgrading) -> None:
 def ignore_the_dead_broker(cluster: Upgrading) -> None:
     cluster.wait_for_log("controller-101", "Still waiting for ZK brokers [2]")
     cluster.expect("copy-metadata", "dead-broker", "do-not-finalize", *LATER)
-    assert not becomes_so(lambda: COPIED in cluster.log("controller-101"), 10)
+    assert not becomes_true(lambda: COPIED in cluster.log("controller-101"), 10)
     cluster.sandbox.inject_fault(FaultAction.RESTART, "broker-2")
     cluster.wait_for_log("controller-101", COPIED)
 
@@ -87,7 +87,7 @@ def finalize_the_migration_too_early(cluster: Upgrading) -> None:
 
     wait_until(partial(is_known_to, "broker-1"), SERVER_PATIENCE_S, "the KRaft broker knows the topic")
     replica = cluster.sandbox.status().data_dir / "data" / "broker-2" / "after-0"
-    assert not becomes_so(replica.exists, 10)
+    assert not becomes_true(replica.exists, 10)
     cluster.sandbox.inject_fault(FaultAction.RESTART, "broker-2")
     wait_until(replica.exists, SERVER_PATIENCE_S, "in KRaft mode, the broker creates its replica")
 

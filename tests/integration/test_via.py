@@ -25,16 +25,16 @@ from ktui.tui.actions.screens import SCREENS
 from ktui.tui.resources import topics
 from ktui.tui.resources.brokers import BROKER
 from ktui.tui.resources.groups import GROUP as GROUP_NAME
-from tests.integration.command_bar import into_bar
+from tests.integration.command_bar import type_into_bar
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network import remote_network, sshd
 from tests.support.network.proxies import RELAY, Socks
-from tests.support.network.remote_network import FarNetwork
+from tests.support.network.remote_network import RemoteNetwork
 from tests.support.network.sshd import NAMES, Sshd
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
-from tests.support.tails import Pen
+from tests.support.tails import TrackingProducer
 
 pytestmark = pytest.mark.integration
 
@@ -87,7 +87,7 @@ ssl.keystore.location={folder}/client.pem
 class Far:
     """The cluster, and the way there. Its broker wants a certificate, and shows one for the name it has there."""
 
-    network: FarNetwork
+    network: RemoteNetwork
     gate: Sshd
     node: SingleNode
     words: tuple[str, ...]
@@ -138,7 +138,7 @@ def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
     config = folder / "client.properties"
     config.write_text(MUTUAL_TLS.format(folder=folder / "tls"))
     with ExitStack() as stack:
-        network = stack.enter_context(FarNetwork(folder, NAMES))
+        network = stack.enter_context(RemoteNetwork(folder, NAMES))
         gate = stack.enter_context(Sshd(tmp_path_factory.mktemp("gate"), network))
         node = stack.enter_context(single_node(mode, folder, tls, outer_host=NAMES[0], network=network))
         words = ["-b", node.outer, "-c", str(config)]
@@ -184,7 +184,7 @@ def test_every_screen(far: Far) -> None:
         for screen in SCREENS:
             if not screen.help:
                 continue
-            into_bar(console, ":", f"{screen.name} {ARGUMENTS.get(screen.argument, '')}".rstrip())
+            type_into_bar(console, ":", f"{screen.name} {ARGUMENTS.get(screen.argument, '')}".rstrip())
             console.wait_quiet(0.3)
             assert console.shows("● OK"), console.screen()
             assert not [word for word in TROUBLE if word in console.screen()], console.screen()
@@ -199,7 +199,7 @@ def test_records(far: Far, request: pytest.FixtureRequest) -> None:
     far.run("produce", topic, typed="one\ntwo\n")
     command = far.command("tail", topic, "-f", "--json", "--max", str(RECORDS + 2), "--from", "earliest")
     with subprocess.Popen(command, env=far.env, stdout=subprocess.PIPE, text=True) as tail:
-        pen = Pen(far.node.inner, topic)
+        pen = TrackingProducer(far.node.inner, topic)
         for number in range(RECORDS):
             pen.write(b"%d" % number, b"x" * 500)
         pen.flush()

@@ -23,11 +23,11 @@ from ktui.adapters.sandbox.security.secured_files import ADMIN, read_passwords
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.connect_worker import WithConnect
 from tests.integration.connector_settings import TEXT
-from tests.integration.faulty_groups import GroupsIll
+from tests.integration.faulty_groups import FaultyGroups
 from tests.integration.real import Real
 from tests.integration.secured import Secured
-from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.independent import becomes_true, quorum_leader, wait_until
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager
@@ -39,7 +39,7 @@ SLACK_S: Final = 10.0
 RESTARTS: Final = 5
 
 
-class OnTwoBrokers(SickGroups):
+class OnTwoBrokers(UnhealthyGroups):
     """Their topics are served whatever becomes of the third."""
 
     def topic(
@@ -69,7 +69,7 @@ class Pager:
         def have_heard() -> bool:
             return all((status, key) in hook.told for key in keys for hook in self.hooks.values())
 
-        heard = becomes_so(have_heard, FAR_BEHIND_S + 2 * SERVER_PATIENCE_S)
+        heard = becomes_true(have_heard, FAR_BEHIND_S + 2 * SERVER_PATIENCE_S)
         assert heard, (status, keys, [hook.told for hook in self.hooks.values()])
 
     def check(self, report: Report) -> None:
@@ -129,10 +129,10 @@ def followers(cluster: Sandbox) -> list[str]:
 
 
 def groups_and_connectors(
-    connect: WithConnect, groups: SickGroups, watch: WatchProcess, pager: Pager
+    connect: WithConnect, groups: UnhealthyGroups, watch: WatchProcess, pager: Pager
 ) -> None:
     ill, keys = [], []
-    for make in (GroupsIll(groups).behind, GroupsIll(groups).stuck, GroupsIll(groups).waits):
+    for make in (FaultyGroups(groups).behind, FaultyGroups(groups).stuck, FaultyGroups(groups).waits):
         ill.append(make())
         keys.append(pager.broke(ill[-1].rows[0].split()[1]))
         if len(ill) == 1:

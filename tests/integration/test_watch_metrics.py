@@ -27,9 +27,9 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.offset_commits import commit
 from tests.integration.offset_tool import WITH_TOOL
 from tests.integration.real import Real
-from tests.support.clients.independent import wait_until, while_it_passes
+from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.clients.readers import KINDS, Habit
-from tests.support.clients.unhealthy_groups import SickGroups
+from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import Prometheus, prometheus, promtool_complaints
@@ -46,7 +46,7 @@ Values = Mapping[tuple[str, ...], float]
 
 def delete_group(cluster: Sandbox, name: str) -> None:
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
-    while_it_passes(lambda: admin.delete_consumer_groups([name])[name].result(SERVER_PATIENCE_S))
+    retry_transient(lambda: admin.delete_consumer_groups([name])[name].result(SERVER_PATIENCE_S))
 
 
 @contextmanager
@@ -60,7 +60,7 @@ def watching(cluster: Sandbox, home: Path, *words: str) -> Iterator[WatchProcess
 def test_a_group_without_members_is_there_and_a_deleted_topic_is_not(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
-    with SickGroups(cluster.bootstrap_servers) as groups:
+    with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 5})
         commit(cluster, name, name, {0: 8, 1: 5})
@@ -206,7 +206,7 @@ def dashboards_and_rules_are_right(server: Prometheus, port: int, read: str, lef
 def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: Path, report: Report) -> None:
     tools, admin = KafkasTools(healed), AdminClient({"bootstrap.servers": healed.bootstrap_servers})
     with (
-        SickGroups(healed.bootstrap_servers) as groups,
+        UnhealthyGroups(healed.bootstrap_servers) as groups,
         watching(healed, tmp_path) as watch,
         prometheus(tmp_path / "prometheus", watch.port) as server,
     ):

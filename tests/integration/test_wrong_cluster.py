@@ -38,7 +38,7 @@ from tests.integration.keyboard_steps import ask, go, has
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.backups import FORMAT_1
 from tests.support.clients.dead_letters import connect_headers
-from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
+from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.live import target
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import SERVER_PATIENCE_S
@@ -154,7 +154,7 @@ def fill(servers: str, value: str, *more: str) -> None:
     for group in ("billing", "audit", *more):
         with contextlib.closing(Consumer({"bootstrap.servers": servers, "group.id": group})) as consumer:
             offsets = [TopicPartition("orders", 0, 3)]
-            while_it_passes(lambda: consumer.commit(offsets=offsets, asynchronous=False))  # noqa: B023
+            retry_transient(lambda: consumer.commit(offsets=offsets, asynchronous=False))  # noqa: B023
 
 
 def contents(servers: str) -> Mapping[str, object]:

@@ -29,7 +29,7 @@ from ktui.adapters.sandbox.spec import FaultAction
 from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 from ktui.adapters.zookeeper.source import ZooKeeperSource
-from tests.support.clients.independent import Librdkafka, PartitionSeen, PlainZooKeeper, wait_until
+from tests.support.clients.independent import Librdkafka, ObservedPartition, PlainZooKeeper, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
@@ -94,9 +94,9 @@ class Told:
                 pass
 
     @property
-    def partitions(self) -> dict[tuple[str, int], PartitionSeen]:
+    def partitions(self) -> dict[tuple[str, int], ObservedPartition]:
         return {
-            (name, row.index): PartitionSeen(row.leader, row.replicas, frozenset(row.isr))
+            (name, row.index): ObservedPartition(row.leader, row.replicas, frozenset(row.isr))
             for name, topic in self.topics.items()
             for row in partitions(topic.table)
         }

@@ -14,7 +14,7 @@ from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType  # t
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxSpec
 from tests.integration.real import Real
-from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
+from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
 EXIT_CODES = {True: 0, False: 1, None: 2}
@@ -75,7 +75,7 @@ class Upgrading:
         """Return a topic's effective `min.insync.replicas` according to librdkafka."""
         admin = AdminClient({"bootstrap.servers": self.sandbox.bootstrap_servers, "log_level": 0})
         resource = ConfigResource(ResourceType.TOPIC, topic)
-        configs = while_it_passes(
+        configs = retry_transient(
             lambda: admin.describe_configs([resource], request_timeout=10)[resource].result()
         )
         return int(configs["min.insync.replicas"].value)

@@ -1,4 +1,4 @@
-"""What a piece of work costs in calls of functions: the same on every machine and in every run, unlike its time."""
+"""Measures work in function calls, which unlike time are the same on every machine and in every run."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from types import FrameType
 
 
 def calls_of(work: Callable[[], object]) -> int:
-    """Calls of Python's and of compiled functions."""
+    """Return the number of Python and compiled function calls that `work` makes."""
     count = 0
 
     def note(_frame: FrameType, event: str, _argument: object) -> None:

@@ -1,4 +1,4 @@
-"""Figures are collected while benchmarks run, and printed as one table at the end."""
+"""Pytest plugin that collects benchmark results and prints them as one table at the end."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ figures = pytest.StashKey[list[tuple[str, str, str]]]()
 
 
 class Report(Protocol):
-    """Takes down a figure: what, how much, and the limit it is held against (empty: told only)."""
+    """Records a result: its name, its value and its limit, which is empty for an informational result."""
 
     def __call__(self, what: str, value: str, limit: str = "") -> None: ...
 
 
 @pytest.fixture(scope="session")
 def report(request: pytest.FixtureRequest) -> Report:
-    """Collect the figures of this run."""
+    """Provide a function that records a benchmark result."""
     rows = request.config.stash.setdefault(figures, [])
 
     def note(what: str, value: str, limit: str = "") -> None:
@@ -27,7 +27,7 @@ def report(request: pytest.FixtureRequest) -> Report:
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Print what was measured."""
+    """Print the benchmark results."""
     rows = config.stash.get(figures, [])
     if not rows:
         return

@@ -1,4 +1,4 @@
-"""Texts as editors, spreadsheets and PowerShell save them, for tests of whoever reads them."""
+"""Encodes text as editors, spreadsheets and PowerShell save it, for tests of file readers."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from pathlib import Path
 from ktui.adapters.common.errors import AdapterError
 
 MARKED = ("utf-8", "utf-8-sig", "utf-16")
-"""Encodings that tell by themselves which one they are."""
+"""Encodings that a reader can detect from the content."""
 UNMARKED = ("utf-16-le", "utf-16-be", "latin-1")
 
 
 def as_saved(text: str, chance: random.Random, encodings: tuple[str, ...] = MARKED) -> bytes:
-    """In one of the encodings, with the line ends of one system."""
+    """Encode the text with a random encoding and random line endings."""
     lines = text.replace("\n", chance.choice(("\n", "\r\n", "\r")))
     if "utf-16" in encodings and chance.random() < 0.1:
         return codecs.BOM_UTF16_BE + lines.encode("utf-16-be")
@@ -30,15 +30,15 @@ def check_saved(
     *,
     times: int = 150,
 ) -> None:
-    """Whichever of `texts` it holds, however saved: `expected` is read, or a message names file and remedy."""
+    """Check that every text in every encoding reads as `expected`, or fails with the file's name and a fix."""
     chance = random.Random(file.name)
     for _ in range(times):
         text = texts(chance)
-        write_anew(file, as_saved(text, chance))
+        replace_file(file, as_saved(text, chance))
         assert read(file) == expected, text
         data = as_saved(text, chance, UNMARKED)
-        write_anew(file, data)
-        found = read_or_told(read, file)
+        replace_file(file, data)
+        found = read_or_error(read, file)
         if isinstance(found, AdapterError):
             assert str(file) in str(found), found
             assert "save it as UTF-8" in str(found), found
@@ -46,14 +46,14 @@ def check_saved(
             assert found == expected, data
 
 
-def write_anew(file: Path, data: bytes) -> None:
-    """Linux waits for the disk when a file is overwritten, but not for a new one."""
+def replace_file(file: Path, data: bytes) -> None:
+    """Replace the file with a new one. Linux waits for the disk when a file is overwritten."""
     file.unlink(missing_ok=True)
     file.write_bytes(data)
 
 
-def read_or_told(read: Callable[[Path], object], file: Path) -> object:
-    """What is read, or the error that says why not."""
+def read_or_error(read: Callable[[Path], object], file: Path) -> object:
+    """Return the file's parsed content, or the error that reading it raised."""
     try:
         return read(file)
     except AdapterError as error:

@@ -1,4 +1,4 @@
-"""Whether a program has anything left to do: looked up on its loop, where Textual sleeps and measures the processor."""
+"""Detects that an app is idle by inspecting its event loop. Textual would sleep and measure CPU time instead."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from typing import Any, Final
 import pytest
 
 SOON_S: Final = 0.04
-"""A timer that is due by then belongs to what is under way: a frame, or a step of an animation."""
+"""A timer that is due within this time counts as pending work, such as a frame or an animation step."""
 FRAME_S: Final = 0.004
-"""Instead of a sixtieth of a second, of which each key would wait for two or three."""
+"""Replaces Textual's frame time of 1/60 s, because each key waits for two or three frames."""
 LOOK_S: Final = 0.004
 PASSES: Final = 2
-"""Rounds in which there was nothing to do, one after the other: another thread may just have said something."""
+"""The number of consecutive idle passes required, because another thread may just have posted a message."""
 
 
-async def until_quiet(min_sleep: float = 0.0, max_sleep: float = 1.0) -> None:
-    """Nothing is ready, no timer is due soon, and no thread is at work."""
+async def until_idle(min_sleep: float = 0.0, max_sleep: float = 1.0) -> None:
+    """Wait until no callback is ready, no timer is due soon, and no executor thread is busy."""
     loop: Any = asyncio.get_running_loop()
     ends_at, passes = loop.time() + max_sleep, 0
     while passes < PASSES and loop.time() < ends_at:
@@ -41,8 +41,8 @@ def _is_at_work(executor: ThreadPoolExecutor | None) -> bool:
     return executor is not None and executor._idle_semaphore._value < len(executor._threads)
 
 
-def look_instead_of_sleeping(patch: pytest.MonkeyPatch) -> None:
-    """For all that Textual's pilot waits for."""
-    patch.setattr("textual.pilot.wait_for_idle", until_quiet)
-    patch.setattr("textual.app.wait_for_idle", until_quiet)
+def use_idle_detection(patch: pytest.MonkeyPatch) -> None:
+    """Make Textual's pilot use `until_idle` for all its waits, and shorten the frame time."""
+    patch.setattr("textual.pilot.wait_for_idle", until_idle)
+    patch.setattr("textual.app.wait_for_idle", until_idle)
     patch.setattr("textual.screen.UPDATE_PERIOD", FRAME_S)

@@ -1,4 +1,4 @@
-"""The feed without a screen: its snapshots with the moments at which they came."""
+"""Runs the feed without a console, so that tests can wait for snapshots."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def target(
 
 
 class Live:
-    """Use as a context manager; `wait` for a fact."""
+    """A context manager that runs a feed and keeps its latest state."""
 
     def __init__(self, of: ConnectionConfig) -> None:
         self.feed = Feed(of)
@@ -55,7 +55,10 @@ class Live:
             self._came.notify_all()
 
     def wait(self, fact: Callable[[ClusterSnapshot], bool], within_s: float = 20.0) -> ClusterSnapshot:
-        """The first snapshot for which the fact is true, or an error that quotes the last one."""
+        """Return the first snapshot that satisfies the condition.
+
+        Raises AssertionError with the last one on timeout.
+        """
         within_s = patient(within_s)
         until = time.monotonic() + within_s
         with self._came:
@@ -68,7 +71,7 @@ class Live:
 
 
 def is_whole(snapshot: ClusterSnapshot) -> bool:
-    """Brokers, topics with their settings, and the controller are known."""
+    """Return whether the brokers, the controller, and the topics with their configs are all loaded."""
     return (
         snapshot.is_loaded
         and snapshot.brokers_loaded

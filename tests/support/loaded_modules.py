@@ -13,7 +13,7 @@ REPORT = "import json, sys; print(json.dumps(sorted(sys.modules)), file=sys.stde
 
 
 def loaded_by(program: str, *arguments: str) -> tuple[str, set[str]]:
-    """Run `program` in a fresh interpreter; give what it printed and the modules it had loaded at its end."""
+    """Run `program` in a fresh interpreter, and return its output and the modules that it loaded."""
     done = subprocess.run(
         [sys.executable, "-c", program, *arguments],
         env={**os.environ, "PYTHONPATH": str(ROOT / "src")},

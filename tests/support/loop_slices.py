@@ -1,4 +1,4 @@
-"""How much of an event loop's work is done in one piece, counted in calls of functions: the same on every machine."""
+"""Measures how long an event loop runs without yielding, in function calls, which do not depend on the machine."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ _LOOK_S: Final = 1e-5
 
 
 class Pieces:
-    """What a loop does between two looks at what else there is to do: one callback, or one step of a task."""
+    """Profiles each slice of an event loop's work, which is one callback or one step of a task."""
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         self.largest = 0
-        """Calls in one piece."""
+        """The number of calls in the largest slice."""
         self.where = ""
-        """What was called most in it."""
+        """The most frequently called function in the largest slice."""
         self.look_s = _LOOK_S
-        """By so much goes the clock of long decodes at each look at it, so that they pause by their work."""
+        """Each read advances the decoders' clock by this much, so that they yield by work done and not by time."""
         self._profile, self._clock = Profile(), 0.0
         run = Handle._run
 
@@ -50,13 +50,13 @@ class Pieces:
             self.largest, self.where = calls, str(max(called, key=lambda one: one.callcount).code)
 
     async def most(self) -> int:
-        """Calls in the largest piece so far, the one that asks for it included."""
+        """Return the number of calls in the largest slice so far, including the current one."""
         await asyncio.sleep(0)
         return self.largest
 
     @contextmanager
     def left_out(self) -> Iterator[None]:
-        """What a test does itself meanwhile."""
+        """Exclude the test's own work from the count."""
         self._profile.disable()
         try:
             yield

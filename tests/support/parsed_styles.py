@@ -1,4 +1,4 @@
-"""Style sheets are parsed once in a process: Textual would parse them for each of a thousand apps."""
+"""Parses each style sheet once per process. Textual would parse it again for every app."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _parsed: Final[dict[object, list[RuleSet]]] = {}
 
 
 def _parse_once(sheet: Stylesheet, *source: Any, **options: Any) -> list[RuleSet]:
-    """The rules depend on nothing but the source and the variables of the theme."""
+    """Return cached rules, which depend only on the source and the theme's variables."""
     key = (source, tuple(options.items()), tuple(sheet._variables.items()))
     if (rules := _parsed.get(key)) is None:
         rules = _parsed[key] = _PARSE(sheet, *source, **options)

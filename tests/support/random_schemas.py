@@ -1,4 +1,4 @@
-"""Schemas of all formats with bytes that were written by them, made by chance."""
+"""Generates random schemas in every format, with payloads that match them."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
 
 
 class Made(NamedTuple):
-    """`payload`: what stands behind the schema's id."""
+    """A generated schema and its `payload`, which is the bytes after the schema ID."""
 
     kind: str
     schema: str
-    """Text, or a descriptor in base64."""
+    """The schema's text, or a descriptor in Base64."""
     payload: Callable[[random.Random], bytes]
 
 
@@ -82,7 +82,7 @@ def _record(chance: random.Random, depth: int, names: list[str]) -> Any:
 
 
 def _filled(schema: Any) -> Any:
-    """An array of what takes no bytes is not read."""
+    """Return a schema whose values take at least one byte. Arrays of zero-byte items are not decoded."""
     return "int" if schema == "null" else schema
 
 
@@ -172,7 +172,7 @@ def _value(chance: random.Random, schema: Any, known: dict[str, Any]) -> Any:
 
 
 _KINDS: Final = (1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 15, 16, 17, 18)
-"""Types of fields that hold one number, text or bytes."""
+"""The scalar field types."""
 _OTHERS: Final = (
     "google.protobuf.Timestamp", "google.protobuf.Duration", "google.protobuf.Value", "google.protobuf.StringValue",
     "google.type.Date", "confluent.type.Decimal",
@@ -182,7 +182,7 @@ _REPEATED: Final = 3
 
 
 def _protobuf(chance: random.Random) -> Made:
-    """Several messages of one file, with the same fields now and then."""
+    """Generate a file with several messages, some of which have the same fields."""
     file = descriptor_pb2.FileDescriptorProto(name="order.proto", package="shop", syntax="proto3")
     file.dependency.extend(BUILTIN_DESCRIPTORS)
     for index in range(chance.randrange(1, 4)):
@@ -269,7 +269,7 @@ def _scalar(chance: random.Random, field: Any) -> object:
 
 
 def _json(chance: random.Random, depth: int) -> str:
-    """With digits and blanks that another writer would not make."""
+    """Generate JSON with number formats and whitespace that re-serializing would not preserve."""
     match chance.randrange(8 if depth else 5):
         case 0:
             return chance.choice(

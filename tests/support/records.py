@@ -1,4 +1,4 @@
-"""One record, with whatever a test wants to be otherwise."""
+"""Builds a record with default values, which a test can override."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How much memory hangs on some objects."""
+"""Measures the memory that objects retain."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ import sys
 from types import BuiltinFunctionType, FunctionType, ModuleType
 from typing import Final
 
-_OF_THE_PROGRAM: Final = (type, ModuleType, FunctionType, BuiltinFunctionType)
+_CODE_TYPES: Final = (type, ModuleType, FunctionType, BuiltinFunctionType)
 
 
-def held_bytes(*roots: object) -> int:
-    """Of everything that can be reached from them, each object once; the program itself is left out."""
+def retained_bytes(*roots: object) -> int:
+    """Return the size of all objects reachable from the roots, except classes, modules and functions."""
     seen: set[int] = set()
     waiting, total = list(roots), 0
     while waiting:
         each = waiting.pop()
-        if id(each) in seen or isinstance(each, _OF_THE_PROGRAM):
+        if id(each) in seen or isinstance(each, _CODE_TYPES):
             continue
         seen.add(id(each))
         total += sys.getsizeof(each)

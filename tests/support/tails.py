@@ -1,4 +1,4 @@
-"""Writing with librdkafka, reading with a tail on a feed of its own, and comparing the two."""
+"""Writes records with librdkafka, reads them with a tail, and compares the two."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ CODECS: Final = ("none", "gzip", "snappy", "lz4", "zstd")
 
 
 class Sent(NamedTuple):
-    """A record as the producer was acknowledged for it."""
+    """A record that the broker acknowledged."""
 
     partition: int
     offset: int
@@ -34,8 +34,8 @@ class Sent(NamedTuple):
     headers: tuple[tuple[str, bytes | None], ...]
 
 
-class Pen:
-    """Writes with librdkafka and remembers what was acknowledged."""
+class TrackingProducer:
+    """Writes with librdkafka, and keeps the acknowledged records."""
 
     def __init__(self, servers: str, topic: str, **settings: Any) -> None:
         self.topic = topic
@@ -75,7 +75,7 @@ class Pen:
 
 
 class Watched:
-    """A tail on a feed of its own, with its newest view."""
+    """A tail on its own feed, with its latest snapshot."""
 
     def __init__(self, cluster: Sandbox, spec: TailSpec) -> None:
         self._feed = Feed(target(cluster.bootstrap_servers))
@@ -124,7 +124,7 @@ def told(view: TailSnapshot) -> str:
 
 
 def whole(topic: str, **more: Any) -> TailSpec:
-    """From the beginning to the end, everything kept."""
+    """Return a spec that reads the whole topic and keeps every record."""
     given: dict[str, Any] = {
         "start": EARLIEST,
         "follows": False,
@@ -146,7 +146,7 @@ def as_sent(record: Record) -> Sent:
 
 
 def assert_same(view: TailSnapshot, sent: Sequence[Sent]) -> None:
-    """Each once, in the order of its partition, byte for byte."""
+    """Assert that each record appears once, in partition order and byte for byte."""
     by_partition: dict[int, list[Sent]] = {}
     for record in view.window:
         by_partition.setdefault(record.partition, []).append(as_sent(record))

@@ -1,4 +1,4 @@
-"""A loop on which hours pass at once: where nothing is left to do, the clock jumps to what is next."""
+"""An event loop with a simulated clock, which jumps to the next timer whenever the loop is idle."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ T = TypeVar("T")
 
 
 class _Selector(selectors.SelectSelector):
-    """Never waits; tells how long it would have."""
+    """A selector that reports its timeout instead of waiting."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -31,7 +31,7 @@ class _Selector(selectors.SelectSelector):
 
 
 class VirtualLoop(asyncio.SelectorEventLoop):
-    """Threads are left out: their work is done where it is asked for."""
+    """A loop on simulated time. Executor jobs run inline instead of in threads."""
 
     def __init__(self) -> None:
         self._own = _Selector()
@@ -60,11 +60,11 @@ def _at_once(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
 
 
 async def _alone(work: Coroutine[Any, Any, T]) -> T:
-    """With the end of all that it leaves behind."""
+    """Run `work`, and then clean up the tasks that it leaves behind."""
     try:
         return await work
     finally:
-        await asyncio.sleep(0)  # generators that were left are closed by tasks of their own
+        await asyncio.sleep(0)  # abandoned generators are closed by separate tasks
         others = asyncio.all_tasks() - {asyncio.current_task()}
         for task in others:
             task.cancel()
@@ -73,7 +73,7 @@ async def _alone(work: Coroutine[Any, Any, T]) -> T:
 
 
 def run_virtual(work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -> T:
-    """The result of `work`, however long it would have waited."""
+    """Run `work` on simulated time and return its result."""
     loop = VirtualLoop()
     try:
         with monkeypatch.context() as patch:

@@ -1,4 +1,4 @@
-"""Asks again and again from threads of its own, and remembers what was answered when."""
+"""Polls servers from background threads, and records each response with its time."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ PERIOD_S: Final = 0.1
 
 @dataclass(frozen=True, slots=True)
 class Answer(Generic[T]):
-    """What one of those asked said."""
+    """One server's response."""
 
     at: float
-    """`time.monotonic()` when the answer was there."""
+    """The `time.monotonic()` at which the response arrived."""
     value: T
     who: str
 
 
 class Watch(Generic[T]):
-    """Ten questions a second to each of those asked; one that hangs delays none of the others."""
+    """Polls each server ten times per second. A server that hangs does not delay the others."""
 
     def __init__(self, ask: Mapping[str, Callable[[], T | None]], *, period_s: float = PERIOD_S) -> None:
-        """`ask` by a name; None is no answer."""
+        """`ask` maps names to polling functions, which return None if there is no response."""
         self._period_s = period_s
         self._answers: list[Answer[T]] = []
         self._changed = threading.Condition()
@@ -47,18 +47,18 @@ class Watch(Generic[T]):
         self.close()
 
     def close(self) -> None:
-        """No more questions; those that are open end by themselves."""
+        """Stop polling. Requests in flight finish by themselves."""
         self._is_over.set()
 
     def answers(self) -> list[Answer[T]]:
-        """All so far, oldest first."""
+        """Return all responses so far, oldest first."""
         with self._changed:
             return list(self._answers)
 
     def first(
         self, is_wanted: Callable[[T], bool], within_s: float, *, since: float | None = None
     ) -> Answer[T]:
-        """The first answer that is wanted and not older than `since` (default: now); waits for it."""
+        """Wait for the first matching response that is not older than `since` (default: now), and return it."""
         start = time.monotonic() if since is None else since
         within_s = patient(within_s)
         until = time.monotonic() + within_s

@@ -1,4 +1,4 @@
-"""An operator on a cluster made of values."""
+"""Fixtures that run changes against an in-memory cluster."""
 
 from __future__ import annotations
 

@@ -66,14 +66,14 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
-from tests.adapters.changes.in_memory_dead_letters import DLQ, LittleLetters, with_letters
-from tests.adapters.changes.in_memory_features import LittleFeatures
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_letters
+from tests.adapters.changes.in_memory_features import InMemoryFeatures
 from tests.adapters.changes.in_memory_groups import READ, with_groups
-from tests.adapters.changes.in_memory_incidents import LittleLoggers, with_offline_orders
-from tests.adapters.changes.in_memory_quorum import LittleQuorum
-from tests.adapters.changes.in_memory_quotas import LittleQuotas
-from tests.adapters.changes.in_memory_transactions import LittleTransactions
+from tests.adapters.changes.in_memory_incidents import InMemoryLoggers, with_offline_orders
+from tests.adapters.changes.in_memory_quorum import InMemoryQuorum
+from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
+from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
 from tests.adapters.changes.in_memory_users import NEW, with_users
 from tests.support.backups import FORMAT_1
 
@@ -86,19 +86,19 @@ def _nothing(admin: FakeAdmin) -> None:
 
 def _orders(admin: FakeAdmin) -> None:
     with_orders(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
 
 
 def _moving(admin: FakeAdmin) -> None:
     _orders(admin)
     admin.put("orders", ((1, 2), (2, 3)), leaders=(2, 2))
     admin.put(INTERNAL, ((1, 2),))
-    LittleCluster(admin).moving = {("orders", 0): ((3,), (1,)), (INTERNAL, 0): ((3,), (1,))}
+    InMemoryCluster(admin).moving = {("orders", 0): ((3,), (1,)), (INTERNAL, 0): ((3,), (1,))}
 
 
 def _throttled(admin: FakeAdmin) -> None:
     with_orders(admin)
-    LittleCluster(admin).brokers = {"1": {"leader.replication.throttled.rate": "1000"}}
+    InMemoryCluster(admin).brokers = {"1": {"leader.replication.throttled.rate": "1000"}}
 
 
 def _two_groups(admin: FakeAdmin) -> None:
@@ -115,11 +115,11 @@ def _offline(admin: FakeAdmin) -> None:
 
 
 def _loggers(admin: FakeAdmin) -> None:
-    LittleLoggers(admin)
+    InMemoryLoggers(admin)
 
 
 def _quotas(admin: FakeAdmin) -> None:
-    LittleQuotas(admin)
+    InMemoryQuotas(admin)
 
 
 def _letters(admin: FakeAdmin) -> None:
@@ -127,16 +127,16 @@ def _letters(admin: FakeAdmin) -> None:
 
 
 def _restorable(admin: FakeAdmin) -> None:
-    LittleCluster(admin, topics={"orders": {"retention.ms": "-1"}})
-    LittleLetters(admin).make("orders", 3)
+    InMemoryCluster(admin, topics={"orders": {"retention.ms": "-1"}})
+    InMemoryDeadLetters(admin).make("orders", 3)
 
 
 def _features(admin: FakeAdmin) -> None:
-    LittleFeatures(admin)
+    InMemoryFeatures(admin)
 
 
 def _quorum(admin: FakeAdmin) -> None:
-    LittleQuorum(admin)
+    InMemoryQuorum(admin)
 
 
 def _users(admin: FakeAdmin) -> None:
@@ -144,7 +144,7 @@ def _users(admin: FakeAdmin) -> None:
 
 
 def _transactions(admin: FakeAdmin) -> None:
-    LittleTransactions(admin)
+    InMemoryTransactions(admin)
 
 
 def _of_topics(*names: str) -> AlterConfigs:
@@ -170,7 +170,7 @@ JOURNAL = MoveJournal.create(Path(), "cluster-a", MOVES, BatchSettings(5_000_000
 
 def _balanceable(admin: FakeAdmin) -> None:
     with_orders(admin)
-    LittleCluster(admin, disk_bytes=1_000_000)
+    InMemoryCluster(admin, disk_bytes=1_000_000)
 
 
 def _unfinished_balance(admin: FakeAdmin) -> None:
@@ -181,7 +181,7 @@ def _unfinished_balance(admin: FakeAdmin) -> None:
 
 def _started_balance(admin: FakeAdmin) -> None:
     _unfinished_balance(admin)
-    LittleCluster(admin).moving = {("orders", 0): ((3,), (1,))}
+    InMemoryCluster(admin).moving = {("orders", 0): ((3,), (1,))}
     JOURNAL.set_state(("orders", 0), MoveState.RUNNING)
     JOURNAL.path.parent.mkdir(parents=True)
     JOURNAL.path.write_bytes(encode_journal(JOURNAL, encode_moves(MOVES)))

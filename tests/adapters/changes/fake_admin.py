@@ -24,7 +24,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
-from tests.adapters.changes.responding_link import AnsweringLink
+from tests.adapters.changes.responding_link import RespondingLink
 
 T = TypeVar("T")
 FIRST_ID = bytes(range(16))
@@ -95,7 +95,7 @@ class FakeAdmin:
     granted: dict[tuple[SubjectKind, str], frozenset[AclOperation]] = field(default_factory=dict)
     """Rights as a broker tells them; what is not here is not told."""
     dry_runs: list[CreateTopic] = field(default_factory=list)
-    link: AnsweringLink = field(default_factory=AnsweringLink)
+    link: RespondingLink = field(default_factory=RespondingLink)
     """Whoever takes a request of an operation."""
     on_change: Callable[[], None] | None = None
     writer_made: FakeWriter = field(default_factory=lambda: FakeWriter())

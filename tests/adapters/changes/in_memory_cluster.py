@@ -24,7 +24,7 @@ def with_orders(admin: FakeAdmin) -> None:
 
 
 @dataclass
-class LittleCluster:
+class InMemoryCluster:
     """Behind the link of a `FakeAdmin`, whose topics it changes."""
 
     admin: FakeAdmin
@@ -309,7 +309,7 @@ class LittleCluster:
 
 
 @dataclass
-class SlowCluster(LittleCluster):
+class SlowCluster(InMemoryCluster):
     """Its moves are under way until they are said to `arrive`."""
 
     kept: set[tuple[str, int]] = field(default_factory=set)

@@ -35,7 +35,7 @@ class Stored:
 
 
 @dataclass
-class LittleLetters:
+class InMemoryDeadLetters:
     """One transactional id. Transactions end without a marker, so an answer ends with the first aborted batch."""
 
     admin: FakeAdmin
@@ -224,10 +224,10 @@ class LittleLetters:
         return {"error_code": code}
 
 
-def with_letters(admin: FakeAdmin, count: int = 3) -> LittleLetters:
+def with_letters(admin: FakeAdmin, count: int = 3) -> InMemoryDeadLetters:
     """`orders`, which the group `billing` reads, and so many dead letters of it."""
     with_groups(admin)
-    little = LittleLetters(admin)
+    little = InMemoryDeadLetters(admin)
     little.make("orders", 2)
     little.make(DLQ)
     for number in range(count):

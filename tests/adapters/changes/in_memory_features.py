@@ -13,7 +13,7 @@ from tests.adapters.upgrades.builders import api_ranges
 
 
 @dataclass
-class LittleFeatures:
+class InMemoryFeatures:
     admin: FakeAdmin
     finalized: dict[str, int] = field(default_factory=lambda: {"metadata.version": 25})
     is_migrating: bool = False

@@ -12,21 +12,21 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 Offsets = dict[tuple[str, int], int]
 READ = AclEntry("User:alice", "Topic", "orders", "literal", "Read", "Allow")
 
 
-def with_groups(admin: FakeAdmin) -> LittleGroups:
+def with_groups(admin: FakeAdmin) -> InMemoryGroups:
     """Group `billing` has read three and four records of the two partitions of `orders`, and has no members."""
     with_orders(admin)
-    LittleCluster(admin)
-    return LittleGroups(admin)
+    InMemoryCluster(admin)
+    return InMemoryGroups(admin)
 
 
 @dataclass
-class LittleGroups:
+class InMemoryGroups:
     """Behind the link of a `FakeAdmin`."""
 
     admin: FakeAdmin

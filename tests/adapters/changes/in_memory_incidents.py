@@ -8,12 +8,12 @@ from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 
 DOWN = 9
 
 
-def with_offline_orders(admin: FakeAdmin) -> LittleCluster:
+def with_offline_orders(admin: FakeAdmin) -> InMemoryCluster:
     """Take partition 0 offline. Its only in-sync replica is on a broker that is down."""
     for name in ("orders", "__transaction_state"):
         admin.put(name, ((DOWN, 2, 1), (2, 3)), leaderless=(0,))
@@ -21,11 +21,11 @@ def with_offline_orders(admin: FakeAdmin) -> LittleCluster:
         admin.topics[name] = replace(
             topic, partitions=(replace(topic.partitions[0], isr=(DOWN,)), topic.partitions[1])
         )
-    return LittleCluster(admin)
+    return InMemoryCluster(admin)
 
 
 @dataclass
-class LittleLoggers:
+class InMemoryLoggers:
     """The loggers of a broker. A level of None is inherited."""
 
     admin: FakeAdmin

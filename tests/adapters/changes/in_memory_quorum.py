@@ -20,7 +20,7 @@ def _address(node: int) -> dict[str, Any]:
 
 
 @dataclass
-class LittleQuorum:
+class InMemoryQuorum:
     admin: FakeAdmin
     voters: set[int] = field(default_factory=lambda: {101, 102, 103})
     controllers: set[int] = field(default_factory=lambda: {101, 102, 103, 104})

@@ -15,7 +15,7 @@ ALICE: Entity = (("user", "alice"),)
 
 
 @dataclass
-class LittleQuotas:
+class InMemoryQuotas:
     """Behind the link of a `FakeAdmin`."""
 
     admin: FakeAdmin

@@ -28,7 +28,7 @@ class CoordinatorState:
 
 
 @dataclass
-class LittleTransactions:
+class InMemoryTransactions:
     """Producer 7 hangs on orders-0 and __consumer_offsets-0. Producer 8 (`payer`) is live on orders-1."""
 
     admin: FakeAdmin

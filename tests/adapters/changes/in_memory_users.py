@@ -19,12 +19,12 @@ Credentials = dict[str, tuple[int, str]]
 """Iterations and password, by mechanism."""
 
 
-def with_users(admin: FakeAdmin) -> LittleUsers:
-    return LittleUsers(admin)
+def with_users(admin: FakeAdmin) -> InMemoryUsers:
+    return InMemoryUsers(admin)
 
 
 @dataclass
-class LittleUsers:
+class InMemoryUsers:
     """Behind the link of a `FakeAdmin`."""
 
     admin: FakeAdmin

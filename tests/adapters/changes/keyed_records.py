@@ -8,7 +8,7 @@ from aiokafka.partitioner import murmur2
 
 from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import LittleLetters
+from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 
 KEYS = [b"k%d" % number for number in range(30)]
 
@@ -24,7 +24,7 @@ def fill(
     keys: int = 30,
     topic: str = "users",
 ) -> None:
-    logs = LittleLetters(admin)
+    logs = InMemoryDeadLetters(admin)
     logs.make(topic, 6)
     for key in KEYS[:keys]:
         logs.put((topic, place(key) % 6), key, b"v")

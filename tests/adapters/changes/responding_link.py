@@ -24,7 +24,7 @@ NO_SUCH_PRODUCER = 2**63 - 1
 Answering = Callable[[Any], Mapping[str, Any]]
 
 
-class AnsweringLink:
+class RespondingLink:
     """Knows the requests that it has an answer for, at all versions; keeps what was sent, as kio reads it."""
 
     def __init__(self, answers: Mapping[ApiKey, Answering] | None = None) -> None:

@@ -13,16 +13,16 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_features import LittleFeatures
+from tests.adapters.changes.in_memory_features import InMemoryFeatures
 
 
 @pytest.fixture
-def cluster() -> LittleFeatures:
-    return LittleFeatures(FakeAdmin())
+def cluster() -> InMemoryFeatures:
+    return InMemoryFeatures(FakeAdmin())
 
 
 @pytest.fixture
-def executor(cluster: LittleFeatures, tmp_path: Path) -> ChangeExecutor:
+def executor(cluster: InMemoryFeatures, tmp_path: Path) -> ChangeExecutor:
     return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
 
 
@@ -30,7 +30,7 @@ def executor(cluster: LittleFeatures, tmp_path: Path) -> ChangeExecutor:
     ("release", "undo"), [("4.2", "This can be undone"), ("4.3", "This cannot be undone")]
 )
 async def test_planning_only_validates(
-    cluster: LittleFeatures, executor: ChangeExecutor, release: str, undo: str
+    cluster: InMemoryFeatures, executor: ChangeExecutor, release: str, undo: str
 ) -> None:
     assert (await executor.plan(FinalizeUpgrade(release))).undo.startswith(undo)
     assert [sent.validate_only for api, sent in cluster.admin.link.sent if api is ApiKey.UPDATE_FEATURES] == [
@@ -39,7 +39,7 @@ async def test_planning_only_validates(
 
 
 async def test_a_blocker_that_appears_after_planning_stops_it(
-    cluster: LittleFeatures, executor: ChangeExecutor
+    cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
     cluster.fenced.add(9)
@@ -49,7 +49,7 @@ async def test_a_blocker_that_appears_after_planning_stops_it(
 
 
 async def test_a_broker_that_disappears_after_planning_stops_it(
-    cluster: LittleFeatures, executor: ChangeExecutor
+    cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
     cluster.admin.brokers = tuple(broker for broker in cluster.admin.brokers if broker != 2)
@@ -59,7 +59,7 @@ async def test_a_broker_that_disappears_after_planning_stops_it(
 
 
 async def test_a_running_migration_is_neither_finalized_nor_reversible(
-    cluster: LittleFeatures, executor: ChangeExecutor
+    cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.is_migrating, cluster.finalized = True, {"metadata.version": 21}
     plan = await executor.plan(FinalizeUpgrade("3.9"))
@@ -68,7 +68,7 @@ async def test_a_running_migration_is_neither_finalized_nor_reversible(
 
 
 async def test_a_node_of_an_unknown_release_is_refused(
-    cluster: LittleFeatures, executor: ChangeExecutor
+    cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.other_apis[ApiKey.FETCH] = VersionRange(0, 99)
     plan = await executor.plan(FinalizeUpgrade("4.4"))
@@ -76,7 +76,7 @@ async def test_a_node_of_an_unknown_release_is_refused(
 
 
 async def test_a_plan_that_was_never_validated_stays_refused(
-    cluster: LittleFeatures, executor: ChangeExecutor
+    cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.admin.dead.add(2)
     plan = await executor.plan(FinalizeUpgrade("4.4"))
@@ -87,7 +87,7 @@ async def test_a_plan_that_was_never_validated_stays_refused(
 
 
 async def test_the_controllers_objection_is_passed_on(
-    cluster: LittleFeatures, executor: ChangeExecutor
+    cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.errors[ApiKey.UPDATE_FEATURES] = (95, "Controller 7 only supports versions 1-21")
     with pytest.raises(RequestError, match="Controller 7 only supports"):

@@ -10,7 +10,7 @@ from ktui.adapters.changes.mistaken_timestamps import looks_like_timestamp
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage, stage
 
 __all__ = ["stage"]
@@ -61,7 +61,7 @@ async def test_a_time_is_refused_where_an_offset_is_expected(
 async def test_a_change_is_refused_when_a_lookup_by_time_is_inconclusive(
     stage: Stage, change: Change
 ) -> None:
-    LittleCluster(stage.admin, has_times=False)
+    InMemoryCluster(stage.admin, has_times=False)
     with pytest.raises(RequestError, match=r"was not changed: .* orders-0: .*Specify an offset") as caught:
         await stage.plan(change)
     assert caught.value.code == ErrorCode.INVALID_TIMESTAMP

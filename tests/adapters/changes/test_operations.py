@@ -43,7 +43,7 @@ from ktui.adapters.common.errors import (
 from tests.adapters.changes.audit_lines import audit_lines, phases
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.tui.builders import topic
 
 DAY_MS = 86_400_000
@@ -68,8 +68,8 @@ class Stage:
     paths: ChangePaths
 
     @property
-    def little(self) -> LittleCluster:
-        return LittleCluster(self.admin)
+    def little(self) -> InMemoryCluster:
+        return InMemoryCluster(self.admin)
 
     async def run(self, change: Change) -> ChangeOutcome:
         plan = await self.operator.plan(change)
@@ -132,7 +132,7 @@ async def test_refused_with_the_clusters_own_words(
 ) -> None:
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
-    little = LittleCluster(stage.admin, errors={REQUESTS[name]: (code, words)})
+    little = InMemoryCluster(stage.admin, errors={REQUESTS[name]: (code, words)})
     little.moving = {("orders", 0): ((3,), (1,))} if name == "cancel-reassignment" else {}
     with pytest.raises(RequestError) as caught:
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
@@ -152,7 +152,7 @@ async def test_refused_with_the_clusters_own_words(
 )
 async def test_what_kafka_takes_by_name_spares_a_topic_made_anew(stage: Stage, change: Change) -> None:
     with_orders(stage.admin)
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(change)
     stage.admin.put("orders", ((1, 2), (2, 3)), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
@@ -164,7 +164,7 @@ async def test_what_kafka_takes_by_name_spares_a_topic_made_anew(stage: Stage, c
 async def test_a_topic_is_empty_only_where_no_offset_is_held(stage: Stage, first: int, offsets: int) -> None:
     """No leader tells a newest record here, as where all are in tiered storage."""
     with_orders(stage.admin)
-    LittleCluster(stage.admin, first=first, has_times=False)
+    InMemoryCluster(stage.admin, first=first, has_times=False)
     stage.admin.configs["orders"] = {"remote.storage.enable": "true"}
     plan = await stage.operator.plan(DeleteTopic("orders"))
     assert plan.impact is not None
@@ -181,7 +181,7 @@ async def test_a_topic_is_empty_only_where_no_offset_is_held(stage: Stage, first
 
 async def test_a_topic_with_a_partition_that_cannot_be_asked_is_not_called_empty(stage: Stage) -> None:
     stage.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
-    LittleCluster(stage.admin, first=10)
+    InMemoryCluster(stage.admin, first=10)
     plan = await stage.operator.plan(DeleteTopic("orders"))
     assert plan.impact is not None
     assert (plan.impact.offsets, plan.impact.is_empty) == (None, False)
@@ -208,7 +208,7 @@ async def test_a_bulk_deletion_names_the_topics_that_may_still_be_written(
         return None if age_s is None else int((time.time() - age_s) * 1000)
 
     with_orders(stage.admin)
-    LittleCluster(stage.admin, first=first)
+    InMemoryCluster(stage.admin, first=first)
     monkeypatch.setattr(delete_topic, "fetch_last_write", last_write)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert [text for text in plan.warnings if "writ" in text] == ([f"orders: {warning}"] if warning else [])
@@ -243,7 +243,7 @@ async def test_what_deletes_the_records_of_all_topics_is_warned_of(
 
 
 async def test_a_broker_that_is_not_up_may_still_live(stage: Stage) -> None:
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     stage.operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("held", 4, brokers=(9,))]))
     plan = await stage.operator.plan(UnregisterBroker(9))
     assert plan.warnings == (
@@ -255,7 +255,7 @@ async def test_a_broker_that_is_not_up_may_still_live(stage: Stage) -> None:
 
 
 async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) -> None:
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "hunter2"}))
     shown = " ".join((plan.request, plan.undo, plan.command, str(plan.kafka_command), *plan.facts))
     assert "***" in shown
@@ -285,7 +285,7 @@ async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) ->
 )
 async def test_what_cannot_be_is_refused_before_anything(stage: Stage, change: Change, part: str) -> None:
     with_orders(stage.admin)
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     with pytest.raises(RequestError, match=part):
         await stage.operator.plan(change)
     assert stage.admin.link.changes == []
@@ -315,7 +315,7 @@ def test_values_that_cannot_be_used(change: Change) -> None:
 
 async def test_records_up_to_a_time(stage: Stage) -> None:
     with_orders(stage.admin)
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4))
     assert plan.change.before == {0: 4, 1: 4}  # type: ignore[attr-defined]
     everything = await stage.operator.plan(DeleteRecords("orders", time_ms=99))
@@ -325,7 +325,7 @@ async def test_records_up_to_a_time(stage: Stage) -> None:
 
 async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
     with_orders(stage.admin)
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=tomorrow))
     assert plan.warnings[0].endswith(" UTC will be deleted. That time is in the future.")
@@ -333,7 +333,7 @@ async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
 
 async def test_the_time_up_to_which_records_go_is_named_with_its_zone(stage: Stage) -> None:
     with_orders(stage.admin)
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4, zone=timezone(timedelta(hours=-5))))
     assert plan.warnings[0] == "Records written before 1969-12-31 19:00:00.004 UTC-05:00 will be deleted."
     assert " --before 1970-01-01T00:00:00.004Z " in plan.command
@@ -349,7 +349,7 @@ async def test_records_are_deleted_unless_a_topic_is_compacted_only(
     stage: Stage, policy: str, is_taken: bool
 ) -> None:
     with_orders(stage.admin)
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     stage.admin.configs["orders"] = {"cleanup.policy": policy}
     if is_taken:
         assert (await stage.operator.plan(DeleteRecords("orders", 5))).facts
@@ -360,7 +360,7 @@ async def test_records_are_deleted_unless_a_topic_is_compacted_only(
 
 async def test_a_throttle_is_put_on_before_and_taken_off_after(stage: Stage) -> None:
     with_orders(stage.admin)
-    little = LittleCluster(stage.admin)
+    little = InMemoryCluster(stage.admin)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
     assert outcome.is_done
     order = [api for api, _ in stage.admin.link.changes]
@@ -372,7 +372,7 @@ async def test_a_throttle_is_put_on_before_and_taken_off_after(stage: Stage) -> 
 
 async def test_a_refused_move_leaves_no_throttle_behind(stage: Stage) -> None:
     with_orders(stage.admin)
-    little = LittleCluster(stage.admin, errors={ApiKey.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
+    little = InMemoryCluster(stage.admin, errors={ApiKey.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
     with pytest.raises(RequestError):
         await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
     assert not any(little.brokers.values())
@@ -380,7 +380,7 @@ async def test_a_refused_move_leaves_no_throttle_behind(stage: Stage) -> None:
 
 async def test_a_move_that_is_not_waited_for_is_only_started(stage: Stage) -> None:
     with_orders(stage.admin)
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000, waits=False))
     assert outcome.state is OutcomeState.STARTED
     assert "--clear-throttle" in outcome.notes[-1]
@@ -407,7 +407,7 @@ async def test_the_definition_of_a_topic_that_may_be_deleted_is_kept_where_anoth
 
 async def test_a_private_key_is_written_nowhere(stage: Stage) -> None:
     """Brokers take it with the prefix of a listener only, and do not list it before it is set."""
-    LittleCluster(stage.admin)
+    InMemoryCluster(stage.admin)
     change = AlterConfig(ConfigOwner.broker(1), {"listener.name.internal.ssl.keystore.key": "MIIEvQ"})
     outcome = await stage.run(change)
     assert "MIIEvQ" not in f"{outcome} {stage.paths.audit.read_text()}"
@@ -417,7 +417,7 @@ async def test_a_private_key_is_written_nowhere(stage: Stage) -> None:
 async def test_a_throttle_that_brokers_call_read_only_is_changed_all_the_same(
     stage: Stage, before: dict[str, str]
 ) -> None:
-    little = LittleCluster(stage.admin, brokers={"1": before}, read_only={LEADER_RATE, "node.id"})
+    little = InMemoryCluster(stage.admin, brokers={"1": before}, read_only={LEADER_RATE, "node.id"})
     broker = ConfigOwner.broker(1)
     assert (await stage.run(AlterConfig(broker, {LEADER_RATE: "2000000"}))).is_done
     assert little.brokers["1"] == {LEADER_RATE: "2000000"}

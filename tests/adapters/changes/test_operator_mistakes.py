@@ -22,7 +22,7 @@ from ktui.adapters.common.errors import (
 )
 from tests.adapters.changes.audit_lines import Make, phases
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 
 async def test_connection_lost_and_the_topic_is_there(admin: FakeAdmin, operator_of: Make) -> None:
@@ -164,7 +164,7 @@ async def test_what_was_never_sent_is_said_not_to_be_done(
 ) -> None:
     """Everybody has gone between plan and request; the reason alone would leave it open."""
     with_orders(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     operator = operator_of()
     plan = await operator.plan(change)
 

@@ -14,7 +14,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.support.virtual_time import run_virtual
 
 
@@ -50,7 +50,7 @@ def test_the_reads_of_a_plan_follow_the_timeout(
 ) -> None:
     admin = FakeAdmin()
     admin.put("orders", ((1, 2),))
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     monkeypatch.setattr(admin, "bytes_on_disk", lambda _: asyncio.sleep(30, 4096))
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     executor = ChangeExecutor(admin, ConnectionConfig(timeout_s=timeout_s), paths=paths)

@@ -21,19 +21,19 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError, UnknownOutcomeError
 from ktui.adapters.parsing.fields import FieldTimeContext
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_quorum import LOG_END, OTHER_DISK, LittleQuorum
+from tests.adapters.changes.in_memory_quorum import LOG_END, OTHER_DISK, InMemoryQuorum
 from tests.support.broker_faults import OLD_DISK
 
 DOWN_MS = 60_000
 
 
 @pytest.fixture
-def cluster() -> LittleQuorum:
-    return LittleQuorum(FakeAdmin())
+def cluster() -> InMemoryQuorum:
+    return InMemoryQuorum(FakeAdmin())
 
 
 @pytest.fixture
-def executor(cluster: LittleQuorum, tmp_path: Path) -> ChangeExecutor:
+def executor(cluster: InMemoryQuorum, tmp_path: Path) -> ChangeExecutor:
     paths = ChangePaths(tmp_path / "audit", tmp_path)
     return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
 
@@ -50,7 +50,7 @@ def executor(cluster: LittleQuorum, tmp_path: Path) -> ChangeExecutor:
     ],
 )
 async def test_the_plan_counts_only_live_voters_in_the_tolerated_failures(
-    cluster: LittleQuorum, executor: ChangeExecutor, change: Change, down: tuple[int, ...], tolerated: str
+    cluster: InMemoryQuorum, executor: ChangeExecutor, change: Change, down: tuple[int, ...], tolerated: str
 ) -> None:
     cluster.silent_ms = dict.fromkeys(down, DOWN_MS)
 
@@ -61,7 +61,7 @@ async def test_the_plan_counts_only_live_voters_in_the_tolerated_failures(
 
 
 async def test_a_removal_is_refused_if_another_voter_fails_after_planning(
-    cluster: LittleQuorum, executor: ChangeExecutor
+    cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(RemoveVoter(102))
     cluster.silent_ms[103] = DOWN_MS
@@ -72,7 +72,7 @@ async def test_a_removal_is_refused_if_another_voter_fails_after_planning(
 
 
 async def test_a_change_is_refused_if_the_voters_change_after_planning(
-    cluster: LittleQuorum, executor: ChangeExecutor
+    cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(RemoveVoter(102))
     cluster.voters.remove(103)
@@ -82,7 +82,7 @@ async def test_a_change_is_refused_if_the_voters_change_after_planning(
 
 
 async def test_the_only_voter_and_a_lagging_observer_are_refused(
-    cluster: LittleQuorum, executor: ChangeExecutor
+    cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.voters, cluster.silent_ms = {101}, {104: DOWN_MS}
 
@@ -92,7 +92,7 @@ async def test_the_only_voter_and_a_lagging_observer_are_refused(
 
 
 async def test_a_removal_warns_about_the_leader_and_about_brokers_that_know_no_other_voter(
-    cluster: LittleQuorum, executor: ChangeExecutor
+    cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.bootstrap_servers = "c101:9093"
 
@@ -103,7 +103,7 @@ async def test_a_removal_warns_about_the_leader_and_about_brokers_that_know_no_o
 
 
 async def test_a_removal_warns_about_brokers_whose_only_other_voter_is_down(
-    cluster: LittleQuorum, executor: ChangeExecutor
+    cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.voters, cluster.silent_ms = {101, 102, 103, 104}, {102: DOWN_MS}
     cluster.bootstrap_servers = "c101:9093,c102:9093"
@@ -117,7 +117,7 @@ async def test_a_removal_warns_about_brokers_whose_only_other_voter_is_down(
     ids=["new disk", "previous disk", "two processes"],
 )
 async def test_only_a_replaced_voter_is_to_be_removed_for_another_disk(
-    cluster: LittleQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
+    cluster: InMemoryQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
 ) -> None:
     cluster.silent_ms, cluster.other_disks = {103: voter_ms}, {103: observer_ms}
 
@@ -131,7 +131,7 @@ async def test_only_a_replaced_voter_is_to_be_removed_for_another_disk(
 @pytest.mark.parametrize("is_committed", [False, True])
 @pytest.mark.parametrize("code", [ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER])
 async def test_an_unacknowledged_change_is_done_only_once_the_new_voters_are_committed(
-    cluster: LittleQuorum, executor: ChangeExecutor, code: ErrorCode, *, is_committed: bool
+    cluster: InMemoryQuorum, executor: ChangeExecutor, code: ErrorCode, *, is_committed: bool
 ) -> None:
     def append_and_fail(_: object) -> dict[str, object]:
         cluster.voters.remove(103)
@@ -149,7 +149,7 @@ async def test_an_unacknowledged_change_is_done_only_once_the_new_voters_are_com
 
 
 async def test_an_addition_sends_the_registered_listener_and_the_observers_directory_id(
-    cluster: LittleQuorum, executor: ChangeExecutor
+    cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     await executor.apply(await executor.plan(AddVoter(104)), typed="yes")
 
@@ -184,7 +184,7 @@ async def test_adding_a_voter_again_changes_nothing(executor: ChangeExecutor) ->
 
 @pytest.mark.parametrize("change", [AddVoter(104), RemoveVoter(103)])
 async def test_a_static_quorum_is_explained(
-    cluster: LittleQuorum, executor: ChangeExecutor, change: Change
+    cluster: InMemoryQuorum, executor: ChangeExecutor, change: Change
 ) -> None:
     cluster.is_static = True
 

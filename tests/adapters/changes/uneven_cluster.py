@@ -11,12 +11,12 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from tests.adapters.changes.audit_lines import audit_lines
-from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, ReassigningCluster
 from tests.tui import builders
 
 
 @dataclass
-class UnevenCluster(MovingCluster):
+class UnevenCluster(ReassigningCluster):
     """Brokers 1 to 3 each hold four replicas of `SIZE` bytes, which fill half of their disks."""
 
     capacity: int = 8 * SIZE

@@ -26,7 +26,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import LittleLetters
+from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.support.virtual_time import run_virtual
 
 T = TypeVar("T")
@@ -38,7 +38,7 @@ class Cluster:
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         self.patch = patch
         self.admin = FakeAdmin()
-        self.logs = LittleLetters(self.admin)
+        self.logs = InMemoryDeadLetters(self.admin)
         self.admin.put("t", ((1,), (2,)))
 
     def writer(self, **options: Any) -> BufferedWriter:

@@ -23,7 +23,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import LittleLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters, with_letters
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -70,7 +70,7 @@ class FakeConnection:
 async def test_record_writer_writes_over_the_callers_connections_with_metadata_7_or_later(
     module: str,
 ) -> None:
-    logs, opened = LittleLetters(FakeAdmin()), list[FakeConnection]()
+    logs, opened = InMemoryDeadLetters(FakeAdmin()), list[FakeConnection]()
     answers = logs.admin.link.answers
     cluster = FakeCluster(
         handlers={

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector, ConnectorTask
 from ktui.adapters.timeline.connector_changes import ConnectorChangeDetector
-from tests.adapters.changes.responding_link import AnsweringLink
+from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 
@@ -23,9 +23,9 @@ FOUND = (
 
 class Pool(KnownBrokers):
     def __init__(self) -> None:
-        self.broker = AnsweringLink(connect_group("one:8083", "two:8083"))
+        self.broker = RespondingLink(connect_group("one:8083", "two:8083"))
 
-    def link(self, *_: object, **__: object) -> AnsweringLink:
+    def link(self, *_: object, **__: object) -> RespondingLink:
         return self.broker
 
     @property

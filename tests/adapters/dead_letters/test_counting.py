@@ -12,22 +12,22 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters import causes as module
 from ktui.adapters.dead_letters.causes import CauseCounter, CauseReport, detect_dead_letter_writer
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, LittleLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, InMemoryDeadLetters, with_letters
 from tests.support.clusters.log_cluster import ZSTD, LogCluster
 
 NOWHERE = Path("/nonexistent")
 
 
 @pytest.fixture
-def little() -> LittleLetters:
+def little() -> InMemoryDeadLetters:
     return with_letters(FakeAdmin(), 5)
 
 
-async def step(counter: CauseCounter, little: LittleLetters, within_s: float = 60) -> CauseReport:
+async def step(counter: CauseCounter, little: InMemoryDeadLetters, within_s: float = 60) -> CauseReport:
     return await counter.step(little.admin, NOWHERE, "a", within_s=within_s)
 
 
-async def test_the_most_frequent_first_with_first_and_last(little: LittleLetters) -> None:
+async def test_the_most_frequent_first_with_first_and_last(little: InMemoryDeadLetters) -> None:
     little.fail(5, "too late")
     little.put((DLQ, 0), b"k", b"no headers")
     little.fail(7, "too late", [("ktui-sent-back", b"1")])
@@ -42,7 +42,7 @@ async def test_the_most_frequent_first_with_first_and_last(little: LittleLetters
     assert found.is_complete
 
 
-async def test_steps_count_each_letter_once_and_read_only_what_is_new(little: LittleLetters) -> None:
+async def test_steps_count_each_letter_once_and_read_only_what_is_new(little: InMemoryDeadLetters) -> None:
     counter = CauseCounter(DLQ)
     unread = [(await step(counter, little, -1)).unread for _ in range(5)]
     assert unread == [4, 3, 2, 1, 0]
@@ -53,21 +53,23 @@ async def test_steps_count_each_letter_once_and_read_only_what_is_new(little: Li
     assert [read.topics[0].partitions[0].fetch_offset for read in fetches] == [5]
 
 
-async def test_a_topic_made_anew_is_counted_anew(little: LittleLetters) -> None:
+async def test_a_topic_made_anew_is_counted_anew(little: InMemoryDeadLetters) -> None:
     counter = CauseCounter(DLQ)
     await step(counter, little)
     little.admin.put(DLQ, ((1,),), topic_id=b"another one.....")
     assert (await step(counter, little)).records == 5
 
 
-async def test_a_partition_without_a_leader_is_not_taken_for_empty(little: LittleLetters) -> None:
+async def test_a_partition_without_a_leader_is_not_taken_for_empty(little: InMemoryDeadLetters) -> None:
     little.admin.put(DLQ, ((1,), (2,)), topic_id=little.admin.topics[DLQ].id, leaderless=(1,))
     found = await step(CauseCounter(DLQ), little)
     assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
     assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader.",)
 
 
-async def test_an_open_transaction_makes_the_count_incomplete_until_it_ends(little: LittleLetters) -> None:
+async def test_an_open_transaction_makes_the_count_incomplete_until_it_ends(
+    little: InMemoryDeadLetters,
+) -> None:
     stored, counter = little.logs[DLQ, 0][0], CauseCounter(DLQ)
     stored.state = "open"
     found = await step(counter, little)
@@ -93,7 +95,7 @@ async def test_memory_does_not_grow_with_the_compressed_batches_of_all_partition
     assert peak < 56 << 20
 
 
-async def test_a_damaged_batch_is_told_also_in_later_steps(little: LittleLetters) -> None:
+async def test_a_damaged_batch_is_told_also_in_later_steps(little: InMemoryDeadLetters) -> None:
     stored, counter = little.logs[DLQ, 0][1], CauseCounter(DLQ)
     stored.data = stored.data[:-1] + b"?"
     for _ in range(2):
@@ -102,7 +104,7 @@ async def test_a_damaged_batch_is_told_also_in_later_steps(little: LittleLetters
         assert "offset 1 is corrupt" in found.faults[0]
 
 
-async def test_limits_are_told(little: LittleLetters, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_limits_are_told(little: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)
     monkeypatch.setattr(module, "MAX_CAUSES", 1)
     for number in (5, 6):
@@ -113,7 +115,7 @@ async def test_limits_are_told(little: LittleLetters, monkeypatch: pytest.Monkey
     )
 
 
-async def test_the_newest_records_say_whether_a_topic_holds_dead_letters(little: LittleLetters) -> None:
+async def test_the_newest_records_say_whether_a_topic_holds_dead_letters(little: InMemoryDeadLetters) -> None:
     little.put(("orders", 0), b"k", b"v", [("traceparent", b"1")])
     assert await detect_dead_letter_writer(little.admin, DLQ) == "Kafka Connect"
     assert await detect_dead_letter_writer(little.admin, "orders") is None

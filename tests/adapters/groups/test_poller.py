@@ -16,7 +16,7 @@ from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
-from tests.adapters.changes.responding_link import AnsweringLink
+from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups import coordinators
@@ -269,7 +269,7 @@ async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lack
     members = [{"member_id": "m", "client_id": "app", "assignment": tasks, "target_assignment": tasks}]
     topology = {"epoch": 1, "subtopologies": [{"subtopology_id": "0", "source_topics": [TOPIC, "unseen"]}]}
     group = {"group_id": "g", "group_state": "Stable", "members": members, "topology": topology}
-    link = AnsweringLink({
+    link = RespondingLink({
         ApiKey.STREAMS_GROUP_DESCRIBE: lambda _: {"groups": [group]},
         ApiKey.OFFSET_FETCH: lambda _: {"groups": [{"group_id": "g", "topics": []}]},
     })  # fmt: skip

@@ -14,13 +14,13 @@ from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.store import GroupStore
-from tests.adapters.changes.responding_link import AnsweringLink
+from tests.adapters.changes.responding_link import RespondingLink
 
 HIDDEN = 29
 NONE: frozenset[str] = frozenset()
 
 
-class Coordinator(AnsweringLink):
+class Coordinator(RespondingLink):
     """Of one group that has committed 5 on each of its topics; some may not be described."""
 
     def __init__(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.clusters.faults import FaultyCluster
-from tests.support.retained_memory import held_bytes
+from tests.support.retained_memory import retained_bytes
 
 LIMIT_BYTES = 50_000
 UNTIL_FULL = 40
@@ -16,9 +16,12 @@ def test_what_is_remembered_ends_at_its_limits() -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=LIMIT_BYTES)
     for number in range(UNTIL_FULL):
         cluster.fault(number)
-    full, stories = held_bytes(cluster.scripted.reducer, cluster.rates), len(cluster.picture.timeline.stories)
+    full, stories = (
+        retained_bytes(cluster.scripted.reducer, cluster.rates),
+        len(cluster.picture.timeline.stories),
+    )
     for number in range(UNTIL_FULL):
         cluster.fault(number)
-    assert held_bytes(cluster.scripted.reducer, cluster.rates) < 1.05 * full
+    assert retained_bytes(cluster.scripted.reducer, cluster.rates) < 1.05 * full
     assert len(cluster.picture.timeline.stories) <= stories
     assert cluster.picture.timeline.dropped, "the limit was reached"

@@ -20,7 +20,7 @@ _RANGES = {ApiKey.METADATA: 12, ApiKey.DESCRIBE_LOG_DIRS: 4, ApiKey.DESCRIBE_QUO
 
 
 @dataclass
-class LivingBrokers(KnownBrokers):
+class FakeBrokers(KnownBrokers):
     """Takes the place of a pool."""
 
     topics: dict[int, Sequence[T]]
@@ -85,7 +85,7 @@ class LivingBrokers(KnownBrokers):
 
 @dataclass
 class _Link:
-    brokers: LivingBrokers
+    brokers: FakeBrokers
     node: int | None
 
     async def versions(self) -> Mapping[int, VersionRange]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.restarts.stop_check import StopCheck
 from tests.adapters.client.requests.metadata.responses import topic
-from tests.adapters.restarts.fake_brokers import LivingBrokers
+from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import kraft
 from tests.tui.builders import topic as known_topic
 
@@ -16,6 +16,6 @@ def snapshot() -> ClusterSnapshot:
     return kraft([known_topic("orders", 2, id=WELL[0].id.bytes if WELL[0].id else None)])
 
 
-def check(brokers: LivingBrokers, *nodes: int, known: ClusterSnapshot | None = None) -> StopCheck:
+def check(brokers: FakeBrokers, *nodes: int, known: ClusterSnapshot | None = None) -> StopCheck:
     held = snapshot() if known is None else known
     return StopCheck(brokers.pool, lambda: held, nodes or None, timeout_s=5)

@@ -4,14 +4,14 @@ import pytest
 
 from ktui.adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
 from ktui.adapters.restarts.judge import assess_stop
-from tests.adapters.restarts.fake_brokers import LivingBrokers
+from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import kraft, partition, topic
 
 LACKING = kraft([topic("orders", [partition(0, (1, 2, 3)), partition(1, (1, 2, 3), (1, 2))])])
 
 
 async def test_what_a_copy_lacks_is_the_difference_to_its_leader() -> None:
-    brokers = LivingBrokers(
+    brokers = FakeBrokers(
         dict.fromkeys((1, 2, 3), ()),
         bytes={1: {"orders": {0: 70, 1: 1000}}, 3: {"orders": {0: 10, 1: 300}}},
     )
@@ -20,7 +20,7 @@ async def test_what_a_copy_lacks_is_the_difference_to_its_leader() -> None:
 
 
 async def test_a_broker_that_does_not_tell_is_left_out() -> None:
-    brokers = LivingBrokers({1: ()}, bytes={1: {"orders": {1: 1000}}})
+    brokers = FakeBrokers({1: ()}, bytes={1: {"orders": {1: 1000}}})
     gaps = await measure_replica_gaps(brokers.pool, LACKING, assess_stop(LACKING), 5)
     assert (gaps.bytes, gaps.untold) == ({}, {("orders", 1, 3)})
 

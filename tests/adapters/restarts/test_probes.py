@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResp
 from ktui.adapters.restarts import probes, stop_check
 from ktui.adapters.restarts.model import StopVerdict
 from ktui.adapters.restarts.stop_check import StopCheck
-from tests.adapters.restarts.fake_brokers import LivingBrokers
+from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
 from tests.tui.builders import zookeeper
 
@@ -62,8 +62,8 @@ def configs(monkeypatch: pytest.MonkeyPatch) -> Configs:
 
 
 @pytest.fixture
-def brokers() -> LivingBrokers:
-    return LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+def brokers() -> FakeBrokers:
+    return FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
 
 
 def on_zookeeper() -> ClusterSnapshot:
@@ -76,7 +76,7 @@ async def verdict_of(checking: StopCheck) -> StopVerdict:
 
 @pytest.mark.parametrize(("error", "is_permanent"), [(NoResponseError("timed out"), False), (DENIED, True)])
 async def test_every_live_broker_must_list_its_replicas(
-    brokers: LivingBrokers, error: AdapterError, is_permanent: bool
+    brokers: FakeBrokers, error: AdapterError, is_permanent: bool
 ) -> None:
     brokers.errors[3, ApiKey.DESCRIBE_LOG_DIRS] = error
     found = await verdict_of(check(brokers, 1))
@@ -89,7 +89,7 @@ async def test_every_live_broker_must_list_its_replicas(
 
 
 async def test_a_topic_that_only_a_log_directory_names_blocks_the_stop(
-    brokers: LivingBrokers, monkeypatch: pytest.MonkeyPatch
+    brokers: FakeBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def all_hidden(_: object, names: Sequence[str]) -> MissingNames:
         return MissingNames(hidden=list(names))
@@ -101,7 +101,7 @@ async def test_a_topic_that_only_a_log_directory_names_blocks_the_stop(
 
 
 async def test_listings_are_reused_until_they_expire(
-    brokers: LivingBrokers, monkeypatch: pytest.MonkeyPatch
+    brokers: FakeBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     checking = check(brokers, 1)
     await checking.check()
@@ -112,7 +112,7 @@ async def test_listings_are_reused_until_they_expire(
 
 
 async def test_without_z_every_check_needs_fresh_topic_configs(
-    brokers: LivingBrokers, configs: Configs
+    brokers: FakeBrokers, configs: Configs
 ) -> None:
     checking = check(brokers, 1, known=on_zookeeper())
     assert (await verdict_of(checking)).may_stop
@@ -122,15 +122,13 @@ async def test_without_z_every_check_needs_fresh_topic_configs(
     assert (found.answer, found.unverified) == ("unknown", ("zookeeper",))
 
 
-async def test_a_refusal_does_not_prove_that_zookeeper_is_up(
-    brokers: LivingBrokers, configs: Configs
-) -> None:
+async def test_a_refusal_does_not_prove_that_zookeeper_is_up(brokers: FakeBrokers, configs: Configs) -> None:
     configs.is_denied = True
     assert (await verdict_of(check(brokers, 1, known=on_zookeeper()))).unverified == ("zookeeper",)
 
 
 async def test_a_cluster_without_topics_needs_z() -> None:
-    empty = LivingBrokers(dict.fromkeys((1, 2, 3), ()))
+    empty = FakeBrokers(dict.fromkeys((1, 2, 3), ()))
     (block,) = (await verdict_of(check(empty, 1, known=zookeeper([])))).blocks
     assert "pass -z" in str(block.detail)
 
@@ -139,7 +137,7 @@ async def test_a_cluster_without_topics_needs_z() -> None:
     ("responds", "error", "answer"), [(True, None, "yes"), (False, None, "no"), (True, "stale", "unknown")]
 )
 async def test_with_z_zookeeper_itself_is_read(
-    brokers: LivingBrokers, configs: Configs, responds: bool, error: str | None, answer: str
+    brokers: FakeBrokers, configs: Configs, responds: bool, error: str | None, answer: str
 ) -> None:
     async def read() -> None:
         if not responds:
@@ -151,13 +149,13 @@ async def test_with_z_zookeeper_itself_is_read(
     assert (found.answer, configs.asked) == (answer, [])
 
 
-async def test_a_migration_is_noticed_without_z(brokers: LivingBrokers, configs: Configs) -> None:
+async def test_a_migration_is_noticed_without_z(brokers: FakeBrokers, configs: Configs) -> None:
     configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")
     (block,) = (await verdict_of(check(brokers, 1, known=on_zookeeper()))).blocks
     assert "--bootstrap-controller" in str(block.detail)
 
 
-async def test_a_migrated_broker_cannot_vouch_for_zookeeper(brokers: LivingBrokers, configs: Configs) -> None:
+async def test_a_migrated_broker_cannot_vouch_for_zookeeper(brokers: FakeBrokers, configs: Configs) -> None:
     configs.migrated = (1, 2)
     assert (await verdict_of(check(brokers, 1, known=replace(snapshot(), mode=Mode.MIGRATING)))).may_stop
     assert set(configs.asked) == {3}

@@ -13,7 +13,7 @@ from ktui.adapters.restarts import stop_check
 from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssessment
 from ktui.adapters.restarts.stop_check import StopCheck
 from tests.adapters.client.requests.metadata.responses import P, T
-from tests.adapters.restarts.fake_brokers import LivingBrokers
+from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
 from tests.tui.builders import broker
 
@@ -32,7 +32,7 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
 
 
 async def test_all_are_asked_twice() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).check()).may_stop
     queried = [node for node, key in brokers.asked if key == ApiKey.METADATA]
     assert sorted(filter(None, queried)) == [1, 1, 2, 2, 3, 3]
@@ -40,26 +40,26 @@ async def test_all_are_asked_twice() -> None:
 
 @pytest.mark.parametrize("doubting", [1, 2, 3])
 async def test_a_copy_is_in_sync_if_all_brokers_say_so(doubting: int) -> None:
-    brokers = LivingBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
+    brokers = FakeBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
     found = await check(brokers).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert blocks(found, 3) == []
 
 
 async def test_one_that_does_not_answer_counts_for_nothing() -> None:
-    found = await check(LivingBrokers(dict.fromkeys((1, 2), WELL))).check()
+    found = await check(FakeBrokers(dict.fromkeys((1, 2), WELL))).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
 
 
 async def test_one_that_is_away_is_not_asked() -> None:
     known = replace(snapshot(), brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
-    brokers = LivingBrokers(dict.fromkeys((1, 2), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2), WELL))
     assert blocks(await check(brokers, known=known).check()) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert 3 not in {node for node, _ in brokers.asked}
 
 
 async def test_a_yes_has_to_last_for_two_looks() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     asking = check(brokers, 1)
     assert (await asking.check()).may_stop
     brokers.topics[1] = SHORT
@@ -71,11 +71,11 @@ async def test_a_yes_has_to_last_for_two_looks() -> None:
 
 async def test_nobody_answers() -> None:
     with pytest.raises(NoResponseError):
-        await check(LivingBrokers({})).check()
+        await check(FakeBrokers({})).check()
 
 
 async def test_the_quorum_is_asked_itself() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
     found = await check(brokers).check()
     assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
     assert blocks(found, 103) == []
@@ -83,11 +83,11 @@ async def test_the_quorum_is_asked_itself() -> None:
 
 async def test_a_leader_that_answers_counts_more_than_that_there_was_none() -> None:
     known = replace(snapshot(), has_no_controller=True)
-    assert (await check(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
+    assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
 
 
 async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
     assert [reason.unseen for reason in verdict.blocks] == [MissingEvidence.CONTROLLERS]
@@ -95,12 +95,12 @@ async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
 
 async def test_who_may_not_ask_for_the_quorum_takes_what_is_known() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     assert (await check(brokers).check()).may_stop
 
 
 async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.MonkeyPatch) -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), SHORT))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), SHORT))
     left = iter((900, 600))
     now = iter((100.0, 110.0))
 
@@ -114,12 +114,12 @@ async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.Monk
 
 
 async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     assert not (await check(brokers, 102).check()).may_stop
 
 
 async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     asking = check(brokers)
     await asking.check()
     brokers.quorum_error = None
@@ -129,13 +129,13 @@ async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
 
 async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).check()
     (block,) = found.blocks
     assert (found.answer, block.is_permanent, block.detail) == ("unknown", True, str(refusal))
 
 
-async def looks_taken(asking: StopCheck, brokers: LivingBrokers) -> int:
+async def looks_taken(asking: StopCheck, brokers: FakeBrokers) -> int:
     brokers.asked.clear()
     await asking.check()
     return brokers.asked.count((1, ApiKey.METADATA))
@@ -144,7 +144,7 @@ async def looks_taken(asking: StopCheck, brokers: LivingBrokers) -> int:
 async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     asking = check(brokers)
     assert [await looks_taken(asking, brokers) for _ in range(2)] == [2, 1]
     well, brokers.topics = brokers.topics, {}

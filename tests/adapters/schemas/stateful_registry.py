@@ -77,7 +77,7 @@ class Told(Exception):
 
 
 @dataclass
-class LivingRegistry:
+class StatefulRegistry:
     """Use as a context manager. `changes`: what was asked for by another method than GET, without looking up."""
 
     release: Release = CONFLUENT_7
@@ -302,7 +302,7 @@ class LivingRegistry:
         return sent
 
 
-def _handler(registry: LivingRegistry) -> type[BaseHTTPRequestHandler]:
+def _handler(registry: StatefulRegistry) -> type[BaseHTTPRequestHandler]:
     class Handler(BaseHTTPRequestHandler):
         def _answer(self) -> None:
             length = int(self.headers.get("Content-Length") or 0)

@@ -23,7 +23,7 @@ from tests.adapters.records.decoding.stub_registry import (
     StubRegistry,
 )
 from tests.adapters.schemas.stateful_registry import APICURIO as LIVING_APICURIO
-from tests.adapters.schemas.stateful_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import StatefulRegistry
 
 ID = {"name": "id", "type": "int"}
 BARE = {"is_compatible": False}
@@ -115,7 +115,7 @@ def test_a_new_subject_has_nothing_to_break() -> None:
 
 
 def test_a_registry_that_takes_anything_is_not_believed() -> None:
-    with LivingRegistry(LIVING_APICURIO) as server:
+    with StatefulRegistry(LIVING_APICURIO) as server:
         server.add("orders-value", record())
         registry = SubjectRegistry(server.url, 5)
         for subject in ("orders-value", "new-value"):
@@ -133,7 +133,7 @@ def test_what_a_schema_refers_to_may_be_in_the_way() -> None:
     item = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}
     sized = {**item, "fields": [*item["fields"], {"name": "size", "type": "long"}]}
     order = record({"name": "first", "type": "shop.Item"})
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("item", item)
         server.add("item", sized)
         server.add("orders-value", order, "AVRO", ("shop.Item", "item", 1))
@@ -145,7 +145,7 @@ def test_what_a_schema_refers_to_may_be_in_the_way() -> None:
 
 
 def test_references_as_they_are_typed() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("item", '"int"')
         server.add("item", '"long"')
         registry = SubjectRegistry(server.url, 5)

@@ -11,7 +11,7 @@ import pytest
 from ktui.adapters.schemas.subject_cache import REFRESH_INTERVAL_S, ShownSubjects, SubjectCache
 from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.schemas.stateful_registry import CONFLUENT_5_4, CONFLUENT_7, LivingRegistry
+from tests.adapters.schemas.stateful_registry import CONFLUENT_5_4, CONFLUENT_7, StatefulRegistry
 
 ORDER = {"type": "record", "name": "Order", "fields": []}
 
@@ -60,7 +60,7 @@ async def test_nothing_is_asked_that_is_not_shown() -> None:
 
 
 async def test_who_refers_to_a_version_and_whom_it_refers_to() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("item", ORDER)
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
         reader = Reader(server.url)
@@ -69,7 +69,7 @@ async def test_who_refers_to_a_version_and_whom_it_refers_to() -> None:
 
 
 async def test_a_context_has_ids_of_its_own() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add(":.eu:item", ORDER)
         server.add(":.eu:cart", '"Order"', "AVRO", ("Order", ":.eu:item", 1))
         server.add("other", '"int"')
@@ -80,7 +80,7 @@ async def test_a_context_has_ids_of_its_own() -> None:
 
 
 async def test_where_the_schema_of_a_record_stands() -> None:
-    with LivingRegistry(CONFLUENT_7) as server:
+    with StatefulRegistry(CONFLUENT_7) as server:
         met = (server.add("shop.Order", ORDER), "orders")
         reader = Reader(server.url)
         await reader.look(ShownSubjects(met=[met, (99, "orders")]))
@@ -90,7 +90,7 @@ async def test_where_the_schema_of_a_record_stands() -> None:
 
 @pytest.mark.parametrize("subject", [":.eu:orders-value", ":.eu:orders-key"])
 async def test_of_two_schemas_with_one_id_that_of_the_topic_is_found(subject: str) -> None:
-    with LivingRegistry(CONFLUENT_7) as server:
+    with StatefulRegistry(CONFLUENT_7) as server:
         ids = {server.add("carts-value", '"int"'), server.add(subject, ORDER)}
         assert ids == {1}
         reader = Reader(server.url)
@@ -102,7 +102,7 @@ async def test_of_two_schemas_with_one_id_that_of_the_topic_is_found(subject: st
 
 
 async def test_an_older_registry_is_asked_for_the_subjects_of_the_topic() -> None:
-    with LivingRegistry(CONFLUENT_5_4) as server:
+    with StatefulRegistry(CONFLUENT_5_4) as server:
         server.add("orders-value", '"int"')
         met = (server.add("orders-value", ORDER), "orders")
         reader = Reader(server.url)
@@ -112,7 +112,7 @@ async def test_an_older_registry_is_asked_for_the_subjects_of_the_topic() -> Non
 
 async def test_and_so_is_one_that_knows_a_schema_by_its_guid() -> None:
     guid = UUID("89791762-2336-4186-9674-299b90a802e2")
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("orders-value", ORDER)
         server.guids[str(guid)] = 1
         reader = Reader(server.url)

@@ -27,7 +27,7 @@ from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
-from tests.adapters.changes.in_memory_transactions import LittleTransactions
+from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import broker, kraft, topic
 
@@ -43,7 +43,7 @@ def cluster(partitions: int = 2) -> ClusterSnapshot:
 @dataclass
 class Scanner:
     snapshot: ClusterSnapshot = field(default_factory=cluster)
-    fake: LittleTransactions = field(default_factory=lambda: LittleTransactions(FakeAdmin()))
+    fake: InMemoryTransactions = field(default_factory=lambda: InMemoryTransactions(FakeAdmin()))
     latest: TransactionsSnapshot = NOT_SCANNED
 
     def __post_init__(self) -> None:

@@ -5,7 +5,7 @@ import tracemalloc
 
 from ktui.adapters.transactions.stable_offsets import HeldRange, scan_offsets
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_transactions import END, LittleTransactions
+from tests.adapters.changes.in_memory_transactions import END, InMemoryTransactions
 from tests.tui.builders import topic
 
 BROKERS = tuple(range(1, 21))
@@ -31,7 +31,7 @@ class CachingBrokers:
 
 
 async def test_a_scan_keeps_the_decoded_responses_of_only_one_leader():
-    fake = LittleTransactions(FakeAdmin())
+    fake = InMemoryTransactions(FakeAdmin())
     fake.open = {("topic-0000", 0, 7): 3, ("topic-0199", 29, 8): 5}
     brokers = CachingBrokers(fake.admin.link)
     await scan_offsets(brokers, TOPICS, timeout_s=1)

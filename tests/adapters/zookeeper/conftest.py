@@ -18,7 +18,7 @@ ENSEMBLE = Ensemble((Address("zk", 2181),))
 
 @pytest.fixture(params=[True, False], ids=["told", "polled"])
 async def tree(request: pytest.FixtureRequest) -> Tree:
-    """A cluster, on a server that has tree watches and on one that is too old."""
+    """Provide a cluster's znodes, once on a server with recursive watches and once on a server without them."""
     tree = Tree()
     tree.has_tree_watches = request.param
     tree.cluster()
@@ -29,7 +29,7 @@ async def tree(request: pytest.FixtureRequest) -> Tree:
 
 @pytest.fixture
 async def start(tree: Tree, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Callable[..., Watched]]:
-    """Starts a source with short periods."""
+    """Provide a function that starts a source with short polling intervals."""
     monkeypatch.setattr(source_module, "RESPONSE_TIMEOUT_S", 0.2)
     monkeypatch.setattr(source_module, "CHECK_INTERVAL_S", 0.02)
     monkeypatch.setattr(source_module, "RETRY_INTERVAL_S", 0.05)
@@ -57,7 +57,7 @@ async def start(tree: Tree, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Ca
 
 @pytest.fixture
 async def watched(start: Callable[..., Watched]) -> Watched:
-    """A source that has told everything."""
+    """Provide a source that has finished its initial load."""
     watched = start()
     await watched.until(lambda: watched.is_complete and watched.of(ClusterIdentified))
     return watched

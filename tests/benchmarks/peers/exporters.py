@@ -21,7 +21,7 @@ from tests.benchmarks.peers.places import READY_S, TOPICS, Place
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import resident_mb, usual_cores
 from tests.integration.offset_commits import commit
-from tests.support.clients.independent import becomes_so
+from tests.support.clients.independent import becomes_true
 from tests.support.programs.terminal import ROOT
 from tests.support.programs.watch_process import HOST, answers, fetch, free_port
 
@@ -48,7 +48,9 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
 
 def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] | None:
     """From its first right answer on; None where one is wrong."""
-    if not becomes_so(lambda: answers(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_ANSWER_S):
+    if not becomes_true(
+        lambda: answers(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_ANSWER_S
+    ):
         return None
     before, began, waited_ms = sum(process.cpu_times()[:2]), time.monotonic(), []
     for number in range(1, SCRAPES + 1):

@@ -24,7 +24,7 @@ from tests.benchmarks.peers.places import Place
 from tests.benchmarks.peers.runs import Command, Ran, run
 from tests.benchmarks.peers.tools import Tool
 from tests.support.network.non_kafka_servers import black_hole
-from tests.support.network.recorded_traffic import PART, NotingProxy
+from tests.support.network.recorded_traffic import PART, RecordingProxy
 from tests.support.programs.terminal import ROOT
 
 PARTITIONS_A_TOPIC: Final = 20
@@ -44,9 +44,9 @@ def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
             return seconds
 
     tune_for_responsiveness()
-    with NotingProxy() as proxy:
+    with RecordingProxy() as proxy:
         asyncio.run(load(ZkConfig(via=parse_via(f"socks5://{proxy.address}"))))
-        taken = [(asyncio.run(load()), proxy.seconds_to_ask_again()[0]) for _ in range(runs)]
+        taken = [(asyncio.run(load()), proxy.time_replay()[0]) for _ in range(runs)]
     figures.note("connected", "ktui", [ours for ours, _ in taken])
     figures.note("connected", LEAST, [least for _, least in taken])
 
@@ -57,14 +57,14 @@ def of_search(tool: Tool, place: Place, figures: Figures, runs: int) -> None:
 
 
 def _beside_least(command: Command, place: Place, figures: Figures, row: str, runs: int) -> None:
-    with NotingProxy() as proxy:
+    with RecordingProxy() as proxy:
         ran = run(replace(command, words=(*command.words, "--via", f"socks5://{proxy.address}")))
         ours: list[float] = []
         least: list[float] = []
         while isinstance(ran, Ran) and len(ours) < runs:
             if isinstance(ran := run(command), Ran):
                 ours.append(ran.seconds - _until_connecting(command.words, place))
-                least.append(proxy.seconds_to_ask_again()[0])
+                least.append(proxy.time_replay()[0])
     if isinstance(ran, str):
         figures.note(row, "ktui", ran)
     else:

@@ -8,8 +8,8 @@ from itertools import count
 
 import pytest
 
-from tests.support.network.non_kafka_servers import Stranger
-from tests.support.network.recorded_traffic import LARGE, NotingProxy
+from tests.support.network.non_kafka_servers import LocalServer
+from tests.support.network.recorded_traffic import LARGE, RecordingProxy
 
 
 def answering(connection: socket.socket, filling: bytes = b"\0") -> None:
@@ -26,7 +26,7 @@ def ask(connection: socket.socket, wanted: int) -> int:
     return len(connection.recv(size, socket.MSG_WAITALL))
 
 
-def note(proxy: NotingProxy, server: Stranger, sizes: list[int]) -> None:
+def note(proxy: RecordingProxy, server: LocalServer, sizes: list[int]) -> None:
     """Ask for answers of these sizes through the proxy."""
     host, port = proxy.address.split(":")
     with socket.create_connection((host, int(port)), 10) as connection:
@@ -39,9 +39,9 @@ def note(proxy: NotingProxy, server: Stranger, sizes: list[int]) -> None:
 
 
 def test_the_large_answers_are_received_again() -> None:
-    with Stranger(answering) as server, NotingProxy() as proxy:
+    with LocalServer(answering) as server, RecordingProxy() as proxy:
         note(proxy, server, [7, 3 * LARGE, 20, LARGE])
-        seconds, received = proxy.seconds_to_ask_again()
+        seconds, received = proxy.time_replay()
     assert seconds > 0
     assert received == 7 + 3 * LARGE + LARGE
 
@@ -52,7 +52,7 @@ def test_other_bytes_than_those_that_were_noted_are_no_measure() -> None:
     def changing(connection: socket.socket) -> None:
         answering(connection, bytes([next(fillings)]))
 
-    with Stranger(changing) as server, NotingProxy() as proxy:
+    with LocalServer(changing) as server, RecordingProxy() as proxy:
         note(proxy, server, [7, LARGE])
         with pytest.raises(ConnectionError, match="others came"):
-            proxy.seconds_to_ask_again()
+            proxy.time_replay()

@@ -1,4 +1,4 @@
-"""What clients suffer from, partition by partition: who cannot write with acks=all, who reads nothing new."""
+"""Finds the partitions on which clients cannot write with acks=all, or cannot read new records."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ _TRY_S: Final = 5.0
 
 
 @dataclass(frozen=True)
-class Suffering:
-    """All partitions that are not well for somebody."""
+class ClientImpact:
+    """The partitions on which producers or consumers fail."""
 
     offline: Partitions
-    """Metadata names no leader, and no record is taken."""
+    """Metadata lists no leader, and writes fail."""
     refusing: Partitions
-    """The broker answers a writer with acks=all that there are too few replicas."""
+    """The broker rejects writes with acks=all because too few replicas are in sync."""
     stalled: Partitions
-    """A record that was taken with acks=1 is not shown to readers."""
+    """Consumers do not receive a record that was accepted with acks=1."""
 
 
-def suffering(servers: str) -> Suffering:
-    """Of all topics but Kafka's own."""
+def suffering(servers: str) -> ClientImpact:
+    """Probe every partition, except those of internal topics."""
     seen = Librdkafka(servers).look().partitions
     places = [(topic, index) for topic, index in seen if not topic.startswith("__")]
     leaderless = {place for place in places if seen[place].leader < 0}
@@ -40,7 +40,7 @@ def suffering(servers: str) -> Suffering:
     silent = {place for place, answer in answers.items() if answer is None}
     assert silent == leaderless, (silent, leaderless)
     stalled = _stalled(servers, answers.keys() - leaderless, refusing)
-    return Suffering(_names(leaderless), _names(refusing), _names(stalled))
+    return ClientImpact(_names(leaderless), _names(refusing), _names(stalled))
 
 
 def _names(places: Collection[tuple[str, int]]) -> Partitions:
@@ -50,9 +50,9 @@ def _names(places: Collection[tuple[str, int]]) -> Partitions:
 def _write(
     servers: str, places: Collection[tuple[str, int]], hopeless: Collection[tuple[str, int]], *, acks: Any
 ) -> dict[tuple[str, int], int | None]:
-    """A record to each: its offset, or the code that it is refused with (of acks=all); None: not taken.
+    """Write a record to each partition, retrying transient errors such as a leader change.
 
-    What passes, such as a leader that has just moved, is tried again.
+    Each result is the record's offset, the error code of a rejected acks=all write, or None if the write failed.
     """
     producer = Producer({
         "bootstrap.servers": servers, "acks": acks, "retries": 0, "message.timeout.ms": int(1000 * _TRY_S),
@@ -82,7 +82,7 @@ def _write(
 def _stalled(
     servers: str, places: Collection[tuple[str, int]], doubted: set[tuple[str, int]]
 ) -> set[tuple[str, int]]:
-    """Those whose new record a reader does not get. It waits long for it, but for the doubted only a while longer."""
+    """Return the partitions whose new record a consumer does not receive. The wait is shorter for `doubted` ones."""
     written = _write(servers, places, (), acks=1)
     starts = [TopicPartition(*place, offset) for place, offset in written.items() if offset is not None]
     assert len(starts) == len(places), written

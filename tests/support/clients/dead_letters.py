@@ -1,4 +1,4 @@
-"""Headers as programs write them on dead letters, spelled out here so that no test takes them from ktui's own table."""
+"""The headers that frameworks put on dead-letter records, spelled out so that tests do not rely on ktui's table."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def connect_headers(topic: str, partition: int, offset: int, exception: str, mes
 def spring_headers(
     topic: str, partition: int, offset: int, exception: str, message: str, prefix: str = "kafka_dlt-"
 ) -> Headers:
-    """Partition, offset and timestamp are big-endian integers."""
+    """Return Spring's headers, in which the partition, offset and timestamp are big-endian integers."""
     fields = {
         "exception-fqcn": b"org.springframework.kafka.listener.ListenerExecutionFailedException",
         "exception-cause-fqcn": exception.encode(),
@@ -67,7 +67,7 @@ def streams_headers(topic: str, partition: int, offset: int, exception: str, mes
 
 
 class Written(NamedTuple):
-    """A record for librdkafka."""
+    """A record that librdkafka writes or reads."""
 
     topic: str
     partition: int
@@ -77,7 +77,7 @@ class Written(NamedTuple):
 
 
 def write(servers: str, records: Iterable[Written], **settings: str) -> None:
-    """Partition -1: by the key, as Java does it."""
+    """Produce the records. Partition -1 selects the partition by key, as Java's producer does."""
     producer = Producer({"bootstrap.servers": servers, "partitioner": "murmur2_random", **settings})
     for topic, partition, key, value, headers in records:
         producer.produce(topic, value, key, partition, headers=list(headers))
@@ -85,7 +85,7 @@ def write(servers: str, records: Iterable[Written], **settings: str) -> None:
 
 
 def read_all(servers: str, topic: str, isolation: str = "read_committed") -> list[Written]:
-    """What librdkafka reads, each partition in its order."""
+    """Read a topic with librdkafka, keeping the order within each partition."""
     consumer = Consumer({
         "bootstrap.servers": servers, "group.id": "never-joined", "enable.auto.commit": False, "check.crcs": True,
         "enable.partition.eof": True, "isolation.level": isolation, "fetch.wait.max.ms": 10,

@@ -1,4 +1,4 @@
-"""A member of a group in a process of its own, which dies without leaving."""
+"""A group member in a separate process, which dies without leaving the group."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from confluent_kafka import Consumer
 
 @contextmanager
 def dying_member(servers: str, group: str, session_s: int) -> Iterator[None]:
-    """Reads the topic of its group's name, commits each record, and is killed at the end."""
+    """Run a member that consumes the topic named after its group and commits each record. Kill it on exit."""
     process = subprocess.Popen([sys.executable, "-m", __name__, servers, group, str(session_s)])
     try:
         yield
@@ -22,7 +22,7 @@ def dying_member(servers: str, group: str, session_s: int) -> Iterator[None]:
 
 
 def read(servers: str, group: str, session_s: int) -> None:
-    """Until it is killed."""
+    """Consume until the process is killed."""
     consumer = Consumer({
         "bootstrap.servers": servers, "group.id": group, "auto.offset.reset": "earliest",
         "enable.auto.commit": False, "session.timeout.ms": 1_000 * session_s,

@@ -1,4 +1,7 @@
-"""What one certain broker tells of a topic: brokers learn of a change one after the other, and librdkafka asks any."""
+"""Requests a topic's metadata from specific brokers.
+
+Brokers learn of a change at different times, and librdkafka cannot choose which one it queries.
+"""
 
 from __future__ import annotations
 
@@ -12,8 +15,11 @@ from tests.support.clusters.simulated_brokers import ControllerSocket
 ANSWER_S = 5.0
 
 
-def leaders_told(address: str, topic: str) -> Sequence[int] | None:
-    """The leader of each partition (-1: none); empty: no such topic; None: no answer. Asked as Kafka 2.4 can be."""
+def reported_leaders(address: str, topic: str) -> Sequence[int] | None:
+    """Return the leader of each partition, or -1 if it has none, using a request that Kafka 2.4 supports.
+
+    The result is empty if the topic does not exist, and None if the broker does not respond.
+    """
     named = request.MetadataRequestTopic(name=TopicName(topic))
     received = request.MetadataRequest(
         topics=(named,),
@@ -32,12 +38,12 @@ def leaders_told(address: str, topic: str) -> Sequence[int] | None:
     return [partition.leader_id for partition in described.partitions]
 
 
-def all_lead(addresses: Iterable[str], topic: str, partitions: int) -> bool:
-    """Whether every broker that answers knows so many partitions, each with a leader."""
-    reported = [leaders for address in addresses if (leaders := leaders_told(address, topic)) is not None]
+def all_report_leaders(addresses: Iterable[str], topic: str, partitions: int) -> bool:
+    """Return whether every broker that responds reports this many partitions, each with a leader."""
+    reported = [leaders for address in addresses if (leaders := reported_leaders(address, topic)) is not None]
     return bool(reported) and all(len(leaders) == partitions and min(leaders) >= 0 for leaders in reported)
 
 
-def none_tells(addresses: Iterable[str], topic: str) -> bool:
-    """Whether no broker tells of the topic."""
-    return not any(leaders_told(address, topic) for address in addresses)
+def is_absent_everywhere(addresses: Iterable[str], topic: str) -> bool:
+    """Return whether the topic is absent from every broker's metadata."""
+    return not any(reported_leaders(address, topic) for address in addresses)

@@ -1,4 +1,4 @@
-"""What others say of a cluster: librdkafka, a plain ZooKeeper client, a quorum question by hand, kcat."""
+"""Independent clients to compare ktui with: librdkafka, kazoo, a handwritten DescribeQuorum request and kcat."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, NoNodeError
 
-from tests.support.clients.each_broker import all_lead, none_tells
+from tests.support.clients.each_broker import all_report_leaders, is_absent_everywhere
 from tests.support.clients.raw_quorum import Leader, RawQuorum
 from tests.support.patience import SERVER_PATIENCE_S, patient
 from tests.support.watch import Watch
@@ -33,21 +33,21 @@ from tests.support.watch import Watch
 T = TypeVar("T")
 
 TIMEOUT_S: Final = 10.0
-"""For one question; what matters is asked again until SERVER_PATIENCE_S."""
+"""The timeout of one request. Important requests are retried for up to `SERVER_PATIENCE_S`."""
 DYNAMIC_TOPIC_CONFIG: Final = 1
-"""ConfigSource: set on the topic itself."""
+"""The ConfigSource of a topic-level override."""
 PASSING: Final = frozenset({
     KafkaError.NOT_CONTROLLER, KafkaError.INVALID_REPLICATION_FACTOR, KafkaError.INVALID_REPLICA_ASSIGNMENT,
     KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT, KafkaError._TRANSPORT,
 })  # fmt: skip
-"""The client takes another broker for the controller, a broker is away for a moment, or all are slow."""
+"""Transient errors: the client has a stale controller, a broker is briefly down, or all brokers are slow."""
 is_on_zookeeper = False
-"""Set for each test. There an unknown error passes too: a broker answers with it until its session is back."""
+"""Set for each test. With ZooKeeper, unknown errors are transient too: brokers return them until they reconnect."""
 
 
 @dataclass(frozen=True, slots=True)
-class PartitionSeen:
-    """A partition as librdkafka shows it; leader -1 is none."""
+class ObservedPartition:
+    """A partition as librdkafka reports it. The leader is -1 if there is none."""
 
     leader: int
     replicas: tuple[int, ...]
@@ -55,23 +55,23 @@ class PartitionSeen:
 
 
 @dataclass(frozen=True, slots=True)
-class ClusterSeen:
-    """All brokers that are up (id to host:port) and all partitions."""
+class ObservedCluster:
+    """The live brokers, as a map of ID to host:port, and all partitions."""
 
     brokers: Mapping[int, str]
-    partitions: Mapping[tuple[str, int], PartitionSeen]
+    partitions: Mapping[tuple[str, int], ObservedPartition]
 
     @property
     def topics(self) -> frozenset[str]:
         return frozenset(topic for topic, _ in self.partitions)
 
-    def of_topic(self, name: str) -> dict[int, PartitionSeen]:
-        """Its partitions by index; empty: there is no such topic."""
+    def of_topic(self, name: str) -> dict[int, ObservedPartition]:
+        """Return a topic's partitions by index. The result is empty if the topic does not exist."""
         return {index: seen for (topic, index), seen in self.partitions.items() if topic == name}
 
 
 class Librdkafka:
-    """An AdminClient of librdkafka. Never asks for a topic by name, which could create it."""
+    """Wraps librdkafka's AdminClient. It never requests a topic by name, which could auto-create the topic."""
 
     def __init__(self, bootstrap_servers: str, **settings: Any) -> None:
         self._admin = AdminClient({
@@ -84,13 +84,13 @@ class Librdkafka:
             **settings,
         })  # fmt: skip
 
-    def look(self, timeout_s: float = TIMEOUT_S) -> ClusterSeen:
-        """One picture; asks again while nobody answers, and raises KafkaException in the end."""
-        answer = while_it_passes(lambda: self._admin.list_topics(timeout=timeout_s))
-        return ClusterSeen(
+    def look(self, timeout_s: float = TIMEOUT_S) -> ObservedCluster:
+        """Return the cluster's metadata. Retries while no broker responds, and finally raises KafkaException."""
+        answer = retry_transient(lambda: self._admin.list_topics(timeout=timeout_s))
+        return ObservedCluster(
             {broker.id: f"{broker.host}:{broker.port}" for broker in answer.brokers.values()},
             {
-                (name, index): PartitionSeen(
+                (name, index): ObservedPartition(
                     partition.leader, tuple(partition.replicas), frozenset(partition.isrs)
                 )
                 for name, topic in answer.topics.items()
@@ -99,25 +99,25 @@ class Librdkafka:
         )
 
     def brokers(self, timeout_s: float | None = None) -> frozenset[int]:
-        """Those that are up; with a time-out it is asked once, and KafkaException is no answer."""
+        """Return the IDs of the live brokers. With a timeout, tries only once and raises KafkaException on failure."""
         if timeout_s is None:
             return frozenset(self.look().brokers)
         return frozenset(self._admin.list_topics(timeout=timeout_s).brokers)
 
-    def topic(self, name: str) -> dict[int, PartitionSeen]:
-        """Its partitions by index; empty: there is no such topic."""
+    def topic(self, name: str) -> dict[int, ObservedPartition]:
+        """Return a topic's partitions by index. The result is empty if the topic does not exist."""
         return self.look().of_topic(name)
 
     def settings(self, name: str) -> dict[str, str]:
-        """What was set on the topic itself."""
+        """Return the topic's config overrides."""
         resource = ConfigResource(ResourceType.TOPIC, name)
-        found = while_it_passes(
+        found = retry_transient(
             lambda: self._admin.describe_configs([resource], request_timeout=TIMEOUT_S)[resource].result()
         )
         return {key: entry.value for key, entry in found.items() if entry.source == DYNAMIC_TOPIC_CONFIG}
 
     def wait_for_settings(self, name: str, expected: Mapping[str, str]) -> None:
-        """Until these, and no others, are set on the topic itself: a broker may hear of it later than another."""
+        """Wait until the topic has exactly these overrides. Brokers apply a change at different times."""
         wait_until(
             lambda: self.settings(name) == expected,
             SERVER_PATIENCE_S,
@@ -133,7 +133,10 @@ class Librdkafka:
         settings: Mapping[str, str] | None = None,
         assignment: list[list[int]] | None = None,
     ) -> None:
-        """Create and wait until every broker tells of its leaders. `assignment`: the replicas of each partition."""
+        """Create a topic and wait until every broker reports its leaders.
+
+        `assignment` lists each partition's replicas.
+        """
         layout: dict[str, Any] = (
             {"num_partitions": len(assignment), "replica_assignment": assignment}
             if assignment
@@ -142,7 +145,9 @@ class Librdkafka:
         topic = NewTopic(name, config=dict(settings or {}), **layout)
         existed = name in self.look().topics
         try:
-            at_the_controller(lambda: self._at_once().create_topics([topic], request_timeout=TIMEOUT_S)[name])
+            retry_on_controller(
+                lambda: self._at_once().create_topics([topic], request_timeout=TIMEOUT_S)[name]
+            )
         except KafkaException as error:
             # Even a first attempt can arrive twice: a broker forwards it again after a controller election.
             is_being_deleted = "marked for deletion" in error.args[0].str()
@@ -151,24 +156,28 @@ class Librdkafka:
         self.wait_for_leaders(name, len(assignment) if assignment else partitions)
 
     def wait_for_leaders(self, name: str, partitions: int) -> None:
-        """Until every broker tells of so many partitions that have one."""
+        """Wait until every broker reports this many partitions with a leader."""
         wait_until(
-            lambda: all_lead(self._addresses(), name, partitions),
+            lambda: all_report_leaders(self._addresses(), name, partitions),
             SERVER_PATIENCE_S,
             f"all brokers tell of the {partitions} leaders of {name}",
         )
 
     def delete(self, name: str) -> None:
-        """Delete and wait until no broker tells of it; a topic that is not there is fine."""
+        """Delete a topic, if it exists, and wait until no broker reports it."""
         try:
-            at_the_controller(lambda: self._at_once().delete_topics([name], request_timeout=TIMEOUT_S)[name])
+            retry_on_controller(
+                lambda: self._at_once().delete_topics([name], request_timeout=TIMEOUT_S)[name]
+            )
         except KafkaException as error:
             if error.args[0].code() != KafkaError.UNKNOWN_TOPIC_OR_PART:
                 raise
-        wait_until(lambda: none_tells(self._addresses(), name), SERVER_PATIENCE_S, f"{name} is gone")
+        wait_until(
+            lambda: is_absent_everywhere(self._addresses(), name), SERVER_PATIENCE_S, f"{name} is gone"
+        )
 
     def _at_once(self) -> AdminClient:
-        """The client, which has just heard who the controller is: by itself it never asks again."""
+        """Return the client after refreshing its controller, which it never does by itself."""
         with contextlib.suppress(KafkaException):
             self._admin.list_topics(timeout=TIMEOUT_S)
         return self._admin
@@ -177,8 +186,8 @@ class Librdkafka:
         return self.look().brokers.values()
 
 
-def at_the_controller(change: Callable[[], Future[None]], *, done_before: int | None = None) -> None:
-    """Ask again while the reason passes; `done_before` is the error that then means that it was done after all."""
+def retry_on_controller(change: Callable[[], Future[None]], *, done_before: int | None = None) -> None:
+    """Apply a change, retrying transient errors. On a retry, the error `done_before` means that it succeeded."""
     tries = 0
 
     def ask() -> None:
@@ -190,11 +199,11 @@ def at_the_controller(change: Callable[[], Future[None]], *, done_before: int | 
             if tries == 1 or error.args[0].code() != done_before:
                 raise
 
-    while_it_passes(ask)
+    retry_transient(ask)
 
 
-def while_it_passes(ask: Callable[[], T]) -> T:
-    """The answer; asks again for reasons that pass."""
+def retry_transient(ask: Callable[[], T]) -> T:
+    """Return the result of `ask`, retrying transient errors."""
     until = time.monotonic() + SERVER_PATIENCE_S
     while True:
         try:
@@ -223,7 +232,7 @@ class PlainZooKeeper:
         self.close()
 
     def controller(self) -> tuple[int, int] | None:
-        """Id and epoch of the controller; None: there is none now, or no answer."""
+        """Return the controller's ID and epoch, or None if there is no controller or no response."""
         try:
             data, _ = self._client.get("/controller")
             epoch, _ = self._client.get("/controller_epoch")
@@ -232,18 +241,18 @@ class PlainZooKeeper:
         return int(json.loads(data)["brokerid"]), int(epoch)
 
     def brokers(self) -> frozenset[int] | None:
-        """Ids of the registered brokers; None: no answer."""
+        """Return the IDs of the registered brokers, or None if there is no response."""
         try:
             return frozenset(int(name) for name in self._client.get_children("/brokers/ids"))
         except KazooException:
             return None
 
     def queued_deletions(self) -> frozenset[str]:
-        """Topics that the controller has been asked to delete and has not done with."""
+        """Return the topics that are marked for deletion."""
         return frozenset(self._client.get_children("/admin/delete_topics"))
 
     def written_at(self, path: str) -> float:
-        """When a node was made, in seconds since the epoch."""
+        """Return a znode's creation time in seconds since the epoch."""
         return int(self._client.get(path)[1].ctime) / 1000
 
     def close(self) -> None:
@@ -252,32 +261,32 @@ class PlainZooKeeper:
 
 
 def watch_quorum(addresses: str) -> Watch[Leader]:
-    """Ask brokers and controllers ("host:port,host:port") ten times a second who leads the quorum."""
+    """Poll the comma-separated brokers and controllers for the quorum leader, ten times per second."""
     nodes = [RawQuorum(host, int(port)) for host, port in map(_split, addresses.split(","))]
     return Watch({node.name: node.ask for node in nodes})
 
 
 def watch_brokers(addresses: str) -> Watch[frozenset[int]]:
-    """Ask every broker ten times a second, each through a librdkafka of its own, which brokers are up."""
+    """Poll every broker for the live brokers ten times per second, each with a separate librdkafka client."""
     return Watch({address: _asks_for_brokers(address) for address in addresses.split(",")})
 
 
 def quorum_leader(addresses: str, within_s: float = TIMEOUT_S) -> Leader:
-    """Who leads the quorum now."""
+    """Return the current quorum leader."""
     with watch_quorum(addresses) as watch:
         return watch.first(lambda _: True, within_s).value
 
 
 def wait_until(condition: Callable[[], object], within_s: float, what: str) -> float:
-    """Ask until it is so, for at least as long as `patient` says; the seconds that it took."""
+    """Poll until the condition holds, for as long as `patient` allows, and return the elapsed seconds."""
     start = time.monotonic()
-    if not becomes_so(condition, patient(within_s)):
+    if not becomes_true(condition, patient(within_s)):
         raise AssertionError(f"not within {patient(within_s)} s: {what}")
     return time.monotonic() - start
 
 
-def becomes_so(condition: Callable[[], object], within_s: float) -> bool:
-    """Whether it is so after no more than this time; for what may as well not come."""
+def becomes_true(condition: Callable[[], object], within_s: float) -> bool:
+    """Return whether the condition holds within this time. Use it for outcomes that may never occur."""
     until = time.monotonic() + within_s
     while not condition():
         if time.monotonic() > until:
@@ -288,14 +297,14 @@ def becomes_so(condition: Callable[[], object], within_s: float) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """How long another tool took to read all metadata, as a process from start to end."""
+    """The time that another tool's process took to read all metadata."""
 
     seconds: float
     tool: str
 
 
 def time_listing(bootstrap_servers: str) -> Listing:
-    """`kcat -L` where it is installed, else the same call of librdkafka in a fresh process."""
+    """Time `kcat -L`, or the same librdkafka call in a fresh process if kcat is not installed."""
     kcat = shutil.which("kcat") or shutil.which("kafkacat")
     command = (
         [kcat, "-L", "-m", "60", "-b", bootstrap_servers]
@@ -320,11 +329,11 @@ error = library.rd_kafka_metadata(client, 1, None, ctypes.byref(answer), 60000)
 import os
 os._exit(1 if error else 0)
 """
-"""What kcat -L does, without the printing."""
+"""The equivalent of `kcat -L`, without the output."""
 
 
 def _librdkafka() -> str:
-    """The library that came with the wheel, as the system has it mapped."""
+    """Return the path of the wheel's librdkafka, as it is mapped into this process."""
     import confluent_kafka.cimpl as extension
 
     beside = Path(str(extension.__file__)).parents[1] / "confluent_kafka.libs"

@@ -1,4 +1,4 @@
-"""The least that a client can do to learn min.insync.replicas: one question for all topics, its answer thrown away."""
+"""A baseline for reading min.insync.replicas: one request for all topics, whose response is discarded."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ PART: Final = 1 << 20
 def time_settings(
     address: str, topics: Sequence[str], timeout_s: float = 120.0, *, all_keys: bool = False
 ) -> float:
-    """Seconds from connecting to the last byte."""
+    """Return the seconds from connecting until the last byte of the response."""
     keys = struct.pack(">i", -1) if all_keys else struct.pack(">i", 1) + _text("min.insync.replicas")
     host, _, port = address.rpartition(":")
     named = b"".join(struct.pack(">b", TOPIC) + _text(topic) + keys for topic in topics)

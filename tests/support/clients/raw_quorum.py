@@ -1,7 +1,7 @@
-"""Who leads a KRaft quorum, asked with nothing but a socket.
+"""Requests the leader of a KRaft quorum over a plain socket.
 
-DescribeQuorum (key 55) version 0 by hand, so that no line of code is shared with what is tested.
-Layout: DescribeQuorumRequest.json and DescribeQuorumResponse.json of Apache Kafka, flexible since version 0.
+DescribeQuorum (key 55) version 0 is encoded by hand, so that no code is shared with ktui. The layout is from Apache
+Kafka's DescribeQuorumRequest.json and DescribeQuorumResponse.json, which are flexible since version 0.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ LONGEST_ANSWER: Final = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class Leader:
-    """The leader of the quorum as a node said."""
+    """The quorum leader as one node reported it."""
 
     id: int
     epoch: int
@@ -26,7 +26,7 @@ class Leader:
 
 
 class RawQuorum:
-    """One connection to a broker or a controller; made again when it breaks."""
+    """A connection to a broker or a controller, which reconnects after a failure."""
 
     def __init__(self, host: str, port: int, *, timeout_s: float = 1.0) -> None:
         self.name = f"{host}:{port}"
@@ -36,7 +36,7 @@ class RawQuorum:
         self._correlation = 0
 
     def ask(self) -> Leader | None:
-        """The leader; None: no answer, or this node does not know it."""
+        """Return the leader, or None if the node does not respond or does not know it."""
         try:
             return _leader_in(self._exchange())
         except (OSError, EOFError, struct.error, IndexError):
@@ -79,7 +79,7 @@ class RawQuorum:
 
 
 def _leader_in(answer: bytes) -> Leader | None:
-    """Correlation id, tags, error, topics[name, partitions[index, error, leader, epoch, watermark, voters, …]]."""
+    """Parse: correlation ID, tags, error, topics[name, partitions[index, error, leader, epoch, watermark, …]]."""
     at = _skip_tags(answer, 4)
     (error,) = struct.unpack_from(">h", answer, at)
     topics, at = _varint(answer, at + 2)

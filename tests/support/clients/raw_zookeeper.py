@@ -1,7 +1,7 @@
-"""A writing client of ZooKeeper on a plain blocking socket, for servers of the tests only.
+"""A ZooKeeper client that writes over a plain blocking socket, only for servers that tests start.
 
-Run as `python -m tests.support.clients.raw_zookeeper PORT SECONDS EPOCH TOPICS PARTITIONS WRITES` it plays a
-controller: evenly over so many seconds it writes so many partition states, some in one transaction.
+`python -m tests.support.clients.raw_zookeeper PORT SECONDS EPOCH TOPICS PARTITIONS WRITES` imitates a controller. It
+writes WRITES partition states evenly over SECONDS, several per transaction.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ ANYONE: Final = struct.pack("!ii", 1, 31) + struct.pack("!i5si6s", 5, b"world", 
 SESSION_MS: Final = 30_000
 NODES_A_MULTI: Final = 1_000
 WRITES_A_MULTI: Final = 20
-"""Each by itself would take two cores longer than two seconds."""
+"""Without batching, the writes would take more than two seconds on two cores."""
 PERSISTENT: Final = struct.pack("!i", 0)
 ANY_VERSION: Final = struct.pack("!i", -1)
 
 
 class RawZooKeeper:
-    """One session."""
+    """A ZooKeeper session."""
 
     def __init__(self, port: int) -> None:
         self._socket = socket.create_connection(("127.0.0.1", port), 30)
@@ -47,7 +47,7 @@ class RawZooKeeper:
         self._socket.close()
 
     def create(self, nodes: Iterable[tuple[str, bytes]]) -> None:
-        """Make nodes, parents first, many in one transaction."""
+        """Create znodes in batched transactions. Parents must come first."""
         ahead = iter(nodes)
         while some := list(islice(ahead, NODES_A_MULTI)):
             self.run(
@@ -59,14 +59,14 @@ class RawZooKeeper:
             )
 
     def run(self, transactions: Iterable[bytes]) -> None:
-        """Send them all, and return when all are done."""
+        """Send the transactions and wait for all responses."""
         for body in transactions:
             self._send(MULTI, body)
         while self._sent:
             self._receive()
 
     def ping_time(self) -> float:
-        """Seconds that the server takes to answer now."""
+        """Return the server's current response time in seconds."""
         start = time.monotonic()
         self._send(4, _text("/") + b"\0")
         self._receive()
@@ -88,13 +88,13 @@ class RawZooKeeper:
 
 
 def transaction(opcode: int, operations: Iterable[bytes]) -> bytes:
-    """Of operations that all do the same."""
+    """Encode a multi request whose operations all have this opcode."""
     head = struct.pack("!iBi", opcode, 0, -1)
     return b"".join([*(head + operation for operation in operations), struct.pack("!iBi", -1, 1, -1)])
 
 
 def state(leader: int, isr: Sequence[int], epoch: int) -> bytes:
-    """A partition's state as a controller writes it."""
+    """Encode a partition's state as a controller does."""
     held = {"controller_epoch": 1, "leader": leader, "version": 1, "leader_epoch": epoch, "isr": list(isr)}
     return json.dumps(held, separators=(",", ":")).encode()
 
@@ -113,7 +113,7 @@ def state_path(topic: int, partition: int) -> str:
 
 
 def states_to_write(topics: int, partitions: int, writes: int, epoch: int) -> Iterator[tuple[str, bytes]]:
-    """States of `writes` partitions spread over all topics: the second replica leads, the first one is out."""
+    """Yield the states of `writes` partitions across all topics, in which the second replica replaces the leader."""
     for number in range(writes):
         topic, partition = number % topics, number // topics % partitions
         replicas = replicas_of(topic, partition)

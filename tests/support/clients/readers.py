@@ -1,4 +1,4 @@
-"""Members of groups in two client libraries, each with a habit of its own: slow, stuck, restless, or well."""
+"""Group members from two client libraries, which can be slow, stuck, unstable or healthy."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Library(StrEnum):
 
 
 class Kind(NamedTuple):
-    """How a member speaks with its coordinator."""
+    """The client library and group protocol of a member."""
 
     library: Library
     protocol: str = "classic"
@@ -40,18 +40,18 @@ KINDS: Final = (Kind(Library.AIOKAFKA), Kind(Library.LIBRDKAFKA), Kind(Library.L
 
 @dataclass(frozen=True)
 class Habit:
-    """How a member reads; unless told otherwise it is quick and commits after each record."""
+    """A member's behaviour. By default it is fast and commits after each record."""
 
     pause_s: float = 0.0
-    """After each record."""
+    """The pause after each record."""
     batch_s: float = 0.0
-    """It commits once in so many seconds."""
+    """The interval between commits."""
     stuck_at: tuple[int, int] | None = None
-    """Partition and offset of the record that it never is done with."""
+    """The partition and offset of a record that the member never finishes processing."""
     stops_after: int | None = None
-    """After so many records it takes no other, takes part in no rebalance, and stays."""
+    """After this many records, the member stops polling and rebalancing, but stays in the group."""
     stays_s: float | None = None
-    """It leaves after so long, and comes back at once as another member."""
+    """After this time, the member leaves and immediately rejoins as a new member."""
     reads_committed: bool = False
 
 
@@ -59,7 +59,7 @@ WELL: Final = Habit()
 
 
 class Readers:
-    """Use as a context manager: all members are gone afterwards."""
+    """A context manager that runs group members, and stops them all on exit."""
 
     def __init__(self, servers: str) -> None:
         self._servers = servers
@@ -69,9 +69,9 @@ class Readers:
         self._loop_thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._tasks: list[Future[None]] = []
         self._members: list[asyncio.Task[None]] = []
-        """Those of aiokafka; they end when they have left."""
+        """The aiokafka members, each of which finishes once it has left its group."""
         self.read: dict[str, int] = {}
-        """Records by group."""
+        """The number of records consumed, by group."""
 
     def __enter__(self) -> Self:
         self._loop_thread.start()
@@ -91,7 +91,7 @@ class Readers:
         self._loop.close()
 
     def join(self, kind: Kind, group: str, topic: str, habit: Habit = WELL) -> Callable[[], None]:
-        """A new member; gives what makes it leave."""
+        """Start a member, and return a function that makes it leave."""
         self.read.setdefault(group, 0)
         if kind.library is Library.AIOKAFKA:
             task = asyncio.run_coroutine_threadsafe(self._aiokafka(group, topic, habit), self._loop)
@@ -173,7 +173,7 @@ class Readers:
                 auto_offset_reset="earliest", max_poll_interval_ms=_NEVER_MS, rebalance_timeout_ms=300_000,
                 isolation_level="read_committed" if habit.reads_committed else "read_uncommitted",
             )  # fmt: skip
-            stays = _StaysAway() if habit.stops_after is not None else None
+            stays = _RebalanceBlocker() if habit.stops_after is not None else None
             consumer.subscribe([topic], listener=stays)
             try:
                 await consumer.start()
@@ -188,7 +188,7 @@ class Readers:
                 await asyncio.shield(consumer.stop())  # noqa: TID251 - an independent client
 
     async def _iterate(
-        self, consumer: aiokafka.AIOKafkaConsumer, group: str, habit: Habit, stays: _StaysAway | None
+        self, consumer: aiokafka.AIOKafkaConsumer, group: str, habit: Habit, stays: _RebalanceBlocker | None
     ) -> None:
         committed_at = time.monotonic()
         is_new = False
@@ -210,8 +210,8 @@ class Readers:
                 await asyncio.Event().wait()
 
 
-class _StaysAway(aiokafka.ConsumerRebalanceListener):  # type: ignore[misc]
-    """Once away, it holds up the rebalance that it is asked to take part in."""
+class _RebalanceBlocker(aiokafka.ConsumerRebalanceListener):  # type: ignore[misc]
+    """Blocks the next rebalance once the member has stopped polling."""
 
     def __init__(self) -> None:
         self.is_away = False

@@ -1,4 +1,4 @@
-"""Clients at work while a cluster is restarted node by node: what they were refused, and what was offline."""
+"""Clients that run during a rolling restart, and record rejected writes and offline partitions."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ _PAUSE_S: Final = 0.1
 _LOOK_S: Final = 0.2
 
 
-class AtWork:
-    """A writer with acks=all that tries nothing twice, a reader, and somebody who looks for leaders.
+class ActiveClients:
+    """An acks=all producer without retries, a consumer, and a poller of partition leaders.
 
-    Use as a context manager; what it saw is whole afterwards.
+    Use it as a context manager. The results are complete on exit.
     """
 
     def __init__(self, servers: str, topic: str, partitions: int, *, record_bytes: int) -> None:
@@ -36,12 +36,12 @@ class AtWork:
         ]
         self._has_written = threading.Event()
         self.written: set[tuple[int, int]] = set()
-        """Partition and offset of records that were taken."""
+        """The partition and offset of each acknowledged record."""
         self.read: set[tuple[int, int]] = set()
         self.refused = 0
-        """Writes for which there were too few copies in sync."""
+        """Writes that were rejected because too few replicas were in sync."""
         self.failed: Counter[str] = Counter()
-        """Other writes that were not taken, by error: they met a leader that moved, and clients try those again."""
+        """Other failed writes, by error. They hit a leader change, which clients normally retry."""
         self.leaderless: set[str] = set()
 
     def __enter__(self) -> Self:
@@ -77,7 +77,7 @@ class AtWork:
             self.failed[error.name()] += 1
 
     def _read(self) -> None:
-        """Until all that was written is read."""
+        """Consume until every written record has been read."""
         consumer = Consumer({
             "bootstrap.servers": self._servers, "group.id": f"reads-{self._topic}", "log_level": 0,
             "auto.offset.reset": "earliest",

@@ -1,4 +1,4 @@
-"""A member of a share group (KIP-932) and one of a streams group (KIP-1071), request by request."""
+"""Members of a share group (KIP-932) and a streams group (KIP-1071), built from raw requests."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _ACCEPT, _REJECT = 1, 3
 
 
 def ask(broker: ControllerSocket, api_key: int, **values: Any) -> Any:
-    """One request and its answer, which must not be an error."""
+    """Send a request and return its response, which must not be an error."""
     version = _VERSIONS[api_key]
     request = made(load_request_schema(api_key, version), values)
     answer = broker.exchange(request, load_response_schema(api_key, version))
@@ -28,7 +28,7 @@ def ask(broker: ControllerSocket, api_key: int, **values: Any) -> Any:
 
 
 class ShareMember:
-    """All to one broker, which must be the coordinator and lead the partitions."""
+    """A share group member that uses one broker, which must be the coordinator and lead the partitions."""
 
     def __init__(self, port: int, group: str, topic: str) -> None:
         self._broker = ControllerSocket(port)
@@ -44,7 +44,7 @@ class ShareMember:
         )  # fmt: skip
 
     def assigned(self) -> dict[bytes, list[int]]:
-        """By topic id; empty until the coordinator has divided them."""
+        """Return the assigned partitions by topic ID. The result is empty until the coordinator assigns them."""
         answer = self._heartbeat(self._epoch)
         self._epoch = answer.member_epoch
         if answer.assignment is None:
@@ -52,7 +52,7 @@ class ShareMember:
         return {part.topic_id.bytes: list(part.partitions) for part in answer.assignment.topic_partitions}
 
     def fetch(self, topic_id: bytes, partition: int) -> list[tuple[int, int]]:
-        """First and last offsets of what was acquired."""
+        """Fetch, and return the first and last offset of each acquired range."""
         part = {"partition_index": partition, "acknowledgement_batches": []}
         answer = ask(
             self._broker, SHARE_FETCH, group_id=self._group, member_id=self.id, share_session_epoch=self._session,
@@ -85,7 +85,7 @@ class ShareMember:
 
 
 class StreamsMember:
-    """One that runs all tasks of a topology of one part."""
+    """A streams group member that runs all tasks of a topology with one subtopology."""
 
     def __init__(self, port: int, group: str, topic: str, changelogs: Sequence[str] = ()) -> None:
         self._broker = ControllerSocket(port)
@@ -125,7 +125,7 @@ class StreamsMember:
         )  # fmt: skip
 
     def tasks(self) -> list[int]:
-        """The partitions that it has been given so far; it takes what it is given."""
+        """Accept the current assignment, and return the partitions assigned so far."""
         none: list[object] = []
         own = [{"subtopology_id": "0", "partitions": self._tasks}] if self._tasks else none
         answer = self._heartbeat(self._epoch, active_tasks=own, standby_tasks=none, warmup_tasks=none)

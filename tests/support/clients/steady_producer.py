@@ -1,7 +1,7 @@
-"""Producers of librdkafka at steady rates, in a process of their own that notes what was acknowledged when.
+"""librdkafka producers with steady rates, in a separate process that logs acknowledgements.
 
-`python steady_producer.py FILE SERVERS SECONDS ACKS TOPIC=RATE…`: every 20 ms FILE gets
-a line `clock topic acknowledged` for each.
+Usage: `python steady_producer.py FILE SERVERS SECONDS ACKS TOPIC=RATE…`. Every 20 ms, it appends a line `clock topic
+acknowledged` to FILE for each topic.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ VALUE: Final = b"x" * 100
 
 @dataclass
 class Acknowledged:
-    """How many records of one topic were acknowledged by when (`time.monotonic()`, which processes share)."""
+    """A topic's acknowledged record count over time, by `time.monotonic()`, which all processes share."""
 
     clocks: list[float] = field(default_factory=list)
     counts: list[int] = field(default_factory=list)
 
     def by(self, clock: float) -> int:
-        """So many, or at most one note more."""
+        """Return the count at this time. The true count is at most that of the next log entry."""
         position = bisect_right(self.clocks, clock)
         return self.counts[position - 1] if position else 0
 
@@ -38,10 +38,10 @@ class Acknowledged:
 
 
 class SteadyProducers:
-    """Use as a context manager; the notes are complete afterwards.
+    """A context manager that runs the producers. Their log is complete on exit.
 
-    `acks` as in librdkafka. A broker takes a connection's next request only when all replicas have the last one's
-    records: where they ask once a second, "all" is one record a second.
+    `acks` is librdkafka's setting. A broker handles a connection's next request only after all replicas have the
+    previous one's records. If followers fetch once per second, "all" therefore allows one record per second.
     """
 
     def __init__(self, servers: str, seconds: float, rates: Mapping[str, float], acks: str = "all") -> None:
@@ -82,7 +82,7 @@ class _Topic:
 
 
 def produce(notes: IO[str], servers: str, seconds: float, acks: str, rates: Mapping[str, float]) -> None:
-    """Send as many records as are due, note, and rest a moment. The first record of each topic comes before."""
+    """Write a first record to each topic, then keep sending the records that are due and logging the counts."""
     from confluent_kafka import Producer
 
     producer = Producer({

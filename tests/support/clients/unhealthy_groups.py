@@ -1,4 +1,4 @@
-"""Groups that are behind on purpose, each with its cause and where it is; and healthy ones that look alike."""
+"""Creates groups that lag for a known cause, and healthy groups that look similar."""
 
 from __future__ import annotations
 
@@ -24,20 +24,20 @@ from tests.support.clients.writers import HOT_KEY, Writers, fill
 from tests.support.patience import SERVER_PATIENCE_S
 
 AT_ONCE: Final = 4
-"""Groups that are made at the same time."""
+"""The number of groups that are created concurrently."""
 BEGINS_S: Final = 12.0
-"""Until then a member may be about to ask where it begins."""
+"""During this time, a member may still be looking up its starting offset."""
 DYING_SESSION_S: Final = 20
 HEALTHY_PER_S: Final = 2
-"""Records that are written to each of two partitions."""
+"""The records written per second to each of two partitions."""
 LATE_RECORDS: Final = 2 * HEALTHY_PER_S * 8
 SEGMENT: Final = 1 << 20
-"""The least that brokers of Kafka 4 take."""
+"""The smallest segment size that Kafka 4 accepts."""
 
 
 @dataclass(frozen=True)
-class Sick:
-    """What is to be found: fields that are None are not told, or not compared."""
+class ExpectedCause:
+    """The expected diagnosis. Fields that are None are not reported or not compared."""
 
     group: str
     cause: LagCause
@@ -46,14 +46,14 @@ class Sick:
     producer_id: int | None = None
     key: bytes | None = None
     besides: frozenset[LagCause] = field(default=frozenset())
-    """Causes that the group has as well."""
+    """Additional causes that the group has."""
     young_s: float = 12.0
-    """A group that has been behind for less may only have begun to read."""
+    """A group that has lagged for less than this may only just have started consuming."""
     made_at: float = field(default_factory=time.monotonic)
 
 
-class SickGroups:
-    """Use as a context manager: members, writers, topics and groups are gone afterwards."""
+class UnhealthyGroups:
+    """A context manager that removes its members, producers, topics and groups on exit."""
 
     def __init__(self, servers: str) -> None:
         self.servers = servers
@@ -77,8 +77,8 @@ class SickGroups:
         for topic in self._topics:
             self._client.delete(topic)
 
-    def make(self, causes: Mapping[LagCause, Kind]) -> list[Sick]:
-        """One group for each, side by side."""
+    def make(self, causes: Mapping[LagCause, Kind]) -> list[ExpectedCause]:
+        """Create one group for each cause, concurrently."""
         with ThreadPoolExecutor(AT_ONCE) as pool:
             return list(pool.map(lambda one: MAKERS[one[0]](self, one[1]), causes.items()))
 
@@ -88,7 +88,7 @@ class SickGroups:
         assignment: list[list[int]] | None = None,
         settings: Mapping[str, str] | None = None,
     ) -> str:
-        """Its only group is called as it."""
+        """Create a topic. Its only group has the same name."""
         name = f"group-{uuid4().hex[:8]}"
         self._client.create(name, partitions, 1, assignment=assignment, settings=settings)
         self._topics.append(name)
@@ -104,11 +104,11 @@ class SickGroups:
         self._writers.stop(name)
 
     def read(self, name: str) -> int:
-        """So many records so far."""
+        """Return the number of records that the group has consumed."""
         return self._readers.read.get(name, 0)
 
     def end_transactions(self) -> None:
-        """Abort those that are open."""
+        """Abort all open transactions."""
         while self._open:
             self._open.pop().close()
 
@@ -116,17 +116,17 @@ class SickGroups:
         fill(self.servers, name, counts, value)
 
     def wait_for(self, name: str, records: int) -> None:
-        """Until the group has read so many."""
+        """Wait until the group has consumed this many records."""
         wait_until(
             lambda: self._readers.read[name] >= records, SERVER_PATIENCE_S, f"{name} has read {records}"
         )
 
     def is_late(self, name: str) -> bool:
-        """Whether its members read far slower than is written, as happens on a busy machine."""
+        """Return whether the members consume far slower than records are produced, as happens on a busy machine."""
         return self._writers.sent[name] - self._readers.read[name] > LATE_RECORDS
 
     def committed(self, name: str, partition: int) -> int | None:
-        """None: nobody tells now, as when the topic of the offsets has just been made."""
+        """Return the committed offset, or None if it is unavailable, such as while the offsets topic is created."""
         with_offsets = Consumer({"bootstrap.servers": self.servers, "group.id": name, "log_level": 0})
         try:
             (reported,) = with_offsets.committed([TopicPartition(name, partition)], SERVER_PATIENCE_S)
@@ -138,14 +138,14 @@ class SickGroups:
 
     # The causes
 
-    def stuck_record(self, kind: Kind) -> Sick:
+    def stuck_record(self, kind: Kind) -> ExpectedCause:
         name = self.topic(3)
         self.fill(name, {0: 20, 1: 20, 2: 20})
         self.join(kind, name, Habit(stuck_at=(1, 7)))
         wait_until(lambda: self.committed(name, 1) == 7, SERVER_PATIENCE_S, f"{name} stands at the record")
-        return Sick(name, LagCause.STUCK_RECORD, 1, 7, key=b"k-7")
+        return ExpectedCause(name, LagCause.STUCK_RECORD, 1, 7, key=b"k-7")
 
-    def open_transaction(self, kind: Kind) -> Sick:
+    def open_transaction(self, kind: Kind) -> ExpectedCause:
         name = self.topic(3)
         transaction = Transaction(self.servers, name)
         self._open.append(transaction)
@@ -153,49 +153,49 @@ class SickGroups:
         transaction.begin({2: 4})
         self.join(kind, name, Habit(reads_committed=True))
         self.wait_for(name, 15)
-        # Behind five records stands the end of the first transaction.
-        return Sick(name, LagCause.OPEN_TRANSACTION, 2, 6, transaction.producer_id)
+        # The first transaction's marker follows five records.
+        return ExpectedCause(name, LagCause.OPEN_TRANSACTION, 2, 6, transaction.producer_id)
 
-    def members_come_and_go(self, kind: Kind) -> Sick:
+    def members_come_and_go(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
         self.write(name, {0: 5, 1: 5})
         self.join(kind, name, Habit(stays_s=1.5))
-        return Sick(name, LagCause.MEMBERS_COME_AND_GO)
+        return ExpectedCause(name, LagCause.MEMBERS_COME_AND_GO)
 
-    def too_few_members(self, kind: Kind) -> Sick:
+    def too_few_members(self, kind: Kind) -> ExpectedCause:
         name = self.topic(4)
         self.write(name, dict.fromkeys(range(4), 8.0))
         self.join(kind, name, Habit(pause_s=0.15))
-        return Sick(name, LagCause.TOO_FEW_MEMBERS)
+        return ExpectedCause(name, LagCause.TOO_FEW_MEMBERS)
 
-    def hot_partition(self, kind: Kind) -> Sick:
+    def hot_partition(self, kind: Kind) -> ExpectedCause:
         name = self.topic(3)
         self.write(name, {0: 1, 1: 30, 2: 1})
         for _ in range(3):
             self.join(kind, name, Habit(pause_s=0.15))
-        return Sick(name, LagCause.HOT_PARTITION, 1, key=HOT_KEY)
+        return ExpectedCause(name, LagCause.HOT_PARTITION, 1, key=HOT_KEY)
 
-    def too_slow(self, kind: Kind) -> Sick:
+    def too_slow(self, kind: Kind) -> ExpectedCause:
         name = self.topic()
         self.write(name, {0: 20})
         self.join(kind, name, Habit(pause_s=0.2))
-        return Sick(name, LagCause.TOO_SLOW, 0)
+        return ExpectedCause(name, LagCause.TOO_SLOW, 0)
 
-    def no_members(self, kind: Kind) -> Sick:
+    def no_members(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
         self.read_and_leave(kind, name, {0: 5, 1: 5}, 10)
         self.fill(name, {0: 5})
-        return Sick(name, LagCause.NO_MEMBERS)
+        return ExpectedCause(name, LagCause.NO_MEMBERS)
 
-    def broker_trouble(self, kind: Kind) -> Sick:
-        """Once broker 3 is gone."""
+    def broker_trouble(self, kind: Kind) -> ExpectedCause:
+        """Create a group that lags once broker 3 is down."""
         name = self.topic(assignment=[[1], [3]])
         self.fill(name, {0: 5, 1: 5})
         self.join(kind, name)
         self.wait_for(name, 10)
-        return Sick(name, LagCause.BROKER_TROUBLE, 1)
+        return ExpectedCause(name, LagCause.BROKER_TROUBLE, 1)
 
-    def rebalancing(self, kind: Kind) -> Sick:
+    def rebalancing(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
         self.fill(name, {0: 5, 1: 5})
         self.join(kind, name, Habit(stops_after=3))
@@ -206,59 +206,59 @@ class SickGroups:
             f"{name} has stopped",
         )
         self.join(kind, name)
-        return Sick(name, LagCause.REBALANCING, young_s=0.0)
+        return ExpectedCause(name, LagCause.REBALANCING, young_s=0.0)
 
-    def records_lost(self, kind: Kind) -> Sick:
+    def records_lost(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
         self.read_and_leave(kind, name, {1: 12}, 12)
         self.fill(name, {1: 50})
         for done in self._admin.delete_records([TopicPartition(name, 1, 45)]).values():
             done.result(SERVER_PATIENCE_S)
-        return Sick(name, LagCause.RECORDS_LOST, 1, 12, besides=frozenset({LagCause.NO_MEMBERS}))
+        return ExpectedCause(name, LagCause.RECORDS_LOST, 1, 12, besides=frozenset({LagCause.NO_MEMBERS}))
 
-    def beyond_end(self, kind: Kind) -> Sick:
+    def beyond_end(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
         self.read_and_leave(kind, name, {0: 5, 1: 5}, 10)
         consumer = Consumer({"bootstrap.servers": self.servers, "group.id": name, "log_level": 0})
         consumer.commit(offsets=[TopicPartition(name, 1, 50)], asynchronous=False)
         consumer.close()
-        return Sick(name, LagCause.BEYOND_END, 1, 50, young_s=0.0)
+        return ExpectedCause(name, LagCause.BEYOND_END, 1, 50, young_s=0.0)
 
-    # The same in rarer ways
+    # Less common variants of the same causes
 
-    def stuck_at_the_first(self, kind: Kind) -> Sick:
-        """Nothing was ever committed."""
+    def stuck_at_the_first(self, kind: Kind) -> ExpectedCause:
+        """Create a group that is stuck at its first record and has never committed."""
         name = self.topic()
         self.join(kind, name, Habit(stuck_at=(0, 0)))
         wait_until(lambda: self._has_members(name), SERVER_PATIENCE_S, f"{name} has a member")
         since = time.monotonic()
         wait_until(lambda: time.monotonic() - since > BEGINS_S, SERVER_PATIENCE_S, f"{name} has begun")
         self.fill(name, {0: 5})
-        return Sick(name, LagCause.STUCK_RECORD, 0, 0, key=b"k-0")
+        return ExpectedCause(name, LagCause.STUCK_RECORD, 0, 0, key=b"k-0")
 
-    def killed(self, kind: Kind) -> Sick:
-        """Its member is still one for a while."""
+    def killed(self, kind: Kind) -> ExpectedCause:
+        """Create a group whose member was killed but has not timed out yet."""
         name = self.topic()
         self.fill(name, {0: 5})
         with dying_member(self.servers, name, DYING_SESSION_S):
             wait_until(lambda: self.committed(name, 0) == 5, SERVER_PATIENCE_S, f"{name} has read")
         self.fill(name, {0: 5})
-        return Sick(name, LagCause.NO_MEMBERS)
+        return ExpectedCause(name, LagCause.NO_MEMBERS)
 
-    def nearly_full(self, kind: Kind) -> Sick:
-        """The oldest records go next, for the size of their partition."""
+    def nearly_full(self, kind: Kind) -> ExpectedCause:
+        """Create a group whose unread records are about to be deleted by size-based retention."""
         settings = {"retention.bytes": str(SEGMENT), "segment.bytes": str(SEGMENT)}
         name = self.topic(settings=settings)
         self.read_and_leave(kind, name, {0: 5}, 5)
         self.fill(name, {0: 1_900}, value=b"x" * 1_000)
-        return Sick(name, LagCause.RECORDS_LOST, 0, 5, besides=frozenset({LagCause.NO_MEMBERS}))
+        return ExpectedCause(name, LagCause.RECORDS_LOST, 0, 5, besides=frozenset({LagCause.NO_MEMBERS}))
 
     def _has_members(self, name: str) -> bool:
         described = self._admin.describe_consumer_groups([name])[name].result(SERVER_PATIENCE_S)
         return bool(described.members) and described.state is ConsumerGroupState.STABLE
 
     def read_and_leave(self, kind: Kind, name: str, counts: Mapping[int, int], records: int) -> None:
-        """The group has committed all of these, and has no member."""
+        """Consume and commit these records, and leave the group empty."""
         self.fill(name, counts)
         leave = self.join(kind, name)
         self.wait_for(name, records)
@@ -270,23 +270,23 @@ class SickGroups:
         leave()
 
 
-MAKERS: Final[Mapping[LagCause, Callable[[SickGroups, Kind], Sick]]] = {
-    LagCause.STUCK_RECORD: SickGroups.stuck_record,
-    LagCause.OPEN_TRANSACTION: SickGroups.open_transaction,
-    LagCause.MEMBERS_COME_AND_GO: SickGroups.members_come_and_go,
-    LagCause.TOO_FEW_MEMBERS: SickGroups.too_few_members,
-    LagCause.HOT_PARTITION: SickGroups.hot_partition,
-    LagCause.TOO_SLOW: SickGroups.too_slow,
-    LagCause.NO_MEMBERS: SickGroups.no_members,
-    LagCause.BROKER_TROUBLE: SickGroups.broker_trouble,
-    LagCause.REBALANCING: SickGroups.rebalancing,
-    LagCause.RECORDS_LOST: SickGroups.records_lost,
-    LagCause.BEYOND_END: SickGroups.beyond_end,
+MAKERS: Final[Mapping[LagCause, Callable[[UnhealthyGroups, Kind], ExpectedCause]]] = {
+    LagCause.STUCK_RECORD: UnhealthyGroups.stuck_record,
+    LagCause.OPEN_TRANSACTION: UnhealthyGroups.open_transaction,
+    LagCause.MEMBERS_COME_AND_GO: UnhealthyGroups.members_come_and_go,
+    LagCause.TOO_FEW_MEMBERS: UnhealthyGroups.too_few_members,
+    LagCause.HOT_PARTITION: UnhealthyGroups.hot_partition,
+    LagCause.TOO_SLOW: UnhealthyGroups.too_slow,
+    LagCause.NO_MEMBERS: UnhealthyGroups.no_members,
+    LagCause.BROKER_TROUBLE: UnhealthyGroups.broker_trouble,
+    LagCause.REBALANCING: UnhealthyGroups.rebalancing,
+    LagCause.RECORDS_LOST: UnhealthyGroups.records_lost,
+    LagCause.BEYOND_END: UnhealthyGroups.beyond_end,
 }
 
 
 class Transaction:
-    """A producer of aiokafka, which knows its own id, on a loop of its own."""
+    """An aiokafka producer, which exposes its producer ID, on a separate event loop."""
 
     def __init__(self, servers: str, topic: str) -> None:
         self._topic = topic
@@ -309,7 +309,7 @@ class Transaction:
         self._runner.run(self._producer.commit_transaction())
 
     def begin(self, counts: Mapping[int, int]) -> None:
-        """Write so many records, and leave the transaction open."""
+        """Write these numbers of records, and leave the transaction open."""
         self._runner.run(self._write(counts))
 
     async def _write(self, counts: Mapping[int, int]) -> None:
@@ -327,11 +327,11 @@ class Transaction:
 HABITS: Final = (
     Habit(), Habit(pause_s=0.02), Habit(batch_s=5), Habit(batch_s=12), Habit(reads_committed=True),
 )  # fmt: skip
-"""Of healthy members."""
+"""The behaviours of healthy members."""
 
 
-def healthy(groups: SickGroups, kind: Kind, number: int) -> str:
-    """One of several sorts: read as it is written, in batches, read up, left behind with all read, or catching up."""
+def healthy(groups: UnhealthyGroups, kind: Kind, number: int) -> str:
+    """Create a healthy group: one that keeps up, commits in batches, is idle, is empty without lag, or catches up."""
     name = groups.topic(2)
     sort = number % (len(HABITS) + 3)
     if sort < len(HABITS):

@@ -1,4 +1,4 @@
-"""Records written at steady rates to single partitions, from a thread of its own."""
+"""Writes records to individual partitions at steady rates, from a background thread."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from tests.support.patience import SERVER_PATIENCE_S
 _STEP_S: Final = 0.05
 HOT_KEY: Final = b"customer-1"
 _HOT_PER_S: Final = 20.0
-"""Three of four records of a partition that gets more have that key."""
+"""On a partition with a higher rate than this, three out of four records have the same key."""
 
 
 class Writers:
-    """Use as a context manager."""
+    """A context manager that runs the writing thread."""
 
     def __init__(self, servers: str) -> None:
         self._producer = Producer({"bootstrap.servers": servers, "linger.ms": 250, "log_level": 0})
         self._lines: list[tuple[str, int, float, float]] = []
-        """Topic, partition, records a second, and since when."""
+        """The topic, partition, records per second and start time of each stream."""
         self.sent: Counter[str] = Counter()
-        """Records by topic."""
+        """The number of records sent, by topic."""
         self._is_over = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
 
@@ -43,12 +43,12 @@ class Writers:
         self._producer.flush(SERVER_PATIENCE_S)
 
     def write(self, topic: str, rates: Mapping[int, float]) -> None:
-        """From now on, by partition."""
+        """Start writing at these rates, by partition."""
         now = time.monotonic()
         self._lines += [(topic, partition, rate, now) for partition, rate in rates.items()]
 
     def stop(self, topic: str) -> None:
-        """Write no more to it."""
+        """Stop writing to the topic."""
         self._lines = [line for line in self._lines if line[0] != topic]
 
     def _run(self) -> None:
@@ -67,7 +67,7 @@ class Writers:
 
 
 def fill(servers: str, topic: str, counts: Mapping[int, int], value: bytes = b"v", **settings: Any) -> None:
-    """So many records at once, by partition."""
+    """Write these numbers of records at once, by partition."""
     producer = Producer({"bootstrap.servers": servers, "log_level": 0, **settings})
     for partition, count in counts.items():
         for number in range(count):

@@ -1,6 +1,7 @@
-"""A cluster of any size on one machine: a real controller, one real broker, and made-up ones that hold the partitions.
+"""A cluster of any size on one machine: a real controller, one real broker, and simulated brokers.
 
-The controller does not care whether a broker has a data folder, and the real broker serves all of the metadata.
+The simulated brokers hold the partitions. The controller does not check that a broker has data, and the real broker
+serves all metadata.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ from ktui.adapters.sandbox.storage import format_storage, write_configs
 from tests.support.clusters.simulated_brokers import (
     UNREACHABLE_PORT,
     ControllerSocket,
-    MadeUpBrokers,
+    SimulatedBrokers,
     create_topics,
 )
 
@@ -41,8 +42,8 @@ START_TIMEOUT_S: Final = 240.0
 PROPERTIES: Final = {"broker.heartbeat.interval.ms": "1000"}
 BASE_HEAP_MB: Final = 512
 HEAP_KB_A_PARTITION: Final = 4
-GIVING_WAY: Final = [nice, "-n", "15"] if (nice := shutil.which("nice")) else []
-"""The servers of a cluster have processors of their own; here they do not take those of the console."""
+LOW_PRIORITY: Final = [nice, "-n", "15"] if (nice := shutil.which("nice")) else []
+"""Production servers have their own CPUs, so these must not compete with the console."""
 
 
 class BigCluster:
@@ -59,7 +60,7 @@ class BigCluster:
         are_reachable: bool = False,
         say: Callable[[str], None] = lambda _: None,
     ) -> None:
-        """`are_reachable`: the made-up brokers advertise the real broker's address instead of a closed port."""
+        """With `are_reachable`, the simulated brokers advertise the real broker's address instead of a closed port."""
         self._are_reachable = are_reachable
         self.topics = topics
         self.partitions = topics * partitions_per_topic
@@ -70,24 +71,24 @@ class BigCluster:
         self._folder = Path(tempfile.mkdtemp(prefix="ktui-big-"))
         self._running: list[ProcessIdentity] = []
         self._guard: GuardianPipe | None = None
-        self.made_up: MadeUpBrokers | None = None
+        self.made_up: SimulatedBrokers | None = None
         properties = {**PROPERTIES, "broker.session.timeout.ms": str(round(1000 * session_timeout_s))}
         spec = SandboxSpec(SandboxMode.KRAFT, self._folder, brokers=1, controllers=1, properties=properties)
         self._state = new_state(spec, claim_ports(self._folder, ports_needed(spec)))
 
     @property
     def bootstrap_servers(self) -> str:
-        """The one real broker."""
+        """The address of the real broker."""
         return f"{HOST}:{self._broker.port}"
 
     @property
     def bootstrap_controllers(self) -> str:
-        """The one controller."""
+        """The address of the controller."""
         return f"{HOST}:{self._controller.port}"
 
     @property
     def topic_names(self) -> list[str]:
-        """All of them, in their order."""
+        """Return all topic names in order."""
         return [f"topic-{number:06}" for number in range(self.topics)]
 
     def __enter__(self) -> Self:
@@ -104,7 +105,9 @@ class BigCluster:
         self.down()
 
     def up(self) -> None:
-        """Controller, made-up brokers, topics, and last the real broker, so that it holds no partition."""
+        """Start the controller and simulated brokers, create the topics, then start the real broker, which stays
+        empty.
+        """
         start = time.monotonic()
         runtime = Runtime(find_java(), SandboxMode.KRAFT, class_path(RELEASES[SandboxMode.KRAFT], self._say))
         self._state = replace(self._state, owner=processes.identify(os.getpid()))
@@ -116,14 +119,14 @@ class BigCluster:
         self._start(runtime, self._controller, lambda: is_listening(self._controller.port))
         self._say(f"controller serves after {time.monotonic() - start:.1f} s")
         port = self._advertised_port()
-        self.made_up = MadeUpBrokers(self._controller.port, self._state.cluster_id, self._ids, port)
+        self.made_up = SimulatedBrokers(self._controller.port, self._state.cluster_id, self._ids, port)
         self._create_topics()
         self._say(f"{self.partitions:,} partitions after {time.monotonic() - start:.1f} s")
         self._start(runtime, self._broker, lambda: 1 in brokers_known_to(self._broker.port))
         self._say(f"broker serves after {time.monotonic() - start:.1f} s")
 
     def down(self) -> None:
-        """End everything and remove its folder."""
+        """Stop all nodes and remove the cluster's directory."""
         if self.made_up is not None:
             self.made_up.close()
         for process in reversed(self._running):
@@ -133,13 +136,13 @@ class BigCluster:
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def create_topic(self, name: str, partitions: int) -> None:
-        """One more, at the controller: the metadata names made-up brokers as controllers."""
+        """Create a topic directly on the controller, because Metadata names simulated brokers as the controller."""
         connection = ControllerSocket(self._controller.port)
         create_topics(connection, [name], partitions, self._replication_factor)
         connection.close()
 
     def _advertised_port(self) -> int | Mapping[int, int]:
-        """Return the port that all made-up brokers advertise, or each broker's own port."""
+        """Return the port that all simulated brokers advertise, or each broker's own port."""
         return self._broker.port if self._are_reachable else UNREACHABLE_PORT
 
     @property
@@ -159,7 +162,7 @@ class BigCluster:
         connection.close()
 
     def _create_step(self, connection: ControllerSocket, names: list[str]) -> None:
-        """A machine that is busy may have let the heartbeats of all brokers come too late: they are up again soon."""
+        """Create a batch of topics. Retry if late heartbeats on a busy machine have briefly fenced all brokers."""
         until = time.monotonic() + START_TIMEOUT_S
         while True:
             try:
@@ -177,7 +180,7 @@ class BigCluster:
             folder.mkdir(parents=True, exist_ok=True)
         heap = f"-Xmx{BASE_HEAP_MB + self.partitions * HEAP_KB_A_PARTITION // 1024}m"
         command = [re.sub(r"^-Xmx\d+m$", heap, word) for word in server_command(runtime, self._folder, node)]
-        command = [*GIVING_WAY, *command]
+        command = [*LOW_PRIORITY, *command]
         process = processes.spawn(command, log, server_environment())
         self._running.append(process)
         until = time.monotonic() + START_TIMEOUT_S

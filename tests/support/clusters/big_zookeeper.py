@@ -1,4 +1,4 @@
-"""A real ZooKeeper that holds a cluster's metadata of any size, without any broker: what a controller would write."""
+"""A real ZooKeeper without brokers, filled with the metadata that a controller would write for any cluster size."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ START_TIMEOUT_S: Final = 60.0
 BASE_HEAP_MB: Final = 256
 HEAP_KB_A_PARTITION: Final = 3
 OLD_EPOCHS: Final = 100
-"""Leader epochs are below it at first: a cluster of some age has few states that are equal."""
+"""The upper bound of the initial leader epochs. In a long-running cluster, few partition states are equal."""
 
 
 class BigZooKeeper:
-    """`topics` topics of `partitions` partitions, three replicas on 30 brokers that are registered and not there."""
+    """`topics` topics of `partitions` partitions, with three replicas on 30 brokers that are only registered."""
 
     def __init__(self, topics: int, partitions: int) -> None:
         self.topics = topics
@@ -49,7 +49,7 @@ class BigZooKeeper:
 
     @property
     def total(self) -> int:
-        """How many partitions there are."""
+        """The total number of partitions."""
         return self.topics * self.partitions
 
     @property
@@ -80,7 +80,7 @@ class BigZooKeeper:
         self._down()
 
     def fill(self) -> None:
-        """Write all of it."""
+        """Write all metadata."""
         with RawZooKeeper(self.port) as client:
             client.create(self._nodes())
 

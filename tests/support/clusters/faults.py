@@ -1,4 +1,4 @@
-"""A cluster whose brokers die and come back, played without servers through what remembers it."""
+"""Simulates brokers that fail and recover, and feeds the events to ktui's history without any servers."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, wit
 BROKERS: Final = (1, 2, 3)
 TOPICS: Final = 10
 PARTITIONS: Final = 24
-"""Of each topic."""
+"""The number of partitions per topic."""
 TICK_S: Final = 10.0
 
 
 class FaultyCluster:
-    """240 partitions, written to all the time; each fault takes two minutes of its own clock."""
+    """240 partitions with constant traffic. Each fault takes two minutes of simulated time."""
 
     def __init__(self, *, timeline_bytes: int, rates_bytes: int) -> None:
         self.scripted = scripted = ScriptedCluster()
@@ -52,13 +52,13 @@ class FaultyCluster:
 
     @property
     def picture(self) -> ClusterState:
-        """What the screen would get."""
+        """Return the state that the console would receive."""
         reducer, now = self.scripted.reducer, self.scripted.now
         rates = self.rates.snapshot(now, now, own=None, active_period_s=1.0)
         return precompute_totals(ClusterState(reducer.snapshot, rates, timeline=reducer.timeline.view))
 
     def fault(self, number: int) -> None:
-        """A broker dies, is missed, comes back, catches up, and leads again; the controller moves with it."""
+        """Make a broker fail, return, catch up and lead again. The controller fails over too."""
         scripted, broker = self.scripted, BROKERS[number % len(BROKERS)]
         others = [each for each in BROKERS if each != broker]
         self._fail(broker, "connection refused")
@@ -94,7 +94,7 @@ class FaultyCluster:
         )
 
     def _pass(self, ticks: int) -> None:
-        """Time passes, and records are written."""
+        """Advance the clock and write records."""
         for _ in range(ticks):
             began = self.scripted.now
             self.scripted.wait(TICK_S)

@@ -1,4 +1,4 @@
-"""A server that speaks Kafka and is not Apache Kafka: one address for three brokers, and requests that it refuses."""
+"""A Kafka-compatible stub server that has one address for three brokers, and rejects some requests."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ from kio.serial import entity_reader, entity_writer
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import made
-from tests.support.network.non_kafka_servers import Stranger
+from tests.support.network.non_kafka_servers import LocalServer
 
 MISSING: Final = None
-"""In place of an error code: the request is not among those that the server knows."""
+"""Used in place of an error code for a request that the server does not support."""
 CLUSTER_ID: Final = "a-cluster-of-others"
 BROKERS: Final = (1, 2, 3)
 TOPIC: Final = "orders"
@@ -52,26 +52,26 @@ OPTIONAL: Final = (
     ApiKey.DESCRIBE_QUORUM,
     ApiKey.DESCRIBE_TOPIC_PARTITIONS,
 )
-"""What managed and foreign servers leave out."""
+"""The requests that managed and Kafka-compatible services may lack."""
 _ID: Final = uuid.UUID(int=7)
 
 
 @dataclass
 class Foreign:
-    """Use as a context manager; each connection is served in a thread of its own.
+    """A context manager that serves each connection in a separate thread.
 
-    `refusals` says how the optional requests are answered, by an error code or MISSING; what is not in it is answered
-    with nothing to tell. `throttle_ms` is what every answer says, and how long it is held back.
+    `refusals` maps optional requests to an error code or `MISSING`. Other optional requests get an empty response.
+    Every response reports `throttle_ms` and is delayed by it.
     """
 
     refusals: Mapping[int, int | None] = field(default_factory=dict)
     throttle_ms: int = 0
     asked: list[int] = field(default_factory=list)
-    """The api keys of all requests."""
+    """The API keys of all received requests."""
     elsewhere: dict[int, int] = field(default_factory=dict)
-    """Ports of brokers that have one of their own."""
+    """The ports of the brokers that have their own."""
     free_percent: int | None = None
-    """Of the disk of each broker; None: nobody may know."""
+    """The free space on each broker's disk, or None to hide it."""
     configs: dict[str, str] = field(default_factory=lambda: {"min.insync.replicas": "2"})
     """The configuration of every topic and broker."""
     topic_errors: dict[str, int] = field(default_factory=dict)
@@ -79,7 +79,7 @@ class Foreign:
     cluster_id: str = CLUSTER_ID
 
     def __enter__(self) -> Self:
-        self._stranger = Stranger(self._serve)
+        self._stranger = LocalServer(self._serve)
         host, _, port = self._stranger.address.rpartition(":")
         self.address = Address(host, int(port))
         return self
@@ -213,7 +213,7 @@ def _describe_configs(server: Foreign, request: Any) -> dict[str, Any]:
 
 
 def _describe_log_dirs(server: Foreign, request: Any) -> dict[str, Any]:
-    """Replicas are not told: whoever asks for all of them gets nothing at all."""
+    """Describe the log directories without replicas. A request for all replicas gets an empty response."""
     if server.free_percent is None or request.topics is None:
         return {}
     disk = {"error_code": 0, "log_dir": "/data", "total_bytes": 100, "usable_bytes": server.free_percent}
@@ -237,5 +237,5 @@ _ANSWERS: Final[Mapping[int, Callable[[Foreign, Any], dict[str, Any]]]] = {
 
 
 def refusing(how: int | None, keys: Collection[int] = OPTIONAL, **given: Any) -> Foreign:
-    """A server that refuses all of these in one way."""
+    """Return a server that rejects all these requests in the same way."""
     return Foreign(dict.fromkeys(keys, how), **given)

@@ -1,7 +1,7 @@
-"""A class file written by hand: a policy for Kafka that refuses everything, for which no compiler is needed.
+"""Writes the class file of a Kafka policy that rejects everything, so that tests need no Java compiler.
 
-The format: The Java Virtual Machine Specification, chapter 4. Version 52 (Java 8); code without a branch needs no
-stack map.
+The format is in chapter 4 of the Java Virtual Machine Specification. The version is 52 (Java 8). Code without
+branches needs no stack map.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _ALOAD_0, _RETURN, _NEW, _DUP, _LDC, _INVOKESPECIAL, _ATHROW = 0x2A, 0xB1, 0xBB,
 
 
 class Pool:
-    """The constants of a class, each once."""
+    """A class file's constant pool, without duplicates."""
 
     def __init__(self) -> None:
         self._indexes: dict[bytes, int] = {}
@@ -47,7 +47,7 @@ class Pool:
 
 
 def write_refusing_policy(folder: Path, name: str, policy: str, why: str) -> None:
-    """A class without a package that implements this policy, into a folder for the class path."""
+    """Write a class in the default package that implements this policy, into a directory for the class path."""
     pool = Pool()
     nothing = bytes([_RETURN])
     made = bytes([_ALOAD_0, _INVOKESPECIAL]) + struct.pack(">H", pool.constructor(_OBJECT, "()V")) + nothing

@@ -1,4 +1,4 @@
-"""What happens to topics in the life of a cluster, done to a real one through other clients."""
+"""Applies random topic changes to a real cluster through independent clients."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ ANSWER_S: Final = 60.0
 
 
 class LogWorkload:
-    """Creates, deletes, grows and moves topics, and sets and unsets their configuration; as a seed has it."""
+    """Creates, deletes, expands, reassigns and reconfigures topics, in an order that a seed determines."""
 
     def __init__(self, bootstrap_servers: str, *, seed: int, brokers: tuple[int, ...] = (1, 2, 3)) -> None:
         self.names: list[str] = []
@@ -43,7 +43,7 @@ class LogWorkload:
         self._admin = AdminClient({"bootstrap.servers": bootstrap_servers, "log_level": 0})
 
     def run(self, steps: int) -> None:
-        """So many changes; one that the cluster refuses at this moment is left out."""
+        """Apply this many changes, skipping any that the cluster rejects."""
         makers: list[Callable[[], None]] = [
             self.create, self.create, self.grow, self.configure, self.configure, self.move, self.delete, self.recreate,
         ]  # fmt: skip
@@ -60,7 +60,7 @@ class LogWorkload:
         self._create(f"log-{self._seed}-{self._made}", rng.choice((1, 3, 12)))
 
     def recreate(self) -> None:
-        """Another topic of the same name."""
+        """Delete a topic and create another with the same name."""
         name = self._rng.choice(self.names)
         self._delete(name)
         self._create(name, 2)
@@ -75,7 +75,7 @@ class LogWorkload:
         self._sizes[name] = size
 
     def configure(self) -> None:
-        """Of a topic or of all brokers, set or taken off."""
+        """Set or remove a config of a topic or of all brokers."""
         rng = self._rng
         if rng.random() < 0.2:
             self._configure_brokers(rng.choice((str(rng.randint(3_600_000, 7_200_000)), None)))
@@ -89,7 +89,7 @@ class LogWorkload:
         self._admin.incremental_alter_configs([resource])[resource].result(ANSWER_S)
 
     def move(self) -> None:
-        """A partition to replicas of a new choice."""
+        """Reassign a partition to random replicas."""
         rng, name = self._rng, self._rng.choice(self.names)
         replicas = tuple(BrokerId(b) for b in rng.sample(self._brokers, min(2, len(self._brokers))))
         partition = move_request.ReassignablePartition(partition_index=i32(0), replicas=replicas)
@@ -100,7 +100,7 @@ class LogWorkload:
         self._exchange(request, move_response.AlterPartitionReassignmentsResponse)
 
     def clean(self) -> None:
-        """Delete what is left and take the brokers' configuration off."""
+        """Delete the remaining topics and remove the broker configs."""
         for name in list(self.names):
             try:
                 self._delete(name)
@@ -109,7 +109,7 @@ class LogWorkload:
         self._configure_brokers(None)
 
     def _configure_brokers(self, retention_ms: str | None) -> None:
-        """A default of all brokers, which librdkafka's client cannot set."""
+        """Set a cluster-wide broker default, which librdkafka cannot do."""
         setting = config_request.AlterableConfig(
             name="log.retention.ms", config_operation=i8(0 if retention_ms else 1), value=retention_ms
         )
@@ -120,7 +120,7 @@ class LogWorkload:
         self._exchange(request, config_response.IncrementalAlterConfigsResponse)
 
     def _exchange(self, request: Any, answer: Any) -> None:
-        """Put a request to a broker, which forwards it to the controller."""
+        """Send a request to a broker, which forwards it to the controller."""
         connection = ControllerSocket(
             int(self._rng.choice(self._addresses).rpartition(":")[2]), timeout_s=ANSWER_S
         )

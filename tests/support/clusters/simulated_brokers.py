@@ -1,4 +1,4 @@
-"""Brokers that exist only in the mind of a real controller: registered, kept alive by heartbeats, without any data."""
+"""Simulated brokers that register with a real controller and send heartbeats, but hold no data."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from kio.static.primitive import i16, i32, i64, u16
 
 PERIOD_S: Final = 1.0
 NEWEST_OFFSET: Final = 2**53
-"""So large that the controller takes the broker for one that has read everything."""
+"""An offset so high that the controller considers the broker caught up."""
 UNREACHABLE_PORT: Final = 1
 FEATURES: Final = {
     "metadata.version": (1, 33),
@@ -38,14 +38,14 @@ FEATURES: Final = {
 
 
 class ControllerSocket:
-    """One connection to a controller; one request at a time, each a generated type of kio."""
+    """A connection to a controller, which sends one kio request at a time."""
 
     def __init__(self, port: int, *, timeout_s: float = 60.0) -> None:
         self._socket = socket.create_connection(("127.0.0.1", port), timeout_s)
         self._correlation = 0
 
     def exchange(self, request: Any, answer: Any) -> Any:
-        """Send a request of a flexible version and read its answer."""
+        """Send a request of a flexible version and return its response."""
         self._correlation += 1
         frame = io.BytesIO()
         header = RequestHeader(
@@ -76,8 +76,8 @@ class ControllerSocket:
         return bytes(received)
 
 
-class MadeUpBrokers:
-    """Registers brokers at a controller and keeps them unfenced from a thread of its own."""
+class SimulatedBrokers:
+    """Registers brokers with a controller, and keeps them unfenced from a background thread."""
 
     def __init__(
         self,
@@ -92,7 +92,7 @@ class MadeUpBrokers:
         self._epochs = {broker: self._register(broker, cluster_id) for broker in ids}
         self._is_over = threading.Event()
         self.silent: set[int] = set()
-        """Brokers whose heartbeats stop; the controller fences them after its session time-out."""
+        """Brokers that stop sending heartbeats. The controller fences them after the session timeout."""
         waiting = list(self._epochs)
         while waiting := [broker for broker in waiting if not self._beat(broker)]:
             self._is_over.wait(0.1)
@@ -113,7 +113,7 @@ class MadeUpBrokers:
                     return
 
     def _beat(self, broker: int) -> bool:
-        """Whether the controller counts it as active."""
+        """Send a heartbeat, and return whether the broker is unfenced."""
         request = heartbeat_request.BrokerHeartbeatRequest(
             broker_id=BrokerId(broker),
             broker_epoch=i64(self._epochs[broker]),
@@ -153,7 +153,7 @@ class MadeUpBrokers:
 def create_topics(
     connection: ControllerSocket, names: Iterable[str], partitions: int, replication_factor: int
 ) -> None:
-    """Create topics on the controller in one request; RuntimeError for the first that failed."""
+    """Create topics on the controller in one request. Raises RuntimeError for the first failure."""
     request = create_request.CreateTopicsRequest(
         topics=tuple(
             create_request.CreatableTopic(

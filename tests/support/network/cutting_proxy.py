@@ -1,4 +1,4 @@
-"""Between clients and one server: lets a chosen request through and breaks the connection before its answer passes."""
+"""A proxy that forwards a chosen request, and then breaks the connection before the response arrives."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from typing import Final, Self
 
 HOST: Final = "127.0.0.1"
 DRY_RUNS: Final = frozenset({19, 37, 44})
-"""CreateTopics, CreatePartitions, IncrementalAlterConfigs: in their flexible versions `validate_only` comes last."""
+"""CreateTopics, CreatePartitions and IncrementalAlterConfigs, whose flexible versions end with `validate_only`."""
 
 
 class CuttingProxy:
-    """Handles each connection's requests one after the other, as brokers do."""
+    """Handles each connection's requests in order, as brokers do."""
 
     def __init__(self, port: int, to: int) -> None:
         self._to = to
@@ -29,7 +29,7 @@ class CuttingProxy:
         self._open: set[socket.socket] = set()
         self._listened_to: frozenset[int] = frozenset()
         self.heard: list[bytes] = []
-        """Requests of the kinds that are listened to, without their length."""
+        """The recorded requests, without their length prefix."""
         self._listener = socket.create_server((HOST, port), backlog=50)
         threading.Thread(target=self._accept, name="proxy", daemon=True).start()
 
@@ -43,10 +43,10 @@ class CuttingProxy:
         self._hang_up()
 
     def cut(self, api_key: int, *, is_done: bool = True, stays_dark: bool = False) -> None:
-        """Break the connection of the next such request that is not a dry run.
+        """Break the connection on the next request of this type that is not a dry run.
 
-        `is_done`: after the server has answered; else before it has heard of it. `stays_dark`: nobody is let in
-        from then on until `light`.
+        With `is_done`, it breaks after the server has responded, and otherwise before the server receives the
+        request. With `stays_dark`, new connections are rejected until `light` is called.
         """
         self.light()
         self._was_cut.clear()
@@ -54,7 +54,7 @@ class CuttingProxy:
         (self._answered if is_done else self._swallowed).add(api_key)
 
     def light(self) -> None:
-        """Let everybody in again."""
+        """Accept connections and forward requests again."""
         self._is_dark.clear()
         self._held, self.is_holding = frozenset(), False
 
@@ -63,7 +63,7 @@ class CuttingProxy:
         self._held = frozenset({api_key})
 
     def listen_to(self, *api_keys: int) -> None:
-        """Keep what is asked from now on by these requests."""
+        """Start recording the requests with these API keys."""
         self.heard, self._listened_to = [], frozenset(api_keys)
 
     @property
@@ -91,7 +91,7 @@ class CuttingProxy:
                 self._open -= {client, server}
 
     def _passes(self, request: bytes, client: socket.socket, server: socket.socket) -> bool:
-        """False when the connection is to be broken."""
+        """Forward one request, and return False if the connection must be broken."""
         (api_key,) = struct.unpack_from(">h", request)
         if api_key in self._listened_to:
             self.heard.append(request)
@@ -128,7 +128,7 @@ class CuttingProxy:
 
 
 def _frame(connection: socket.socket) -> bytes | None:
-    """None at the end of the connection."""
+    """Read a frame, or return None at the end of the connection."""
     head = _exactly(connection, 4)
     return None if head is None else _exactly(connection, struct.unpack(">i", head)[0])
 

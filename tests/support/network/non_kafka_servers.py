@@ -1,4 +1,4 @@
-"""Things that listen on a port and are not what one hopes for."""
+"""Local servers that accept connections but do not speak the Kafka protocol."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ CERTIFICATE: Final = Path(__file__).parents[1] / "certificates" / "server.pem"
 FIRST_BYTES: Final = 256
 
 
-class Stranger:
-    """Accepts connections on a loopback port, each handed to `treat` on a thread of its own."""
+class LocalServer:
+    """Accepts connections on a loopback port, and passes each to `treat` in a separate thread."""
 
     def __init__(self, treat: Callable[[socket.socket], None], port: int | socket.socket = 0) -> None:
-        """`port` 0: any; or a socket that listens already."""
+        """`port` is a port number, 0 for any free port, or a socket that is already listening."""
         self._treat = treat
         is_there = isinstance(port, socket.socket)
         self._listening = port if is_there else socket.create_server(("127.0.0.1", port))
@@ -59,24 +59,24 @@ class Stranger:
             self._treat(connection)
 
 
-def black_hole() -> Stranger:
-    """Accepts and says nothing."""
-    return Stranger(lambda connection: None)
+def black_hole() -> LocalServer:
+    """Return a server that accepts connections and never responds."""
+    return LocalServer(lambda connection: None)
 
 
-def web_server() -> Stranger:
-    """Answers as a web server answers what it does not understand."""
+def web_server() -> LocalServer:
+    """Return a server that responds as an HTTP server does to a malformed request."""
 
     def treat(connection: socket.socket) -> None:
         connection.recv(FIRST_BYTES)
         connection.sendall(b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
         connection.close()
 
-    return Stranger(treat)
+    return LocalServer(treat)
 
 
-def tls_server() -> Stranger:
-    """Speaks TLS only."""
+def tls_server() -> LocalServer:
+    """Return a server that only speaks TLS."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(CERTIFICATE)
 
@@ -84,12 +84,12 @@ def tls_server() -> Stranger:
         with context.wrap_socket(connection, server_side=True) as secured:
             secured.recv(FIRST_BYTES)
 
-    return Stranger(treat)
+    return LocalServer(treat)
 
 
 @cache
 def closed_port() -> str:
-    """An address where nothing listens, and nobody else can: it stays taken as long as this process lives."""
+    """Return an address that refuses connections. Its port stays reserved until this process exits."""
     taken = socket.socket()
     taken.bind(("127.0.0.1", 0))
     host, port = taken.getsockname()
@@ -97,8 +97,8 @@ def closed_port() -> str:
     return f"{host}:{port}"
 
 
-class Forwarder(Stranger):
-    """Hands every connection on to another address."""
+class Forwarder(LocalServer):
+    """Forwards every connection to another address."""
 
     def __init__(self, address: str, *, port: int | socket.socket = 0) -> None:
         host, _, there = address.rpartition(":")
@@ -116,7 +116,7 @@ class Forwarder(Stranger):
 
 
 def pump_both(one: socket.socket, other: socket.socket) -> None:
-    """Hand on what each says to the other, until both have ended."""
+    """Copy data in both directions until both sockets are closed."""
     threading.Thread(target=_pump, args=(other, one), daemon=True).start()
     _pump(one, other)
 

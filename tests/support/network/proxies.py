@@ -1,4 +1,4 @@
-"""Proxies on 127.0.0.1, and the names of a network of its own behind them: there `….invalid` is 127.0.0.1."""
+"""Proxies on 127.0.0.1 that resolve `.invalid` names to 127.0.0.1, which imitates a private network."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from tests.support.network.non_kafka_servers import Stranger, pump_both
+from tests.support.network.non_kafka_servers import LocalServer, pump_both
 
 RELAY: Final = f"{sys.executable} {Path(__file__).with_name('relay.py')} {{host}} {{port}}"
-"""A command that carries a connection."""
+"""A proxy command that relays one connection."""
 USER: Final = "ann"
 PASSWORD: Final = "hunter 2"
 _SOCKS_OF: Final[dict[type[OSError], int]] = {ConnectionRefusedError: 5, socket.gaierror: 4}
 
 
 def behind(host: str) -> str:
-    """What a host is called from here."""
+    """Return the local address that a host behind the proxy resolves to."""
     return "127.0.0.1" if host.endswith(".invalid") else host
 
 
-class _Proxy(Stranger):
+class _Proxy(LocalServer):
     def __init__(
         self,
         treat: Callable[[socket.socket], socket.socket | None],
@@ -33,9 +33,9 @@ class _Proxy(Stranger):
     ) -> None:
         self.wants_login = wants_login
         self.refused = 0
-        """Logins."""
+        """The number of rejected authentication attempts."""
         self.asked: list[tuple[str, int]] = []
-        """Hosts and ports, as the client wrote them."""
+        """The requested hosts and ports, as the client sent them."""
         super().__init__(lambda client: self._join(client, treat(client)), port)
 
     def _join(self, client: socket.socket, server: socket.socket | None) -> None:
@@ -51,7 +51,7 @@ class _Proxy(Stranger):
 
 
 class Socks(_Proxy):
-    """SOCKS5, for names only."""
+    """A SOCKS5 proxy that accepts only host names."""
 
     def __init__(self, *, port: int | socket.socket = 0, wants_login: bool = False) -> None:
         super().__init__(self._greet, port=port, wants_login=wants_login)
@@ -87,7 +87,7 @@ class Socks(_Proxy):
 
 
 class HttpConnect(_Proxy):
-    """HTTP, for CONNECT only."""
+    """An HTTP proxy that supports only CONNECT."""
 
     def __init__(self, *, port: int = 0, wants_login: bool = False) -> None:
         super().__init__(self._greet, port=port, wants_login=wants_login)

@@ -1,4 +1,4 @@
-"""What a program asks its servers, noted by a proxy, so that the same can be asked again and thrown away."""
+"""A proxy that records a program's requests, so that a benchmark can replay them and discard the responses."""
 
 from __future__ import annotations
 
@@ -16,54 +16,54 @@ from tests.support.network.proxies import Socks
 
 PART: Final = 1 << 20
 LARGE: Final = 10_000
-"""Bytes from which an answer counts: others are greetings, or wait for something to happen."""
-MOVES_ON: Final = 2_048
-"""Bytes at the start and at the end of an answer that are not compared.
+"""The smallest response that is replayed. Smaller ones are handshakes or long polls."""
+VOLATILE_BYTES: Final = 2_048
+"""The number of bytes at each end of a response that are not compared.
 
-They tell how far the server is by now, or of brokers in any order, one of them by chance as the controller.
+They contain the server's current position, the brokers in any order, or a randomly chosen controller.
 """
 
 
 @dataclass(frozen=True)
-class NotedAnswer:
-    """How long an answer was, and a checksum of what was in it."""
+class RecordedResponse:
+    """The length and checksum of a recorded response."""
 
     size: int
     checksum: int
 
     @classmethod
-    def of(cls, answer: bytes) -> NotedAnswer:
+    def of(cls, answer: bytes) -> RecordedResponse:
         return cls(len(answer), _checksum(answer, len(answer)))
 
     def is_in(self, answer: bytes) -> bool:
-        """Whether this one tells the same; a log may have grown since."""
+        """Return whether this response has the same content. A log may have grown since the recording."""
         return len(answer) >= self.size and _checksum(answer, self.size) == self.checksum
 
 
 def _checksum(answer: bytes, size: int) -> int:
-    return zlib.crc32(memoryview(answer)[MOVES_ON : max(MOVES_ON, size - MOVES_ON)])
+    return zlib.crc32(memoryview(answer)[VOLATILE_BYTES : max(VOLATILE_BYTES, size - VOLATILE_BYTES)])
 
 
 @dataclass
 class Conversation:
-    """The frames of one connection; Kafka and ZooKeeper both write their length before them."""
+    """The frames of one connection. Kafka and ZooKeeper both prefix each frame with its length."""
 
     address: tuple[str, int]
     questions: list[bytes] = field(default_factory=list)
-    answers: list[NotedAnswer] = field(default_factory=list)
-    """In the order of the questions."""
+    answers: list[RecordedResponse] = field(default_factory=list)
+    """The responses, in the order of the requests."""
 
     @property
     def is_large(self) -> bool:
         return any(answer.size >= LARGE for answer in self.answers)
 
-    def _kept(self) -> list[tuple[bytes, NotedAnswer]]:
-        """The greeting, and the questions with a large answer."""
+    def _kept(self) -> list[tuple[bytes, RecordedResponse]]:
+        """Return the handshake, and the requests that had a large response."""
         exchanges = list(zip(self.questions, self.answers, strict=False))
         return [*exchanges[:1], *(each for each in exchanges[1:] if each[1].size >= LARGE)]
 
     def check(self) -> None:
-        """Ask one after the other; ConnectionError when something else comes than what was noted."""
+        """Replay the requests in order. Raises ConnectionError if a response differs from the recording."""
         with socket.create_connection(self.address, 60) as connection, connection.makefile("rb") as stream:
             for question, noted in self._kept():
                 connection.sendall(question)
@@ -72,7 +72,7 @@ class Conversation:
                     raise ConnectionError(f"of {noted.size:,} bytes that were noted others came again")
 
     def ask_again(self, *, at_once: int = 8) -> int:
-        """The same without a look at them; returns how many bytes came."""
+        """Replay the requests without checking the responses, and return the number of bytes received."""
         waiting, total, under_way = deque(question for question, _ in self._kept()), 0, 0
         room = bytearray(PART)
         with socket.create_connection(self.address, 60) as connection:
@@ -91,8 +91,8 @@ class Conversation:
         return total
 
 
-class NotingProxy(Socks):
-    """SOCKS5 that notes every conversation."""
+class RecordingProxy(Socks):
+    """A SOCKS5 proxy that records every connection."""
 
     def __init__(self) -> None:
         self.conversations: list[Conversation] = []
@@ -110,16 +110,16 @@ class NotingProxy(Socks):
             target=self._note_questions, args=(client, server, conversation), daemon=True
         ).start()
         for frame in _frames(server, client):
-            conversation.answers.append(NotedAnswer.of(frame[4:]))
+            conversation.answers.append(RecordedResponse.of(frame[4:]))
 
     @staticmethod
     def _note_questions(client: socket.socket, server: socket.socket, conversation: Conversation) -> None:
         conversation.questions.extend(_frames(client, server))
 
-    def seconds_to_ask_again(self) -> tuple[float, int]:
-        """All conversations at once, straight to the servers; and how many bytes came.
+    def time_replay(self) -> tuple[float, int]:
+        """Replay all connections concurrently without the proxy, and return the seconds taken and the bytes received.
 
-        The first time it is seen to that they are those that were noted.
+        The first call also checks that the responses match the recording.
         """
         large = [one for one in self.conversations if one.is_large]
         for one in large if not self._is_checked else ():
@@ -142,7 +142,7 @@ class NotingProxy(Socks):
 
 
 def _frames(source: socket.socket, sink: socket.socket) -> Iterator[bytes]:
-    """Give each whole frame, and hand on what came: whoever gets it finds it noted."""
+    """Yield each complete frame before forwarding it, so that it is recorded by the time it arrives."""
     held = bytearray()
     with contextlib.suppress(OSError):
         while data := source.recv(PART):

@@ -1,6 +1,6 @@
-"""A program that carries one connection on its standard input and output: `relay.py HOST PORT`.
+"""Relays one connection over standard input and output: `relay.py HOST PORT`.
 
-`.invalid` names are those of a network of its own: there they all mean 127.0.0.1.
+`.invalid` names resolve to 127.0.0.1, which imitates a private network.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import threading
 
 
 def main(host: str, port: str) -> None:
-    """Until the server or whoever started it closes."""
+    """Relay data until the server or the parent process closes the connection."""
     try:
         server = socket.create_connection(("127.0.0.1" if host.endswith(".invalid") else host, int(port)))
     except OSError as error:

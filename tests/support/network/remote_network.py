@@ -1,6 +1,7 @@
-"""A network of its own on this machine, as behind a bastion. Nothing of it is reached from here but by its doors.
+"""An isolated network namespace on this machine, which imitates a network behind a bastion.
 
-A door is a port of 127.0.0.1 whose connections are taken on the other side: `remote_side.py` serves them there.
+It is reachable only through doors. A door is a port on 127.0.0.1 whose connections `remote_side.py` serves inside the
+namespace.
 """
 
 from __future__ import annotations
@@ -26,18 +27,18 @@ _OWN_NAMES: Final = 'mount --bind "$1" /etc/hosts && shift && exec "$@"'
 
 @cache
 def why_not() -> str | None:
-    """Why this machine can have none."""
+    """Return the reason why this machine cannot create the network, or None if it can."""
     if shutil.which("unshare") is None or shutil.which("nsenter") is None:
         return "needs unshare and nsenter (Debian: apt install util-linux)"
     tried = subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True, check=False)
     return "this machine allows no network namespaces" if tried.returncode else None
 
 
-class FarNetwork:
-    """`inside`: what stands before a command that runs there."""
+class RemoteNetwork:
+    """An isolated network. `inside` is the prefix that runs a command in it."""
 
     def __init__(self, folder: Path, names: Sequence[str]) -> None:
-        """`names` are those of 127.0.0.1 there."""
+        """`names` resolve to 127.0.0.1 inside the network."""
         self._hosts = folder / "hosts"
         self._hosts.write_text(f"127.0.0.1 localhost {socket.gethostname()} {' '.join(names)}\n")
         self._serving: list[psutil.Popen] = []
@@ -61,7 +62,7 @@ class FarNetwork:
             process.stdout.close()
 
     def door(self, port: int, *words: str) -> psutil.Popen:
-        """Connections to this port are handled there as `remote_side.py` says; until the process ends."""
+        """Start a `remote_side.py` process that serves this port's connections inside the network."""
         with socket.create_server(("127.0.0.1", port), backlog=100) as listening:
             return self._start(self.inside, *words, listening=listening)
 

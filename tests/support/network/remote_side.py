@@ -1,6 +1,6 @@
-"""Runs in a network of its own, and serves connections that come from outside: `remote_side.py HOW SOCKET …`.
+"""Serves connections from outside in an isolated network: `remote_side.py HOW SOCKET …`.
 
-The socket was opened outside, where it goes on listening; whatever is opened here is inside. Ends with who started it.
+The listening socket was opened outside, and every socket opened here is inside. The program exits with its parent.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ _UP: Final = 1
 
 
 def hold() -> None:
-    """Keep the network; its 127.0.0.1 is down at first."""
+    """Bring up the loopback interface, and keep the network alive."""
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, _SET_FLAGS, struct.pack("16sh22x", b"lo", _UP))
 
 
 def ssh(number: str, *command: str) -> None:
-    """Each connection has a server of its own, as inetd starts them."""
+    """Start a separate SSH server for each connection, as inetd does."""
     listening = socket.socket(fileno=int(number))
 
     def accept() -> None:
@@ -44,7 +44,7 @@ def socks(number: str) -> None:
 
 
 def forward(number: str, port: str) -> None:
-    """To this port here."""
+    """Forward each connection to this port inside the network."""
     Forwarder(f"127.0.0.1:{port}", port=socket.socket(fileno=int(number)))
 
 

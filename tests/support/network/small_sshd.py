@@ -1,6 +1,6 @@
-"""An ssh server where OpenSSH's is not installed: `small_sshd.py SOCKET FOLDER NAME…`, as `sshd.py` starts it.
+"""A fallback for OpenSSH's server, which `sshd.py` starts as `small_sshd.py SOCKET FOLDER NAME…`.
 
-It lets in who has the key of `user.pub`, and leads to 127.0.0.1, which has these names here.
+It accepts the key in `user.pub`, and forwards connections for the given names to 127.0.0.1.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ class Gate(asyncssh.SSHServer):
         self._connection = conn
 
     def begin_auth(self, username: str) -> bool:
-        """Its keys are read at each login, as OpenSSH reads them."""
+        """Reload the authorized keys for each authentication, as OpenSSH does."""
         if (self._folder / "user.pub").stat().st_size:
             self._connection.set_authorized_keys(str(self._folder / "user.pub"))
         return True
@@ -45,7 +45,7 @@ class Gate(asyncssh.SSHServer):
 
 
 def say(text: str) -> None:
-    """To the log."""
+    """Write a line to the log."""
     sys.stderr.write(f"{text}\n")
 
 
@@ -54,7 +54,7 @@ async def serve(listening: socket.socket, folder: Path, names: list[str]) -> Non
     await asyncssh.listen(
         sock=listening,
         server_factory=lambda: Gate(folder, names),
-        process_factory=lambda process: process.exit(0),  # whatever is to be run
+        process_factory=lambda process: process.exit(0),  # regardless of the command
         server_host_keys=keys,
     )
     say("listening on 127.0.0.1")

@@ -1,4 +1,4 @@
-"""A real ssh server that is reached at 127.0.0.1, and knows names which nobody else on this machine knows."""
+"""A real SSH server on 127.0.0.1, which resolves host names that the rest of the machine cannot."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from typing import Final, Self
 
 import psutil
 
-from tests.support.network.remote_network import FarNetwork
+from tests.support.network.remote_network import RemoteNetwork
 from tests.support.patience import PROCESS_PATIENCE_S
 
 NAMES: Final = ("kafka-1.ktui.invalid", "kafka-2.ktui.invalid")
-"""Of a network of its own: there they are 127.0.0.1."""
+"""Host names that resolve to 127.0.0.1 only on the SSH server."""
 _OWN_NAMES: Final = 'mount --bind "$1" /etc/hosts && shift && exec "$@"'
 _CONFIG: Final = """
 ListenAddress {address}
@@ -37,7 +37,7 @@ sleep ${{SLOW_S:-0}}
 if [ "$1" = -M ] && [ -n "$LINGER_S" ]; then {ssh} "$@"; sleep $LINGER_S; exit 255; fi
 exec {ssh} "$@"
 """
-"""`SLOW_S`: before it begins; `LINGER_S`: so much later than its connection a master ends."""
+"""A wrapper for ssh. `SLOW_S` delays its start, and `LINGER_S` keeps a master alive after its connection ends."""
 _CLIENT: Final = """
 IdentityFile {folder}/user
 IdentitiesOnly yes
@@ -48,12 +48,12 @@ IgnoreUnknown ForkAfterAuthentication
 ForkAfterAuthentication yes
 ControlPath {folder}/m-%C
 """
-"""With masters that persist, as many have it, in either way."""
+"""A client config with persistent control masters, which many users have."""
 
 
 @cache
 def why_not() -> str | None:
-    """Why there can be none on this machine."""
+    """Return the reason why this machine cannot run an SSH server, or None if it can."""
     if shutil.which("ssh") is None:
         return "needs OpenSSH's ssh (Debian: apt install openssh-client)"
     if _program() is None and _packages() is None:
@@ -63,7 +63,7 @@ def why_not() -> str | None:
 
 @cache
 def _program() -> str | None:
-    """OpenSSH's, where the machine allows it names of its own."""
+    """Return OpenSSH's server, if the machine allows it to have private host names."""
     found = shutil.which("sshd", path=f"{os.environ['PATH']}:/usr/sbin")
     tried = found and subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False)
     return found if tried and not tried.returncode else None
@@ -71,7 +71,7 @@ def _program() -> str | None:
 
 @cache
 def _packages() -> Path | None:
-    """Those of `small_sshd.py`, which stands in where OpenSSH's server is missing; fetched when they are needed."""
+    """Return the directory with the dependencies of `small_sshd.py`, installing them on first use."""
     folder, coming = (Path(sys.prefix) / name for name in ("asyncssh", f"asyncssh-{os.getpid()}"))
     if not folder.exists():
         words = [
@@ -93,10 +93,10 @@ def _packages() -> Path | None:
 
 
 class Sshd:
-    """`path` leads to an `ssh` that uses keys and hosts of the test's own, and nobody's ~/.ssh."""
+    """An SSH server. `path` contains an `ssh` that uses the test's keys and known hosts, and never ~/.ssh."""
 
-    def __init__(self, folder: Path, network: FarNetwork | None = None) -> None:
-        """`network`: where it runs, and whose names it knows."""
+    def __init__(self, folder: Path, network: RemoteNetwork | None = None) -> None:
+        """The server runs in `network`, and resolves its host names."""
         self._folder = folder
         self._network = network
         with socket.create_server(("127.0.0.1", 0)) as free:
@@ -127,7 +127,7 @@ class Sshd:
         self.end()
 
     def start(self) -> None:
-        """Returns when it listens."""
+        """Start the server and wait until it listens."""
         log = self._folder / "log"
         log.write_text("")
         self._process = self._openssh(log) if _program() else self._small(log)
@@ -140,7 +140,7 @@ class Sshd:
             time.sleep(0.01)
 
     def _openssh(self, log: Path) -> psutil.Popen:
-        Path("/run/sshd").mkdir(exist_ok=True)  # it begins nothing without
+        Path("/run/sshd").mkdir(exist_ok=True)  # it does not start without this
         command = [str(_program()), "-f", f"{self._folder}/sshd_config", "-E", str(log)]
         if self._network is not None:
             return self._network.door(self._port, "ssh", *command, "-i")
@@ -160,19 +160,19 @@ class Sshd:
             )  # fmt: skip
 
     def lock_key(self, password: str) -> None:
-        """From now on the user's key wants it."""
+        """Protect the user's key with a passphrase."""
         words = ["ssh-keygen", "-qp", "-P", "", "-N", password, "-f", str(self._folder / "user")]
         subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
 
     def answering(self, password: str) -> str:
-        """A program that tells ssh this password."""
+        """Return an askpass program that prints this password."""
         program = self._folder / "askpass"
         program.write_text(f"#!/bin/sh\necho '{password}'\n")
         program.chmod(0o700)
         return str(program)
 
     def end(self) -> None:
-        """With all its sessions."""
+        """Stop the server and all its sessions."""
         if self._process is None:
             return
         for process in (self._process, *self._process.children(recursive=True)):

@@ -7,10 +7,10 @@ import socket
 import threading
 from collections import defaultdict
 
-from tests.support.network.non_kafka_servers import Stranger, _pump
+from tests.support.network.non_kafka_servers import LocalServer, _pump
 
 
-class SwitchableForward(Stranger):
+class SwitchableForward(LocalServer):
     """Forwards plaintext Kafka connections."""
 
     def __init__(self, destination: str, *, port: int = 0) -> None:

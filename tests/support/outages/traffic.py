@@ -10,7 +10,7 @@ from typing import Final
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
 
-from tests.support.clients.independent import becomes_so
+from tests.support.clients.independent import becomes_true
 from tests.support.patience import PROCESS_PATIENCE_S
 
 RECORDS_PER_S: Final = 20
@@ -57,7 +57,7 @@ class PartitionWriter(threading.Thread):
 
         try:
             consumer.assign([TopicPartition(self._topic, self._index, OFFSET_BEGINNING)])
-            becomes_so(has_read_all, PROCESS_PATIENCE_S)
+            becomes_true(has_read_all, PROCESS_PATIENCE_S)
         finally:
             consumer.close()
         return len(unread)

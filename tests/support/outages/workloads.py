@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
 
 from tests.benchmarks.peers.tools import kafka_tools
-from tests.support.clients.independent import at_the_controller
+from tests.support.clients.independent import retry_on_controller
 from tests.support.outages.ground_truth import ClusterTruth
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -23,7 +23,7 @@ def set_throttle(truth: ClusterTruth, topics: Iterable[str], *, is_on: bool) -> 
     for kind, name, key, value in changes:
         entry = ConfigEntry(f"leader.replication.throttled.{key}", value, incremental_operation=operation)
         resource = ConfigResource(kind, name, incremental_configs=[entry])
-        at_the_controller(lambda resource=resource: admin.incremental_alter_configs([resource])[resource])
+        retry_on_controller(lambda resource=resource: admin.incremental_alter_configs([resource])[resource])
 
 
 def start_deletion(truth: ClusterTruth, topic: str) -> None:
@@ -32,7 +32,7 @@ def start_deletion(truth: ClusterTruth, topic: str) -> None:
     timeout_s = (
         SERVER_PATIENCE_S if truth.voters else 0
     )  # A KRaft controller drops a request that has no time.
-    at_the_controller(lambda: admin.delete_topics([topic], operation_timeout=timeout_s)[topic])
+    retry_on_controller(lambda: admin.delete_topics([topic], operation_timeout=timeout_s)[topic])
     truth.deleted.add(topic)
 
 

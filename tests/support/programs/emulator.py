@@ -1,4 +1,4 @@
-"""A terminal's screen without a terminal: pyte, and the little that pyte does not know."""
+"""A terminal emulator: pyte, plus the few control sequences that pyte lacks."""
 
 from __future__ import annotations
 
@@ -40,11 +40,11 @@ KEYS: Final = {
     },
     **{f"ctrl+{letter}": chr(ord(letter) - ord("a") + 1) for letter in "abcdefghijklmnopqrstuvwxyz"},
 }
-"""What an xterm sends for a key."""
+"""The bytes that xterm sends for each key."""
 
 
-class NoticingScreen(pyte.Screen):
-    """Counts texts that do not fit into their row."""
+class OverflowCountingScreen(pyte.Screen):
+    """A screen that counts the texts that overflow their row."""
 
     overflows = 0
 
@@ -53,7 +53,7 @@ class NoticingScreen(pyte.Screen):
         super().draw(data)
 
     def text_of(self, row: int) -> str:
-        """One row of `display`, which makes all rows anew and measures every cell."""
+        """Return one row's text. This is faster than `display`, which rebuilds and measures every row."""
         line = self.buffer[row]
         shown, is_covered = [], False
         for cell in (line[column].data for column in range(self.columns)):
@@ -64,15 +64,15 @@ class NoticingScreen(pyte.Screen):
 
 
 class Emulator:
-    """Bytes in; lines and answers out. A frame that is being written is not seen until it is whole."""
+    """Turns a program's output into lines and terminal replies. A frame becomes visible only when it is complete."""
 
     def __init__(self, columns: int, rows: int) -> None:
-        self._screen = NoticingScreen(columns, rows)
+        self._screen = OverflowCountingScreen(columns, rows)
         self._stream = pyte.ByteStream(self._screen)
         self._rest = b""
         self._before_alternate: list[str] = []
         self.lines: list[str] = list(self._screen.display)
-        """The screen after the last whole frame, one text per row."""
+        """The text of each row after the last complete frame."""
         self._has_drawn = False
         self.is_alternate = False
         self.is_in_frame = False
@@ -87,7 +87,7 @@ class Emulator:
 
     @property
     def overflows(self) -> int:
-        """How many texts ran over the end of their row."""
+        """The number of texts that overflowed their row."""
         return self._screen.overflows
 
     def resize(self, columns: int, rows: int) -> None:
@@ -95,7 +95,7 @@ class Emulator:
         self.lines = list(self._screen.display)
 
     def colours(self) -> set[str]:
-        """Foregrounds and backgrounds now on the screen; `default` is none."""
+        """Return the foreground and background colours on the screen, except `default`."""
         return {
             colour
             for row in range(self._screen.lines)
@@ -104,7 +104,7 @@ class Emulator:
         }
 
     def seen(self, row: int, column: int) -> tuple[str, ...]:
-        """What a person sees of a cell: a blank has no colour of its own, reversed colours are the other way round."""
+        """Return a cell's appearance. A space has no foreground colour, and reverse video swaps the colours."""
         cell = self._screen.buffer[row][column]
         front = "text" if cell.fg == "default" else cell.fg
         back = "admin" if cell.bg == "default" else cell.bg
@@ -116,11 +116,11 @@ class Emulator:
         return (cell.data, back, front, *marks, *(["bold"] if cell.bold else []))
 
     def backgrounds(self, row: int) -> list[str]:
-        """As they are seen, of every cell of a row."""
+        """Return the visible background colour of each cell in a row."""
         return [self.seen(row, column)[1] for column in range(self._screen.columns)]
 
     def feed(self, data: bytes) -> bytes:
-        """Show the bytes; the answer is what a terminal would send back."""
+        """Process the program's output, and return the terminal's reply."""
         data, self._rest = self._rest + data, b""
         if match := UNFINISHED.search(data) or UNFINISHED_STRING.search(data):
             data, self._rest = data[: match.start()], data[match.start() :]
@@ -134,7 +134,7 @@ class Emulator:
         self._stream.feed(data)
 
     def _show(self) -> None:
-        """Once a frame, and only the rows that were drawn on."""
+        """Update the rows that changed in this frame."""
         screen = self._screen
         self.lines = [
             screen.text_of(row) if row in screen.dirty else old for row, old in enumerate(self.lines)
@@ -153,7 +153,7 @@ class Emulator:
         self._draw(data[shown:])
 
     def _control(self, raw: bytes, prefix: bytes, numbers: bytes, between: bytes, final: bytes) -> bytes:
-        """What pyte would not understand."""
+        """Handle a control sequence that pyte does not support."""
         if prefix == b"?" and final in b"hl" and not between:
             self._set_modes(numbers.split(b";"), final == b"h")
             self._stream.feed(raw)

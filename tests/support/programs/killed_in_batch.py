@@ -1,4 +1,4 @@
-"""`ktui`, which kills itself with SIGKILL at one step of its second batch of dead letters: STEP WORDS..."""
+"""Runs ktui, and sends it SIGKILL at one step of its second dead-letter batch. Arguments: STEP WORDS..."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ STEPS: Final = {
     "noted, not committed": (Producer, "commit"),
     "committed, not noted": (Journal, "end"),
 }
-"""The method that it does not come to call."""
+"""For each step, the method before which the process is killed."""
 
 
 def main() -> None:
     owner, name = STEPS[sys.argv.pop(1)]
     own, calls = getattr(owner, name), count(1)
-    # Where the run before broke off, `end` is called for its batch first.
+    # After an interrupted run, `end` is first called for that run's batch.
     fatal = 3 if name == "end" else 2
 
     def or_die(*args: Any, **named: Any) -> Any:

@@ -1,4 +1,4 @@
-"""A program that prints JSON lines, read in a thread of its own, with the moment at which each came."""
+"""Reads a program's JSON lines in a background thread, and records when each one arrived."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Document = dict[str, Any]
 
 
 class LineReader:
-    """Use as a context manager; `wait` for a fact about all lines so far."""
+    """A context manager that runs the program and collects its lines."""
 
     def __init__(self, command: Sequence[str]) -> None:
         self._command = command
@@ -38,7 +38,7 @@ class LineReader:
         self.end()
 
     def end(self, number: int = signal.SIGINT) -> int:
-        """Send a signal; gives the exit code."""
+        """Send a signal and return the exit code."""
         if self.process.poll() is None:
             self.process.send_signal(number)
         try:
@@ -58,7 +58,7 @@ class LineReader:
             return list(self._documents)
 
     def wait(self, fact: Callable[[list[Document]], bool], within_s: float) -> list[Document]:
-        """All lines once the fact is true of them, or an error that quotes the last ones."""
+        """Return all lines once they satisfy the condition. On timeout, the error quotes the last lines."""
         within_s = patient(within_s)
         until = time.monotonic() + within_s
         with self._came:

@@ -28,7 +28,7 @@ def program(*names: str) -> str:
 
 
 def promtool_complaints(page: str) -> list[str]:
-    """Of Prometheus's own parser and of its advice on names."""
+    """Return the parse errors and naming advice that promtool reports for a metrics page."""
     command = [program("promtool"), "check", "metrics"]
     done = subprocess.run(
         command, input=page, capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=False
@@ -67,7 +67,7 @@ class Prometheus:
         return json.loads(fetch(self._port, f"/api/v1/{path}?{urlencode(parameters)}"))["data"]
 
     def values(self, query: str, *by: str) -> Mapping[tuple[str, ...], float]:
-        """By the values of these labels."""
+        """Return the query's results, keyed by the values of these labels."""
         rows = self.ask("query", query=query)["result"]
         found = {tuple(row["metric"].get(name) for name in by): float(row["value"][1]) for row in rows}
         assert len(found) == len(rows), rows
@@ -76,7 +76,7 @@ class Prometheus:
 
 @contextmanager
 def prometheus(folder: Path, port: int) -> Iterator[Prometheus]:
-    """Asks that port each second, with the rules of the manual."""
+    """Run a Prometheus that scrapes the port every second and uses the manual's rules."""
     config = {
         "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
         "rule_files": [str(RULES)],
@@ -88,7 +88,7 @@ def prometheus(folder: Path, port: int) -> Iterator[Prometheus]:
 
 @contextmanager
 def alertmanager(folder: Path, webhook: str) -> Iterator[str]:
-    """Hands each alert on to the webhook at once; gives the address that takes them."""
+    """Run an Alertmanager that forwards each alert to the webhook immediately, and yield its alerts URL."""
     config = {
         "route": {"receiver": "hook", "group_by": ["..."], "group_wait": "0s", "group_interval": "1s"},
         "receivers": [{"name": "hook", "webhook_configs": [{"url": webhook, "send_resolved": True}]}],

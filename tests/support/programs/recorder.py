@@ -1,4 +1,4 @@
-"""`ktui record` as a process beside a cluster, and what is in its file."""
+"""Runs `ktui record` as a process, and reads its recording."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 
 class Recorder:
-    """Until it is ended by a signal."""
+    """A recorder that runs until it receives a signal."""
 
     def __init__(self, sandbox: Sandbox, path: Path, *more: str) -> None:
         self.path = path
@@ -41,7 +41,7 @@ class Recorder:
         return code
 
     def has(self, fact: Callable[[ClusterSnapshot], bool]) -> bool:
-        """Whether its file ends with a picture like that."""
+        """Return whether the last recorded state satisfies the condition."""
         return self.shows(lambda player: fact(player.snapshot))
 
     def shows(self, fact: Callable[[Player], object]) -> bool:
@@ -61,7 +61,7 @@ def recording(sandbox: Sandbox, path: Path, *more: str) -> Iterator[Recorder]:
 
 
 def end_of(path: Path, *, with_past: bool = True) -> Player:
-    """The last that was recorded, in a file or a folder."""
+    """Return a player at the end of a recording, which is a file or a directory."""
     player = Player(open_directory_tape(path) if path.is_dir() else Recording(path))
     player.seek(player.tape.ends_at, with_past=with_past)
     return player

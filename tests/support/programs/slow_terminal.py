@@ -1,4 +1,4 @@
-"""A terminal behind a slow line."""
+"""A terminal behind a slow link."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from typing import Final
 from tests.support.programs.terminal import Terminal
 
 SIP: Final = 256
-"""Bytes at once, so that what comes first is seen first."""
+"""The bytes per read, kept small so that early output appears first."""
 
 
 class SlowTerminal(Terminal):
-    """Takes no more bytes a second than the line; the kernel's buffer of a few kilobytes stands for the network's."""
+    """Limits reads to the link's rate. The kernel's buffer of a few kilobytes acts as the network's buffer."""
 
     bytes_per_s = 20_000.0
     _free_at = 0.0

@@ -1,4 +1,4 @@
-"""Drives a program as a person at a terminal does: keys in, a screen out, and signals."""
+"""Drives a program in a pseudo-terminal: sends keys and signals, and reads the screen."""
 
 from __future__ import annotations
 
@@ -24,26 +24,26 @@ from tests.support.programs.emulator import KEYS, Emulator
 ROOT: Final = Path(__file__).resolve().parents[3]
 CHUNK: Final = 65_536
 SIP: Final = 512
-"""Bytes at once of a terminal that is slow."""
+"""The bytes per read of a slow terminal."""
 ESCAPE_DELAY_S: Final = 0.5
-"""Longer than the time in which a program takes an escape and what follows for one key, by far."""
+"""Much longer than the time in which a program reads Escape and the following bytes as one key."""
 POLL_S: Final = 0.005
 READ_OUT_S: Final = 5.0
-"""For what an ended program has written; something else may hold its terminal open."""
+"""How long to drain the output after the program exits. Another process may keep the terminal open."""
 PIECE_S: Final = 0.0005
-"""Between two pieces of one frame."""
+"""The longest gap between two chunks of one frame."""
 
 Seen = str | Callable[[list[str]], object]
 
 
 class NeverShown(AssertionError):
-    """What was waited for did not come; quotes the screen."""
+    """The expected output did not appear. The message quotes the screen."""
 
 
 class Terminal:
-    """A program in a pseudo-terminal of its own session; the emulator answers what a modern terminal answers.
+    """A program in a pseudo-terminal and a new session, with an emulator that replies like a modern terminal.
 
-    `within_s` measures nothing: no wait gives up before `PROCESS_PATIENCE_S`. A wait returns how long it took.
+    `within_s` is not an assertion: every wait lasts at least `PROCESS_PATIENCE_S`. Waits return the elapsed time.
     """
 
     def __init__(
@@ -57,21 +57,22 @@ class Terminal:
         stdin: str | None = None,
         answers: bool = True,
     ) -> None:
-        """`env` is laid over the test's own; None takes a name away. `stdin`: a file instead of the terminal.
+        """Start the program.
 
-        `answers`: whether it answers questions, as every modern terminal does.
+        `env` overrides the test's environment, and None removes a variable. `stdin` is a file to read instead of the
+        terminal. `answers` selects whether the terminal replies to queries.
         """
         self._emulator = Emulator(columns, rows)
         self._changed = threading.Condition()
         self._arrived_at = time.monotonic()
         self._awaited: Seen | None = None
         self._came_at: float | None = None
-        """When the bytes arrived that showed what is awaited."""
+        """The arrival time of the bytes that satisfied the current wait."""
         self._exit_code: int | None = None
         self._keeps_bytes = keeps_bytes
         self.bytes_received = 0
         self.raw = bytearray()
-        """Everything received, with `keeps_bytes`."""
+        """All bytes received, if `keeps_bytes` is set."""
         self._master, slave = os.openpty()
         self._set_size(columns, rows)
         self.started_at = time.monotonic()
@@ -97,7 +98,7 @@ class Terminal:
     # -- keys --------------------------------------------------------------------------------------------------------
 
     def press(self, *keys: str) -> float:
-        """Press keys by name (enter, ctrl+d, f5, down) or type texts as they are; returns when the last was sent."""
+        """Press named keys (enter, ctrl+d, f5, down) or type literal text, and return the time of the last key."""
         sent_at = time.monotonic()
         for position, key in enumerate(keys):
             sent_at = time.monotonic()
@@ -107,7 +108,7 @@ class Terminal:
         return sent_at
 
     def type(self, text: str) -> None:
-        """Type a text that may be a key's name."""
+        """Type text literally, even if it is the name of a key."""
         self.send(text.encode())
 
     def send(self, data: bytes) -> None:
@@ -122,11 +123,11 @@ class Terminal:
 
     @property
     def last_byte_at(self) -> float:
-        """`time.monotonic()` of the newest bytes from the program."""
+        """The `time.monotonic()` of the program's latest output."""
         return self._arrived_at
 
     def screen_text(self) -> list[str]:
-        """One text per row, without the blanks at its end."""
+        """Return the text of each row, without trailing spaces."""
         with self._changed:
             return [line.rstrip() for line in self._emulator.lines]
 
@@ -140,7 +141,7 @@ class Terminal:
         return bool(wanted(self.screen_text()))
 
     def wait_for(self, wanted: Seen, within_s: float = 10.0, *, since: float | None = None) -> float:
-        """Seconds from `since` (default: now) to the bytes that made it true; NeverShown quotes the screen."""
+        """Wait for the screen to match, and return the seconds since `since` (default: now). Raises NeverShown."""
         start = time.monotonic() if since is None else since
         with self._changed:
             self._awaited, self._came_at = wanted, None
@@ -148,9 +149,9 @@ class Terminal:
         return max(0.0, self._came(wanted, within_s) - start)
 
     def answer(self, key: str, wanted: Seen, within_s: float = 10.0) -> tuple[float, float]:
-        """When a key was pressed, and after how many seconds the bytes had come that show this.
+        """Press a key, and return when it was pressed and the seconds until the screen matched.
 
-        It is looked for from before the key is sent: however late this thread comes round, nothing is missed.
+        Matching starts before the key is sent, so nothing is missed if this thread is delayed.
         """
         with self._changed:
             self._awaited, self._came_at = wanted, None
@@ -158,7 +159,7 @@ class Terminal:
         return pressed_at, self._came(wanted, within_s) - pressed_at
 
     def _came(self, wanted: Seen, within_s: float) -> float:
-        """When the bytes had come that show it."""
+        """Return the arrival time of the bytes that made the screen match."""
         within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         with self._changed:
@@ -171,12 +172,12 @@ class Terminal:
             return self._came_at
 
     def _look(self) -> None:
-        """Note when what is awaited came; later bytes do not count."""
+        """Record when the screen first matches, ignoring later output."""
         if self._awaited is not None and self._came_at is None and self.shows(self._awaited):
             self._came_at = self._arrived_at
 
     def wait_gone(self, unwanted: Seen, within_s: float = 10.0) -> float:
-        """Wait until it is not shown any more."""
+        """Wait until the screen no longer matches."""
 
         def is_gone(lines: list[str]) -> bool:
             if isinstance(unwanted, str):
@@ -186,7 +187,7 @@ class Terminal:
         return self.wait_for(is_gone, within_s)
 
     def wait_quiet(self, for_s: float, within_s: float = 30.0) -> None:
-        """Wait until nothing came for some time."""
+        """Wait until the program has written nothing for `for_s` seconds."""
         within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         while (idle := time.monotonic() - self._arrived_at) < for_s:
@@ -195,7 +196,7 @@ class Terminal:
             time.sleep(min(0.05, for_s - idle))
 
     def wait_bytes(self, since: float, within_s: float = 10.0) -> float:
-        """Seconds from `since` to the first bytes after it, whatever they show."""
+        """Return the seconds from `since` until the next output."""
         within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         with self._changed:
@@ -212,39 +213,39 @@ class Terminal:
         self._set_size(columns, rows)
 
     def stall(self) -> None:
-        """Read nothing from now on, as a terminal behind a lost connection; keys still go in."""
+        """Stop reading output, like a terminal on a dead connection. Keys are still delivered."""
         self._is_stalled = True
 
     def slow_down(self, bytes_per_s: float) -> None:
-        """Read no more than that from now on."""
+        """Limit the rate at which output is read."""
         self._bytes_per_s = bytes_per_s
 
     def go_on(self) -> None:
-        """Read whatever comes, at once, again."""
+        """Resume reading output at full speed."""
         self._bytes_per_s = None
         self._is_stalled = False
 
     # -- the process -------------------------------------------------------------------------------------------------
 
     def broadcast(self, text: str) -> None:
-        """Write to the screen behind the program's back, as wall does."""
+        """Write to the screen from outside the program, as `wall` does."""
         with self._changed:
             self._emulator.feed(text.encode())
 
     def signal(self, number: int) -> None:
-        """Signal the program itself."""
+        """Send a signal to the program."""
         if self.poll() is None:
             os.kill(self.pid, number)
 
     def hang_up(self) -> None:
-        """The terminal goes away, as when a connection is lost."""
+        """Close the terminal, as a lost connection does."""
         if self._is_open:
             self._is_open = False
             self._reader.join(READ_OUT_S)
             os.close(self._master)
 
     def poll(self) -> int | None:
-        """The exit code (128 + signal where a signal ended it); None while it runs."""
+        """Return the exit code, which is 128 + N after signal N, or None while the program runs."""
         with self._changed:
             if self._exit_code is None:
                 with contextlib.suppress(ChildProcessError):
@@ -255,7 +256,7 @@ class Terminal:
             return self._exit_code
 
     def wait_exit(self, within_s: float = 10.0) -> int:
-        """The exit code; NeverShown when it is still there after that time."""
+        """Wait for the program to exit, and return its exit code. Raises NeverShown on timeout."""
         within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         while (code := self.poll()) is None:
@@ -266,7 +267,7 @@ class Terminal:
         return code
 
     def close(self) -> None:
-        """End what is left of it."""
+        """Stop the program if it still runs, and release the terminal."""
         if self.poll() is None:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(self.pid, signal.SIGKILL)
@@ -312,14 +313,15 @@ class Terminal:
                 time.sleep(len(data) / pace)
 
     def _taken(self) -> tuple[bytes, float]:
-        """What the program has written, and when the last of it arrived.
+        """Return the pending output and the arrival time of its last chunk.
 
-        The system hands out some kilobytes at once: to show them before the rest is taken would make a frame late.
+        The kernel returns a few kilobytes per read. Rendering each chunk before reading the next would delay the
+        frame.
         """
         if self._bytes_per_s is not None:
             return os.read(self._master, SIP), time.monotonic()
         data, arrived_at = os.read(self._master, CHUNK), time.monotonic()
-        with contextlib.suppress(OSError):  # The program may have ended behind what it wrote.
+        with contextlib.suppress(OSError):  # The program may have exited after writing this.
             while 0 < len(data) < CHUNK and not self._is_stalled and self._has_more():
                 data += os.read(self._master, CHUNK - len(data))
                 arrived_at = time.monotonic()
@@ -330,7 +332,7 @@ class Terminal:
 
 
 def ktui(*arguments: str) -> list[str]:
-    """The command line that starts the program of this checkout."""
+    """Return the command line that runs ktui from this checkout."""
     return [sys.executable, "-m", "ktui", *arguments]
 
 
@@ -349,7 +351,7 @@ def _environment(over: Mapping[str, str | None] | None) -> dict[str, str]:
 
 
 def _spawn(command: Sequence[str], tty: str, environment: Mapping[str, str], stdin: str | None) -> int:
-    """In a session of its own; the first terminal that it opens becomes the controlling one."""
+    """Start the command in a new session, where the first terminal that it opens becomes its controlling terminal."""
     opened = [(os.POSIX_SPAWN_OPEN, 1, tty, os.O_RDWR, 0), (os.POSIX_SPAWN_DUP2, 1, 2)]
     if stdin is None:
         opened.append((os.POSIX_SPAWN_DUP2, 1, 0))

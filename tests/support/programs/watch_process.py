@@ -1,4 +1,4 @@
-"""`ktui watch` as a process of its own, and a webhook that notes what it is sent. All on 127.0.0.1."""
+"""Runs `ktui watch` as a process, and a webhook that records its alerts. Both use 127.0.0.1."""
 
 from __future__ import annotations
 
@@ -46,12 +46,12 @@ def answers(port: int, path: str) -> bool:
 
 
 def samples(text: str) -> Mapping[str, float]:
-    """By name and labels, as they are written."""
+    """Parse a metrics page into values, keyed by the name and labels as written."""
     return {series: float(value) for series, value in _SAMPLE.findall(text)}
 
 
 class WatchProcess:
-    """`home` has its configuration, its state and what it printed."""
+    """A `ktui watch` process. `home` holds its configuration, state and output."""
 
     def __init__(self, home: Path, *words: str, config: str = "") -> None:
         self.home, self.port, self._words = home, free_port(), words
@@ -93,7 +93,7 @@ class WatchProcess:
         return self._process.pid
 
     def end(self, number: int) -> int | None:
-        """Its exit code."""
+        """Send a signal and return the exit code."""
         if self._process is None:
             return None
         self._process.send_signal(number)
@@ -107,7 +107,7 @@ class WatchProcess:
         return samples(fetch(self.port, path))
 
     def wait_for(self, wanted: Mapping[str, float | None], path: str = "/metrics") -> None:
-        """None: there is no such sample."""
+        """Wait until the samples have these values. None means that a sample must be absent."""
 
         def differing() -> Mapping[str, float | None]:
             now = self.samples(path)
@@ -127,7 +127,7 @@ class Posted(NamedTuple):
 
 
 class Webhook:
-    """Answers with `status`; notes only what it has taken."""
+    """A webhook that responds with `status`, and records only the alerts that it accepts."""
 
     def __init__(self) -> None:
         self.posted: list[Posted] = []
@@ -165,7 +165,7 @@ class Webhook:
 
     @property
     def told(self) -> list[tuple[str, str]]:
-        """Status and key of each alert."""
+        """Return the status and key of each received alert."""
         return [
             (alert["status"], alert["labels"]["key"])
             for posted in list(self.posted)

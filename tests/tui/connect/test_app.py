@@ -16,7 +16,13 @@ from ktui.tui.connect import form
 from ktui.tui.connect.app import ConnectApp
 from ktui.tui.connect.choices import ChoiceLine, KeepCluster, RunCommand, UseProfile
 from tests.support.keytool_stores import STORES
-from tests.support.network.non_kafka_servers import Stranger, black_hole, closed_port, tls_server, web_server
+from tests.support.network.non_kafka_servers import (
+    LocalServer,
+    black_hole,
+    closed_port,
+    tls_server,
+    web_server,
+)
 from tests.tui.connect.connect_helpers import lines, made, wait_for
 
 
@@ -195,7 +201,7 @@ async def test_the_path_of_a_file_will_do(tmp_path: Path) -> None:
 @pytest.mark.thorough_except("web_server-*")
 @pytest.mark.parametrize(("server", "told"), [(web_server, "not Kafka"), (black_hole, "no response within")])
 async def test_what_is_no_kafka_is_told_as_that(
-    tmp_path: Path, server: Callable[[], Stranger], told: str, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, server: Callable[[], LocalServer], told: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)
     app = made(tmp_path)

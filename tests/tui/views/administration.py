@@ -13,7 +13,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -29,7 +29,7 @@ class Stage:
         for one in SNAPSHOT.topics:
             self.admin.put(one.name, ((1, 2, 3),) * one.partition_count, is_internal=one.is_internal)
             self.admin.configs[one.name] = {}
-        self.little = LittleCluster(self.admin, topics={"payments": {"retention.ms": "1000"}})
+        self.little = InMemoryCluster(self.admin, topics={"payments": {"retention.ms": "1000"}})
         paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
         operator = ChangeExecutor(self.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())

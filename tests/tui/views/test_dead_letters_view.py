@@ -18,7 +18,7 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.tui.views.tail.read_options import create_decoder
 from tests.adapters.changes import in_memory_dead_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, LittleLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_letters
 from tests.support.clients.dead_letters import quarkus_headers, spring_headers
 from tests.support.records import record
 from tests.tui.builders import small, topic
@@ -29,7 +29,7 @@ ORDER = b'{"card": "4111", "order": 7}'
 
 
 @pytest.fixture
-def little() -> LittleLetters:
+def little() -> InMemoryDeadLetters:
     """Two letters of Spring whose originals are there; that of the newer one has other bytes."""
     made = with_letters(FakeAdmin(), 0)
     for offset, original in enumerate((ORDER, ORDER.replace(b" ", b""))):
@@ -40,13 +40,13 @@ def little() -> LittleLetters:
     return made
 
 
-def on(little: LittleLetters, folder: Path, **settings: Any) -> AbstractAsyncContextManager[Console]:
+def on(little: InMemoryDeadLetters, folder: Path, **settings: Any) -> AbstractAsyncContextManager[Console]:
     operator = ChangeExecutor(little.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder))
     snapshot = replace(small(), topics=TopicMap.of([topic("orders"), topic(DLQ)]))
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
 
 
-async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tmp_path: Path) -> None:
+async def test_from_the_topics_to_one_letter_sent_back(little: InMemoryDeadLetters, tmp_path: Path) -> None:
     async with on(little, tmp_path) as ui:
         await ui.press("3", "down")
         await ui.until(lambda: f"{DLQ}  dead-letter topic" in ui.text)
@@ -71,7 +71,9 @@ async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tm
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
-async def test_the_masks_of_both_topics_hold(little: LittleLetters, tmp_path: Path, masked: str) -> None:
+async def test_the_masks_of_both_topics_hold(
+    little: InMemoryDeadLetters, tmp_path: Path, masked: str
+) -> None:
     async with on(little, tmp_path, mask_rules=(MaskRule(masked, ".card"),)) as ui:
         await ui.press("Q", "enter")
         await ui.until(lambda: "Original" in ui.text)
@@ -83,7 +85,7 @@ async def test_the_masks_of_both_topics_hold(little: LittleLetters, tmp_path: Pa
 
 
 async def test_a_key_in_the_list_has_the_masks_of_every_source_topic(
-    little: LittleLetters, tmp_path: Path
+    little: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     little.logs[DLQ, 0].clear()
     headers = (*spring_headers("orders", 0, 9, "X", "no"), *spring_headers("payments", 0, 0, "X", "no"))
@@ -98,7 +100,7 @@ async def test_a_key_in_the_list_has_the_masks_of_every_source_topic(
 
 
 async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(
-    little: LittleLetters, tmp_path: Path
+    little: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with on(little, tmp_path) as ui:
         await ui.press("colon")
@@ -109,7 +111,7 @@ async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(
 
 
 async def test_the_value_that_quarkus_copies_into_a_header_is_not_shown(
-    little: LittleLetters, tmp_path: Path
+    little: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     little.logs[DLQ, 0].clear()
     headers = (*quarkus_headers("orders", 1, 0, "X", "no"), ("deserialization-failure-data", b"4111"))
@@ -121,7 +123,7 @@ async def test_the_value_that_quarkus_copies_into_a_header_is_not_shown(
 
 
 async def test_a_time_in_nanoseconds_is_not_known(
-    little: LittleLetters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    little: InMemoryDeadLetters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(in_memory_dead_letters, "NOW_MS", in_memory_dead_letters.NOW_MS * 1_000_000)
     little.logs[DLQ, 0].clear()
@@ -133,7 +135,9 @@ async def test_a_time_in_nanoseconds_is_not_known(
         await ui.until(lambda: "1 dead letter with cause" in ui.text and "pending" in ui.text)
 
 
-async def test_q_leads_from_the_letters_back_to_their_causes(little: LittleLetters, tmp_path: Path) -> None:
+async def test_q_leads_from_the_letters_back_to_their_causes(
+    little: InMemoryDeadLetters, tmp_path: Path
+) -> None:
     async with on(little, tmp_path) as ui:
         await ui.press("3", "down", "Q")
         await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
@@ -143,7 +147,7 @@ async def test_q_leads_from_the_letters_back_to_their_causes(little: LittleLette
         await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
 
 
-async def test_only_the_marked_causes_are_sent_back(little: LittleLetters, tmp_path: Path) -> None:
+async def test_only_the_marked_causes_are_sent_back(little: InMemoryDeadLetters, tmp_path: Path) -> None:
     for offset, error in enumerate(("b.Timeout", "c.Invalid"), 2):
         little.put(("orders", 1), error.encode(), ORDER)
         little.put((DLQ, 0), error.encode(), ORDER, spring_headers("orders", 1, offset, error, "failed"))

@@ -24,7 +24,7 @@ from ktui.tui.dialogs import change_dialog
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.acls import view as access
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import READ, LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import READ, InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.tui.builders import NOW, small
 from tests.tui.group_builders import BILLING, detail, part, view
@@ -35,7 +35,7 @@ from tests.tui.scripted_feed import SilentPool
 class Stage:
     def __init__(self, folder: Path) -> None:
         admin = FakeAdmin()
-        self.groups: LittleGroups = with_groups(admin)
+        self.groups: InMemoryGroups = with_groups(admin)
         paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
         operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())

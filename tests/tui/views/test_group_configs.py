@@ -13,7 +13,7 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
 from tests.tui.builders import small
 from tests.tui.group_builders import view
@@ -24,12 +24,12 @@ RESET = "share.auto.offset.reset"
 
 
 @pytest.fixture
-def cluster() -> LittleCluster:
-    return LittleCluster(with_groups(FakeAdmin()).admin, groups={"billing": {RESET: "earliest"}})
+def cluster() -> InMemoryCluster:
+    return InMemoryCluster(with_groups(FakeAdmin()).admin, groups={"billing": {RESET: "earliest"}})
 
 
 @asynccontextmanager
-async def on_billing(cluster: LittleCluster, directory: Path) -> AsyncIterator[Console]:
+async def on_billing(cluster: InMemoryCluster, directory: Path) -> AsyncIterator[Console]:
     paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
     operator = ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
     async with console(small(), cluster=SimpleNamespace(operator=operator, pool=SilentPool())) as ui:
@@ -40,7 +40,7 @@ async def on_billing(cluster: LittleCluster, directory: Path) -> AsyncIterator[C
         yield ui
 
 
-async def test_d_lists_the_configs_of_the_selected_group(cluster: LittleCluster, tmp_path: Path) -> None:
+async def test_d_lists_the_configs_of_the_selected_group(cluster: InMemoryCluster, tmp_path: Path) -> None:
     async with on_billing(cluster, tmp_path) as ui:
         await ui.press("d")
         await ui.until(lambda: RESET in ui.text)
@@ -53,7 +53,7 @@ async def test_d_lists_the_configs_of_the_selected_group(cluster: LittleCluster,
         assert ui.line_with(RESET).split()[:3] == [RESET, "latest", "default"]
 
 
-async def test_e_changes_the_config_under_the_cursor(cluster: LittleCluster, tmp_path: Path) -> None:
+async def test_e_changes_the_config_under_the_cursor(cluster: InMemoryCluster, tmp_path: Path) -> None:
     async with on_billing(cluster, tmp_path) as ui:
         await ui.press("d")
         await ui.until(lambda: RESET in ui.text)
@@ -71,7 +71,7 @@ async def test_e_changes_the_config_under_the_cursor(cluster: LittleCluster, tmp
 
 @pytest.mark.parametrize("keys", [("e",), ("enter", "e")], ids=["in the list", "on a partition"])
 async def test_e_edits_the_group_and_not_its_topic(
-    cluster: LittleCluster, tmp_path: Path, keys: tuple[str, ...]
+    cluster: InMemoryCluster, tmp_path: Path, keys: tuple[str, ...]
 ) -> None:
     async with on_billing(cluster, tmp_path) as ui:
         await ui.press(*keys)
@@ -80,7 +80,7 @@ async def test_e_edits_the_group_and_not_its_topic(
 
 @pytest.mark.parametrize("key", ["d", "e"])
 async def test_an_old_cluster_gets_the_required_version(
-    cluster: LittleCluster, tmp_path: Path, key: str
+    cluster: InMemoryCluster, tmp_path: Path, key: str
 ) -> None:
     cluster.groups = None
     async with on_billing(cluster, tmp_path) as ui:

@@ -24,7 +24,7 @@ from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
-from tests.adapters.changes.in_memory_incidents import LittleLoggers
+from tests.adapters.changes.in_memory_incidents import InMemoryLoggers
 from tests.adapters.changes.in_memory_users import OLD, with_users
 from tests.tui.builders import small
 from tests.tui.group_builders import listed, view
@@ -194,7 +194,7 @@ async def test_marked_acls_are_deleted_and_all_copied_as_commands(
 
 
 async def test_marked_loggers_are_listed_by_name(ui: Console, stage: Stage) -> None:
-    loggers = LittleLoggers(stage.admin)
+    loggers = InMemoryLoggers(stage.admin)
     stage.cluster.log_level_timers = LogLevelTimers(stage.cluster.operator)
     await ui.command("log-levels 1")
     await ui.until(lambda: "kafka.request.logger" in ui.text)

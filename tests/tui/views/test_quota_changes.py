@@ -16,15 +16,15 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.quotas import view as quotas_view
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_quotas import ALICE, LittleQuotas
+from tests.adapters.changes.in_memory_quotas import ALICE, InMemoryQuotas
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 
 
 @pytest.fixture
-def quotas(monkeypatch: pytest.MonkeyPatch) -> LittleQuotas:
-    made = LittleQuotas(FakeAdmin())
+def quotas(monkeypatch: pytest.MonkeyPatch) -> InMemoryQuotas:
+    made = InMemoryQuotas(FakeAdmin())
 
     async def fetch(pool: Any) -> tuple[Quota, ...]:
         return made.listed
@@ -34,7 +34,7 @@ def quotas(monkeypatch: pytest.MonkeyPatch) -> LittleQuotas:
 
 
 @asynccontextmanager
-async def on_quotas(quotas: LittleQuotas, folder: Path, **settings: Any) -> AsyncIterator[Console]:
+async def on_quotas(quotas: InMemoryQuotas, folder: Path, **settings: Any) -> AsyncIterator[Console]:
     paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
     operator = ChangeExecutor(quotas.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
     cluster = SimpleNamespace(operator=operator, pool=SilentPool())
@@ -52,7 +52,7 @@ async def opened(ui: Console, key: str) -> None:
 
 
 @pytest.mark.thorough
-async def test_the_first_quota_is_made_in_an_empty_list(quotas: LittleQuotas, tmp_path: Path) -> None:
+async def test_the_first_quota_is_made_in_an_empty_list(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     quotas.quotas.clear()
     async with on_quotas(quotas, tmp_path) as ui:
         assert "a new" in ui.keys
@@ -75,7 +75,7 @@ async def test_the_first_quota_is_made_in_an_empty_list(quotas: LittleQuotas, tm
 
 @pytest.mark.thorough
 async def test_a_default_and_an_address_are_asked_for_what_they_can_have(
-    quotas: LittleQuotas, tmp_path: Path
+    quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "a")
@@ -90,7 +90,7 @@ async def test_a_default_and_an_address_are_asked_for_what_they_can_have(
 
 
 async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
-    quotas: LittleQuotas, tmp_path: Path
+    quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "e")
@@ -109,7 +109,9 @@ async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
 
 
 @pytest.mark.thorough
-async def test_what_was_left_alone_in_the_form_is_not_set_back(quotas: LittleQuotas, tmp_path: Path) -> None:
+async def test_what_was_left_alone_in_the_form_is_not_set_back(
+    quotas: InMemoryQuotas, tmp_path: Path
+) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "e")
         quotas.quotas[ALICE] = {"producer_byte_rate": 1e6}
@@ -126,7 +128,7 @@ async def test_what_was_left_alone_in_the_form_is_not_set_back(quotas: LittleQuo
     assert quotas.quotas == {ALICE: {"producer_byte_rate": 1e6, "consumer_byte_rate": 2e6}}
 
 
-async def test_it_is_deleted_by_its_typed_name(quotas: LittleQuotas, tmp_path: Path) -> None:
+async def test_it_is_deleted_by_its_typed_name(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "producer rate   5 MB/s → none" in ui.text)
@@ -136,7 +138,7 @@ async def test_it_is_deleted_by_its_typed_name(quotas: LittleQuotas, tmp_path: P
     assert quotas.quotas == {}
 
 
-async def test_whom_no_change_can_name_is_left_alone(quotas: LittleQuotas, tmp_path: Path) -> None:
+async def test_whom_no_change_can_name_is_left_alone(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     """The user alone would be another quota."""
     quotas.quotas = {(("user", "alice"), ("cell", "7")): {"producer_byte_rate": 5e6}}
     async with on_quotas(quotas, tmp_path) as ui:
@@ -145,14 +147,16 @@ async def test_whom_no_change_can_name_is_left_alone(quotas: LittleQuotas, tmp_p
         assert "╭" not in ui.text
 
 
-async def test_nothing_is_offered_where_nothing_may_be_changed(quotas: LittleQuotas, tmp_path: Path) -> None:
+async def test_nothing_is_offered_where_nothing_may_be_changed(
+    quotas: InMemoryQuotas, tmp_path: Path
+) -> None:
     async with on_quotas(quotas, tmp_path, is_read_only=True) as ui:
         assert "a new" not in ui.keys
         await ui.press("a", "e", "ctrl+d")
         assert "╭" not in ui.text
 
 
-async def test_a_quota_is_not_taken_for_its_user(quotas: LittleQuotas, tmp_path: Path) -> None:
+async def test_a_quota_is_not_taken_for_its_user(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await ui.press("colon")
         await ui.type("delete-user")
@@ -161,7 +165,7 @@ async def test_a_quota_is_not_taken_for_its_user(quotas: LittleQuotas, tmp_path:
         assert ui.line_with("User *").rstrip(" │").endswith(">"), "asked for"
 
 
-async def test_marked_quotas_keep_their_own_entities(quotas: LittleQuotas, tmp_path: Path) -> None:
+async def test_marked_quotas_keep_their_own_entities(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     others = ((("client-id", "alice"),), (("user", None),))
     quotas.quotas |= {entity: {"consumer_byte_rate": 1e6} for entity in others}
     before = {entity: dict(limits) for entity, limits in quotas.quotas.items()}

@@ -12,7 +12,7 @@ from ktui.adapters.schemas.subject_cache import RETRY_INTERVAL_S
 from ktui.tui.views.schemas import view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.schemas.stateful_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 
@@ -122,7 +122,7 @@ async def go_to_schemas(ui: Console, part: str) -> None:
 
 
 async def test_each_version_can_be_read() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("orders-value", order())
         server.add("orders-value", order(CURRENCY))
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
@@ -136,7 +136,7 @@ async def test_each_version_can_be_read() -> None:
 
 
 async def test_references_both_ways() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("item", order())
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
@@ -146,7 +146,7 @@ async def test_references_both_ways() -> None:
 
 
 async def test_a_registry_that_was_asked_by_a_tail_names_the_topic() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         number = server.add("shop.Order", order())
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
             ui.app.state.schemas_met.add((number, "orders"))
@@ -163,7 +163,7 @@ def cluster(tmp_path: Path) -> SimpleNamespace:
 
 
 async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("orders-value", order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
             await go_to_schemas(ui, "BACKWARD")
@@ -185,7 +185,7 @@ async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:
 
 
 async def test_a_subject_is_deleted_by_a_key_behind_its_name(cluster: SimpleNamespace) -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("orders-value", order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
             await go_to_schemas(ui, "BACKWARD")
@@ -202,7 +202,7 @@ async def test_a_subject_is_deleted_by_a_key_behind_its_name(cluster: SimpleName
 
 
 async def test_marked_subjects_get_a_level_and_are_deleted(cluster: SimpleNamespace) -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         for name in ("a-value", "b-value", "c-value"):
             server.add(name, order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:

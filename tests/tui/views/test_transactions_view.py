@@ -17,7 +17,7 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.transactions.model import TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
-from tests.adapters.changes.in_memory_transactions import LittleTransactions
+from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
 from tests.tui.builders import broker, kraft, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -26,9 +26,9 @@ SNAPSHOT = kraft([topic("orders", 2, brokers=(1,))], brokers=(broker(1),))
 
 
 @asynccontextmanager
-async def scanned(folder: Path, **settings: Any) -> AsyncIterator[tuple[Console, LittleTransactions]]:
+async def scanned(folder: Path, **settings: Any) -> AsyncIterator[tuple[Console, InMemoryTransactions]]:
     """Run the console after a scan has found orders-0 hanging and orders-1 live, with `billing` waiting for both."""
-    fake = LittleTransactions(FakeAdmin())
+    fake = InMemoryTransactions(FakeAdmin())
     executor = ChangeExecutor(
         fake.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder / "deleted")
     )

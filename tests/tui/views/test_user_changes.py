@@ -14,7 +14,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_users import NEW, LittleUsers, with_users
+from tests.adapters.changes.in_memory_users import NEW, InMemoryUsers, with_users
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -23,7 +23,7 @@ from tests.tui.scripted_feed import SilentPool
 class Stage:
     def __init__(self, folder: Path) -> None:
         admin = FakeAdmin()
-        self.users: LittleUsers = with_users(admin)
+        self.users: InMemoryUsers = with_users(admin)
         paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
         operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())

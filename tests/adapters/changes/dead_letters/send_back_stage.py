@@ -19,7 +19,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, LittleLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_letters
 from tests.support.virtual_time import run_virtual
 
 ALL = [b"v%d" % number for number in range(6)]
@@ -29,7 +29,7 @@ ALL = [b"v%d" % number for number in range(6)]
 class Stage:
     """Six letters, sent two at a time; no time passes."""
 
-    little: LittleLetters
+    little: InMemoryDeadLetters
     folder: Path
     patch: pytest.MonkeyPatch
     target: ConnectionConfig

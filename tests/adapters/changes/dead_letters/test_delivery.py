@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage, stage
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS
 from tests.support.clients.dead_letters import connect_headers
 
@@ -23,7 +23,7 @@ both_modes = pytest.mark.parametrize("plain", [False, True], ids=["transactions"
 
 
 def configure(stage: Stage, configs: dict[str, str]) -> None:
-    LittleCluster(stage.little.admin, topics={"orders": configs})
+    InMemoryCluster(stage.little.admin, topics={"orders": configs})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
 
 

@@ -29,9 +29,9 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import Journal
 from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage, stage
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_dead_letters import DLQ, Stored
-from tests.adapters.changes.in_memory_groups import LittleGroups
+from tests.adapters.changes.in_memory_groups import InMemoryGroups
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, streams_headers
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
@@ -53,7 +53,7 @@ def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
 def test_an_unreadable_group_is_not_taken_for_no_group(stage, readable):
     admin = stage.little.admin
     offsets = {name: {("orders", 0): 0} for name in ("billing", *readable)}
-    LittleGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
+    InMemoryGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
     warnings = " ".join(stage.plan().warnings)
     assert "groups could not be checked" in warnings
     assert "may never be processed" not in warnings
@@ -74,7 +74,7 @@ def test_two_plans_of_the_same_letters_send_them_once(stage: Stage) -> None:
 
 
 def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Stage) -> None:
-    LittleCluster(stage.little.admin, topics={"orders": {"cleanup.policy": "compact"}})
+    InMemoryCluster(stage.little.admin, topics={"orders": {"cleanup.policy": "compact"}})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     operator = stage.operator
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("orders-retry-0")]))
@@ -87,7 +87,7 @@ def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Sta
 
 
 def test_a_letter_that_the_target_would_not_take_stays(stage: Stage) -> None:
-    LittleCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
+    InMemoryCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     stage.little.fail(6, besides=[("long", os.urandom(200))])
     assert "cannot be sent: the record exceeds 200 bytes even when compressed" in " ".join(

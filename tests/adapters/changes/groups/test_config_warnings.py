@@ -9,7 +9,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.common.errors import NotSupportedError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
 
 RESET, TIMEOUT = "share.auto.offset.reset", "consumer.session.timeout.ms"
@@ -43,7 +43,7 @@ async def test_an_old_cluster_gets_the_required_version_and_no_change(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)
-    LittleCluster(admin, groups=None)
+    InMemoryCluster(admin, groups=None)
     with pytest.raises(NotSupportedError, match=r"Kafka 4\.0"):
         await operator_of().plan(AlterConfig(ConfigOwner.group("billing"), {RESET: "earliest"}))
     assert not admin.link.changes

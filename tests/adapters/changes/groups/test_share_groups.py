@@ -19,14 +19,14 @@ from ktui.adapters.common.errors import (
 )
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 
 FIRST, SECOND = ("orders", 0), ("orders", 1)
 TO_EARLIEST = ResetOffsets("billing", ResetTarget.EARLIEST)
 
 
 @pytest.fixture
-def groups(admin: FakeAdmin) -> LittleGroups:
+def groups(admin: FakeAdmin) -> InMemoryGroups:
     """Return a share group that has acknowledged all ten records of one partition, and four of the other."""
     made = with_groups(admin)
     made.types["billing"] = "share"
@@ -58,7 +58,7 @@ async def test_a_partition_without_lag_is_at_its_end_whatever_its_start_offset(o
     ids=["time", "time after the last record", "file beyond the end", "file with one partition"],
 )
 async def test_a_reset_by_time_or_from_a_file_sets_start_offsets_within_the_log(
-    groups: LittleGroups, operator_of: Make, change: ResetOffsets, offsets: Mapping[tuple[str, int], int]
+    groups: InMemoryGroups, operator_of: Make, change: ResetOffsets, offsets: Mapping[tuple[str, int], int]
 ) -> None:
     operator = operator_of()
 
@@ -76,7 +76,7 @@ async def test_a_deletion_lists_the_offsets_that_restore_the_groups_position(ope
 
 
 async def test_a_partition_at_the_target_is_reset_to_discard_later_acknowledgements(
-    groups: LittleGroups, operator_of: Make
+    groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.share_lags[FIRST] = 3
     assert await moves_of(operator_of, TO_EARLIEST) == [(0, 0), (4, 0)]
@@ -85,7 +85,7 @@ async def test_a_partition_at_the_target_is_reset_to_discard_later_acknowledgeme
 
 @pytest.mark.parametrize("lag", [2, -1], ids=["acknowledged out of order", "unknown lag"])
 async def test_a_skip_is_refused_if_the_next_record_is_unknown(
-    groups: LittleGroups, operator_of: Make, lag: int
+    groups: InMemoryGroups, operator_of: Make, lag: int
 ) -> None:
     groups.share_lags[SECOND] = lag
     with pytest.raises(RequestError, match="next record is unknown"):
@@ -94,7 +94,7 @@ async def test_a_skip_is_refused_if_the_next_record_is_unknown(
 
 @pytest.mark.parametrize("is_replaced", [False, True], ids=["deleted", "now a consumer group"])
 async def test_nothing_is_sent_if_the_share_group_is_gone_after_the_plan(
-    groups: LittleGroups, operator_of: Make, *, is_replaced: bool
+    groups: InMemoryGroups, operator_of: Make, *, is_replaced: bool
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(ResetOffsets("billing", ResetTarget.EARLIEST, only=(("orders", None),)))
@@ -105,7 +105,7 @@ async def test_nothing_is_sent_if_the_share_group_is_gone_after_the_plan(
 
 
 async def test_a_member_that_joins_at_the_last_moment_fails_the_reset(
-    groups: LittleGroups, operator_of: Make
+    groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.errors[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = [ErrorCode.NON_EMPTY_GROUP]
     operator = operator_of()
@@ -114,7 +114,7 @@ async def test_a_member_that_joins_at_the_last_moment_fails_the_reset(
 
 
 async def test_after_a_lost_response_a_trailing_start_offset_is_no_evidence(
-    groups: LittleGroups, operator_of: Make
+    groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.breaks[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = ConnectionLostError("closed")
     operator, change = operator_of(), ResetOffsets("billing", ResetTarget.EARLIEST, only=(("orders", (0,)),))
@@ -126,7 +126,7 @@ async def test_after_a_lost_response_a_trailing_start_offset_is_no_evidence(
 
 
 async def test_a_share_group_on_kafka_4_0_gets_the_required_version(
-    groups: LittleGroups, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+    groups: InMemoryGroups, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     offered = await groups.admin.link.versions()
 

@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.groups.requests.assignments import assignment
 
 MEMBER = {
@@ -26,7 +26,7 @@ MEMBER = {
 class Stage:
     def __init__(self, folder: Path) -> None:
         self.admin = FakeAdmin()
-        self.groups: LittleGroups = with_groups(self.admin)
+        self.groups: InMemoryGroups = with_groups(self.admin)
         self.paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
         self.operator = ChangeExecutor(
             self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(0.02, 0.005)

@@ -16,7 +16,7 @@ from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSyno
 from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 
 @pytest.mark.parametrize(
@@ -32,7 +32,7 @@ async def test_what_keeps_all_records_is_not_warned_of(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, value: str
 ) -> None:
     with_orders(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     assert (await operator_of().plan(AlterConfig(owner, {key: value}))).warnings == ()
 
 
@@ -54,7 +54,7 @@ async def test_what_is_deleted_from_then_on_is_told_with_its_unit(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, value: str, limit: str
 ) -> None:
     with_orders(admin)
-    LittleCluster(admin, topics={"orders": {"retention.bytes": "-1"}})
+    InMemoryCluster(admin, topics={"orders": {"retention.bytes": "-1"}})
     (warning,) = (await operator_of().plan(AlterConfig(owner, {key: value}))).warnings
     assert limit in warning
 
@@ -62,7 +62,7 @@ async def test_what_is_deleted_from_then_on_is_told_with_its_unit(
 async def test_a_default_that_reaches_protected_topics_names_them(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     operator = operator_of(ConnectionConfig(protected_topics=("pay*", "audit")))
     everyone = ConfigOwner.all_brokers()
     warnings = (await operator.plan(AlterConfig(everyone, {"log.retention.ms": "5"}))).warnings
@@ -74,7 +74,7 @@ async def test_a_topic_that_is_only_compacted_loses_nothing_by_its_retention(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_orders(admin)
-    LittleCluster(admin, topics={"orders": {"cleanup.policy": "compact"}})
+    InMemoryCluster(admin, topics={"orders": {"cleanup.policy": "compact"}})
     orders = ConfigOwner.topic("orders")
     assert (await operator_of().plan(AlterConfig(orders, {"retention.ms": "5"}))).warnings == ()
     both = AlterConfig(orders, {"retention.ms": "5", "cleanup.policy": "compact,delete"})
@@ -84,7 +84,7 @@ async def test_a_topic_that_is_only_compacted_loses_nothing_by_its_retention(
 async def test_the_defaults_of_all_brokers_are_not_those_of_one(admin: FakeAdmin, operator_of: Make) -> None:
     """Broker 1 has a value of its own for one that is set for all, and for one that is not."""
     key, other = "log.cleaner.threads", "num.io.threads"
-    little = LittleCluster(admin, brokers={"": {key: "2"}, "1": {key: "8", other: "9"}})
+    little = InMemoryCluster(admin, brokers={"": {key: "2"}, "1": {key: "8", other: "9"}})
     everyone = ConfigOwner.all_brokers()
     values = await read_configs(admin, everyone)
     assert (values[key].value, values[key].source) == ("2", ConfigSource.BROKER_DEFAULT)
@@ -99,13 +99,13 @@ async def test_the_defaults_of_all_brokers_are_not_those_of_one(admin: FakeAdmin
 
 
 async def test_a_refusal_names_all_brokers(admin: FakeAdmin, operator_of: Make) -> None:
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     with pytest.raises(RequestError, match="all brokers were not changed"):
         await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"node.id": "2"}))
 
 
 async def test_what_each_broker_has_is_asked_of_one_that_answers(admin: FakeAdmin) -> None:
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     admin.dead = {1, 2}
     assert "node.id" in await read_configs(admin, ConfigOwner.all_brokers())
     admin.dead = {1, 2, 3}
@@ -117,7 +117,7 @@ async def test_without_the_settings_of_now_there_is_no_way_back_to_tell(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_orders(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     del admin.link.answers[ApiKey.DESCRIBE_CONFIGS]
     plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}))
     assert plan.undo == "unknown, because the current configs cannot be read."
@@ -132,7 +132,7 @@ async def test_a_value_is_seen_however_it_was_written(
 ) -> None:
     with_orders(admin)
     configs = {"retention.ms": "1000", "cleanup.policy": "compact,delete", "preallocate": "true"}
-    LittleCluster(admin, topics={"orders": configs})
+    InMemoryCluster(admin, topics={"orders": configs})
     admin.takes_effect = False
     operator = operator_of()
     change = AlterConfig(ConfigOwner.topic("orders"), {key: value})
@@ -142,7 +142,7 @@ async def test_a_value_is_seen_however_it_was_written(
 async def test_a_value_that_was_not_known_before_proves_nothing(admin: FakeAdmin, operator_of: Make) -> None:
     """The first questions fail, the change is lost, and then the broker tells the value that it always had."""
     with_orders(admin)
-    cluster = LittleCluster(admin, topics={"orders": {"retention.ms": "604800000"}})
+    cluster = InMemoryCluster(admin, topics={"orders": {"retention.ms": "604800000"}})
     admin.takes_effect = False
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS, ApiKey.DESCRIBE_CONFIGS}
     operator = operator_of()
@@ -161,7 +161,7 @@ async def test_a_value_that_was_not_known_before_proves_nothing(admin: FakeAdmin
 async def test_of_a_lost_secret_only_that_it_is_set_can_be_seen(
     admin: FakeAdmin, operator_of: Make, before: dict[str, str], is_known: bool
 ) -> None:
-    LittleCluster(admin, brokers={"1": before})
+    InMemoryCluster(admin, brokers={"1": before})
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     operator = operator_of()
     plan = await operator.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "new"}))
@@ -185,7 +185,7 @@ async def test_deleting_the_retention_names_the_inherited_value(
     admin: FakeAdmin, operator_of: Make, broker: dict[str, str], shown: str
 ) -> None:
     with_orders(admin)
-    LittleCluster(admin, topics={"orders": {"retention.ms": "-1"}}, brokers={"1": broker})
+    InMemoryCluster(admin, topics={"orders": {"retention.ms": "-1"}}, brokers={"1": broker})
     plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), deletes=("retention.ms",)))
     assert plan.facts[0].endswith(f"→ {shown}")
 
@@ -196,7 +196,7 @@ async def test_a_new_or_inherited_min_isr_is_compared_with_the_replication_facto
 ) -> None:
     key, orders = "min.insync.replicas", ConfigOwner.topic("orders")
     with_orders(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     synonyms = (ConfigSynonym(key, "9", ConfigSource.TOPIC), ConfigSynonym(key, value, ConfigSource.STATIC))
     config = ConfigValue(key, "9", ConfigSource.TOPIC, False, False, synonyms=synonyms)
     monkeypatch.setattr(alter_config, "read_configs", AsyncMock(return_value={key: config}))

@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 
 NAMES = ("orders", "payments", "refunds")
 OWNERS = tuple(map(ConfigOwner.topic, NAMES))
@@ -20,20 +20,20 @@ DAY = {"retention.ms": "86400000"}
 
 
 @pytest.fixture
-def little(admin: FakeAdmin) -> LittleCluster:
+def little(admin: FakeAdmin) -> InMemoryCluster:
     for name in NAMES:
         admin.put(name, ((1, 2),))
-    return LittleCluster(
+    return InMemoryCluster(
         admin, topics={"orders": {"retention.ms": "1000"}, "payments": {"retention.ms": "1000"}}
     )
 
 
-def retentions(little: LittleCluster) -> list[str | None]:
+def retentions(little: InMemoryCluster) -> list[str | None]:
     return [little.topics.get(name, {}).get("retention.ms") for name in NAMES]
 
 
 async def test_one_request_and_each_gets_its_own_value_back(
-    admin: FakeAdmin, operator_of: Make, little: LittleCluster
+    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     assert plan.facts == (
@@ -58,7 +58,7 @@ async def test_one_request_and_each_gets_its_own_value_back(
     assert retentions(little) == ["86400000"] * 3
 
 
-async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, little: LittleCluster) -> None:
+async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, little: InMemoryCluster) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     little.refusing = {"payments": 29}
     outcome = await operator_of().apply(plan, typed="yes")
@@ -70,7 +70,7 @@ async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, litt
     assert retentions(little) == ["86400000", "1000", "86400000"]
 
 
-async def test_all_are_refused(operator_of: Make, little: LittleCluster) -> None:
+async def test_all_are_refused(operator_of: Make, little: InMemoryCluster) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     little.refusing = dict.fromkeys(NAMES, 29)
     with pytest.raises(
@@ -81,7 +81,7 @@ async def test_all_are_refused(operator_of: Make, little: LittleCluster) -> None
 
 
 async def test_a_lost_answer_is_looked_up_for_each(
-    admin: FakeAdmin, operator_of: Make, little: LittleCluster
+    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
@@ -97,7 +97,7 @@ async def test_a_lost_answer_is_looked_up_for_each(
 
 
 async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
-    admin: FakeAdmin, operator_of: Make, little: LittleCluster
+    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     admin.takes_effect = False
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -111,7 +111,7 @@ async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
 
 
 async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
-    operator_of: Make, little: LittleCluster
+    operator_of: Make, little: InMemoryCluster
 ) -> None:
     little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
     with pytest.raises(RequestError, match="orders was not changed: the request timed out on the cluster"):
@@ -119,7 +119,7 @@ async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
 
 
 async def test_none_is_changed_when_one_was_made_anew(
-    admin: FakeAdmin, operator_of: Make, little: LittleCluster
+    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     admin.put("refunds", ((1, 2),), topic_id=SECOND_ID)
@@ -132,7 +132,7 @@ def test_one_is_a_change_of_one() -> None:
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
-async def test_what_is_not_changed_at_once(operator_of: Make, little: LittleCluster) -> None:
+async def test_what_is_not_changed_at_once(operator_of: Make, little: InMemoryCluster) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)
     for wrong in (
         (orders,),

@@ -15,25 +15,25 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.cluster.clusters import broker
 
 CLEAR = ClearThrottle(("orders", "others"))
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin) -> LittleCluster:
+def cluster(admin: FakeAdmin) -> InMemoryCluster:
     with_orders(admin)
-    return LittleCluster(admin, topics={"orders": {}, "others": {}})
+    return InMemoryCluster(admin, topics={"orders": {}, "others": {}})
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., ChangeExecutor], cluster: LittleCluster) -> ChangeExecutor:
+def operator(operator_of: Callable[..., ChangeExecutor], cluster: InMemoryCluster) -> ChangeExecutor:
     return operator_of()
 
 
 async def test_a_rate_that_is_not_told_is_a_throttle(
-    operator: ChangeExecutor, cluster: LittleCluster
+    operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
     plan = await operator.plan(CLEAR)
@@ -43,7 +43,7 @@ async def test_a_rate_that_is_not_told_is_a_throttle(
 
 
 async def test_a_broker_that_is_down_may_still_be_throttled(
-    operator: ChangeExecutor, cluster: LittleCluster
+    operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
     operator.snapshot = lambda: ClusterSnapshot(brokers=tuple(map(broker, (1, 2, 3, 9))))
     down = "Broker 9 is down and may still be throttled."
@@ -59,7 +59,7 @@ async def test_a_broker_that_is_down_may_still_be_throttled(
 
 
 async def test_who_may_not_ask_is_told_the_rights(
-    operator: ChangeExecutor, cluster: LittleCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: InMemoryCluster, admin: FakeAdmin
 ) -> None:
     def refuse(request: object) -> Mapping[str, object]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
@@ -71,7 +71,9 @@ async def test_who_may_not_ask_is_told_the_rights(
         await operator.plan(CLEAR)
 
 
-async def test_a_damaged_list_is_said_and_taken_off(operator: ChangeExecutor, cluster: LittleCluster) -> None:
+async def test_a_damaged_list_is_said_and_taken_off(
+    operator: ChangeExecutor, cluster: InMemoryCluster
+) -> None:
     cluster.topics = {"orders": {LEADER_REPLICAS: ",0:1"}, "others": {LEADER_REPLICAS: "*"}}
     plan = await operator.plan(CLEAR)
     (fact,) = plan.facts

@@ -12,7 +12,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
 
 
@@ -28,7 +28,7 @@ async def test_groups_that_lose_unread_records_are_named(
     admin: FakeAdmin, operator_of: Make, change: DeleteRecords, losses: list[tuple[str, str]]
 ) -> None:
     with_groups(admin).offsets["audit"] = {("orders", 0): 0, ("orders", 1): 9}
-    LittleCluster(admin, first=2)
+    InMemoryCluster(admin, first=2)
     plan = await operator_of().plan(change)
     assert re.findall(r"(\w+) \(up to (\d+)", " ".join(plan.warnings)) == losses
 
@@ -59,7 +59,7 @@ async def test_a_deletion_by_time_is_refused_if_the_log_was_truncated_after_plan
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)
-    cluster, executor = LittleCluster(admin), operator_of()
+    cluster, executor = InMemoryCluster(admin), operator_of()
     plan = await executor.plan(DeleteRecords("orders", time_ms=8))
     cluster.end = 3
     with pytest.raises(RequestError, match="truncated"):
@@ -71,7 +71,7 @@ async def test_a_deletion_by_time_does_not_claim_that_no_older_records_remain(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     plan = await operator_of().plan(DeleteRecords("orders", time_ms=8))
     assert any("older records follow" in warning for warning in plan.warnings)
     with pytest.raises(NothingToDoError, match="older records follow"):

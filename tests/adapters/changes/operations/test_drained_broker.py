@@ -10,7 +10,7 @@ from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import kraft, partition, topic
 
 OFF_2 = Reassign({("orders", 0): (1, 3)}, drained=2)
@@ -18,13 +18,13 @@ REMAIN = "3 partitions remain on broker 2, in 1 topic that you are not authorize
 
 
 @pytest.fixture
-def little(admin: FakeAdmin) -> LittleCluster:
+def little(admin: FakeAdmin) -> InMemoryCluster:
     admin.put("orders", ((1, 2),))
     admin.put("others", ((1, 3),))
-    return LittleCluster(admin, hidden={"secret": 3})
+    return InMemoryCluster(admin, hidden={"secret": 3})
 
 
-async def test_what_is_not_seen_is_told_before_and_after(little: LittleCluster, operator_of: Make) -> None:
+async def test_what_is_not_seen_is_told_before_and_after(little: InMemoryCluster, operator_of: Make) -> None:
     operator = operator_of()
     plan = await operator.plan(OFF_2)
     assert plan.warnings[0] == REMAIN
@@ -33,7 +33,7 @@ async def test_what_is_not_seen_is_told_before_and_after(little: LittleCluster, 
     assert outcome.notes == (REMAIN,)
 
 
-async def test_nothing_that_one_sees_is_not_nothing(little: LittleCluster, operator_of: Make) -> None:
+async def test_nothing_that_one_sees_is_not_nothing(little: InMemoryCluster, operator_of: Make) -> None:
     operator, nothing = operator_of(), Reassign({}, drained=2)
     with pytest.raises(AuthorizationError, match=REMAIN):
         await operator.plan(nothing)
@@ -43,7 +43,7 @@ async def test_nothing_that_one_sees_is_not_nothing(little: LittleCluster, opera
 
 
 async def test_a_broker_that_does_not_tell(
-    little: LittleCluster, admin: FakeAdmin, operator_of: Make
+    little: InMemoryCluster, admin: FakeAdmin, operator_of: Make
 ) -> None:
     """One that is down is often drained, and nobody can look into it: that is said, and is not a failure."""
     operator = operator_of()
@@ -61,7 +61,7 @@ async def test_a_broker_that_does_not_tell(
 
 
 async def test_moves_that_were_made_stay_made_when_nobody_answers_afterwards(
-    little: LittleCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+    little: InMemoryCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def silence() -> ClusterInfo:
         raise NoResponseError("one:9092 did not answer")
@@ -73,7 +73,7 @@ async def test_moves_that_were_made_stay_made_when_nobody_answers_afterwards(
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
 
 
-async def test_a_broker_without_secrets_is_empty(little: LittleCluster, operator_of: Make) -> None:
+async def test_a_broker_without_secrets_is_empty(little: InMemoryCluster, operator_of: Make) -> None:
     little.hidden, little.gone = {}, {"deleted": 2}
     operator = operator_of()
     outcome = await operator.apply(await operator.plan(OFF_2), typed="yes")
@@ -82,7 +82,7 @@ async def test_a_broker_without_secrets_is_empty(little: LittleCluster, operator
 
 @pytest.mark.parametrize("waits", [True, False])
 async def test_a_repeated_drain_fails_only_if_it_was_to_leave_the_broker_empty(
-    little: LittleCluster, operator_of: Make, waits: bool
+    little: InMemoryCluster, operator_of: Make, waits: bool
 ) -> None:
     operator, little.hidden = operator_of(), {}
     operator.snapshot = lambda: kraft([topic("orders", [partition(0, (1, 3, 2), (1, 2))], moving=(0,))])

@@ -18,7 +18,7 @@ from ktui.adapters.common.errors import GuardError, NoResponseError, NothingToDo
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_incidents import DOWN, with_offline_orders
 
 Executors = Callable[..., ChangeExecutor]
@@ -208,7 +208,7 @@ async def test_nothing_is_sent_once_the_plan_is_outdated(
     admin: FakeAdmin,
     operator_of: Executors,
     paths: ChangePaths,
-    event: Callable[[FakeAdmin, LittleCluster], object],
+    event: Callable[[FakeAdmin, InMemoryCluster], object],
 ) -> None:
     little = with_offline_orders(admin)
     plan = await operator_of().plan(SEEN)

@@ -38,7 +38,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage, stage
 from tests.adapters.groups.requests.assignments import assignment
 
@@ -391,11 +391,11 @@ async def test_readers_are_unknown_while_an_offsets_partition_is_offline(stage: 
 
 async def test_the_lag_of_readers_counts_what_is_there(stage: Stage) -> None:
     """The group has read 3 and 4 records of the two partitions, of which the first 5 are gone."""
-    LittleCluster(stage.admin, first=5)
+    InMemoryCluster(stage.admin, first=5)
     topic = stage.admin.topics["orders"]
     stage.admin.brokers = {1: "one:9092"}
     assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 0, 10),)
-    LittleCluster(stage.admin, end=3)
+    InMemoryCluster(stage.admin, end=3)
     assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 0, None),)
 
 

@@ -25,7 +25,7 @@ from ktui.adapters.common.errors import (
 )
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.in_memory_groups import READ, with_groups
 
 WRITE, ALTER = (replace(READ, operation=word) for word in ("Write", "Alter"))
@@ -95,7 +95,7 @@ async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
 ) -> None:
     """Its leader went between plan and request."""
     with_orders(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     operator = operator_of()
     plan, later = [await operator.plan(replace(RECORDS, offset=offset)) for offset in (5, 7)]
     if why == "it has no leader":
@@ -112,7 +112,7 @@ async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
 
 async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, operator_of: Make) -> None:
     with_orders(admin)
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     answers, admin.takes_effect = admin.link.answers[ApiKey.DELETE_RECORDS], False
     requested: list[int] = []
 

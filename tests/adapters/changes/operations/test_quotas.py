@@ -28,7 +28,7 @@ from ktui.adapters.common.errors import (
 from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_quotas import ALICE, LittleQuotas
+from tests.adapters.changes.in_memory_quotas import ALICE, InMemoryQuotas
 
 Limits = Mapping[str, float | None]
 PRODUCER, CONSUMER, REQUESTS = "producer_byte_rate", "consumer_byte_rate", "request_percentage"
@@ -36,12 +36,12 @@ OF_ALICE = {"user": "alice"}
 
 
 @pytest.fixture
-def quotas(admin: FakeAdmin) -> LittleQuotas:
-    return LittleQuotas(admin)
+def quotas(admin: FakeAdmin) -> InMemoryQuotas:
+    return InMemoryQuotas(admin)
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., ChangeExecutor], quotas: LittleQuotas) -> ChangeExecutor:
+def operator(operator_of: Callable[..., ChangeExecutor], quotas: InMemoryQuotas) -> ChangeExecutor:
     return operator_of()
 
 
@@ -57,7 +57,7 @@ def given(plan: ChangePlan) -> Change:
 
 
 async def test_limits_are_set_one_by_one(
-    operator: ChangeExecutor, quotas: LittleQuotas, paths: ChangePaths
+    operator: ChangeExecutor, quotas: InMemoryQuotas, paths: ChangePaths
 ) -> None:
     requested: Limits = {PRODUCER: 20e6, CONSUMER: 5e6}
     plan = await operator.plan(SetQuota(OF_ALICE, requested))
@@ -102,7 +102,7 @@ async def test_whom_it_reaches(operator: ChangeExecutor, entity: dict[str, str |
     assert given(plan) == SetQuota(entity, {PRODUCER: 1e6})
 
 
-async def test_what_to_know(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
+async def test_what_to_know(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))
     assert "A more specific producer rate quota takes precedence: user alice (5 MB/s)." in plan.warnings
     assert "Clients that exceed the new quota will be throttled immediately." in plan.warnings
@@ -117,7 +117,7 @@ async def test_what_to_know(operator: ChangeExecutor, quotas: LittleQuotas) -> N
     assert default.warnings[0].endswith("For the default quota, use --client-defaults.")
 
 
-async def test_what_holds_when_a_limit_is_gone(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
+async def test_what_holds_when_a_limit_is_gone(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
     assert (await operator.plan(DeleteQuota(OF_ALICE))).warnings == ("No other quota will apply.",)
     quotas.quotas[("user", None),] = {PRODUCER: 1e6}
     for change in (DeleteQuota(OF_ALICE), SetQuota(OF_ALICE, {PRODUCER: None})):
@@ -128,7 +128,7 @@ async def test_what_holds_when_a_limit_is_gone(operator: ChangeExecutor, quotas:
         )
 
 
-async def test_some_limits_are_deleted_or_all(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
+async def test_some_limits_are_deleted_or_all(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
     quotas.quotas[ALICE] = {PRODUCER: 5e6, CONSUMER: 1e6, REQUESTS: 12.5}
     plan = await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
     assert plan.facts == ("consumer rate   1 MB/s → none",)
@@ -170,7 +170,7 @@ async def test_what_no_cluster_takes(operator: ChangeExecutor, change: Change, s
         await operator.plan(change)
 
 
-async def test_it_is_refused_without_the_right(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
+async def test_it_is_refused_without_the_right(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     quotas.errors[ApiKey.ALTER_CLIENT_QUOTAS] = (31, None)
     with pytest.raises(
@@ -180,7 +180,7 @@ async def test_it_is_refused_without_the_right(operator: ChangeExecutor, quotas:
 
 
 async def test_a_lost_answer_is_found_out(
-    operator: ChangeExecutor, admin: FakeAdmin, quotas: LittleQuotas
+    operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
 ) -> None:
     admin.link.breaks = {ApiKey.ALTER_CLIENT_QUOTAS}
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
@@ -194,7 +194,7 @@ async def test_a_lost_answer_is_found_out(
 
 
 async def test_what_others_changed_meanwhile_is_looked_at_again(
-    operator: ChangeExecutor, quotas: LittleQuotas
+    operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     plan = await operator.plan(DeleteQuota(OF_ALICE))
     quotas.quotas[ALICE] = {PRODUCER: 7e6}
@@ -204,7 +204,7 @@ async def test_what_others_changed_meanwhile_is_looked_at_again(
 
 
 async def test_an_answer_about_nothing_is_a_lost_one(
-    operator: ChangeExecutor, admin: FakeAdmin, quotas: LittleQuotas
+    operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
 ) -> None:
     admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
@@ -213,7 +213,7 @@ async def test_an_answer_about_nothing_is_a_lost_one(
 
 
 async def test_the_largest_limit_of_all_can_be_set_again(
-    operator: ChangeExecutor, quotas: LittleQuotas
+    operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     quotas.quotas[ALICE] = {PRODUCER: float(2**63 - 1)}
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))

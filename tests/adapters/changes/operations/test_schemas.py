@@ -25,8 +25,8 @@ from tests.adapters.schemas.stateful_registry import (
     CONFLUENT_7,
     CONFLUENT_8,
     RELEASES,
-    LivingRegistry,
     Release,
+    StatefulRegistry,
 )
 
 EVERY = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
@@ -38,8 +38,8 @@ def release() -> Release:
 
 
 @pytest.fixture
-def server(release: Release) -> Iterator[LivingRegistry]:
-    with LivingRegistry(release) as running:
+def server(release: Release) -> Iterator[StatefulRegistry]:
+    with StatefulRegistry(release) as running:
         for text in ('"int"', '"long"', '"double"'):
             running.add("orders-value", text)
         running.changes.clear()
@@ -47,7 +47,7 @@ def server(release: Release) -> Iterator[LivingRegistry]:
 
 
 @pytest.fixture
-def registry(server: LivingRegistry) -> SubjectRegistry:
+def registry(server: StatefulRegistry) -> SubjectRegistry:
     return SubjectRegistry(server.url, 5)
 
 
@@ -64,7 +64,7 @@ async def delete(operator: ChangeExecutor, change: DeleteSchema) -> str:
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_7], ids=lambda release: release.name)
 async def test_a_subject_is_deleted(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = DeleteSchema(registry, "orders-value")
     plan = await operator.plan(change)
@@ -77,7 +77,7 @@ async def test_a_subject_is_deleted(
 
 @EVERY
 async def test_and_for_good(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
 ) -> None:
     change = DeleteSchema(registry, "orders-value", for_good=True)
     assert await delete(operator, change) == "Deleted orders-value permanently."
@@ -92,7 +92,7 @@ async def test_and_for_good(
 
 @pytest.mark.parametrize("release", [APICURIO], ids=lambda release: release.name)
 async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     with pytest.raises(RequestError, match=r"only supports permanent deletion.*can no longer be decoded"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
@@ -100,7 +100,7 @@ async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
 
 
 async def test_one_version_and_later_for_good(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = DeleteSchema(registry, "orders-value", 2)
     assert await delete(operator, change) == "Deleted version 2 of orders-value."
@@ -115,7 +115,7 @@ async def test_one_version_and_later_for_good(
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
 async def test_what_others_refer_to_stays(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.add("cart-value", '"Order"', "AVRO", ("Order", "orders-value", 2))
     with pytest.raises(RequestError, match="was not deleted: it is referenced by version 1 of cart-value"):
@@ -125,7 +125,7 @@ async def test_what_others_refer_to_stays(
 
 
 async def test_a_version_that_was_registered_meanwhile_stays(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     server.add("orders-value", '"string"')
@@ -138,7 +138,7 @@ async def test_a_version_that_was_registered_meanwhile_stays(
 
 
 async def test_a_lost_answer_on_the_way_does_not_end_a_deletion_for_good(
-    server: LivingRegistry,
+    server: StatefulRegistry,
     registry: SubjectRegistry,
     operator: ChangeExecutor,
     monkeypatch: pytest.MonkeyPatch,
@@ -173,7 +173,7 @@ async def test_nothing_is_deleted_for_good_while_it_is_not_known_who_refers_to_i
 
 @pytest.mark.parametrize("subject", ["payments-value", "payments-Order", ":.eu:payments-shop.order"])
 async def test_the_subjects_of_a_protected_topic_are_protected(
-    server: LivingRegistry, registry: SubjectRegistry, tmp_path: Path, subject: str
+    server: StatefulRegistry, registry: SubjectRegistry, tmp_path: Path, subject: str
 ) -> None:
     server.add(subject, '"int"')
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
@@ -184,7 +184,7 @@ async def test_the_subjects_of_a_protected_topic_are_protected(
 
 @EVERY
 async def test_a_rule_is_set(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = SetCompatibility(registry, "orders-value", "FULL")
     plan = await operator.plan(change)
@@ -201,7 +201,7 @@ async def test_a_rule_is_set(
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
 async def test_a_rule_is_taken_away(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
@@ -212,7 +212,7 @@ async def test_a_rule_is_taken_away(
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, CONFLUENT_8], ids=lambda release: release.name)
 async def test_a_rule_is_taken_away_without_what_else_is_set(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
 ) -> None:
     server.rules["orders-value"] = "FULL"
     server.beside["orders-value"] = {"normalize": True, "alias": "orders"}
@@ -231,7 +231,7 @@ async def test_a_rule_is_taken_away_without_what_else_is_set(
 
 
 async def test_a_rule_that_somebody_else_set_meanwhile_stays(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "NONE"))
     server.rules["orders-value"] = "FULL"
@@ -244,7 +244,7 @@ async def test_a_rule_that_somebody_else_set_meanwhile_stays(
     "release", [CONFLUENT_7, Release("Confluent 7.4", looks_up_without_metadata=True)], ids=lambda r: r.name
 )
 async def test_what_was_registered_is_seen_with_what_it_took_over(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.versions[-1].schema["metadata"] = {"properties": {"owner": "shop"}}
     plan = await operator.plan(RegisterSchema(registry, "orders-value", "order.avsc", '"string"', "AVRO"))
@@ -254,7 +254,7 @@ async def test_what_was_registered_is_seen_with_what_it_took_over(
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_6], ids=lambda release: release.name)
 async def test_an_older_registry_cannot_take_it_away(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
@@ -273,7 +273,7 @@ async def test_a_rule_for_all_names_the_protected_topics(registry: SubjectRegist
 
 
 async def test_the_rule_of_all(
-    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, None, "NONE"))
     assert plan.facts == ("all subjects   BACKWARD → NONE",)

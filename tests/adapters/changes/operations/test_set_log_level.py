@@ -18,7 +18,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_incidents import LittleLoggers
+from tests.adapters.changes.in_memory_incidents import InMemoryLoggers
 
 ALTER = ApiKey.INCREMENTAL_ALTER_CONFIGS
 REQUESTS = "kafka.request.logger"
@@ -27,7 +27,7 @@ FOR_AN_HOUR = SetLogLevel(1, REQUESTS, "DEBUG", 3_600_000)
 
 class Cluster:
     def __init__(self, admin: FakeAdmin, paths: ChangePaths) -> None:
-        self.admin, self.loggers, self.lock = admin, LittleLoggers(admin), WriteLock(is_locked=False)
+        self.admin, self.loggers, self.lock = admin, InMemoryLoggers(admin), WriteLock(is_locked=False)
         self.executor = ChangeExecutor(
             admin,
             ConnectionConfig(),

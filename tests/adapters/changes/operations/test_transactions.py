@@ -24,12 +24,12 @@ from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
 from tests.adapters.changes.in_memory_transactions import (
     HANGING_PRODUCER,
     CoordinatorState,
-    LittleTransactions,
+    InMemoryTransactions,
 )
 
 ABORT = AbortTransaction("orders", 0, 12)
 FENCE = FenceProducer("payer")
-Setup = Callable[[LittleTransactions], object]
+Setup = Callable[[InMemoryTransactions], object]
 
 
 def listed_as(state: str) -> Setup:
@@ -49,13 +49,13 @@ NOT_HANGING: dict[str, Setup] = {
 
 
 @pytest.fixture
-def fake(admin: FakeAdmin) -> LittleTransactions:
-    return LittleTransactions(admin)
+def fake(admin: FakeAdmin) -> InMemoryTransactions:
+    return InMemoryTransactions(admin)
 
 
 @pytest.mark.parametrize(("reported", "sent"), [(-1, 0), (5, 5)])
 async def test_the_marker_uses_the_epochs_that_the_leader_reported(
-    fake: LittleTransactions, operator_of: Make, reported: int, sent: int
+    fake: InMemoryTransactions, operator_of: Make, reported: int, sent: int
 ) -> None:
     fake.coordinator_epoch = reported
     executor = operator_of()
@@ -71,7 +71,7 @@ async def test_the_marker_uses_the_epochs_that_the_leader_reported(
 
 @pytest.mark.parametrize("reason", NOT_HANGING)
 async def test_the_verdict_is_checked_for_the_plan_and_again_before_sending(
-    fake: LittleTransactions, operator_of: Make, paths: ChangePaths, reason: str
+    fake: InMemoryTransactions, operator_of: Make, paths: ChangePaths, reason: str
 ) -> None:
     executor = operator_of()
     plan = await executor.plan(ABORT)
@@ -85,7 +85,7 @@ async def test_the_verdict_is_checked_for_the_plan_and_again_before_sending(
 
 
 async def test_a_new_coordinator_epoch_since_the_plan_stops_the_abort(
-    fake: LittleTransactions, operator_of: Make
+    fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     executor = operator_of()
     plan = await executor.plan(ABORT)
@@ -95,7 +95,7 @@ async def test_a_new_coordinator_epoch_since_the_plan_stops_the_abort(
 
 
 async def test_the_outcome_names_the_next_transaction_that_holds_the_partition(
-    fake: LittleTransactions, operator_of: Make
+    fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.open["orders", 0, 9] = 25
     executor = operator_of()
@@ -112,7 +112,7 @@ async def test_the_outcome_names_the_next_transaction_that_holds_the_partition(
     ],
 )
 async def test_a_failed_marker_is_never_sent_again(
-    fake: LittleTransactions, operator_of: Make, code: int, error: type[Exception]
+    fake: InMemoryTransactions, operator_of: Make, code: int, error: type[Exception]
 ) -> None:
     fake.errors[ApiKey.WRITE_TXN_MARKERS] = (code, None)
     executor = operator_of()
@@ -122,7 +122,7 @@ async def test_a_failed_marker_is_never_sent_again(
 
 
 async def test_alter_replaces_cluster_action_on_a_recent_broker(
-    fake: LittleTransactions, operator_of: Make
+    fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     assert "Cannot check your permissions" in (await operator_of().plan(ABORT)).warnings[-1]
     fake.admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.DESCRIBE})
@@ -133,14 +133,14 @@ async def test_alter_replaces_cluster_action_on_a_recent_broker(
 
 
 async def test_fencing_respects_the_protected_topics_of_the_transaction(
-    fake: LittleTransactions, operator_of: Make
+    fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     plan = await operator_of(ConnectionConfig(protected_topics=("ord*",))).plan(FENCE)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
 
 
 async def test_the_plans_warn_of_markers_that_are_skipped(
-    fake: LittleTransactions, operator_of: Make
+    fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     assert (await operator_of().plan(FENCE)).warnings[-1].startswith("orders-1 has no leader.")
@@ -151,7 +151,7 @@ async def test_the_plans_warn_of_markers_that_are_skipped(
 
 @pytest.mark.parametrize("is_allowed", [True, False])
 async def test_planning_checks_the_permission_without_a_request_that_can_fence(
-    fake: LittleTransactions, is_allowed: bool
+    fake: InMemoryTransactions, is_allowed: bool
 ) -> None:
     """Like Redpanda, the fake accepts InitProducerId with a timeout of 0."""
     if not is_allowed:
@@ -161,7 +161,9 @@ async def test_planning_checks_the_permission_without_a_request_that_can_fence(
     assert (granted, fake.states["payer"].state) == ({AclOperation.WRITE} if is_allowed else set(), "Ongoing")
 
 
-async def test_fencing_never_creates_a_transactional_id(fake: LittleTransactions, operator_of: Make) -> None:
+async def test_fencing_never_creates_a_transactional_id(
+    fake: InMemoryTransactions, operator_of: Make
+) -> None:
     with pytest.raises(RequestError, match="no such transactional ID exists"):
         await operator_of().plan(FenceProducer("payr"))
     for name in ("", "x" * 40_000, "\udc80"):
@@ -180,7 +182,7 @@ async def test_fencing_never_creates_a_transactional_id(fake: LittleTransactions
     ],
 )
 async def test_fencing_stops_if_the_transaction_has_changed_since_the_plan(
-    fake: LittleTransactions, operator_of: Make, current: CoordinatorState, reason: str
+    fake: InMemoryTransactions, operator_of: Make, current: CoordinatorState, reason: str
 ) -> None:
     executor = operator_of()
     plan = await executor.plan(FENCE)
@@ -191,7 +193,7 @@ async def test_fencing_stops_if_the_transaction_has_changed_since_the_plan(
 
 
 async def test_fencing_is_incomplete_while_the_markers_cannot_be_delivered(
-    fake: LittleTransactions, operator_of: Make
+    fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.delivers_markers = False
     executor = operator_of()
@@ -205,7 +207,7 @@ ABORTED = CoordinatorState(8, "CompleteAbort", epoch=3)
 RESTARTED = CoordinatorState(8, "Ongoing", (("payments", 0),), epoch=4, started_at=2_000)
 
 
-def fail_first_fence(fake: LittleTransactions, code: ErrorCode, *states: CoordinatorState) -> None:
+def fail_first_fence(fake: InMemoryTransactions, code: ErrorCode, *states: CoordinatorState) -> None:
     """Fail the first InitProducerId with `code`, and then report the next of `states` for each description."""
     answers, pending = fake.admin.link.answers, list(states)
     init, describe = answers[ApiKey.INIT_PRODUCER_ID], answers[ApiKey.DESCRIBE_TRANSACTIONS]
@@ -226,7 +228,7 @@ def fail_first_fence(fake: LittleTransactions, code: ErrorCode, *states: Coordin
     ("last", "requests"), [(ABORTED, 2), (RESTARTED, 1), (CoordinatorState(8, "Empty", epoch=4), 1)]
 )
 async def test_fencing_is_repeated_only_if_the_application_has_not_restarted(
-    fake: LittleTransactions, operator_of: Make, last: CoordinatorState, requests: int
+    fake: InMemoryTransactions, operator_of: Make, last: CoordinatorState, requests: int
 ) -> None:
     fail_first_fence(fake, ErrorCode.CONCURRENT_TRANSACTIONS, ABORTING, last)
     executor = operator_of()
@@ -251,7 +253,7 @@ async def test_fencing_is_repeated_only_if_the_application_has_not_restarted(
     ],
 )
 async def test_a_state_that_the_producer_can_reach_by_itself_is_no_proof_of_fencing(
-    fake: LittleTransactions, operator_of: Make, code: ErrorCode, states: list[CoordinatorState]
+    fake: InMemoryTransactions, operator_of: Make, code: ErrorCode, states: list[CoordinatorState]
 ) -> None:
     fail_first_fence(fake, code, *states)
     executor = operator_of()

@@ -24,7 +24,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.audit_lines import Make, audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_users import NEW, OLD, LittleUsers, with_users
+from tests.adapters.changes.in_memory_users import NEW, OLD, InMemoryUsers, with_users
 
 ALTER = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
 BOTH = ("SCRAM-SHA-256", "SCRAM-SHA-512")
@@ -33,7 +33,7 @@ BOB = SetUser("bob", password=Secret(NEW))
 
 
 @pytest.fixture
-def users(admin: FakeAdmin) -> LittleUsers:
+def users(admin: FakeAdmin) -> InMemoryUsers:
     """`ann` has a password for SHA-256."""
     return with_users(admin)
 
@@ -48,7 +48,7 @@ async def do(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_a_new_user(users: LittleUsers, operator: ChangeExecutor) -> None:
+async def test_a_new_user(users: InMemoryUsers, operator: ChangeExecutor) -> None:
     plan = await operator.plan(BOB)
     assert plan.facts == ("SCRAM-SHA-512   new, 4,096 iterations",)
     assert "bob has no access until an ACL grants it" in plan.warnings[0]
@@ -59,7 +59,7 @@ async def test_a_new_user(users: LittleUsers, operator: ChangeExecutor) -> None:
 
 
 async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
-    users: LittleUsers, operator: ChangeExecutor
+    users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(ANN)
     assert plan.facts == ("SCRAM-SHA-256   password replaced, 8,192 iterations (unchanged)",)
@@ -73,7 +73,9 @@ async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
 
 
-async def test_an_old_password_that_still_works_is_told(users: LittleUsers, operator: ChangeExecutor) -> None:
+async def test_an_old_password_that_still_works_is_told(
+    users: InMemoryUsers, operator: ChangeExecutor
+) -> None:
     plan = await operator.plan(replace(ANN, mechanisms=("SCRAM-SHA-512",), iterations=5000))
     assert plan.facts == ("SCRAM-SHA-512   new, 5,000 iterations",)
     assert plan.warnings == ("The old password will still work with SCRAM-SHA-256.",)
@@ -83,7 +85,7 @@ async def test_an_old_password_that_still_works_is_told(users: LittleUsers, oper
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, OLD), "SCRAM-SHA-512": (5000, NEW)}
 
 
-async def test_who_logs_in_as_the_user_is_told(users: LittleUsers, admin: FakeAdmin) -> None:
+async def test_who_logs_in_as_the_user_is_told(users: InMemoryUsers, admin: FakeAdmin) -> None:
     operator = ChangeExecutor(admin, ConnectionConfig(), principal="User:ann")
     for change in (ANN, DeleteUser("ann")):
         assert any(
@@ -93,7 +95,7 @@ async def test_who_logs_in_as_the_user_is_told(users: LittleUsers, admin: FakeAd
 
 
 async def test_the_password_stands_nowhere(
-    users: LittleUsers, operator: ChangeExecutor, paths: ChangePaths
+    users: InMemoryUsers, operator: ChangeExecutor, paths: ChangePaths
 ) -> None:
     plan = await operator.plan(ANN)
     await operator.apply(plan, typed="yes")
@@ -105,7 +107,7 @@ async def test_the_password_stands_nowhere(
     }
 
 
-async def test_each_mechanism_is_a_request_of_its_own(users: LittleUsers, operator: ChangeExecutor) -> None:
+async def test_each_mechanism_is_a_request_of_its_own(users: InMemoryUsers, operator: ChangeExecutor) -> None:
     """KRaft refuses two of one user in one request."""
     await do(operator, replace(BOB, mechanisms=BOTH))
     assert users.users["bob"] == dict.fromkeys(BOTH, (4096, NEW))
@@ -114,7 +116,7 @@ async def test_each_mechanism_is_a_request_of_its_own(users: LittleUsers, operat
     assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
 
 
-async def test_one_of_two_mechanisms_is_refused(users: LittleUsers, operator: ChangeExecutor) -> None:
+async def test_one_of_two_mechanisms_is_refused(users: InMemoryUsers, operator: ChangeExecutor) -> None:
     users.refused = "SCRAM-SHA-512"
     outcome = await do(operator, replace(BOB, mechanisms=BOTH))
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -123,7 +125,7 @@ async def test_one_of_two_mechanisms_is_refused(users: LittleUsers, operator: Ch
         await do(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
-async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator: ChangeExecutor) -> None:
+async def test_a_user_and_one_mechanism_are_deleted(users: InMemoryUsers, operator: ChangeExecutor) -> None:
     await do(operator, replace(ANN, mechanisms=BOTH))
     plan = await operator.plan(DeleteUser("ann", ("SCRAM-SHA-256",)))
     assert plan.facts == ("SCRAM-SHA-256   8,192 iterations   → deleted",)
@@ -145,7 +147,7 @@ async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator
     ],
 )
 async def test_who_is_not_there_is_not_deleted(
-    users: LittleUsers, operator: ChangeExecutor, change: Change, why: str
+    users: InMemoryUsers, operator: ChangeExecutor, change: Change, why: str
 ) -> None:
     with pytest.raises(RequestError) as caught:
         await operator.plan(change)
@@ -154,7 +156,7 @@ async def test_who_is_not_there_is_not_deleted(
 
 @pytest.mark.parametrize("change", [BOB, ANN, DeleteUser("ann")], ids=["new", "password", "delete"])
 async def test_somebody_was_quicker(
-    users: LittleUsers, operator: ChangeExecutor, change: SetUser | DeleteUser
+    users: InMemoryUsers, operator: ChangeExecutor, change: SetUser | DeleteUser
 ) -> None:
     plan = await operator.plan(change)
     users.users[change.user] = {"SCRAM-SHA-512": (4096, OLD)}
@@ -167,7 +169,7 @@ async def test_somebody_was_quicker(
     "change", [BOB, replace(ANN, iterations=4096), DeleteUser("ann")], ids=["new", "iterations", "delete"]
 )
 async def test_a_lost_answer_is_made_up_for_by_what_is_there(
-    users: LittleUsers, operator: ChangeExecutor, change: Change
+    users: InMemoryUsers, operator: ChangeExecutor, change: Change
 ) -> None:
     users.admin.link.breaks = {ALTER}
     outcome = await do(operator, change)
@@ -175,7 +177,7 @@ async def test_a_lost_answer_is_made_up_for_by_what_is_there(
 
 
 async def test_a_password_that_may_be_replaced_is_never_told_as_done(
-    users: LittleUsers, operator: ChangeExecutor
+    users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     """It looks the same with the old one."""
     users.admin.link.breaks = {ALTER}
@@ -186,7 +188,7 @@ async def test_a_password_that_may_be_replaced_is_never_told_as_done(
 
 
 async def test_what_was_refused_is_told_beside_a_lost_answer(
-    users: LittleUsers, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
+    users: InMemoryUsers, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Of two mechanisms."""
     users.users["ann"] = dict.fromkeys(BOTH, (8192, OLD))
@@ -206,7 +208,7 @@ async def test_what_was_refused_is_told_beside_a_lost_answer(
 
 
 async def test_a_name_is_written_as_rules_and_shells_take_it(
-    users: LittleUsers, operator: ChangeExecutor
+    users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings
     assert warnings[0] == (
@@ -223,7 +225,7 @@ async def test_brokers_without_scram_users(operator: ChangeExecutor) -> None:
         await operator.plan(BOB)
 
 
-async def test_no_right(users: LittleUsers, operator: ChangeExecutor) -> None:
+async def test_no_right(users: InMemoryUsers, operator: ChangeExecutor) -> None:
     users.errors[ALTER] = (31, None)
     with pytest.raises(AuthorizationError, match="Requires Alter on Cluster"):
         await do(operator, BOB)

@@ -27,7 +27,7 @@ from ktui.adapters.records.decoding.registry_client import (
 )
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import LittleGroups
+from tests.adapters.changes.in_memory_groups import InMemoryGroups
 from tests.adapters.changes.responding_link import QUESTIONS
 
 SLOW_S: Final = 4.0
@@ -174,7 +174,7 @@ class Faults:
                 code: int, perform: Callable[..., Awaitable[bytes]], *args: Any, **named: Any
             ) -> bytes:
                 owner: Any = _owner(self.admin.link.answers[api])
-                owner.errors[api] = [code] if isinstance(owner, LittleGroups) else (code, None)
+                owner.errors[api] = [code] if isinstance(owner, InMemoryGroups) else (code, None)
                 try:
                     return await perform(*args, **named)
                 finally:

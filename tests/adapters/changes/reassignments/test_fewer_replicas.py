@@ -11,13 +11,13 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.common.errors import GuardError
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 
 
 def given(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:
     admin.put("orders", ((1, 2, 3),))
     admin.release = release
-    LittleCluster(admin).topics["orders"] = {"min.insync.replicas": str(min_isr)} if min_isr else {}
+    InMemoryCluster(admin).topics["orders"] = {"min.insync.replicas": str(min_isr)} if min_isr else {}
 
 
 @pytest.mark.parametrize(

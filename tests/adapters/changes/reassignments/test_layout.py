@@ -18,7 +18,7 @@ from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.placement.layouts import disk
 from tests.tui.builders import broker, kraft, partition, topic
 
@@ -27,9 +27,9 @@ ORDERS = kraft([topic("orders", [partition(index, (1, 2), (1, 2)) for index in r
 
 
 @pytest.fixture
-def little(admin: FakeAdmin) -> LittleCluster:
+def little(admin: FakeAdmin) -> InMemoryCluster:
     with_orders(admin)
-    return LittleCluster(admin)
+    return InMemoryCluster(admin)
 
 
 def test_a_partition_has_the_size_of_its_largest_in_sync_replica() -> None:
@@ -59,7 +59,7 @@ def test_a_running_reassignment_counts_as_finished_and_claims_its_room() -> None
     assert ReassignmentRequest(from_broker=1).plan_moves(snapshot, running) == {("t", 0): (2, 4)}
 
 
-async def test_a_future_replica_takes_room_twice(little: LittleCluster) -> None:
+async def test_a_future_replica_takes_room_twice(little: InMemoryCluster) -> None:
     def directory(path: str, **replica: Any) -> Mapping[str, Any]:
         return {
             "log_dir": path,
@@ -74,14 +74,14 @@ async def test_a_future_replica_takes_room_twice(little: LittleCluster) -> None:
     assert (layout.partitions[0].size, layout.partitions[0].state) == (50, PartitionState.CHANGING_DIRECTORY)
 
 
-async def test_a_broker_that_does_not_respond_is_unknown(little: LittleCluster) -> None:
+async def test_a_broker_that_does_not_respond_is_unknown(little: InMemoryCluster) -> None:
     little.admin.dead = {2}
     layout = await read_layout(little.admin, ORDERS, 5)
     assert [entry.stored_bytes for entry in layout.brokers] == [0, None, 0]
     assert layout.notes[0].startswith("Cannot read the sizes on broker 2: ")
 
 
-async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: LittleCluster) -> None:
+async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: InMemoryCluster) -> None:
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
         little.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
     plan = await ReassignmentRequest(from_broker=2).plan(little.admin, ORDERS, 5)
@@ -90,7 +90,7 @@ async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: L
     assert "Cannot read the sizes on brokers 1, 2 and 3: this requires Describe on Cluster." in plan.notes
 
 
-async def test_a_request_plans_only_the_selected_partitions(little: LittleCluster) -> None:
+async def test_a_request_plans_only_the_selected_partitions(little: InMemoryCluster) -> None:
     plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(little.admin, ORDERS, 5)
     # Broker 1 leads the other partition too, so the new replica takes over this one.
     assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (3, 1, 2))]
@@ -98,7 +98,7 @@ async def test_a_request_plans_only_the_selected_partitions(little: LittleCluste
         await ReassignmentRequest(("nobody",), factor=3).plan(little.admin, ORDERS, 5)
 
 
-async def test_a_plan_names_the_request_that_got_no_response(little: LittleCluster) -> None:
+async def test_a_plan_names_the_request_that_got_no_response(little: InMemoryCluster) -> None:
     def time_out(_: Any) -> Mapping[str, Any]:
         raise NoResponseError("no response within 5 s")
 
@@ -118,7 +118,7 @@ def test_the_limit_is_accepted_whoever_chooses_the_brokers(how: tuple[str, objec
 
 
 async def test_the_planners_notes_are_shown_and_its_directories_named_first(
-    little: LittleCluster, operator_of: Make
+    little: InMemoryCluster, operator_of: Make
 ) -> None:
     link, operator = little.admin.link, operator_of()
     link.answer(ApiKey.ALTER_REPLICA_LOG_DIRS, lambda request: {"results": []})

@@ -17,7 +17,7 @@ from ktui.adapters.changes.reassignments.throttle import (
 )
 from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 ORDERS = ("orders", 0)
 NOW, MOVES = {ORDERS: (1, 2)}, {ORDERS: (2, 3)}
@@ -25,16 +25,16 @@ RATES = {LEADER_RATE: "5000", FOLLOWER_RATE: "5000"}
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin) -> LittleCluster:
+def cluster(admin: FakeAdmin) -> InMemoryCluster:
     with_orders(admin)
-    return LittleCluster(admin, topics={"orders": {}})
+    return InMemoryCluster(admin, topics={"orders": {}})
 
 
-def of(cluster: LittleCluster) -> ReassignmentThrottle:
+def of(cluster: InMemoryCluster) -> ReassignmentThrottle:
     return ReassignmentThrottle(cluster.admin, NOW, MOVES, 1.0)
 
 
-async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: LittleCluster) -> None:
+async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: InMemoryCluster) -> None:
     throttle = of(cluster)
     await throttle.apply(5000)
     assert cluster.topics["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
@@ -54,7 +54,7 @@ async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: LittleClust
     ],
 )
 async def test_entries_that_stood_there_stay(
-    cluster: LittleCluster, before: str, during: str, after: str
+    cluster: InMemoryCluster, before: str, during: str, after: str
 ) -> None:
     cluster.topics["orders"] = {LEADER_REPLICAS: before}
     throttle = of(cluster)
@@ -64,7 +64,7 @@ async def test_entries_that_stood_there_stay(
     assert cluster.topics["orders"] == {LEADER_REPLICAS: after}
 
 
-async def test_a_throttle_that_stood_there_is_put_back(cluster: LittleCluster) -> None:
+async def test_a_throttle_that_stood_there_is_put_back(cluster: InMemoryCluster) -> None:
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     throttle = of(cluster)
     await throttle.apply(5000)
@@ -73,7 +73,7 @@ async def test_a_throttle_that_stood_there_is_put_back(cluster: LittleCluster) -
     assert cluster.brokers == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
 
 
-async def test_a_throttle_of_an_unknown_rate_is_said_to_be_off(cluster: LittleCluster) -> None:
+async def test_a_throttle_of_an_unknown_rate_is_said_to_be_off(cluster: InMemoryCluster) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
     throttle = of(cluster)
     await throttle.apply(5000)
@@ -82,7 +82,7 @@ async def test_a_throttle_of_an_unknown_rate_is_said_to_be_off(cluster: LittleCl
     assert cluster.brokers["1"] == {}
 
 
-async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluster: LittleCluster) -> None:
+async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluster: InMemoryCluster) -> None:
     cluster.moving = {ORDERS: ((3,), (1,))}
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "0:1,0:2"}
@@ -97,7 +97,7 @@ async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluste
 
 @pytest.mark.parametrize("first", [0, 1])
 async def test_two_that_begin_together_leave_no_throttle_whichever_ends_first(
-    cluster: LittleCluster, first: int
+    cluster: InMemoryCluster, first: int
 ) -> None:
     others = ("others", 0)
     moves = {
@@ -117,7 +117,7 @@ async def test_two_that_begin_together_leave_no_throttle_whichever_ends_first(
 
 
 async def test_a_throttle_stays_that_of_before_when_others_begin_later(
-    cluster: LittleCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: InMemoryCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(move_throttle, "CONCURRENT_START_S", 0.0)
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
@@ -130,7 +130,7 @@ async def test_a_throttle_stays_that_of_before_when_others_begin_later(
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
-async def test_what_cannot_be_taken_off_is_named(cluster: LittleCluster, admin: FakeAdmin) -> None:
+async def test_what_cannot_be_taken_off_is_named(cluster: InMemoryCluster, admin: FakeAdmin) -> None:
     throttle = of(cluster)
     await throttle.apply(5000)
     alter = admin.link.answers[ApiKey.INCREMENTAL_ALTER_CONFIGS]
@@ -148,7 +148,7 @@ async def test_what_cannot_be_taken_off_is_named(cluster: LittleCluster, admin: 
     assert "--clear-throttle" in note
 
 
-async def test_a_permanent_rate_outlives_another_reassignment(cluster: LittleCluster) -> None:
+async def test_a_permanent_rate_outlives_another_reassignment(cluster: InMemoryCluster) -> None:
     cluster.moving, cluster.brokers = {ORDERS: ((3,), (1,))}, {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "*"}
     throttle = of(cluster)
@@ -158,7 +158,7 @@ async def test_a_permanent_rate_outlives_another_reassignment(cluster: LittleClu
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
-async def test_a_rate_that_someone_has_changed_stays(cluster: LittleCluster) -> None:
+async def test_a_rate_that_someone_has_changed_stays(cluster: InMemoryCluster) -> None:
     throttle = of(cluster)
     await throttle.apply(5000)
     cluster.brokers["1"][LEADER_RATE] = "123"

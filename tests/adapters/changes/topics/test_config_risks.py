@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import GuardError
 from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 TOPIC, BROKER = ConfigOwner.topic("orders"), ConfigOwner.broker(1)
 TIERED = "remote.storage.enable"
@@ -44,7 +44,7 @@ async def test_a_risky_value_and_a_deletion_get_a_warning(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, old: str, risky: str, harmless: str
 ) -> None:
     with_orders(admin)
-    LittleCluster(
+    InMemoryCluster(
         admin, topics={"orders": {"cleanup.policy": "compact,delete", key: old}}, brokers={"1": {key: old}}
     )
     changes = (
@@ -66,7 +66,7 @@ async def test_only_a_terminal_is_asked_before_remote_records_are_deleted(
     answer: str | None,
 ) -> None:
     with_orders(admin)
-    cluster = LittleCluster(admin, topics={"orders": {TIERED: "true"}, "others": {TIERED: "false"}})
+    cluster = InMemoryCluster(admin, topics={"orders": {TIERED: "true"}, "others": {TIERED: "false"}})
     monkeypatch.setattr(run_change, "is_interactive", lambda: is_terminal)
     monkeypatch.setattr(run_change, "prompt_line", AsyncMock(return_value=answer))
     change = build_config_change([*map(ConfigOwner.topic, topics)], {TIERED: "false"})
@@ -98,7 +98,7 @@ async def test_a_size_limit_on_a_broker_names_the_index_of_tiered_storage(
     admin: FakeAdmin, operator_of: Make, is_tiered: bool
 ) -> None:
     configs = {"remote.log.storage.system.enable": str(is_tiered).lower(), "log.retention.bytes": "-1"}
-    LittleCluster(admin, brokers={"1": configs})
+    InMemoryCluster(admin, brokers={"1": configs})
     plan = await operator_of().plan(AlterConfig(BROKER, {"log.retention.bytes": "5000"}))
     assert any("__remote_log_metadata" in warning for warning in plan.warnings) == is_tiered
 
@@ -112,7 +112,7 @@ async def test_an_undo_says_whether_it_can_delete_records(
     admin: FakeAdmin, operator_of: Make, topics: list[str], key: str, old: str, new: str, deletes: bool
 ) -> None:
     with_orders(admin)
-    LittleCluster(admin, topics={"orders": {key: old}, "others": {key: new}})
+    InMemoryCluster(admin, topics={"orders": {key: old}, "others": {key: new}})
     plan = await operator_of().plan(build_config_change([*map(ConfigOwner.topic, topics)], {key: new}))
     assert ("delete records" in plan.undo) == deletes
 

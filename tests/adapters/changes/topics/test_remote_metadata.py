@@ -16,7 +16,7 @@ from ktui.tui.views.topics.rows import is_listed
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 
 INDEX = "__remote_log_metadata"
 
@@ -28,7 +28,7 @@ async def test_a_change_needs_the_override(
     admin: FakeAdmin, operator_of: Make, change: AddPartitions | DeleteRecords | Produce
 ) -> None:
     admin.put(INDEX, ((1,),))
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     operator = operator_of()
     plan = await operator.plan(change)
     with pytest.raises(GuardError, match="--ignore-tiered-storage"):

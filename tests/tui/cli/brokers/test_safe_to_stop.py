@@ -31,7 +31,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.restarts import stop_check
 from ktui.tui.cli.brokers import safe_to_stop as command
 from tests.adapters.client.requests.metadata.responses import P, T
-from tests.adapters.restarts.fake_brokers import LivingBrokers
+from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)
@@ -41,7 +41,7 @@ SHORT = (T("orders", (P(0, isr=(1, 2)), P(1, isr=(1, 2))), id=None), AUDIT)
 
 @dataclass
 class Cluster:
-    brokers: LivingBrokers
+    brokers: FakeBrokers
     known: ClusterSnapshot
     looks: list[Any] = field(default_factory=list)
     """What the brokers say from one look to the next."""
@@ -61,7 +61,7 @@ class Cluster:
 def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     orders = topic("orders", 2, id=None)
     audit = topic("audit", [partition(0, (3,))], id=None)
-    made = Cluster(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), kraft([orders, audit]))
+    made = Cluster(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), kraft([orders, audit]))
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[SimpleNamespace]:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.adapters.connectors.stub_worker import CLUSTER, StubWorker
-from tests.adapters.schemas.stateful_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
@@ -45,7 +45,7 @@ def audited(folder: Path) -> list[tuple[str, str | None, str | None]]:
 def test_a_registry_alone_is_enough(run: Run, tmp_path: Path) -> None:
     file = tmp_path / "order.avsc"
     file.write_text('"int"')
-    with LivingRegistry() as registry:
+    with StatefulRegistry() as registry:
         at = ("--schema-registry", registry.url)
         done = run("schema", "register", "orders-value", str(file), *at)
         assert (done.returncode, done.stderr) == (0, "")

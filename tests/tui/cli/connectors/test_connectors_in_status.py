@@ -18,7 +18,7 @@ from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import oneshot
 from ktui.tui.cli.cluster import status_connectors
 from ktui.tui.cli.cluster.status import _run_status
-from tests.adapters.changes.responding_link import AnsweringLink
+from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 from tests.adapters.connectors.stub_worker import WORKER, StubWorker
@@ -33,13 +33,13 @@ def stub() -> Iterator[StubWorker]:
 
 
 @pytest.fixture
-def members() -> AnsweringLink:
+def members() -> RespondingLink:
     """What brokers tell of the workers' groups; nothing at first."""
-    return AnsweringLink()
+    return RespondingLink()
 
 
 @pytest.fixture
-def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, ClusterSnapshot]:
+def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str, ClusterSnapshot]:
     """The cluster's part, healthy at first."""
     current = {"snapshot": small()}
 
@@ -87,7 +87,7 @@ async def test_a_failed_task_is_named_and_makes_it_unhealthy(
 async def test_what_ran_on_a_worker_that_is_gone_does_not_run(
     stub: StubWorker,
     shown: dict[str, ClusterSnapshot],
-    members: AnsweringLink,
+    members: RespondingLink,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """Kafka Connect says for minutes that it does."""
@@ -134,7 +134,7 @@ async def test_the_log_is_read_once_for_each_failure(
 
     monkeypatch.setattr(status_connectors, "load_state_times", with_states_since)
     cluster: Any = SimpleNamespace(
-        pool=SimpleNamespace(link=lambda *_, **__: AnsweringLink(), address_of=KnownBrokers().address_of)
+        pool=SimpleNamespace(link=lambda *_, **__: RespondingLink(), address_of=KnownBrokers().address_of)
     )
     target, dated = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5), {}
     stub.put("to-s3", "FAILED")

@@ -24,7 +24,7 @@ from ktui.tui.cli.groups import changing
 from ktui.tui.cli.groups.changing import build_resets, export_offsets, has_reset_target, reset_groups
 from ktui.tui.cli.printing import print_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
 
 NOWHERE = {
@@ -34,7 +34,7 @@ NOWHERE = {
 
 
 @pytest.fixture
-def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
+def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
     """`billing` and `audit`, both at 3 and 4."""
     admin = FakeAdmin()
     made = with_groups(admin)
@@ -70,7 +70,7 @@ def test_one_aim_only(tmp_path: Path) -> None:
 
 
 async def test_offsets_of_now_and_as_they_would_be(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str]
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.members["billing"] = [MEMBER]
     assert await export_offsets(ConnectionConfig(), ["billing"], ["orders:1"]) == 0
@@ -82,7 +82,7 @@ async def test_offsets_of_now_and_as_they_would_be(
 
 
 async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str]
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Whoever sets them again from the file would lose them."""
     groups.members["billing"], groups.hidden = [MEMBER], {"orders"}
@@ -95,7 +95,7 @@ async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
 
 
 async def test_that_some_offsets_may_not_be_told_is_said(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str]
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Nobody tells of those on hidden topics: it looks as if these were all."""
     groups.hidden = {"__consumer_offsets"}
@@ -112,7 +112,7 @@ async def test_that_some_offsets_may_not_be_told_is_said(
 
 
 async def test_offsets_that_are_exported_while_they_are_set_can_be_set_again(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
@@ -126,7 +126,7 @@ async def test_offsets_that_are_exported_while_they_are_set_can_be_set_again(
 
 
 async def test_no_group_is_set_when_one_has_members(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str]
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     changes = build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=False) == 0
@@ -141,7 +141,7 @@ async def test_no_group_is_set_when_one_has_members(
 
 
 async def test_no_group_is_set_when_a_guard_refuses_one(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str]
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
     changes = build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
@@ -152,7 +152,7 @@ async def test_no_group_is_set_when_a_guard_refuses_one(
 
 
 async def test_groups_that_are_left_when_one_fails_are_named(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str]
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.errors[ApiKey.OFFSET_COMMIT] = [ErrorCode.GROUP_AUTHORIZATION_FAILED]
     with pytest.raises(AuthorizationError):
@@ -166,14 +166,14 @@ async def test_groups_that_are_left_when_one_fails_are_named(
 
 
 async def test_partitions_of_one_topic_may_be_named_one_by_one(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str]
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await export_offsets(ConnectionConfig(), ["audit"], ["orders:0", "orders:1"]) == 0
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
 
 
 async def test_the_offsets_that_are_set_are_those_that_were_printed(
-    groups: LittleGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def print_and_move_on(lines: Iterable[str]) -> None:
         print_lines(lines)

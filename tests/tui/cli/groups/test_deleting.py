@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.groups.deleting import delete_groups
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import LittleGroups, with_groups
+from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
 
 BOTH = ("billing", "audit")
@@ -28,7 +28,7 @@ TARGET = ConnectionConfig()
 
 
 @pytest.fixture
-def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
+def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
     admin = FakeAdmin()
     groups = with_groups(admin)
     groups.offsets["audit"] = {("others", 0): 1}
@@ -43,12 +43,14 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
     return groups
 
 
-async def test_confirmed_groups_are_deleted(groups: LittleGroups, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_confirmed_groups_are_deleted(
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert await delete_groups(TARGET, (*BOTH, "audit"), BOTH) == 0
     assert (capsys.readouterr().out, groups.offsets) == ("Deleted 2 groups.\n", {})
 
 
-async def test_one_prompt_shows_every_group(groups: LittleGroups, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_one_prompt_shows_every_group(groups: InMemoryGroups, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(run_change, "is_interactive", lambda: True)
     monkeypatch.setattr(run_change, "prompt_line", prompt := AsyncMock(return_value="delete 2 groups"))
     assert await delete_groups(TARGET, BOTH, ("billing",)) == 0
@@ -61,13 +63,13 @@ async def test_one_prompt_shows_every_group(groups: LittleGroups, monkeypatch: p
 
 
 @pytest.mark.parametrize("confirmed", [(), ("billing",), (*BOTH, "other"), ("delete 2 groups",)])
-async def test_every_group_must_be_confirmed(groups: LittleGroups, confirmed: tuple[str, ...]) -> None:
+async def test_every_group_must_be_confirmed(groups: InMemoryGroups, confirmed: tuple[str, ...]) -> None:
     with pytest.raises(GuardError, match="Nothing was deleted"):
         await delete_groups(TARGET, BOTH, confirmed)
     assert len(groups.offsets) == 2
 
 
-async def test_one_obstacle_keeps_all_groups(groups: LittleGroups) -> None:
+async def test_one_obstacle_keeps_all_groups(groups: InMemoryGroups) -> None:
     with pytest.raises(GuardError, match="others is protected"):
         await delete_groups(ConnectionConfig(protected_topics=("others",)), BOTH, BOTH)
     with pytest.raises(RequestError, match="Group typo does not exist"):
@@ -80,7 +82,7 @@ async def test_one_obstacle_keeps_all_groups(groups: LittleGroups) -> None:
     assert len(groups.offsets) == 2
 
 
-async def test_a_partial_deletion_exits_4(groups: LittleGroups, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_a_partial_deletion_exits_4(groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]) -> None:
     groups.errors[ApiKey.DELETE_GROUPS] = [ErrorCode.NON_EMPTY_GROUP]
     assert await delete_groups(TARGET, BOTH, BOTH) == 4
     (kept,) = groups.offsets

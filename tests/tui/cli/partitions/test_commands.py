@@ -24,12 +24,12 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.tui.cli.partitions import changing as partition_changing
 from ktui.tui.cli.partitions.reading import reassignments_document, throttle_notes
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, SlowCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, SlowCluster, with_orders
 from tests.tui.builders import NOW, kraft, partition, topic
 
 
 @pytest.fixture
-def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
+def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> InMemoryCluster:
     admin = FakeAdmin()
     with_orders(admin)
     operator = ChangeExecutor(
@@ -48,12 +48,12 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
         yield SimpleNamespace(operator=operator, snapshot=snapshot, wait_until_reachable=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
-    return LittleCluster(admin)
+    return InMemoryCluster(admin)
 
 
 @pytest.mark.parametrize("named", [("orders",), ("orders:0",), ()])
 async def test_a_partition_that_has_arrived_is_left_out(
-    cluster: LittleCluster, named: tuple[str, ...], capsys: pytest.CaptureFixture[str]
+    cluster: InMemoryCluster, named: tuple[str, ...], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), named) == 0
@@ -63,7 +63,7 @@ async def test_a_partition_that_has_arrived_is_left_out(
 
 @pytest.mark.parametrize("named", [("orders", "orders:1"), ("orders:1", "orders")])
 async def test_a_topic_that_is_named_as_a_whole_is_meant_as_a_whole(
-    cluster: LittleCluster, named: tuple[str, ...]
+    cluster: InMemoryCluster, named: tuple[str, ...]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), named) == 0
@@ -71,7 +71,7 @@ async def test_a_topic_that_is_named_as_a_whole_is_meant_as_a_whole(
 
 
 async def test_a_topic_that_stands_still_and_one_that_is_not_there(
-    cluster: LittleCluster, capsys: pytest.CaptureFixture[str]
+    cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), ("others",)) == 0
@@ -101,7 +101,7 @@ async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
 
 @pytest.mark.parametrize("is_in_a_file", [True, False])
 async def test_of_told_moves_only_those_of_the_topic_are_made(
-    is_in_a_file: bool, cluster: LittleCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    is_in_a_file: bool, cluster: InMemoryCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "moves.json"
     rows = [{"topic": name, "partition": 0, "replicas": [3, 1]} for name in ("orders", "others")]
@@ -142,7 +142,7 @@ def test_a_partition_is_moved_once() -> None:
 
 
 async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_done(
-    cluster: LittleCluster, capsys: pytest.CaptureFixture[str]
+    cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     slow = SlowCluster(cluster.admin, kept={("others", 0)})
     slow.moving = {("others", 0): ((3,), (1,))}
@@ -159,7 +159,7 @@ async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_d
 
 
 async def test_a_file_without_moves_moves_nothing(
-    cluster: LittleCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    cluster: InMemoryCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "moves.json"
     file.write_text('{"version": 1, "partitions": []}')

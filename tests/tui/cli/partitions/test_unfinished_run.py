@@ -24,7 +24,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.placement.model import Move
 from ktui.tui.cli.partitions import reading
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import kraft
 
 
@@ -33,7 +33,7 @@ async def test_a_throttle_is_left_over_unless_its_run_can_be_resumed(
     state: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     admin = FakeAdmin()
-    LittleCluster(admin)
+    InMemoryCluster(admin)
     await alter_throttle_configs(admin, ConfigOwner.broker(1), {LEADER_RATE: "1000"}, 1)
     operator = ChangeExecutor(admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
     snapshot = AsyncMock(return_value=replace(kraft([]), cluster_id=admin.cluster_id))

@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.schemas.subjects import SchemaVersion
 from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.schemas.stateful_registry import LivingRegistry
+from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
@@ -34,7 +34,7 @@ def stub() -> Iterator[StubRegistry]:
         yield running
 
 
-def run(stub: StubRegistry | LivingRegistry, *words: str) -> subprocess.CompletedProcess[str]:
+def run(stub: StubRegistry | StatefulRegistry, *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         ktui("schema", *words, "--schema-registry", stub.url),
         capture_output=True,
@@ -44,7 +44,7 @@ def run(stub: StubRegistry | LivingRegistry, *words: str) -> subprocess.Complete
     )
 
 
-def document(stub: StubRegistry | LivingRegistry, *words: str) -> object:
+def document(stub: StubRegistry | StatefulRegistry, *words: str) -> object:
     done = run(stub, *words, "--json")
     return json.loads(done.stdout)
 
@@ -119,7 +119,7 @@ def test_a_schema_has_colours_at_a_terminal() -> None:
 
 @pytest.mark.thorough
 def test_references_are_told_beside_the_schema() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         server.add("item", order())
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
         item = run(server, "show", "item")
@@ -176,7 +176,7 @@ def test_one_whose_name_gets_lost_on_the_way_does_not_either(stub: StubRegistry)
 
 
 def test_the_first_rows_do_not_wait_for_the_last() -> None:
-    with LivingRegistry() as server:
+    with StatefulRegistry() as server:
         names = [f"topic-{number:02}-value" for number in range(50)]
         for name in names:
             server.add(name, order())
@@ -257,6 +257,6 @@ def test_what_is_registered_has_a_type(stub: StubRegistry, tmp_path: Path) -> No
 def test_avro_in_a_file_that_is_called_json(tmp_path: Path) -> None:
     file = tmp_path / "order.json"
     file.write_text(json.dumps(order()))
-    with LivingRegistry() as registry:
+    with StatefulRegistry() as registry:
         assert run(registry, "register", "new-value", str(file)).returncode == 0
         assert [version.schema for version in registry.versions] == [{"schema": json.dumps(order())}]

@@ -17,7 +17,7 @@ from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.settings import commands
 from ktui.tui.cli.settings import reading as config_reading
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import LittleCluster, with_orders
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 
 async def test_the_document_holds_a_value_as_it_is(
@@ -26,7 +26,7 @@ async def test_the_document_holds_a_value_as_it_is(
     value = "no\u00a0break, joined\u200d, \x1b[1m"
     admin = FakeAdmin()
     with_orders(admin)
-    LittleCluster(admin, topics={"orders": {"note": value}})
+    InMemoryCluster(admin, topics={"orders": {"note": value}})
 
     async def snapshot() -> None:
         return

@@ -21,13 +21,13 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.users.commands import user
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_users import NEW, LittleUsers, with_users
+from tests.adapters.changes.in_memory_users import NEW, InMemoryUsers, with_users
 
 WHERE = ("-b", "127.0.0.1:9092")
 
 
 @pytest.fixture
-def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleUsers:
+def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryUsers:
     """`ann` has a password for SHA-256."""
     admin = FakeAdmin()
     made = with_users(admin)
@@ -69,7 +69,7 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
     return types
 
 
-def test_a_password_from_a_file_or_a_command(users: LittleUsers, tmp_path: Path) -> None:
+def test_a_password_from_a_file_or_a_command(users: InMemoryUsers, tmp_path: Path) -> None:
     file = tmp_path / "password"
     file.write_text(f"{NEW}\n")
     file.chmod(0o600)
@@ -82,7 +82,7 @@ def test_a_password_from_a_file_or_a_command(users: LittleUsers, tmp_path: Path)
         run("set", "bob", "--password-file", str(file))
 
 
-def test_a_password_is_typed_twice(users: LittleUsers, typing: Callable[..., list[str]]) -> None:
+def test_a_password_is_typed_twice(users: InMemoryUsers, typing: Callable[..., list[str]]) -> None:
     prompts = typing(NEW, NEW)
     run("set", "bob")
     assert prompts == ["Password: ", "Confirm password: "]
@@ -110,7 +110,7 @@ def test_a_password_is_typed_twice(users: LittleUsers, typing: Callable[..., lis
     ],
 )
 def test_what_is_wrong_is_said_before_a_password_is_asked_for(
-    users: LittleUsers, typing: Callable[..., list[str]], words: tuple[str, ...], why: str
+    users: InMemoryUsers, typing: Callable[..., list[str]], words: tuple[str, ...], why: str
 ) -> None:
     prompts = typing()
     with pytest.raises(click.UsageError, match=why):
@@ -118,13 +118,13 @@ def test_what_is_wrong_is_said_before_a_password_is_asked_for(
     assert prompts == []
 
 
-def test_without_a_terminal_nothing_is_asked(users: LittleUsers, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_a_terminal_nothing_is_asked(users: InMemoryUsers, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: False)
     with pytest.raises(click.UsageError, match="Use --password-file or --password-command"):
         run("set", "bob")
 
 
-def test_a_user_is_deleted_by_name(users: LittleUsers, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_user_is_deleted_by_name(users: InMemoryUsers, capsys: pytest.CaptureFixture[str]) -> None:
     run("delete", "ann", "--confirm", "ann")
     assert capsys.readouterr().out == "Deleted user ann.\n"
     assert users.users == {}

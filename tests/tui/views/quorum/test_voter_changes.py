@@ -8,7 +8,7 @@ from uuid import UUID
 
 from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from tests.adapters.changes.in_memory_quorum import LittleQuorum
+from tests.adapters.changes.in_memory_quorum import InMemoryQuorum
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened
@@ -16,7 +16,7 @@ from tests.tui.views.administration import SNAPSHOT, Stage, opened
 
 async def test_the_selected_voter_is_removed_and_a_typed_controller_is_added(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
-    little = LittleQuorum(stage.admin)
+    little = InMemoryQuorum(stage.admin)
     voters = tuple(replica(node, topic_id_text(UUID(int=node).bytes)) for node in sorted(little.voters))
     async with console(replace(SNAPSHOT, quorum=Quorum(101, 7, 50, voters, ())), cluster=stage.cluster) as ui:
         await ui.press("9", "down", "colon")

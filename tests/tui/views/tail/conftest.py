@@ -1,4 +1,4 @@
-"""Tails that read what a test gives them."""
+"""Fixtures for tails that read records supplied by the test."""
 
 from __future__ import annotations
 

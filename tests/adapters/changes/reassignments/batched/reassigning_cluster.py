@@ -26,7 +26,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakeClient, _FakePool
-from tests.adapters.changes.responding_link import QUESTIONS, AnsweringLink
+from tests.adapters.changes.responding_link import QUESTIONS, RespondingLink
 
 T = TypeVar("T")
 SIZE = 1_000
@@ -44,7 +44,7 @@ class Copying:
 
 
 @dataclass
-class MovingCluster(FakeAdmin):
+class ReassigningCluster(FakeAdmin):
     """Four brokers, which keep the throttle configs and copy replicas."""
 
     state_folder: Path = Path()
@@ -145,7 +145,7 @@ class MovingCluster(FakeAdmin):
             ApiKey.DESCRIBE_LOG_DIRS: partial(self._describe_log_dirs, broker),
             ApiKey.ALTER_REPLICA_LOG_DIRS: partial(self._alter_log_dirs, broker),
         }
-        return AnsweringLink({api: partial(self._serve, api, answer) for api, answer in answers.items()})
+        return RespondingLink({api: partial(self._serve, api, answer) for api, answer in answers.items()})
 
     def _serve(
         self, api: ApiKey, answer: Callable[[Any], Mapping[str, Any]], request: Any
@@ -298,7 +298,7 @@ class MovingCluster(FakeAdmin):
 
 @dataclass
 class _Pool(_FakePool):
-    admin: MovingCluster
+    admin: ReassigningCluster
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
         assert isinstance(node, int)
@@ -309,7 +309,7 @@ class _Pool(_FakePool):
 
 
 class _Client(_FakeClient):
-    def __init__(self, cluster: MovingCluster) -> None:
+    def __init__(self, cluster: ReassigningCluster) -> None:
         super().__init__(cluster)
         self._pool = _Pool(cluster)
 

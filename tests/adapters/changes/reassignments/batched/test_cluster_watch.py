@@ -10,13 +10,13 @@ import pytest
 from ktui.adapters.changes.reassignments.batched import cluster_watch
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView, ReplicationWatch
 from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.reassignments.batched.reassigning_cluster import MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import ReassigningCluster
 
 IDLE = ClusterView(frozenset({1, 2}), {})
 
 
 async def test_only_changed_topics_are_examined(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name in "abcd":
         cluster.put(name, ((1, 2),))
@@ -37,7 +37,7 @@ async def test_only_changed_topics_are_examined(
 
 
 async def test_slow_reads_are_spaced_by_their_cost(monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster, now, reads = MovingCluster(), [0.0], list[float]()
+    cluster, now, reads = ReassigningCluster(), [0.0], list[float]()
     monkeypatch.setattr(cluster_watch, "time", SimpleNamespace(monotonic=lambda: now[0]))
 
     def take_a_second(_: ApiKey) -> None:

@@ -32,7 +32,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.placement.model import Move
-from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, ReassigningCluster
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 EARLIER = {
@@ -47,7 +47,7 @@ class KilledError(Exception):
     """Stands for SIGKILL: nothing catches it, and no later step runs."""
 
 
-def throttled_plan(cluster: MovingCluster) -> list[Move]:
+def throttled_plan(cluster: ReassigningCluster) -> list[Move]:
     cluster.settings = copy.deepcopy(EARLIER)
     return [
         *cluster.plan(((1, 2), (4, 1)), ((1, 2), (1, 4))),
@@ -55,7 +55,7 @@ def throttled_plan(cluster: MovingCluster) -> list[Move]:
     ]
 
 
-async def kill_at_step(cluster: MovingCluster, moves: list[Move], step: int) -> bool:
+async def kill_at_step(cluster: ReassigningCluster, moves: list[Move], step: int) -> bool:
     """Run the moves until the given write to the journal or the cluster. Return False if the run ended first."""
     steps = itertools.count()
 
@@ -77,7 +77,7 @@ async def kill_at_step(cluster: MovingCluster, moves: list[Move], step: int) -> 
     return False
 
 
-async def killed_in_second_move(cluster: MovingCluster) -> MoveJournal:
+async def killed_in_second_move(cluster: ReassigningCluster) -> MoveJournal:
     """Return the journal of a run that was killed while its second move was running, which then does not end."""
 
     def kill() -> None:
@@ -96,10 +96,10 @@ async def killed_in_second_move(cluster: MovingCluster) -> MoveJournal:
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "abandon"])
 async def test_a_kill_at_any_step_leaves_exactly_the_earlier_throttles(
-    cluster: MovingCluster, is_resumed: bool
+    cluster: ReassigningCluster, is_resumed: bool
 ) -> None:
     for step in itertools.count():
-        cluster = MovingCluster(state_folder=cluster.state_folder)
+        cluster = ReassigningCluster(state_folder=cluster.state_folder)
         moves = throttled_plan(cluster)
         if not await kill_at_step(cluster, moves, step):
             break
@@ -117,7 +117,7 @@ async def test_a_kill_at_any_step_leaves_exactly_the_earlier_throttles(
     assert step > 25
 
 
-async def test_the_journal_is_private_and_says_what_remains(cluster: MovingCluster) -> None:
+async def test_the_journal_is_private_and_says_what_remains(cluster: ReassigningCluster) -> None:
     journal = await killed_in_second_move(cluster)
     assert stat.S_IMODE(journal.path.stat().st_mode) == 0o600
     assert json.loads(journal.path.read_text())["format"] == 1
@@ -126,7 +126,7 @@ async def test_the_journal_is_private_and_says_what_remains(cluster: MovingClust
     assert find_journal(cluster.state_folder, "cluster-b") is None
 
 
-async def test_a_resume_applies_a_new_throttle_to_the_running_move(cluster: MovingCluster) -> None:
+async def test_a_resume_applies_a_new_throttle_to_the_running_move(cluster: ReassigningCluster) -> None:
     journal = await killed_in_second_move(cluster)
 
     def finish_at_new_rate() -> None:
@@ -140,7 +140,7 @@ async def test_a_resume_applies_a_new_throttle_to_the_running_move(cluster: Movi
     assert cluster.throttles == EARLIER
 
 
-async def test_a_fault_that_began_while_ktui_was_down_pauses_the_resume(cluster: MovingCluster) -> None:
+async def test_a_fault_that_began_while_ktui_was_down_pauses_the_resume(cluster: ReassigningCluster) -> None:
     cluster.put("other", ((2, 3),))
     journal = await killed_in_second_move(cluster)
     cluster.copying["orders", 1].ticks_left = 0
@@ -150,14 +150,14 @@ async def test_a_fault_that_began_while_ktui_was_down_pauses_the_resume(cluster:
     assert any(report.startswith("Paused: other-0 became under-replicated") for report in cluster.reports)
 
 
-async def test_a_new_run_is_refused_while_one_is_unfinished(cluster: MovingCluster) -> None:
+async def test_a_new_run_is_refused_while_one_is_unfinished(cluster: ReassigningCluster) -> None:
     await killed_in_second_move(cluster)
     with pytest.raises(RequestError, match=r"unfinished \(2 of 3 partitions remain\).*--resume.*--cancel"):
         await cluster.run(cluster.plan(((1,), (2,)), topic="new"))
     assert len(list((cluster.state_folder / "rollbacks").iterdir())) == 1
 
 
-async def test_one_process_runs_a_journal_and_another_can_cancel_it(cluster: MovingCluster) -> None:
+async def test_one_process_runs_a_journal_and_another_can_cancel_it(cluster: ReassigningCluster) -> None:
     journal = await killed_in_second_move(cluster)
     is_running = asyncio.Event()
     cluster.on_tick = is_running.set
@@ -173,7 +173,7 @@ async def test_one_process_runs_a_journal_and_another_can_cancel_it(cluster: Mov
         await run_moves(cluster.context, journal)
 
 
-async def test_a_request_to_stop_an_earlier_run_does_not_stop_this_one(cluster: MovingCluster) -> None:
+async def test_a_request_to_stop_an_earlier_run_does_not_stop_this_one(cluster: ReassigningCluster) -> None:
     earlier = MoveJournal.create(cluster.state_folder, cluster.cluster_id, (), SETTINGS)
     with contextlib.ExitStack() as stack:
         cluster.on_start = lambda _: stack.enter_context(journal_file.stop_request(earlier))
@@ -181,7 +181,9 @@ async def test_a_request_to_stop_an_earlier_run_does_not_stop_this_one(cluster: 
     assert evidence.done == "Reassigned 3 partitions."
 
 
-async def test_a_cancelled_replica_that_metadata_still_lists_is_not_counted(cluster: MovingCluster) -> None:
+async def test_a_cancelled_replica_that_metadata_still_lists_is_not_counted(
+    cluster: ReassigningCluster,
+) -> None:
     def kill(_: object) -> None:
         raise KilledError
 
@@ -195,7 +197,7 @@ async def test_a_cancelled_replica_that_metadata_still_lists_is_not_counted(clus
     assert evidence.done == "Cancelled the reassignment after 0 of 1 partition."
 
 
-async def test_cancelling_leaves_a_replaced_move_alone(cluster: MovingCluster) -> None:
+async def test_cancelling_leaves_a_replaced_move_alone(cluster: ReassigningCluster) -> None:
     journal = await killed_in_second_move(cluster)
     cluster.reassign(("orders", 1), (1, 3))
     await abandon_moves(replace(cluster.context, patience=WaitPolicy(10, 0.001)), journal)
@@ -205,7 +207,9 @@ async def test_cancelling_leaves_a_replaced_move_alone(cluster: MovingCluster) -
 @pytest.mark.parametrize(
     "obstacle", ["broker 2 is down and still throttled", "the controller refused to cancel"]
 )
-async def test_an_incomplete_cancellation_is_finished_later(cluster: MovingCluster, obstacle: str) -> None:
+async def test_an_incomplete_cancellation_is_finished_later(
+    cluster: ReassigningCluster, obstacle: str
+) -> None:
     journal = await killed_in_second_move(cluster)
     if "down" in obstacle:
         cluster.stop(2)
@@ -249,7 +253,7 @@ def with_first_move(**fields: Any) -> Callable[[str], str]:
     ],
 )
 async def test_an_unusable_journal_gives_a_clear_error(
-    cluster: MovingCluster, damage: Callable[[str], str], message: str
+    cluster: ReassigningCluster, damage: Callable[[str], str], message: str
 ) -> None:
     path = (await killed_in_second_move(cluster)).path
     path.write_text(damage(path.read_text()))
@@ -258,7 +262,9 @@ async def test_an_unusable_journal_gives_a_clear_error(
 
 
 @pytest.mark.parametrize("directory", ["rollbacks", journal_path(Path(), "").parent.name])
-async def test_nothing_is_changed_if_a_file_cannot_be_written(cluster: MovingCluster, directory: str) -> None:
+async def test_nothing_is_changed_if_a_file_cannot_be_written(
+    cluster: ReassigningCluster, directory: str
+) -> None:
     (cluster.state_folder / directory).touch()
     with pytest.raises(ConfigError, match=r"annot (save|write) the"):
         await cluster.run(cluster.plan(((1,), (2,))))
@@ -266,7 +272,9 @@ async def test_nothing_is_changed_if_a_file_cannot_be_written(cluster: MovingClu
 
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "cancel"])
-async def test_a_journal_from_the_first_release_still_works(cluster: MovingCluster, is_resumed: bool) -> None:
+async def test_a_journal_from_the_first_release_still_works(
+    cluster: ReassigningCluster, is_resumed: bool
+) -> None:
     current = await killed_in_second_move(cluster)
     stored = Path(__file__).with_name("journal-format-1.json").read_text()
     current.path.write_text(stored.replace("/home/ops/.local/state/ktui", str(cluster.state_folder)))

@@ -19,13 +19,13 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
-from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, ReassigningCluster
 
 MOVES = {("orders", index): (1, 4) for index in range(3)}
 
 
 @pytest.fixture
-def executor(cluster: MovingCluster) -> ChangeExecutor:
+def executor(cluster: ReassigningCluster) -> ChangeExecutor:
     cluster.put("orders", ((1, 2),) * 3)
     paths = ChangePaths(cluster.state_folder / "audit.jsonl", cluster.state_folder / "deleted")
     return ChangeExecutor(cluster, ConnectionConfig(), paths=paths, patience=cluster.context.patience)
@@ -35,13 +35,13 @@ async def run(executor: ChangeExecutor, change: Reassign) -> ChangeOutcome:
     return await executor.apply(await executor.plan(change), typed="yes")
 
 
-def rollback_files(cluster: MovingCluster) -> list[Path]:
+def rollback_files(cluster: ReassigningCluster) -> list[Path]:
     return list(cluster.state_folder.glob("rollbacks/*"))
 
 
 @pytest.mark.parametrize(("moves_per_broker", "peak"), [(None, 3), (1, 1)])
 async def test_the_original_replicas_are_saved_before_the_first_change(
-    executor: ChangeExecutor, cluster: MovingCluster, moves_per_broker: int | None, peak: int
+    executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None, peak: int
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, 5_000, moves_per_broker=moves_per_broker))
     assert (rollback_files(cluster), cluster.journal()) == ([], None)
@@ -59,7 +59,7 @@ async def test_the_original_replicas_are_saved_before_the_first_change(
 
 
 async def test_the_rollback_file_omits_replicas_that_are_still_being_added(
-    executor: ChangeExecutor, cluster: MovingCluster
+    executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.duration = lambda _: 10
     cluster.reassign(("orders", 0), (1, 3))
@@ -68,7 +68,7 @@ async def test_the_rollback_file_omits_replicas_that_are_still_being_added(
 
 
 async def test_only_a_batched_run_requires_the_rollback_file(
-    executor: ChangeExecutor, cluster: MovingCluster
+    executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     (cluster.state_folder / "rollbacks").touch()
     with pytest.raises(ConfigError, match=r"^Nothing was reassigned: cannot save the rollback file"):
@@ -81,7 +81,7 @@ async def test_only_a_batched_run_requires_the_rollback_file(
 
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
 async def test_the_plan_warns_if_the_original_replicas_are_uncertain(
-    executor: ChangeExecutor, cluster: MovingCluster, moves_per_broker: int | None
+    executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None
 ) -> None:
     def fail(api: ApiKey) -> None:
         if api is ApiKey.LIST_PARTITION_REASSIGNMENTS:
@@ -93,7 +93,7 @@ async def test_the_plan_warns_if_the_original_replicas_are_uncertain(
 
 
 async def test_a_refused_reassignment_leaves_no_rollback_file(
-    executor: ChangeExecutor, cluster: MovingCluster
+    executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
     with pytest.raises(RequestError):
@@ -102,7 +102,7 @@ async def test_a_refused_reassignment_leaves_no_rollback_file(
 
 
 async def test_an_interrupted_run_keeps_its_journal_and_says_how_to_continue(
-    executor: ChangeExecutor, cluster: MovingCluster
+    executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     change, reports = Reassign(MOVES, 5_000, moves_per_broker=1), list[ChangeProgress]()
     plan = await executor.plan(change)
@@ -131,7 +131,7 @@ def test_batches_lift_the_limit_on_partitions_but_need_ktui_to_wait() -> None:
 
 @pytest.mark.parametrize("throttle", [None, 5_000])
 async def test_a_run_without_a_throttle_can_be_ended_without_alter_configs(
-    executor: ChangeExecutor, cluster: MovingCluster, throttle: int | None
+    executor: ChangeExecutor, cluster: ReassigningCluster, throttle: int | None
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, throttle, moves_per_broker=1))
     assert isinstance(plan.change, Reassign)
@@ -143,7 +143,7 @@ async def test_a_run_without_a_throttle_can_be_ended_without_alter_configs(
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
 @pytest.mark.parametrize("is_empty", [True, False])
 async def test_a_drain_succeeds_only_if_the_broker_is_empty(
-    executor: ChangeExecutor, cluster: MovingCluster, moves_per_broker: int | None, is_empty: bool
+    executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None, is_empty: bool
 ) -> None:
     def create_topic(_: object) -> None:
         cluster.put("new", ((1,), (3 if is_empty else 2,)))
@@ -155,7 +155,7 @@ async def test_a_drain_succeeds_only_if_the_broker_is_empty(
 
 
 async def test_the_limit_protects_brokers_that_the_user_chose(
-    executor: ChangeExecutor, cluster: MovingCluster
+    executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.other_bytes[4] = 48 * SIZE
     with pytest.raises(RequestError, match=r"orders-2.*broker 4 would be more than 50% full"):
@@ -165,7 +165,7 @@ async def test_the_limit_protects_brokers_that_the_user_chose(
 
 
 async def test_a_waiting_process_restores_the_order_after_a_cancellation(
-    executor: ChangeExecutor, cluster: MovingCluster
+    executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.on_tick = lambda: cluster.reassign(("orders", 0), None)
     await run(executor, Reassign({("orders", 0): (3, 2), ("orders", 1): (3, 2)}))
@@ -173,7 +173,7 @@ async def test_a_waiting_process_restores_the_order_after_a_cancellation(
     assert read_reassignment_file(rollback_files(cluster)[0]) == {("orders", 1): (1, 2)}
 
 
-async def test_the_resume_and_cancel_commands_select_the_same_cluster(cluster: MovingCluster) -> None:
+async def test_the_resume_and_cancel_commands_select_the_same_cluster(cluster: ReassigningCluster) -> None:
     cluster.put("orders", ((1, 2),) * 3)
     paths = ChangePaths(cluster.state_folder / "audit.jsonl", cluster.state_folder / "deleted")
     executor = ChangeExecutor(

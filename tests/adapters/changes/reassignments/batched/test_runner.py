@@ -23,7 +23,11 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AuthorizationError, ConnectionLostError, NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import SECOND_ID
-from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import (
+    SETTINGS,
+    SIZE,
+    ReassigningCluster,
+)
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 TO_FOUR = ((1, 2), (1, 4))
@@ -31,7 +35,7 @@ KEEPING_TWO = ((1, 2), (4, 2))
 FIRST, SECOND, THIRD = (("orders", index) for index in range(3))
 
 
-def on_first_start(cluster: MovingCluster, action: Callable[[], object]) -> None:
+def on_first_start(cluster: ReassigningCluster, action: Callable[[], object]) -> None:
     def hook(_: TopicPartition) -> None:
         if len(cluster.started) == 1:
             action()
@@ -39,7 +43,7 @@ def on_first_start(cluster: MovingCluster, action: Callable[[], object]) -> None
     cluster.on_start = hook
 
 
-def recover_during_pause(cluster: MovingCluster, recover: Callable[[], object]) -> list[int]:
+def recover_during_pause(cluster: ReassigningCluster, recover: Callable[[], object]) -> list[int]:
     """End a fault ten ticks into the pause. The returned list receives the number of moves started by then."""
     started: list[int] = []
     paused_ticks: list[int] = []
@@ -55,7 +59,7 @@ def recover_during_pause(cluster: MovingCluster, recover: Callable[[], object]) 
     return started
 
 
-async def test_no_broker_has_more_than_its_share_of_moves(cluster: MovingCluster) -> None:
+async def test_no_broker_has_more_than_its_share_of_moves(cluster: ReassigningCluster) -> None:
     moves = cluster.plan(*[((1, 2), (4, 2)), ((2, 3), (2, 4)), ((1, 2), (3, 2)), ((3, 1), (3, 2))] * 4)
     cluster.duration = lambda key: 1 + key[1] % 3
     peaks = Counter[tuple[str, int]]()
@@ -76,7 +80,7 @@ async def test_no_broker_has_more_than_its_share_of_moves(cluster: MovingCluster
     assert (cluster.throttles, cluster.journal()) == ({}, None)
 
 
-async def test_a_slow_move_does_not_hold_up_the_other_slot(cluster: MovingCluster) -> None:
+async def test_a_slow_move_does_not_hold_up_the_other_slot(cluster: ReassigningCluster) -> None:
     cluster.duration = lambda key: 30 if key == FIRST else 1
     beside_the_slow_one: list[bool] = []
     cluster.on_start = lambda _: beside_the_slow_one.append(FIRST in cluster.copying)
@@ -84,7 +88,7 @@ async def test_a_slow_move_does_not_hold_up_the_other_slot(cluster: MovingCluste
     assert beside_the_slow_one == [True] * 6
 
 
-async def test_only_the_moves_in_flight_are_throttled(cluster: MovingCluster) -> None:
+async def test_only_the_moves_in_flight_are_throttled(cluster: ReassigningCluster) -> None:
     def check(key: TopicPartition) -> None:
         index = key[1]
         rates = {LEADER_RATE: "5000", FOLLOWER_RATE: "5000"}
@@ -96,7 +100,9 @@ async def test_only_the_moves_in_flight_are_throttled(cluster: MovingCluster) ->
     assert len(cluster.started) == 3
 
 
-async def test_a_throttle_that_was_cleared_is_set_again_for_the_next_move(cluster: MovingCluster) -> None:
+async def test_a_throttle_that_was_cleared_is_set_again_for_the_next_move(
+    cluster: ReassigningCluster,
+) -> None:
     throttled: list[set[str]] = []
 
     def clear(_: TopicPartition) -> None:
@@ -108,7 +114,7 @@ async def test_a_throttle_that_was_cleared_is_set_again_for_the_next_move(cluste
     assert throttled == [{"1", "2", "4", "orders"}] * 2
 
 
-async def test_the_rollback_file_is_saved_before_the_first_change(cluster: MovingCluster) -> None:
+async def test_the_rollback_file_is_saved_before_the_first_change(cluster: ReassigningCluster) -> None:
     def check(_: ApiKey) -> None:
         (path,) = (cluster.state_folder / "rollbacks").iterdir()
         assert read_reassignment_file(path) == {FIRST: (1, 2), SECOND: (3, 2)}
@@ -119,7 +125,7 @@ async def test_the_rollback_file_is_saved_before_the_first_change(cluster: Movin
     assert evidence.rollback_path == path
 
 
-async def test_the_log_directory_is_named_before_the_replica_exists(cluster: MovingCluster) -> None:
+async def test_the_log_directory_is_named_before_the_replica_exists(cluster: ReassigningCluster) -> None:
     cluster.directories = ("/a", "/b")
     first, second = cluster.plan(TO_FOUR, TO_FOUR)
     seen: list[str] = []
@@ -129,7 +135,7 @@ async def test_the_log_directory_is_named_before_the_replica_exists(cluster: Mov
     assert "Skipped orders-1: log directory /c of broker 4 is offline, cordoned or gone." in evidence.notes
 
 
-async def test_a_move_whose_log_directory_is_refused_does_not_start(cluster: MovingCluster) -> None:
+async def test_a_move_whose_log_directory_is_refused_does_not_start(cluster: ReassigningCluster) -> None:
     cluster.codes[ApiKey.ALTER_REPLICA_LOG_DIRS] = ErrorCode.KAFKA_STORAGE_ERROR
     evidence = await cluster.run([replace(cluster.plan(TO_FOUR)[0], log_dirs={4: "/data"})])
     assert (cluster.started, evidence.is_whole) == ([], False)
@@ -138,7 +144,7 @@ async def test_a_move_whose_log_directory_is_refused_does_not_start(cluster: Mov
 
 @pytest.mark.parametrize("duration", [1, 8], ids=["arrived", "in-flight"])
 async def test_the_limit_counts_current_sizes_and_moves_in_flight(
-    cluster: MovingCluster, duration: int
+    cluster: ReassigningCluster, duration: int
 ) -> None:
     moves = cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR, TO_FOUR)
     cluster.duration = lambda key: duration if key == FIRST else 1
@@ -150,7 +156,9 @@ async def test_the_limit_counts_current_sizes_and_moves_in_flight(
     assert evidence.notes[0] == "Skipped orders-2: the disk of broker 4 would be more than 85% full."
 
 
-async def test_the_limit_counts_what_other_reassignments_have_yet_to_write(cluster: MovingCluster) -> None:
+async def test_the_limit_counts_what_other_reassignments_have_yet_to_write(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.put("other", ((3,),))
     cluster.duration = lambda key: 1_000 if key[0] == "other" else 1
     cluster.reassign(("other", 0), (4,))
@@ -161,7 +169,7 @@ async def test_the_limit_counts_what_other_reassignments_have_yet_to_write(clust
 
 
 async def test_a_move_that_does_not_fit_waits_for_the_moves_that_make_room(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def end_wait(report: str) -> None:
         if report.startswith("Paused"):
@@ -173,7 +181,7 @@ async def test_a_move_that_does_not_fit_waits_for_the_moves_that_make_room(
     assert any("broker 4 has yet to free the disk space" in report for report in cluster.reports)
 
 
-async def test_a_new_under_replicated_partition_pauses_the_run(cluster: MovingCluster) -> None:
+async def test_a_new_under_replicated_partition_pauses_the_run(cluster: ReassigningCluster) -> None:
     cluster.put("other", ((2, 3), (2, 3)))
     cluster.edit(("other", 0), isr=(2,))
     on_first_start(cluster, lambda: cluster.edit(("other", 1), isr=(2,)))
@@ -185,7 +193,7 @@ async def test_a_new_under_replicated_partition_pauses_the_run(cluster: MovingCl
 
 
 async def test_a_move_that_ended_since_the_last_read_of_all_topics_is_no_fault(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def grow_large() -> None:
         monkeypatch.setattr(cluster_watch, "_REST_FACTOR", 10**9)
@@ -196,7 +204,7 @@ async def test_a_move_that_ended_since_the_last_read_of_all_topics_is_no_fault(
     assert [report for report in cluster.reports if report.startswith("Paused")] == []
 
 
-async def test_a_partition_that_recovers_and_fails_again_pauses_the_run(cluster: MovingCluster) -> None:
+async def test_a_partition_that_recovers_and_fails_again_pauses_the_run(cluster: ReassigningCluster) -> None:
     cluster.put("other", ((2, 3),))
     cluster.edit(("other", 0), isr=(2,))
     cluster.on_start = lambda key: cluster.edit(("other", 0), isr=(2,) if key == SECOND else (2, 3))
@@ -205,7 +213,7 @@ async def test_a_partition_that_recovers_and_fails_again_pauses_the_run(cluster:
     assert started == [2]
 
 
-async def test_another_reassignment_is_no_fault_and_keeps_the_rates(cluster: MovingCluster) -> None:
+async def test_another_reassignment_is_no_fault_and_keeps_the_rates(cluster: ReassigningCluster) -> None:
     cluster.put("other", ((2,),))
     cluster.duration = lambda key: 1_000 if key[0] == "other" else 2
     on_first_start(cluster, lambda: cluster.reassign(("other", 0), (3,)))
@@ -216,7 +224,7 @@ async def test_another_reassignment_is_no_fault_and_keeps_the_rates(cluster: Mov
 
 
 @pytest.mark.parametrize("broker", [2, 4], ids=["source", "destination"])
-async def test_a_broker_that_goes_down_pauses_the_run(cluster: MovingCluster, broker: int) -> None:
+async def test_a_broker_that_goes_down_pauses_the_run(cluster: ReassigningCluster, broker: int) -> None:
     on_first_start(cluster, lambda: cluster.stop(broker))
     started = recover_during_pause(cluster, lambda: cluster.restart(broker))
     evidence = await cluster.run(cluster.plan(TO_FOUR, ((1, 3), (1, 4))), ONE_AT_A_TIME)
@@ -224,7 +232,7 @@ async def test_a_broker_that_goes_down_pauses_the_run(cluster: MovingCluster, br
     assert any(report.startswith(f"Paused: broker {broker} is down.") for report in cluster.reports)
 
 
-async def test_a_dead_broker_can_be_drained(cluster: MovingCluster) -> None:
+async def test_a_dead_broker_can_be_drained(cluster: ReassigningCluster) -> None:
     moves = cluster.plan(TO_FOUR, ((2,), (4,)))
     cluster.stop(2)
     cluster.edit(FIRST, isr=(1,))
@@ -234,7 +242,7 @@ async def test_a_dead_broker_can_be_drained(cluster: MovingCluster) -> None:
     assert evidence.notes[0] == "Skipped orders-1: the partition has no leader to copy from."
 
 
-def plan_with_broker_2_dead(cluster: MovingCluster, *pairs: tuple[Replicas, Replicas]) -> list[Move]:
+def plan_with_broker_2_dead(cluster: ReassigningCluster, *pairs: tuple[Replicas, Replicas]) -> list[Move]:
     moves = cluster.plan(*pairs)
     cluster.stop(2)
     for move in moves:
@@ -243,7 +251,7 @@ def plan_with_broker_2_dead(cluster: MovingCluster, *pairs: tuple[Replicas, Repl
 
 
 async def test_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slots(
-    cluster: MovingCluster,
+    cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO, ((1, 3), (4, 3)))
     seen: list[tuple[str, bool]] = []
@@ -265,7 +273,7 @@ async def test_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slo
 
 
 async def test_a_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
-    cluster: MovingCluster,
+    cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO)
     cluster.duration = lambda _: 10
@@ -282,7 +290,7 @@ async def test_a_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
 
 
 async def test_a_waiting_move_is_throttled_again_if_its_new_replica_leaves_the_isr(
-    cluster: MovingCluster,
+    cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO)
     throttled: list[str | None] = []
@@ -302,7 +310,7 @@ async def test_a_waiting_move_is_throttled_again_if_its_new_replica_leaves_the_i
     assert (throttled, evidence.is_whole, cluster.throttles) == ([None, "0:4"], True, {})
 
 
-async def test_a_replica_that_falls_behind_during_the_run_keeps_the_slot(cluster: MovingCluster) -> None:
+async def test_a_replica_that_falls_behind_during_the_run_keeps_the_slot(cluster: ReassigningCluster) -> None:
     cluster.duration = lambda key: 30 if key == FIRST else 1
     overlaps: list[bool] = []
 
@@ -316,7 +324,9 @@ async def test_a_replica_that_falls_behind_during_the_run_keeps_the_slot(cluster
     assert any("1 move until the existing replicas on broker 2 are in sync" in r for r in cluster.reports)
 
 
-async def test_a_move_that_completes_without_its_dead_replica_is_not_blocked(cluster: MovingCluster) -> None:
+async def test_a_move_that_completes_without_its_dead_replica_is_not_blocked(
+    cluster: ReassigningCluster,
+) -> None:
     def complete_between_reads(api: ApiKey) -> None:
         if api is ApiKey.LIST_PARTITION_REASSIGNMENTS:
             cluster.copying.clear()
@@ -334,7 +344,7 @@ async def test_a_move_that_completes_without_its_dead_replica_is_not_blocked(clu
 
 @pytest.mark.parametrize("fits_at_tick", [2, 50], ids=["while-blocked", "afterwards"])
 async def test_a_postponed_move_is_tried_while_others_wait_for_a_dead_broker_and_again_afterwards(
-    cluster: MovingCluster, fits_at_tick: int
+    cluster: ReassigningCluster, fits_at_tick: int
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, ((1,), (3,)))
     cluster.other_bytes[3] = 85 * SIZE
@@ -353,7 +363,7 @@ async def test_a_postponed_move_is_tried_while_others_wait_for_a_dead_broker_and
 
 
 async def test_the_run_waits_to_remove_the_throttle_from_a_broker_that_is_down(
-    cluster: MovingCluster,
+    cluster: ReassigningCluster,
 ) -> None:
     on_first_start(cluster, lambda: cluster.stop(2))
     left: list[set[str]] = []
@@ -368,7 +378,7 @@ async def test_the_run_waits_to_remove_the_throttle_from_a_broker_that_is_down(
     assert (left, cluster.throttles) == ([{"2"}], {})
 
 
-async def test_an_accepted_removal_is_not_enough_evidence(cluster: MovingCluster) -> None:
+async def test_an_accepted_removal_is_not_enough_evidence(cluster: ReassigningCluster) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "takes_effect", False))
     cluster.on_tick = lambda: setattr(cluster, "takes_effect", cluster.takes_effect or cluster.ticks > 15)
     await cluster.run(cluster.plan(TO_FOUR))
@@ -379,7 +389,9 @@ async def test_an_accepted_removal_is_not_enough_evidence(cluster: MovingCluster
     "api",
     [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.METADATA, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.DESCRIBE_CONFIGS],
 )
-async def test_nothing_starts_while_the_state_cannot_be_read(cluster: MovingCluster, api: ApiKey) -> None:
+async def test_nothing_starts_while_the_state_cannot_be_read(
+    cluster: ReassigningCluster, api: ApiKey
+) -> None:
     failures: list[int] = []
 
     def fail(requested: ApiKey) -> None:
@@ -397,7 +409,9 @@ async def test_nothing_starts_while_the_state_cannot_be_read(cluster: MovingClus
 
 @pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "not-applied"])
 @pytest.mark.parametrize("api", [ApiKey.ALTER_PARTITION_REASSIGNMENTS, ApiKey.INCREMENTAL_ALTER_CONFIGS])
-async def test_lost_responses_are_survived(cluster: MovingCluster, api: ApiKey, is_applied: bool) -> None:
+async def test_lost_responses_are_survived(
+    cluster: ReassigningCluster, api: ApiKey, is_applied: bool
+) -> None:
     sent: list[ApiKey] = []
 
     def lose(requested: ApiKey) -> None:
@@ -412,7 +426,7 @@ async def test_lost_responses_are_survived(cluster: MovingCluster, api: ApiKey, 
 
 
 @pytest.mark.parametrize("code", [ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT])
-async def test_a_controller_change_is_survived(cluster: MovingCluster, code: int) -> None:
+async def test_a_controller_change_is_survived(cluster: ReassigningCluster, code: int) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = code
     attempts: list[ApiKey] = []
 
@@ -426,12 +440,12 @@ async def test_a_controller_change_is_survived(cluster: MovingCluster, code: int
     assert (cluster.started, evidence.is_whole) == ([FIRST], True)
 
 
-def delete_topic(cluster: MovingCluster) -> None:
+def delete_topic(cluster: ReassigningCluster) -> None:
     del cluster.topics["orders"], cluster.settings["orders"]
     cluster.copying.clear()
 
 
-def recreate_topic(cluster: MovingCluster) -> None:
+def recreate_topic(cluster: ReassigningCluster) -> None:
     delete_topic(cluster)
     cluster.put("orders", ((1, 2), (1, 2)), topic_id=SECOND_ID)
 
@@ -453,7 +467,7 @@ def recreate_topic(cluster: MovingCluster) -> None:
     ids=["deleted", "recreated", "replaced", "changed"],
 )
 async def test_interference_is_skipped_and_reported(
-    cluster: MovingCluster, interfere: Callable[[MovingCluster], None], note: str
+    cluster: ReassigningCluster, interfere: Callable[[ReassigningCluster], None], note: str
 ) -> None:
     moves = [*cluster.plan(TO_FOUR, TO_FOUR), *cluster.plan(TO_FOUR, topic="last")]
     cluster.on_tick = lambda: interfere(cluster) if cluster.ticks == 2 else None
@@ -464,7 +478,7 @@ async def test_interference_is_skipped_and_reported(
     assert (cluster.row(("last", 0)).replicas, cluster.throttles) == ((1, 4), {})
 
 
-async def test_a_cancelled_replica_that_metadata_still_lists_is_not_done(cluster: MovingCluster) -> None:
+async def test_a_cancelled_replica_that_metadata_still_lists_is_not_done(cluster: ReassigningCluster) -> None:
     def cancel_with_stale_metadata() -> None:
         if cluster.ticks == 2:
             cluster.copying.clear()
@@ -476,7 +490,7 @@ async def test_a_cancelled_replica_that_metadata_still_lists_is_not_done(cluster
     assert evidence.unseen.startswith("Stopped after 0 of 1 partition: someone else cancelled")
 
 
-async def test_a_move_does_not_start_while_its_topic_cannot_be_throttled(cluster: MovingCluster) -> None:
+async def test_a_move_does_not_start_while_its_topic_cannot_be_throttled(cluster: ReassigningCluster) -> None:
     moves = cluster.plan(TO_FOUR)
     topics, throttled = dict(cluster.topics), list[bool]()
 
@@ -491,9 +505,9 @@ async def test_a_move_does_not_start_while_its_topic_cannot_be_throttled(cluster
 
 
 async def test_one_response_without_the_topic_does_not_end_a_running_move(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def read_topics(admin: MovingCluster, moves: list[Move]) -> object:
+    async def read_topics(admin: ReassigningCluster, moves: list[Move]) -> object:
         return {} if cluster.ticks == 2 else await cluster_watch.read_topics(admin, moves)
 
     monkeypatch.setattr(scheduler, "read_topics", read_topics)
@@ -502,20 +516,20 @@ async def test_one_response_without_the_topic_does_not_end_a_running_move(
     assert (evidence.done, cluster.throttles) == ("Reassigned 1 partition.", {})
 
 
-async def test_a_new_preferred_leader_is_elected_and_other_leaders_stay(cluster: MovingCluster) -> None:
+async def test_a_new_preferred_leader_is_elected_and_other_leaders_stay(cluster: ReassigningCluster) -> None:
     moves = cluster.plan(((1, 2), (4, 1)), ((1, 2), (2, 1)), ((1, 2, 3), (1, 2, 4)))
     cluster.edit(THIRD, leader=2)
     await cluster.run(moves)
     assert [cluster.row(move.partition).leader for move in moves] == [4, 2, 2]
 
 
-async def test_a_failed_election_is_reported(cluster: MovingCluster) -> None:
+async def test_a_failed_election_is_reported(cluster: ReassigningCluster) -> None:
     cluster.codes[ApiKey.ELECT_LEADERS] = ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
     evidence = await cluster.run(cluster.plan(((1, 2), (4, 1))))
     assert evidence.notes[0].endswith("could not be elected. To try again, run: ktui partition elect orders")
 
 
-async def test_a_refused_move_is_tried_twice_and_then_skipped(cluster: MovingCluster) -> None:
+async def test_a_refused_move_is_tried_twice_and_then_skipped(cluster: ReassigningCluster) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
     changes: list[ApiKey] = []
     cluster.after_change = changes.append
@@ -533,7 +547,7 @@ async def test_a_refused_move_is_tried_twice_and_then_skipped(cluster: MovingClu
     ],
 )
 async def test_a_run_that_is_refused_at_once_leaves_nothing_behind(
-    cluster: MovingCluster, api: ApiKey, code: int, error: type[Exception]
+    cluster: ReassigningCluster, api: ApiKey, code: int, error: type[Exception]
 ) -> None:
     cluster.codes[api], cluster.wait_s = code, 10
     with pytest.raises(error, match=r"^Nothing was reassigned: "):
@@ -541,7 +555,7 @@ async def test_a_run_that_is_refused_at_once_leaves_nothing_behind(
     assert (cluster.throttles, list(cluster.state_folder.rglob("*.json"))) == ({}, [])
 
 
-async def test_a_run_that_is_refused_midway_can_be_resumed(cluster: MovingCluster) -> None:
+async def test_a_run_that_is_refused_midway_can_be_resumed(cluster: ReassigningCluster) -> None:
     refusal = {ApiKey.INCREMENTAL_ALTER_CONFIGS: ErrorCode.TOPIC_AUTHORIZATION_FAILED}
     on_first_start(cluster, lambda: cluster.codes.update(refusal))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
@@ -552,13 +566,13 @@ async def test_a_run_that_is_refused_midway_can_be_resumed(cluster: MovingCluste
     assert cluster.journal() is not None
 
 
-async def test_the_run_stops_when_the_address_leads_to_another_cluster(cluster: MovingCluster) -> None:
+async def test_the_run_stops_when_the_address_leads_to_another_cluster(cluster: ReassigningCluster) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "cluster_id", "cluster-b"))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
     assert (cluster.started, evidence.is_seen) == ([FIRST], False)
     assert "belongs to cluster cluster-a, but this is cluster cluster-b" in evidence.unseen
 
 
-async def test_without_a_throttle_no_config_is_touched(cluster: MovingCluster) -> None:
+async def test_without_a_throttle_no_config_is_touched(cluster: ReassigningCluster) -> None:
     await cluster.run(cluster.plan(TO_FOUR), BatchSettings(None))
     assert (cluster.started, cluster.settings) == ([FIRST], {})

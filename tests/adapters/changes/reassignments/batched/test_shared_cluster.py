@@ -16,7 +16,11 @@ from ktui.adapters.changes.reassignments.reassignment_file import read_reassignm
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, RATE_CONFIGS
 from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import SECOND_ID
-from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, SIZE, MovingCluster
+from tests.adapters.changes.reassignments.batched.reassigning_cluster import (
+    SETTINGS,
+    SIZE,
+    ReassigningCluster,
+)
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 OFF_ONE = ((1, 2), (3, 2))
@@ -28,12 +32,12 @@ class KilledError(Exception):
 
 
 @pytest.fixture(autouse=True)
-def _check_every_round(monkeypatch: pytest.MonkeyPatch, cluster: MovingCluster) -> None:
+def _check_every_round(monkeypatch: pytest.MonkeyPatch, cluster: ReassigningCluster) -> None:
     monkeypatch.setattr(scheduler, "_MEASURE_FACTOR", 0)
     cluster.duration = lambda _: 6
 
 
-def at_ticks(cluster: MovingCluster, actions: Mapping[int, Callable[[], object]]) -> None:
+def at_ticks(cluster: ReassigningCluster, actions: Mapping[int, Callable[[], object]]) -> None:
     def on_tick() -> None:
         actions.get(cluster.ticks, lambda: None)()
 
@@ -48,7 +52,7 @@ def rates(value: int) -> dict[str, str]:
     return dict.fromkeys(RATE_CONFIGS, str(value))
 
 
-def saved(cluster: MovingCluster) -> MoveJournal:
+def saved(cluster: ReassigningCluster) -> MoveJournal:
     journal = cluster.journal()
     assert journal is not None
     return journal
@@ -56,7 +60,7 @@ def saved(cluster: MovingCluster) -> MoveJournal:
 
 @pytest.mark.parametrize(("keeps_lower", "during"), [(True, 200), (False, 5_000)])
 async def test_an_existing_rate_is_raised_only_on_request_and_restored(
-    cluster: MovingCluster, keeps_lower: bool, during: int
+    cluster: ReassigningCluster, keeps_lower: bool, during: int
 ) -> None:
     cluster.settings = {"1": rates(200), "2": rates(9_000)}
     cluster.put("other", ((1,),))
@@ -68,7 +72,7 @@ async def test_an_existing_rate_is_raised_only_on_request_and_restored(
     assert cluster.throttles == {"1": rates(200), "2": rates(9_000)}
 
 
-async def test_a_rate_that_someone_lowered_survives_a_resume_and_the_end(cluster: MovingCluster) -> None:
+async def test_a_rate_that_someone_lowered_survives_a_resume_and_the_end(cluster: ReassigningCluster) -> None:
     cluster.settings = {"1": rates(9_000)}
     at_ticks(cluster, {2: lambda: cluster.settings["1"].update(rates(10)), 4: kill})
     with pytest.raises(KilledError):
@@ -80,7 +84,7 @@ async def test_a_rate_that_someone_lowered_survives_a_resume_and_the_end(cluster
 
 @pytest.mark.parametrize("owner", ["1", "orders"])
 async def test_a_removed_throttle_is_set_again_once_and_then_pauses_the_run(
-    cluster: MovingCluster, owner: str
+    cluster: ReassigningCluster, owner: str
 ) -> None:
     removed: list[dict[str, str]] = []
 
@@ -99,7 +103,7 @@ async def test_a_removed_throttle_is_set_again_once_and_then_pauses_the_run(
 
 
 async def test_one_removal_may_go_from_broker_to_broker(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(throttles, "_SWEEP_FACTOR", 10**9)
     at_ticks(cluster, {3: lambda: cluster.settings.pop("1"), 4: lambda: cluster.settings.pop("2")})
@@ -110,7 +114,7 @@ async def test_one_removal_may_go_from_broker_to_broker(
 
 @pytest.mark.parametrize(("limit", "used"), [(0.85, 86), (1.0, 99)])
 async def test_moves_to_a_disk_that_fills_up_are_cancelled(
-    cluster: MovingCluster, limit: float, used: int
+    cluster: ReassigningCluster, limit: float, used: int
 ) -> None:
     at_ticks(cluster, {3: lambda: cluster.other_bytes.update({3: used * SIZE})})
     evidence = await cluster.run(cluster.plan(OFF_ONE, ((1, 2), (4, 2))), replace(SETTINGS, limit=limit))
@@ -121,7 +125,7 @@ async def test_moves_to_a_disk_that_fills_up_are_cancelled(
 
 @pytest.mark.parametrize(("full", "replicas"), [("/a", (1, 2)), ("/b", (3, 2))])
 async def test_only_the_directory_of_the_new_replica_counts(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch, full: str, replicas: tuple[int, ...]
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, full: str, replicas: tuple[int, ...]
 ) -> None:
     def describe(*_: object) -> Mapping[str, Any]:
         held = {"/a": [{"partition_index": 0, "partition_size": 1}], "/b": []}
@@ -143,18 +147,18 @@ async def test_only_the_directory_of_the_new_replica_counts(
     assert cluster.row(FIRST).replicas == replicas
 
 
-async def test_a_small_move_to_a_nearly_full_disk_is_not_cancelled(cluster: MovingCluster) -> None:
+async def test_a_small_move_to_a_nearly_full_disk_is_not_cancelled(cluster: ReassigningCluster) -> None:
     cluster.other_bytes, cluster.sizes = {3: 99 * SIZE}, {FIRST: SIZE // 10}
     evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, limit=1))
     assert (evidence.is_whole, cluster.started) == (True, [FIRST])
 
 
-async def test_only_the_disks_that_receive_a_replica_count(cluster: MovingCluster) -> None:
+async def test_only_the_disks_that_receive_a_replica_count(cluster: ReassigningCluster) -> None:
     cluster.other_bytes = dict.fromkeys((1, 2), 98 * SIZE)
     assert ((await cluster.run(cluster.plan(OFF_ONE))).is_whole, cluster.started) == (True, [FIRST])
 
 
-async def test_the_limit_does_not_cost_a_partition_an_in_sync_replica(cluster: MovingCluster) -> None:
+async def test_the_limit_does_not_cost_a_partition_an_in_sync_replica(cluster: ReassigningCluster) -> None:
     moves = cluster.plan(OFF_ONE)
     cluster.stop(2)
     cluster.edit(FIRST, isr=(1,))
@@ -164,7 +168,7 @@ async def test_the_limit_does_not_cost_a_partition_an_in_sync_replica(cluster: M
     assert ((await cluster.run(moves)).is_whole, cluster.started) == (True, [FIRST])
 
 
-def give_disks(cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch, free: Mapping[str, int]) -> None:
+def give_disks(cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, free: Mapping[str, int]) -> None:
     """Give broker 3 separate disks that hold two replicas each. A new replica goes to /a unless told otherwise."""
     usual = cluster._describe_log_dirs
 
@@ -185,7 +189,7 @@ def give_disks(cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch, free: Ma
 
 
 async def test_every_disk_of_an_empty_broker_is_filled(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     paths = "/a", "/b", "/c", "/d"
     give_disks(cluster, monkeypatch, dict.fromkeys(paths, 2 * SIZE))
@@ -195,20 +199,20 @@ async def test_every_disk_of_an_empty_broker_is_filled(
 
 
 async def test_a_move_avoids_a_directory_that_was_above_the_limit_from_the_start(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     give_disks(cluster, monkeypatch, {"/a": SIZE // 10, "/b": 2 * SIZE})
     evidence = await cluster.run(cluster.plan(OFF_ONE))
     assert (evidence.is_whole, cluster.named_dirs) == (True, {(3, FIRST): "/b"})
 
 
-async def test_directories_that_share_a_disk_stay_under_the_limit(cluster: MovingCluster) -> None:
+async def test_directories_that_share_a_disk_stay_under_the_limit(cluster: ReassigningCluster) -> None:
     cluster.directories, cluster.other_bytes = ("/a", "/b"), {3: 84 * SIZE}
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
     assert (evidence.is_whole, cluster.started) == (False, [FIRST])
 
 
-async def test_cancelling_all_moves_stops_the_run_until_it_is_resumed(cluster: MovingCluster) -> None:
+async def test_cancelling_all_moves_stops_the_run_until_it_is_resumed(cluster: ReassigningCluster) -> None:
     def cancel_all() -> None:
         for key in list(cluster.copying):
             cluster.reassign(key, None)
@@ -220,7 +224,7 @@ async def test_cancelling_all_moves_stops_the_run_until_it_is_resumed(cluster: M
     assert (await run_moves(cluster.context, saved(cluster))).done == "Reassigned 3 partitions."
 
 
-async def test_cancelling_one_of_several_moves_skips_only_that_one(cluster: MovingCluster) -> None:
+async def test_cancelling_one_of_several_moves_skips_only_that_one(cluster: ReassigningCluster) -> None:
     at_ticks(cluster, {3: lambda: cluster.reassign(FIRST, None)})
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
     assert evidence.notes == ("Skipped orders-0: someone else cancelled the reassignment.",)
@@ -229,7 +233,7 @@ async def test_cancelling_one_of_several_moves_skips_only_that_one(cluster: Movi
 
 @pytest.mark.parametrize("isr", [(1, 2), (1,)])
 async def test_a_resume_overrules_an_earlier_cancellation(
-    cluster: MovingCluster, isr: tuple[int, ...]
+    cluster: ReassigningCluster, isr: tuple[int, ...]
 ) -> None:
     moves = cluster.plan(OFF_ONE)
     cluster.edit(FIRST, isr=isr)
@@ -241,7 +245,7 @@ async def test_a_resume_overrules_an_earlier_cancellation(
     assert (evidence.notes, cluster.row(FIRST).replicas) == ((), (3, 2))
 
 
-async def test_giving_up_restores_the_order_or_says_how_to(cluster: MovingCluster) -> None:
+async def test_giving_up_restores_the_order_or_says_how_to(cluster: ReassigningCluster) -> None:
     at_ticks(cluster, {2: kill})
     with pytest.raises(KilledError):
         await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
@@ -253,7 +257,9 @@ async def test_giving_up_restores_the_order_or_says_how_to(cluster: MovingCluste
     assert evidence.notes[0].endswith("ktui partition reassign --assignment orders:1=1:2")
 
 
-async def test_a_drain_continues_when_its_broker_dies_and_lists_what_remains(cluster: MovingCluster) -> None:
+async def test_a_drain_continues_when_its_broker_dies_and_lists_what_remains(
+    cluster: ReassigningCluster,
+) -> None:
     def die() -> None:
         cluster.stop(1)
         cluster.edit(FIRST, leader=-1)
@@ -271,7 +277,7 @@ async def test_a_drain_continues_when_its_broker_dies_and_lists_what_remains(clu
     assert "still has 1 replica (orders-0)" in evidence.notes[-1]
 
 
-async def test_the_rollback_file_omits_deleted_and_recreated_topics(cluster: MovingCluster) -> None:
+async def test_the_rollback_file_omits_deleted_and_recreated_topics(cluster: ReassigningCluster) -> None:
     def interfere(key: tuple[str, int]) -> None:
         if key == FIRST:
             del cluster.topics["deleted"]
@@ -286,7 +292,7 @@ async def test_the_rollback_file_omits_deleted_and_recreated_topics(cluster: Mov
 
 
 async def test_an_outage_is_one_pause_although_its_errors_vary(
-    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail() -> None:
         raise NoResponseError(f"no response from broker{cluster.ticks}:9092")
@@ -297,7 +303,7 @@ async def test_an_outage_is_one_pause_although_its_errors_vary(
     assert len({report for report in cluster.reports if report.startswith("Paused")}) == 1
 
 
-async def test_an_old_replica_that_stays_on_disk_is_named(cluster: MovingCluster) -> None:
+async def test_an_old_replica_that_stays_on_disk_is_named(cluster: ReassigningCluster) -> None:
     cluster.strays = {(1, SECOND)}
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
     assert evidence.is_whole
