@@ -1,4 +1,4 @@
-"""A cluster of 200,000 partitions, 1,000 groups and 500 connectors, and the same when one of 30 brokers has died."""
+"""A cluster of 200,000 partitions, 1,000 groups and 500 connectors, before and after one of 30 brokers dies."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ _EPOCH: Final = 7
 
 
 def metadata(dead: int | None = None) -> RawMetadata:
-    """The answer about all topics; of a dead broker others have taken the leaders."""
+    """Return the metadata of all topics, with the dead broker's partitions led by other brokers."""
     choose = random.Random(1)
     sets = [tuple(choose.sample(BROKERS, 3)) for _ in range(_SETS)]
     body = [bytes(4), b"\x01", b"\x08cluster", struct.pack(">i", 1), uvarint_bytes(TOPICS + 1)]
@@ -73,7 +73,7 @@ def brokers(at: float, dead: int | None = None) -> BrokersChanged:
 def beginning(
     at: float,
 ) -> Iterator[ClusterIdentified | BrokersChanged | ControllerChanged | SettingsChanged]:
-    """All but the topics."""
+    """Yield the initial events, except those of topics."""
     yield ClusterIdentified(stamp(at), "id", Mode.KRAFT)
     yield brokers(at)
     yield ControllerChanged(stamp(at), Controller(101, 1, "quorum"))
@@ -95,7 +95,7 @@ def groups_of(details: Mapping[str, GroupDetail]) -> GroupsSnapshot:
 
 
 def group(number: int, *, is_stuck: bool) -> GroupDetail:
-    """Of ten partitions; one of ten is stuck anyway."""
+    """Build a group with ten partitions. One group in ten is always stuck."""
     if is_stuck or not number % 10:
         return detail(f"group-{number:04}", *(part(index) for index in range(10)))
     well = (part(index, LagStatus.OK, lag=0, standing=None, behind_s=0.0) for index in range(10))

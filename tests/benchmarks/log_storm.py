@@ -1,4 +1,4 @@
-"""A metadata log of any size in bytes, and the storm that a broker's death is in it, as controllers write both."""
+"""Encodes a metadata log of any size, and the burst of records that a broker failure causes."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from tests.adapters.metadata_log.reference_log import Record, batch_bytes, value
 
 BROKERS: Final = range(1001, 1031)
 DEAD: Final = BROKERS[0]
-RECORDS_A_BATCH: Final = 10_000
-"""What a controller writes at most at once (`QuorumController`, maxRecordsPerBatch)."""
+RECORDS_PER_BATCH: Final = 10_000
+"""The most records that a controller writes in one batch (`QuorumController`, maxRecordsPerBatch)."""
 _PARTITION: Final = struct.Struct(">3Bi16sB3iB3iBBiiiB16s16s16sB")
 _CHANGE: Final = struct.Struct(">3Bi16s")
 _HEAD: Final = struct.Struct(">i16s")
 
 
 class LogStorm:
-    """`topics` topics of `each` partitions on thirty brokers, three replicas a partition, every one in sync."""
+    """`topics` topics of `each` partitions on thirty brokers, with three in-sync replicas per partition."""
 
     def __init__(self, topics: int, each: int, *, down: int | None = None) -> None:
-        """`down`: a broker that is in no in-sync set."""
+        """`down` is a broker that is in no ISR."""
         self._down = down
         self._random = random.Random(5)
         self._topics = topics
@@ -36,11 +36,11 @@ class LogStorm:
 
     @property
     def changes(self) -> int:
-        """Partitions that the death concerns."""
+        """The number of partitions that the failure affects."""
         return sum(DEAD in replicas for topic in range(self._topics) for replicas in self._replicas(topic))
 
     def state(self) -> Iterator[bytes]:
-        """Batches that make all of it."""
+        """Yield the batches that create the cluster."""
         yield self._batch(value_of(_broker(broker)) for broker in BROKERS)
         topics = iter(range(self._topics))
         per_batch = max(1, 1_000 // self._each)
@@ -48,11 +48,11 @@ class LogStorm:
             yield self._batch(value for topic in some for value in self._topic(topic))
 
     def storm(self) -> Iterator[bytes]:
-        """What is written when one broker dies: its partitions, and in the end that it is fenced."""
+        """Yield the batches of a broker failure: its partition changes, and finally its fencing."""
         order = list(range(self._topics))
         self._random.shuffle(order)
         values = (value for topic in order for value in self._struck(topic))
-        while some := list(islice(values, RECORDS_A_BATCH)):
+        while some := list(islice(values, RECORDS_PER_BATCH)):
             yield self._batch(some)
         yield self._batch([value_of(Record(17, {"broker": DEAD, "epoch": 1, "fenced": 1}, version=3))])
 

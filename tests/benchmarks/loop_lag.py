@@ -1,7 +1,7 @@
-"""Runs the console as it is, with one more task on its loop that notes how late the loop comes round.
+"""Runs the console with an extra task that records event loop lag.
 
-`python loop_lag.py FILE ARGUMENT…`: the arguments are those of `ktui`; the notes are written to FILE on leaving.
-SIGUSR1 asks the cluster for everything, as the key for it does, without the message that the key shows.
+Usage: `python loop_lag.py FILE ARGUMENT…`, where the arguments are those of `ktui`. The samples are written to FILE
+on exit. SIGUSR1 triggers a full refresh, like the refresh key but without its message.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ Note = tuple[float, float]
 
 
 class WatchedFeed(Feed):
-    """The feed is started and stopped on the loop of the screen: a place to watch that loop from."""
+    """A feed that monitors the console's event loop, on which it is started and stopped."""
 
     file: Path
     notes: list[Note]
@@ -42,7 +42,7 @@ class WatchedFeed(Feed):
 
 
 async def _watch(notes: list[Note]) -> None:
-    """Append (`time.monotonic()`, seconds late) for ever."""
+    """Keep appending (`time.monotonic()`, lag in seconds)."""
     while True:
         due_at = time.monotonic() + PERIOD_S
         await asyncio.sleep(PERIOD_S)
@@ -51,7 +51,7 @@ async def _watch(notes: list[Note]) -> None:
 
 
 def main() -> None:
-    """Put the watched feed in the place of the feed, and run the program."""
+    """Replace the feed with the monitoring feed, and run ktui."""
     WatchedFeed.file = Path(sys.argv.pop(1))
     import ktui.adapters.live.feed
 

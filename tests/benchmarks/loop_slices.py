@@ -1,4 +1,4 @@
-"""How long a loop works in one piece, in processor time: without what it waits for other threads."""
+"""Measures how long an event loop runs without yielding, in CPU time, which excludes waits for other threads."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from contextlib import contextmanager
 import pytest
 
 
-class LoopPieces:
-    """Between two looks at what else there is to do: one callback, or one step of a task."""
+class LoopSlices:
+    """The slices of a loop's work, each of which is one callback or one step of a task."""
 
     def __init__(self) -> None:
         self.longest_s = 0.0
@@ -23,9 +23,9 @@ class LoopPieces:
 
 
 @contextmanager
-def loop_pieces(pieces: LoopPieces | None = None) -> Iterator[LoopPieces]:
-    """Of every loop that runs meanwhile, from the next piece on."""
-    pieces, run = pieces or LoopPieces(), Handle._run
+def measure_loop_slices(pieces: LoopSlices | None = None) -> Iterator[LoopSlices]:
+    """Measure every loop that runs during the block, starting with its next slice."""
+    pieces, run = pieces or LoopSlices(), Handle._run
 
     def timed(handle: Handle) -> None:
         began = time.thread_time()

@@ -1,9 +1,8 @@
-"""When the machine itself could not run a process that wanted to: told by some that do nothing but wait.
+"""Detects stalls of the whole machine with idle probe processes, so that benchmarks can exclude them.
 
-What others were late for at the same moment is not a fault of the one that is measured. There is one on each processor,
-since virtual ones are held up by themselves: tens of milliseconds were seen on a machine with nothing else to do.
-Run as a program with the number of a processor it prints a line `from to` (both `time.monotonic()`) for every stall,
-until it is ended.
+Each CPU has a probe, because virtual CPUs stall independently, for tens of milliseconds even on an idle machine.
+
+Run as a program with a CPU number, it prints `from to`, both by `time.monotonic()`, for every stall.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ Stall = tuple[float, float]
 
 
 class MachineStalls:
-    """Watches from processes of its own while it is entered; ask it afterwards."""
+    """A context manager that runs the probes. Read the results after it exits."""
 
     def __enter__(self) -> Self:
         self._watchers = [
@@ -43,13 +42,13 @@ class MachineStalls:
         )
 
     def overlaps(self, start: float, end: float) -> bool:
-        """Whether the machine stalled at any moment between the two."""
+        """Return whether the machine stalled between these two times."""
         at = bisect_left(self._stalls, end, key=lambda stall: stall[0])
         return at > 0 and self._stalls[at - 1][1] > start
 
 
 def joined(stalls: Iterable[Stall]) -> list[Stall]:
-    """In their order, those that overlap as one."""
+    """Sort the stalls and merge those that overlap."""
     apart: list[Stall] = []
     for start, end in sorted(stalls):
         if apart and start <= apart[-1][1]:
@@ -60,7 +59,7 @@ def joined(stalls: Iterable[Stall]) -> list[Stall]:
 
 
 def _told(output: str) -> Iterable[Stall]:
-    whole = output[: output.rfind("\n") + 1]  # It may be ended while it writes a line.
+    whole = output[: output.rfind("\n") + 1]  # The probe may be killed in the middle of a line.
     for line in whole.splitlines():
         start, _, end = line.partition(" ")
         yield float(start), float(end)

@@ -47,7 +47,7 @@ class ObservedSource:
                     self.changes[name, row] += 1
 
     def of_epoch(self, epoch: int) -> int:
-        """How many partitions have this leader epoch."""
+        """Return the number of partitions with this leader epoch."""
         return sum(column(table, Column.LEADER_EPOCH).tolist().count(epoch) for table in self.tables.values())
 
     async def until(self, fact: Callable[[], object], within_s: float) -> float:

@@ -49,7 +49,7 @@ def _count(version: int, count: int) -> bytes:
 
 
 class Sweep:
-    """Every request of a cluster, made once, and its answers."""
+    """A cluster's prebuilt requests and their responses."""
 
     def __init__(self, version: int, per_topic: int) -> None:
         rng = random.Random(1)
@@ -60,7 +60,7 @@ class Sweep:
         self._decoders = [RepeatedResponses(version) for _ in self.topics]
 
     def run(self) -> list[EndOffsets]:
-        """What is done once a second."""
+        """Do the work of one sweep, which ktui runs once per second."""
         found = []
         for request, decoder, data in zip(self._requests, self._decoders, self.answers, strict=True):
             request.body(self.version)

@@ -1,4 +1,4 @@
-"""What a process costs, by what the system counts."""
+"""Measures a process's memory and CPU use with the operating system's counters."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import psutil
 
 
 def resident_mb(pid: int) -> float:
-    """Resident memory in MB (10^6 bytes), shared pages included."""
+    """Return the resident memory in MB (10^6 bytes), including shared pages."""
     rollup = Path(f"/proc/{pid}/smaps_rollup")
     if rollup.exists():
         line = next(line for line in rollup.read_text().splitlines() if line.startswith("Rss:"))
@@ -21,7 +21,7 @@ def resident_mb(pid: int) -> float:
 
 
 def core_share(pid: int, seconds: float) -> float:
-    """Per cent of one core over so many seconds."""
+    """Return the CPU use over this many seconds, as a percentage of one core."""
     process = psutil.Process(pid)
     before, start = process.cpu_times(), time.monotonic()
     time.sleep(seconds)
@@ -30,23 +30,23 @@ def core_share(pid: int, seconds: float) -> float:
 
 
 def quantile(values: Sequence[float], share: float) -> float:
-    """The smallest value that so large a share of the values does not exceed."""
+    """Return the smallest value that at least this share of the values does not exceed."""
     return sorted(values)[max(0, math.ceil(share * len(values)) - 1)]
 
 
-USUAL_S: Final = 0.25
-"""So long a usual core takes for five million additions in a plain loop."""
+TYPICAL_CORE_S: Final = 0.25
+"""The time that a typical core takes for five million additions in a plain loop."""
 ADDITIONS: Final = 5_000_000
 
 
-def usual_cores(seconds: float) -> float:
-    """Processor time on this machine as that of a usual core."""
+def typical_core_seconds(seconds: float) -> float:
+    """Convert CPU time on this machine to that of a typical core."""
     return seconds * speed()
 
 
 def speed(share: float = 1.0) -> float:
-    """Of this machine now, 1.0 being a usual core; `share`: of the additions by which that is told."""
+    """Return the machine's current speed, where 1.0 is a typical core. `share` scales the number of additions."""
     start, total = time.thread_time(), 0
     for number in range(int(share * ADDITIONS)):
         total += number
-    return share * USUAL_S / (time.thread_time() - start)
+    return share * TYPICAL_CORE_S / (time.thread_time() - start)

@@ -1,4 +1,4 @@
-"""How late the loop of the screen came round in named phases of a run, without what the whole machine was late for."""
+"""Measures the console's event loop lag in named phases of a run, excluding stalls of the whole machine."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile
 
 Late = tuple[float, float]
-"""99th percentile and most, in seconds."""
+"""The 99th percentile and the maximum, in seconds."""
 
 
 class ScreenPhases:
-    """Name the phases while `loop_lag.py` writes its notes into the file; ask afterwards."""
+    """Marks the phases while `loop_lag.py` records its samples. Read the results afterwards."""
 
     def __init__(self, notes: Path, stalls: MachineStalls) -> None:
         self._notes = notes
@@ -30,7 +30,7 @@ class ScreenPhases:
         self._phases[name] = (start, time.monotonic())
 
     def late(self) -> dict[str, tuple[Late, Late]]:
-        """By phase: what was the console's own, and all of it."""
+        """Return the lag by phase, without and with the machine's stalls."""
         lags = json.loads(self._notes.read_text())
         reported: dict[str, tuple[Late, Late]] = {}
         for name, (start, end) in self._phases.items():

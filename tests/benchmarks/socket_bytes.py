@@ -1,4 +1,4 @@
-"""What a process moves over its TCP connections, by the kernel's own counters (`ss`)."""
+"""Measures a process's TCP traffic with the kernel's counters (`ss`)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _COUNTER: Final = re.compile(r"\bbytes_(sent|received):(\d+)")
 
 
 class SocketBytes:
-    """Looks twice a second; a connection that ends between two looks is counted up to the first of them."""
+    """Samples twice per second. A connection that closes between two samples is counted up to the earlier one."""
 
     def __init__(self, pid: int) -> None:
         self._pid = str(pid)
@@ -36,12 +36,12 @@ class SocketBytes:
         self._thread.join()
 
     def moved(self) -> int:
-        """Both ways, so far."""
+        """Return the bytes sent and received so far."""
         self._look()
         return sum(count for counts in list(self._known.values()) for count in counts.values())
 
     def rate(self, seconds: float) -> float:
-        """Bytes a second, in the next seconds."""
+        """Return the bytes per second over the next `seconds` seconds."""
         before, start = self.moved(), time.monotonic()
         time.sleep(seconds)
         return (self.moved() - before) / (time.monotonic() - start)

@@ -1,6 +1,6 @@
-"""A program for a real terminal: fifty rates with sparklines that get a new sample every second.
+"""A program for a real terminal that shows fifty sparklines, each with one new sample per second.
 
-The argument says how many samples a cell stands for. `c` opens a chart instead, which also gets a sample a second.
+The argument is the number of samples per cell. `c` opens a chart instead, which is updated at the same rate.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class SparklineApp(App[None]):
         return rates
 
     def _next(self, rate: float) -> float:
-        """Another rate not far from the last one."""
+        """Return a random rate close to the previous one."""
         return min(10_000.0, max(0.0, rate + self._random.uniform(-STEP, STEP)))
 
     def compose(self) -> ComposeResult:

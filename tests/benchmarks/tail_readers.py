@@ -1,7 +1,7 @@
-"""One way of looking for a key in a whole topic, in a process of its own: `python tail_readers.py WAY SERVERS TOPIC`.
+"""Searches a whole topic for a key with one client: `python tail_readers.py WAY SERVERS TOPIC`.
 
-Prints `{"records", "seconds", "resident_mb", "lags"}`: records looked at, from the start to the last one; how late
-another thread's loop came round meanwhile (`ktui` only: the place of the screen).
+Prints `{"records", "seconds", "resident_mb", "lags"}`. `lags` is the event loop lag of another thread, which stands
+in for the console and is measured only for `ktui`.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from tests.benchmarks.process_costs import resident_mb
 ABSENT: Final = b"customer-none"
 PERIOD_S: Final = 0.004
 ENOUGH: Final = 1_500_000
-"""Records after which the pace of a slow way is known."""
+"""The number of records that is enough to measure a slow client."""
 
 Told = dict[str, Any]
 
 
 def ktui(servers: str, topic: str) -> Told:
-    """A tail on the feed's thread, as the console runs it, without a limit."""
+    """Search with an unlimited tail on the feed's thread, as the console does."""
     from ktui.adapters.live.feed import Feed
     from ktui.adapters.records.filters.conditions import KeyIs
     from ktui.adapters.records.filters.filter import Filter
@@ -67,7 +67,7 @@ def ktui(servers: str, topic: str) -> Told:
 
 
 def aiokafka(servers: str, topic: str, at_once: int | None) -> Told:
-    """Its consumer with assigned partitions, every key compared."""
+    """Search with aiokafka's consumer on assigned partitions, comparing every key."""
     from aiokafka import AIOKafkaConsumer, TopicPartition
 
     async def read() -> Told:
@@ -93,7 +93,7 @@ def aiokafka(servers: str, topic: str, at_once: int | None) -> Told:
 
 
 def librdkafka(servers: str, topic: str) -> Told:
-    """kcat with grep behind it where that is installed, else the same library in large portions from here."""
+    """Search with kcat and grep if they are installed, or else with librdkafka in large batches."""
     kcat = shutil.which("kcat") or shutil.which("kafkacat")
     if kcat is None:
         return _consume(servers, topic)
@@ -136,7 +136,7 @@ WAYS: Final[dict[str, Callable[[str, str], Told]]] = {
 
 
 def main() -> None:
-    """Read, and print what it took."""
+    """Run the search and print its cost."""
     way, servers, topic = sys.argv[1:]
     before = time.process_time()
     found = WAYS[way](servers, topic)

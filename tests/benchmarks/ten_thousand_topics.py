@@ -23,12 +23,12 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint_bytes
 from tests.support.clients.independent import wait_until
-from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
+from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.network.non_kafka_servers import LocalServer
 from tests.support.programs.terminal import ktui
 
 TOPICS: Final = 10_000
-BROKERS: Final = range(FIRST_MADE_UP, FIRST_MADE_UP + 30)
+BROKERS: Final = range(FIRST_SIMULATED_ID, FIRST_SIMULATED_ID + 30)
 RECORD_BYTES: Final = 1_000
 _HOST: Final = "127.0.0.1"
 _DAY_MS: Final = 86_400_000
@@ -52,7 +52,9 @@ class TenThousandTopics(BigCluster):
     """
 
     def __init__(self, partitions_per_topic: int = 3, topics: int = TOPICS) -> None:
-        super().__init__(topics, partitions_per_topic, made_up_brokers=len(BROKERS), session_timeout_s=60)
+        super().__init__(
+            topics, partitions_per_topic, simulated_broker_count=len(BROKERS), session_timeout_s=60
+        )
         self.sizes: dict[tuple[str, int], int] = {}
         """The bytes of each replica of a partition."""
         self.newest_ms: dict[str, int] = {}

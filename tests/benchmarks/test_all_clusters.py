@@ -25,7 +25,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import Config, read_config
-from tests.benchmarks.process_costs import core_share, resident_mb, usual_cores
+from tests.benchmarks.process_costs import core_share, resident_mb, typical_core_seconds
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import Writers
@@ -100,7 +100,7 @@ def twenty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
             made.result()
         Librdkafka(servers).wait_for_leaders(topics[-1], PARTITIONS)
         with (
-            BigCluster(TOPICS, PARTITIONS, made_up_brokers=3, session_timeout_s=30) as crowd,
+            BigCluster(TOPICS, PARTITIONS, simulated_broker_count=3, session_timeout_s=30) as crowd,
             reading(servers, topics),
             Writers(servers) as writers,
         ):
@@ -131,7 +131,7 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
         share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
         screen = terminal.screen()
     report("twenty clusters: all are told with their groups", f"{took_s:.1f} s")
-    usual = usual_cores(share)
+    usual = typical_core_seconds(share)
     report(
         "twenty clusters: of a core",
         f"{usual:.1f} % of a usual one, {share:.1f} % of this one",

@@ -10,7 +10,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import resident_mb
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
+from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -31,7 +31,7 @@ LEFT_MB = 0.15
 def test_the_memory_of_the_console_ends(report: Report) -> None:
     """The controller fences brokers and takes them back: each time leaders and ISR of their partitions change."""
     held_mb = []
-    with BigCluster(12, 20, made_up_brokers=BROKERS, session_timeout_s=SESSION_S) as cluster:
+    with BigCluster(12, 20, simulated_broker_count=BROKERS, session_timeout_s=SESSION_S) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         with Terminal(ktui("-b", cluster.bootstrap_servers)) as terminal:
             terminal.wait_for("live")
@@ -72,7 +72,7 @@ def test_dead_connections_leave_nothing(report: Report, tmp_path: Path) -> None:
 def _fault(cluster: BigCluster, client: Librdkafka, first: int) -> None:
     """Some brokers are silent until the cluster has done without them, and come back."""
     assert cluster.made_up is not None
-    cluster.made_up.silent = {FIRST_MADE_UP + (first + number) % BROKERS for number in range(AT_ONCE)}
+    cluster.made_up.silent = {FIRST_SIMULATED_ID + (first + number) % BROKERS for number in range(AT_ONCE)}
     wait_until(lambda: len(client.brokers()) <= 1 + BROKERS - AT_ONCE, SERVER_PATIENCE_S, "they are fenced")
     cluster.made_up.silent = set()
     wait_until(lambda: len(client.brokers()) == 1 + BROKERS, SERVER_PATIENCE_S, "they are back")

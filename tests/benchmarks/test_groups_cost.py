@@ -12,8 +12,8 @@ import pytest
 from ktui.adapters.groups import schedule
 from ktui.adapters.groups.poller import GroupPoller
 from ktui.adapters.groups.schedule import MAX_CYCLE_S
-from tests.benchmarks.process_costs import usual_cores
-from tests.benchmarks.watched_groups import MadeUpCluster
+from tests.benchmarks.process_costs import typical_core_seconds
+from tests.benchmarks.watched_groups import FakeGroupCluster
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -27,7 +27,7 @@ BYTES_PER_S: Final = 20_000
 
 async def test_a_thousand_groups_a_minute(monkeypatch: pytest.MonkeyPatch, report: Report) -> None:
     monkeypatch.setattr(schedule, "START_S", 0.0)
-    cluster = MadeUpCluster(GROUPS, PARTITIONS, BROKERS)
+    cluster = FakeGroupCluster(GROUPS, PARTITIONS, BROKERS)
     watch = GroupPoller(cluster, lambda: cluster.snapshot)
     running = asyncio.create_task(watch.run())
     async with asyncio.timeout(2 * MAX_CYCLE_S):
@@ -39,7 +39,7 @@ async def test_a_thousand_groups_a_minute(monkeypatch: pytest.MonkeyPatch, repor
     await asyncio.sleep(MAX_CYCLE_S)
     seconds = time.monotonic() - began
     spent_s = time.process_time() - cpu - (cluster.own_s - own)
-    share, traffic = 100 * usual_cores(spent_s) / seconds, (cluster.bytes - moved) / seconds
+    share, traffic = 100 * typical_core_seconds(spent_s) / seconds, (cluster.bytes - moved) / seconds
     running.cancel()
     gc.unfreeze()
     report(

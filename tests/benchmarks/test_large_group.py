@@ -16,7 +16,7 @@ from ktui.adapters.common.gc_tuning import collect_with_short_pauses, freeze_loa
 from ktui.adapters.groups.poller import GROUPS_INTERVAL_S, GroupPoller
 from ktui.adapters.groups.snapshot import GroupInterest
 from tests.adapters.groups.large_group import NAME, LargeGroup
-from tests.benchmarks.process_costs import usual_cores
+from tests.benchmarks.process_costs import typical_core_seconds
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -71,8 +71,8 @@ async def test_a_large_group_in_sight(
     await asyncio.sleep(LOOKS * GROUPS_INTERVAL_S)
     watching.cancel()
     gc.unfreeze()
-    longest_ms = 1_000 * usual_cores(pieces.longest_s)
-    share = 100 * usual_cores(pieces.whole_s) / (LOOKS * GROUPS_INTERVAL_S)
+    longest_ms = 1_000 * typical_core_seconds(pieces.longest_s)
+    share = 100 * typical_core_seconds(pieces.whole_s) / (LOOKS * GROUPS_INTERVAL_S)
     report(
         f"a group with {partitions:,} late partitions in sight",
         f"longest piece {longest_ms:.0f} ms, {share:.1f} % of a usual core",

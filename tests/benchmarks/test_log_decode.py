@@ -14,7 +14,7 @@ from ktui.adapters.cluster.partitions import count_partitions
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
-from tests.adapters.metadata_log.reference_log import PlainReader
+from tests.adapters.metadata_log.reference_log import ReferenceReader
 from tests.benchmarks.log_storm import BROKERS, DEAD, LogStorm
 from tests.benchmarks.peers.least import received
 from tests.support.figures import Report
@@ -88,7 +88,7 @@ def places_in(log: bytes) -> list[int]:
     places, at = [], 0
     while at < len(log):
         (length,), (records,) = INT.unpack_from(log, at + 8), INT.unpack_from(log, at + 57)
-        reader = PlainReader(log)
+        reader = ReferenceReader(log)
         reader.at = at + 61
         for _ in range(records):
             size = reader.varint()

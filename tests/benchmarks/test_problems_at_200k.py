@@ -22,8 +22,8 @@ from ktui.adapters.polling.topics import TopicsPoller
 from ktui.adapters.problems.model import ProblemKind
 from tests.adapters.polling.poll_states import state
 from tests.benchmarks import churning_cluster as made
-from tests.benchmarks.loop_slices import LoopPieces, loop_pieces
-from tests.benchmarks.process_costs import usual_cores
+from tests.benchmarks.loop_slices import LoopSlices, measure_loop_slices
+from tests.benchmarks.process_costs import typical_core_seconds
 from tests.support.figures import Report
 from tests.tui.builders import quorum
 from tests.tui.harness import console
@@ -73,12 +73,12 @@ class Watched:
 
 
 @asynccontextmanager
-async def loaded(raw: made.RawMetadata, pieces: LoopPieces | None = None) -> AsyncIterator[Watched]:
+async def loaded(raw: made.RawMetadata, pieces: LoopSlices | None = None) -> AsyncIterator[Watched]:
     thresholds = gc.get_threshold()
     collect_with_short_pauses()
     watched, events = Watched(), list(made.beginning(time.time()))
     groups, connectors = made.groups(are_stuck=False), made.connectors(have_failed=False)
-    with loop_pieces(pieces):
+    with measure_loop_slices(pieces):
         await asyncio.sleep(0)
         watched.pictures(events)
         watched.pictures.take_groups(groups)
@@ -97,9 +97,9 @@ async def loaded(raw: made.RawMetadata, pieces: LoopPieces | None = None) -> Asy
 async def test_everything_changes_at_once(report: Report) -> None:
     before, after = made.metadata(), made.metadata(made.DEAD)
     stuck, failed = made.groups(are_stuck=True), made.connectors(have_failed=True)
-    at_first, later = LoopPieces(), LoopPieces()
+    at_first, later = LoopSlices(), LoopSlices()
     async with loaded(before, at_first) as watched:
-        with loop_pieces(later):
+        with measure_loop_slices(later):
             await asyncio.sleep(0)
             began = time.process_time()
             events = await watched.read(after)
@@ -124,15 +124,16 @@ async def test_everything_changes_at_once(report: Report) -> None:
         )
         report("    where", pieces.where)
     report(
-        f"{NAME}, all changes: the brokers' answer is read", f"{usual_cores(read_s):.2f} s of a usual core"
+        f"{NAME}, all changes: the brokers' answer is read",
+        f"{typical_core_seconds(read_s):.2f} s of a usual core",
     )
     report(
         f"{NAME}, all changes: all is known",
-        f"{usual_cores(took_s):.2f} s of a usual core",
+        f"{typical_core_seconds(took_s):.2f} s of a usual core",
         f"< {UP_TO_DATE_S} s",
     )
     assert max(at_first.longest_s, later.longest_s) < PIECE_S
-    assert usual_cores(took_s) < UP_TO_DATE_S
+    assert typical_core_seconds(took_s) < UP_TO_DATE_S
 
 
 async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
@@ -154,7 +155,7 @@ async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
             view: GroupsSnapshot = made.groups_of(dict(details))
             watched.pictures.take_groups(view)
             await asyncio.sleep(1.0)
-        share = 100 * usual_cores(watched.judging_s) / (time.monotonic() - began)
+        share = 100 * typical_core_seconds(watched.judging_s) / (time.monotonic() - began)
     report(
         f"{NAME}, a broker is down, nothing changes: what is wrong",
         f"{share:.2f} % of a usual core",
@@ -165,7 +166,7 @@ async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
 
 async def test_the_screen_takes_it(report: Report) -> None:
     """The picture before and after a broker has died, on each screen that shows something of it."""
-    longest = LoopPieces()
+    longest = LoopSlices()
     async with loaded(made.metadata()) as watched:
         before = watched.pictures.picture
         events = await watched.read(made.metadata(made.DEAD))
@@ -178,7 +179,7 @@ async def test_the_screen_takes_it(report: Report) -> None:
             async with console(size=(140, 45), first_screen=screen) as ui:
                 assert ui.feed.on_picture is not None
                 for cluster_state in (before, watched.pictures.picture):
-                    with loop_pieces(longest):
+                    with measure_loop_slices(longest):
                         await asyncio.sleep(0)
                         ui.feed.on_picture(cluster_state)
                         await asyncio.sleep(1.0)

@@ -18,7 +18,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from tests.benchmarks.targets import judge
 from tests.support.clients.independent import Librdkafka, time_listing, wait_until
 from tests.support.clients.plain_settings import time_settings
-from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
+from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.figures import Report
 from tests.support.network.slow_link import SlowLink
 from tests.support.programs.terminal import ktui
@@ -66,7 +66,7 @@ def test_describing_one_topic_does_not_download_the_cluster(big: BigCluster, rep
 
 def test_a_broker_is_gone(big: BigCluster, brokers: str, report: Report) -> None:
     assert big.made_up is not None
-    big.made_up.silent.add(FIRST_MADE_UP)
+    big.made_up.silent.add(FIRST_SIMULATED_ID)
     wait_until(lambda: _status(big)["counts"]["under_replicated"], 120, "its partitions are under-replicated")
     affected = sorted({problem["topic"] for problem in _status(big)["problems"]})
     name = f"one of 30 {brokers} brokers fenced"

@@ -66,7 +66,7 @@ class Far:
 
 @pytest.fixture(scope="module")
 def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
-    if (reason := sshd.why_not()) is not None:
+    if (reason := sshd.skip_reason()) is not None:
         pytest.skip(reason)
     with (
         Sshd(tmp_path_factory.mktemp("gate")) as gate,

@@ -14,7 +14,7 @@ ROUNDS: Final = 9
 
 
 def seconds_of(*arguments: str) -> float:
-    # Without compiled files on disk it is the compiler that is measured.
+    # Without cached bytecode, this would measure the compiler.
     env = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
     began = time.perf_counter()
     subprocess.run([sys.executable, *arguments], stdout=subprocess.DEVNULL, check=True, env=env)
@@ -22,6 +22,6 @@ def seconds_of(*arguments: str) -> float:
 
 
 def medians(*measures: Callable[[], float]) -> list[float]:
-    """Of rounds in which each is measured once, so that a busy moment meets all of them."""
+    """Return the median of each measurement. They run in turns, so that load on the machine affects all alike."""
     rounds = [[measure() for measure in measures] for _ in range(ROUNDS)]
     return [statistics.median(column) for column in zip(*rounds, strict=True)]

@@ -1,4 +1,4 @@
-"""Made-up brokers with many groups: they answer at once, and note the processor time that they take themselves."""
+"""Fake brokers with many groups, which respond immediately and track their own CPU time."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from tests.benchmarks.rates_cluster import cluster
 
 VERSIONS: Final = {ApiKey.LIST_GROUPS: 5, ApiKey.OFFSET_FETCH: 9, ApiKey.LIST_OFFSETS: 11}
 PER_S: Final = 40
-"""Records a second in each partition of every second topic."""
+"""The records per second in each partition of every second topic."""
 LATE: Final = 10
-"""One group of so many reads at half that speed."""
+"""One in this many groups consumes at half that rate."""
 
 
-class MadeUpCluster(KnownBrokers):
-    """Group n reads topic n, and is coordinated by broker n modulo their number."""
+class FakeGroupCluster(KnownBrokers):
+    """Group n consumes topic n, and its coordinator is broker n modulo the number of brokers."""
 
     def __init__(self, groups: int, partitions: int, brokers: int) -> None:
         self.snapshot = cluster(groups * partitions, partitions, brokers)
@@ -88,7 +88,7 @@ class MadeUpCluster(KnownBrokers):
 
 
 class MadeUpBroker:
-    def __init__(self, cluster: MadeUpCluster, broker: int) -> None:
+    def __init__(self, cluster: FakeGroupCluster, broker: int) -> None:
         self._cluster = cluster
         self._broker = broker
 

@@ -14,6 +14,7 @@ import pytest
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient
 
+from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.secured import Secured

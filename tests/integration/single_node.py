@@ -1,4 +1,4 @@
-"""One real broker of either kind, started by hand: with listeners, jars and advertised addresses of a test's own."""
+"""One real KRaft or ZooKeeper-mode broker, with the listeners, jars and advertised addresses that a test needs."""
 
 from __future__ import annotations
 
@@ -30,19 +30,19 @@ _PROTOCOLS: Final = {"INTERNAL": "PLAINTEXT", "OUTER": "PLAINTEXT", "LOGIN": "SA
 
 @dataclass(frozen=True)
 class SingleNode:
-    """Addresses: `inner` is never tampered with; `outer` as it is advertised; at `login` one logs in by PLAIN."""
+    """The node's addresses: `inner` is direct, `outer` is as advertised, and `login` requires SASL/PLAIN."""
 
     inner: str
     outer: str
     outer_port: int
-    """Where the listener behind `outer` really is."""
+    """The port that the `outer` listener binds to."""
     login: str
     keeper: str
     """The controller's address, or ZooKeeper's."""
 
     @property
     def bootstrap_servers(self) -> str:
-        """Where ktui connects to."""
+        """The address that ktui connects to."""
         return self.outer
 
 
@@ -57,9 +57,11 @@ def single_node(
     more_on_class_path: Sequence[Path] = (),
     network: RemoteNetwork | None = None,
 ) -> Iterator[SingleNode]:
-    """`is_outer_elsewhere`: the outer address is a port of its own, for whoever stands before the listener.
+    """Run a single broker.
 
-    `outer_host`: what the broker is called in that address. `network`: where it runs; `inner` is reached from here too.
+    With `is_outer_elsewhere`, the advertised outer address has a separate port, for a proxy in front of the listener.
+    `outer_host` is the host name in that address. The broker runs in `network`, and `inner` stays reachable from
+    outside it.
     """
     names = (*_PROTOCOLS, _KEEPERS[mode], "BEFORE")
     ports = dict(zip(names, claim_ports(folder, len(names)), strict=True))

@@ -165,7 +165,7 @@ def test_tls_trusts_the_systems_cas(root: Path, node: SecuredNode) -> None:
 
 
 def test_via_ssh(root: Path, node: SecuredNode, tmp_path: Path) -> None:
-    if reason := sshd.why_not():
+    if reason := sshd.skip_reason():
         pytest.skip(reason)
     with sshd.Sshd(tmp_path) as server:
         keys = root / "home/ops/.ssh"

@@ -95,9 +95,9 @@ def test_a_broker_says_goodbye(watcher: Watcher) -> None:
         "amber",
         "start broker 3",
     )
-    watcher.comes_late("amber broker-missing:3")
+    watcher.check_late_console("amber broker-missing:3")
     if cluster.zookeeper is None:
-        watcher.comes_late("amber broker-missing:3", live_log=True)
+        watcher.check_late_console("amber broker-missing:3", live_log=True)
     cluster.inject_fault(FaultAction.RESTART, "broker-3")
     watcher.wait("it is back")
     assert not watcher.status()
@@ -109,7 +109,7 @@ def test_a_broker_hangs(watcher: Watcher) -> None:
     cluster.inject_fault(FaultAction.HANG, "broker-3")
     watcher.wait("a broker hangs", "amber broker-missing:3")
     assert [*watcher.status()] == ["amber broker-missing:3"]
-    watcher.comes_late("amber broker-missing:3")
+    watcher.check_late_console("amber broker-missing:3")
     cluster.inject_fault(FaultAction.RESUME, "broker-3")
     watcher.wait("it goes on")
 
@@ -136,7 +136,7 @@ def test_copies_come_back_slowly(watcher: Watcher, throttled: Watcher) -> None:
         assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.LOOK)
         assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.WAIT)
         assert {*watcher.status()} == {*wrong}
-        watcher.comes_late(*wrong)
+        watcher.check_late_console(*wrong)
         real.done(*shlex.split(watcher.status()[slowed]["next"])[1:])
         watcher.wait("the throttle is off")
     finally:

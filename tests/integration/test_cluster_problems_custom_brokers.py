@@ -100,7 +100,7 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
             "no election is offered",
             lambda _: not offers_unclean_election(lost, watcher.live.feed.picture.snapshot),
         )
-        watcher.comes_late(wrong)
+        watcher.check_late_console(wrong)
     shutil.rmtree(second, ignore_errors=True)  # the broker has begun another one
     pulled_out.rename(second)
     with by_hand(cluster, 3, both):
@@ -108,7 +108,7 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
 
 
 @pytest.mark.kraft
-@pytest.mark.skipif(remote_network.why_not() is not None, reason=str(remote_network.why_not()))
+@pytest.mark.skipif(remote_network.skip_reason() is not None, reason=str(remote_network.skip_reason()))
 def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
     """It answers, and no controller hears of it."""
     with cut_off(watcher.real.cluster, 3, tmp_path) as to_controllers:
@@ -122,7 +122,7 @@ def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
             ),
         )
         assert [*watcher.status()] == ["amber broker-fenced:3"]
-        watcher.comes_late("amber broker-fenced:3")
+        watcher.check_late_console("amber broker-fenced:3")
     watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
     watcher.wait("it is back")
 

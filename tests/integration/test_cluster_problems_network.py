@@ -24,7 +24,7 @@ from tests.support.network.remote_network import ROOT, RemoteNetwork
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.matrix,
-    pytest.mark.skipif(remote_network.why_not() is not None, reason=str(remote_network.why_not())),
+    pytest.mark.skipif(remote_network.skip_reason() is not None, reason=str(remote_network.skip_reason())),
 ]
 
 KTUI: Final = (sys.executable, "-m", "ktui", "sandbox")
@@ -69,7 +69,7 @@ def test_two_of_three_brokers_are_cut_off(watcher: Watcher, doors: dict[int, psu
     assert health_verdict(watcher.live.snapshot, watcher.view).tone is not Tone.GOOD
     silent = ("amber broker-not-responding:2", "amber broker-not-responding:3")
     watcher.wait("both are not responding", *silent)
-    watcher.comes_late(*silent, not_known=cut)
+    watcher.check_late_console(*silent, not_known=cut)
     assert cut <= {*watcher.told()["not_known"]}
     for broker in (2, 3):
         doors[broker].send_signal(signal.SIGCONT)

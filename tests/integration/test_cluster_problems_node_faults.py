@@ -174,7 +174,7 @@ def test_a_broker_with_an_empty_disk_and_a_new_address_is_reported(tmp_path: Pat
         }
         assert f"to {HOST}:{port}" in (watcher.view.by_key[key].reason or "")
         assert "solo" in only_alert(hook, key)["description"]
-        watcher.comes_late(f"red {key}")
+        watcher.check_late_console(f"red {key}")
 
 
 @pytest.mark.kraft

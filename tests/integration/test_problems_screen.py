@@ -94,12 +94,12 @@ def test_all_brokers_go_one_after_the_other(watcher: Watcher, alone: str) -> Non
     both = {"red broker-missing:2", "red broker-missing:3"}
     watcher.wait("two of three are killed", *both)
     assert {*watcher.status()} == both
-    watcher.comes_late(*both)
+    watcher.check_late_console(*both)
     cluster.inject_fault(FaultAction.KILL, "broker-1")
     (none,) = watcher.wait("all are killed", "red cluster-unreachable").counted_problems
     assert none.effect.offline == watcher.live.snapshot.topics.partition_count
     assert watcher.real.ktui("status").returncode == 2
-    watcher.comes_late("red cluster-unreachable")
+    watcher.check_late_console("red cluster-unreachable")
     cluster.up()
     watcher.wait_for("all are back", lambda view: view.is_healthy)
 
@@ -116,16 +116,16 @@ def test_the_controllers_go_one_after_the_other(watcher: Watcher, alone: str) ->
     ).counted_problems
     assert (one.effect.may_fail, one.next) == (0, SuggestedAction.START)
     assert [*watcher.status()] == [f"amber controller-missing:{first.id}"]
-    watcher.comes_late(f"amber controller-missing:{first.id}")
+    watcher.check_late_console(f"amber controller-missing:{first.id}")
     cluster.inject_fault(FaultAction.KILL, f"controller-{others[0]}")
     watcher.wait("two of three controllers are killed", "red no-controller")
     assert [*watcher.status()] == ["red no-controller"]
-    watcher.comes_late("red no-controller")
+    watcher.check_late_console("red no-controller")
     writing_goes_on(watcher, alone)
     cluster.inject_fault(FaultAction.KILL, f"controller-{others[1]}")
     watcher.wait_for("all are killed", lambda view: view.worst and len(view.worst.about.controllers) == 3)
     assert [*watcher.status()] == ["red no-controller"]
-    watcher.comes_late("red no-controller")
+    watcher.check_late_console("red no-controller")
     writing_goes_on(watcher, alone)
     cluster.up()
     watcher.wait("the controllers are back")
@@ -142,7 +142,7 @@ def test_zookeeper_goes(
         healed.inject_fault(FaultAction.KILL, "zookeeper-1")
         watcher.wait("ZooKeeper is killed", "red zookeeper-unreachable")
         assert [*watcher.status()] == ["red zookeeper-unreachable"]
-        watcher.comes_late("red zookeeper-unreachable")
+        watcher.check_late_console("red zookeeper-unreachable")
         writing_goes_on(watcher, topic)
         healed.up()
         watcher.wait("ZooKeeper is back")

@@ -131,7 +131,7 @@ def tls_of_broker(folder: Path) -> dict[str, str]:
 
 @pytest.fixture(scope="module")
 def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
-    if (reason := remote_network.why_not() or sshd.why_not()) is not None:
+    if (reason := remote_network.skip_reason() or sshd.skip_reason()) is not None:
         pytest.skip(reason)
     mode, folder = request.param, tmp_path_factory.mktemp("far")
     tls = tls_of_broker(folder / "tls")

@@ -8,7 +8,7 @@ from tests.support.clients.independent import Librdkafka
 
 
 def is_taken(client: Librdkafka, name: str, partitions: int) -> bool:
-    """Create it; False while a topic of that name is still being deleted (ZooKeeper mode)."""
+    """Create the topic. Return False if a topic of that name is still being deleted, in ZooKeeper mode."""
     try:
         client.create(name, partitions)
     except KafkaException as error:

@@ -1,4 +1,4 @@
-"""A console that nobody touches on a real cluster, `ktui status` beside it, and whoever comes later."""
+"""Compares the problems in an idle console, in `ktui status` and in a console that starts later."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.support.live import Live, is_whole, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 SLACK_S: Final = 2.0
-"""Servers date to the second, some of them when they notice."""
+"""Servers record times in whole seconds, and some record only when they noticed a change."""
 
 
 @dataclass
@@ -32,16 +32,16 @@ class Watcher:
     kind: str
     of: ConnectionConfig
     where: tuple[str, ...] = ()
-    """Options of `ktui status` besides the brokers."""
+    """The options of `ktui status`, other than the brokers."""
     at: str | None = None
-    """Other addresses of the brokers."""
+    """Alternative broker addresses."""
 
     def wait(self, what: str, *wrong: str) -> ProblemsSnapshot:
-        """Until these are wrong and nothing else is, as `red broker-missing:3`."""
+        """Wait until exactly these problems are reported, each in the form `red broker-missing:3`."""
         return self.wait_for(what, lambda view: sorted(map(row, view.counted_problems)) == sorted(wrong))
 
     def wait_for(self, what: str, fact: Callable[[ProblemsSnapshot], object]) -> ProblemsSnapshot:
-        """The figures tell what else was wrong on the way."""
+        """Wait until the problems satisfy the condition, and report any others that appeared meanwhile."""
         began, passed = time.monotonic(), dict.fromkeys([self._rows()])
 
         def is_so(_: object) -> bool:
@@ -65,7 +65,7 @@ class Watcher:
         return self.live.feed.picture.problems
 
     def status(self, *words: str) -> Mapping[str, Any]:
-        """What counts, by severity and key."""
+        """Return the problems that count in `ktui status`, by severity and key."""
         return {
             f"{each['severity']} {each['key']}": each
             for each in self.listed(*words).values()
@@ -73,21 +73,23 @@ class Watcher:
         }
 
     def listed(self, *words: str) -> Mapping[str, Any]:
-        """All that `ktui status` lists, by key."""
+        """Return all problems that `ktui status` lists, by key."""
         return {each["key"]: each for each in self.told(*words)["wrong"]}
 
     def told(self, *words: str) -> Mapping[str, Any]:
-        """The document of `ktui status`."""
+        """Return the JSON document of `ktui status`."""
         servers = self.at or self.real.cluster.bootstrap_servers
         ran = self.real.ktui_at(servers, "status", "--json", *self.where, *words)
         assert ran.stdout, ran.stderr
         document: Mapping[str, Any] = json.loads(ran.stdout)
         return document
 
-    def comes_late(self, *wrong: str, not_known: Collection[str] = (), live_log: bool = False) -> None:
-        """A console that is started now says the same, since the same moment or "at least since" a later one.
+    def check_late_console(
+        self, *wrong: str, not_known: Collection[str] = (), live_log: bool = False
+    ) -> None:
+        """Check that a console that starts now reports the same problems, with the same start time or a later bound.
 
-        `live_log`: it follows the metadata log, which knows the moment.
+        With `live_log`, the console follows the metadata log, which has the exact time.
         """
         with Live(replace(self.of, live_log=live_log)) as late:
 
@@ -116,7 +118,7 @@ def row(problem: Problem) -> str:
 def watching(
     cluster: Sandbox, of: ConnectionConfig, state: Path, report: Report, *where: str
 ) -> Iterator[Watcher]:
-    """For fixtures: of a cluster that is well."""
+    """Watch a healthy cluster, for use in fixtures."""
     kind = "ZooKeeper" if cluster.zookeeper else "KRaft"
     with Live(of) as live:
         live.wait(is_whole)
@@ -126,5 +128,5 @@ def watching(
 
 
 def watching_brokers(cluster: Sandbox, state: Path, report: Report) -> Iterator[Watcher]:
-    """The same, of whom only addresses of brokers are known."""
+    """Watch a healthy cluster through its brokers' addresses only."""
     yield from watching(cluster, target(cluster.bootstrap_servers), state, report)

@@ -14,7 +14,7 @@ import pytest
 _LOOK_S: Final = 1e-5
 
 
-class Pieces:
+class LoopSliceProfiler:
     """Profiles each slice of an event loop's work, which is one callback or one step of a task."""
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:

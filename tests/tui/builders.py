@@ -1,4 +1,4 @@
-"""Clusters made by hand, for tests of what is shown."""
+"""Builds cluster snapshots for tests of the UI."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def partition(
     leader: int | None = None,
     epoch: int = 5,
 ) -> Partition:
-    """Led by the first replica in sync, or by nobody."""
+    """Build a partition. By default its first in-sync replica leads, and it has no leader if the ISR is empty."""
     in_sync = tuple(replicas if isr is None else isr)
     if leader is None:
         leader = next((r for r in replicas if r in in_sync), NO_LEADER)
@@ -49,7 +49,7 @@ def topic(
     brokers: Sequence[int] = (1, 2, 3),
     **fields: object,
 ) -> Topic:
-    """Partitions spread over the brokers with all of them as replicas, unless given."""
+    """Build a topic from the given partitions, or spread that number of partitions over the brokers."""
     if isinstance(partitions, int):
         count = len(brokers)
         rows: Iterable[Partition] = [
@@ -83,7 +83,7 @@ def sizes(by_topic: dict[str, int], brokers: Iterable[int] = (1, 2, 3)) -> DiskS
 
 
 def kraft(topics: Iterable[Topic], **fields: object) -> ClusterSnapshot:
-    """Three brokers, three controllers, everything known."""
+    """Build a fully loaded snapshot with three brokers and three controllers."""
     values: dict[str, object] = {
         "revision": 1,
         "taken_at": NOW,
@@ -111,7 +111,7 @@ def zookeeper(topics: Iterable[Topic], **fields: object) -> ClusterSnapshot:
 
 
 def small() -> ClusterSnapshot:
-    """A healthy cluster with a few topics."""
+    """Build a healthy cluster with a few topics."""
     topics = [
         topic("audit.log", 3),
         topic("invoices", 6),
@@ -124,7 +124,7 @@ def small() -> ClusterSnapshot:
 
 
 def without_broker_2(before: ClusterSnapshot) -> ClusterSnapshot:
-    """The same cluster 41 seconds after broker 2 died; the partitions of `orders` are under min ISR."""
+    """Return the cluster 41 seconds after broker 2 died. The partitions of `orders` are under min ISR."""
     topics = [_shrunk(t, extra=3 if t.name == "orders" else None) for t in before.topics]
     brokers = tuple(
         replace(b, state=BrokerState.MISSING, since=NOW - 41) if b.id == 2 else b for b in before.brokers
@@ -152,7 +152,7 @@ def _shrunk(before: Topic, extra: int | None) -> Topic:
 
 @cache
 def large(topics: int, partitions_each: int, brokers: int = 3) -> ClusterSnapshot:
-    """Many topics that share their tables' contents."""
+    """Build a cluster with many topics, which share one partition table."""
     model = topic("model", partitions_each, brokers=range(1, brokers + 1))
     many = (replace(model, name=f"topic-{i:06d}") for i in range(topics))
     return kraft(many, brokers=tuple(broker(i) for i in range(1, brokers + 1)))

@@ -1,4 +1,4 @@
-"""A program: the console on a made-up cluster that loses a broker, or gets it back, at each SIGUSR1."""
+"""A program that runs the console on a fake cluster. Each SIGUSR1 stops or restarts a broker."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ WORDS: Final = "made up…"
 
 
 def run(screen: str) -> None:
-    """The console as it is started for a cluster, on a feed of ours."""
+    """Start the console as ktui does, but with a scripted feed."""
     terminal.prepare()
     with first_frame("local", WORDS):
         from ktui.tui.application.app import KtuiApp

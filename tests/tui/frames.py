@@ -1,11 +1,7 @@
-"""A frame of the screen as text that a reviewer can read in a diff: the lines, and how their parts look.
+"""Renders a screen as text that is readable in a diff: its lines and their styles.
 
-    80x24
-    |local  KRaft  ctrl 101 e7
-    ~0+5 bold  13+3 primary
-
-A line that begins with `~` says of the line above it from which cell on, over how many cells, text looks other than
-plain; the colours have the names that the theme has for them.
+Each screen line starts with `|`. A following line such as `~0+5 bold` gives the first cell, the length and the style
+of each styled run. Colours have their names from the theme.
 """
 
 from __future__ import annotations
@@ -33,7 +29,7 @@ _MANNERS: Final = ("bold", "dim", "italic", "underline", "reverse", "strike")
 
 
 class Looks:
-    """Names of styles in one theme."""
+    """Names the styles of one theme."""
 
     def __init__(self, theme: Theme) -> None:
         self._plain = _hex(theme.foreground), _hex(theme.background)
@@ -43,7 +39,7 @@ class Looks:
         }  # fmt: skip
 
     def of(self, style: Style | None) -> str:
-        """Empty for plain text."""
+        """Return the style's name, which is empty for plain text."""
         if style is None:
             return ""
         text, page = (
@@ -70,7 +66,7 @@ def _lines(strips: Iterable[Strip], styles: Looks) -> Iterator[str]:
 
 
 def _runs(strip: Strip, styles: Looks) -> Iterator[str]:
-    """Neighbours that look alike are one; blanks count only where a style shows on them."""
+    """Yield the styled runs, merging equal neighbours. Spaces count only if their style is visible."""
     at, begun, last = 0, 0, ""
     for segment in (*strip, None):
         style = "" if segment is None else styles.of(segment.style)

@@ -1,4 +1,4 @@
-"""Groups made by hand, for tests of what is shown."""
+"""Builds consumer groups for tests of the UI."""
 
 from __future__ import annotations
 

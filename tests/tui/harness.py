@@ -1,4 +1,4 @@
-"""The console without a terminal: keys in, lines of text out, time that passes when told."""
+"""Runs the console without a terminal: tests send keys, read lines of text and advance the clock."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class Console:
 
     @property
     def lines(self) -> list[str]:
-        """What stands on the screen, without trailing blanks."""
+        """The lines on the screen, without trailing spaces."""
         return [strip.text.rstrip() for strip in self.app.screen._compositor.render_strips()]
 
     @property
@@ -46,7 +46,7 @@ class Console:
         return self.lines[-1]
 
     def line_with(self, part: str) -> str:
-        """Without the mark that it has when it is selected."""
+        """Return the first line that contains this text, without the selection mark."""
         found = [line.replace(SELECTED_MARK, " ") for line in self.lines if part in line]
         assert found, f"{part!r} is nowhere in\n{self.text}"
         return found[0]
@@ -56,7 +56,7 @@ class Console:
         await self.settle()
 
     async def type(self, text: str) -> None:
-        """As from a clipboard: all at once."""
+        """Paste text into the focused widget."""
         focused = self.app.screen.focused
         assert focused is not None
         focused.post_message(events.Paste(text))
@@ -73,7 +73,7 @@ class Console:
         await self.settle()
 
     async def move(self, rates: RatesSnapshot, seconds: float = 1.0) -> None:
-        """Another view of the rates, a second later."""
+        """Advance the clock and publish new rates."""
         self.feed.clocks.passed += seconds
         self.feed.give(rates=rates)
         await self.pass_time(0)
@@ -82,13 +82,13 @@ class Console:
         await self.pilot.pause()
 
     async def pass_time(self, seconds: float) -> None:
-        """Time passes, and the screen looks at the clock."""
+        """Advance the clock and refresh the screen."""
         self.feed.clocks.passed += seconds
         self.app.tick()
         await self.settle()
 
     async def until(self, condition: Callable[[], bool]) -> None:
-        """Wait for a fact."""
+        """Wait until the condition holds. On timeout, the error quotes the screen."""
         try:
             async with asyncio.timeout(patient()):
                 while not condition():
@@ -108,7 +108,7 @@ async def console(
     ticks: bool = False,
     **settings: Any,
 ) -> AsyncIterator[Console]:
-    """Running, with the snapshot shown if there is one."""
+    """Run the console, and show the snapshot if one is given."""
     clocks = Clocks()
     feed = ScriptedFeed(clocks, cluster)
     values = {"name": "local", **settings}

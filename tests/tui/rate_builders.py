@@ -1,4 +1,4 @@
-"""Rates by hand, for tests of what is shown."""
+"""Builds rates for tests of the UI."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ Samples = tuple[float | None, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class MadeUpRates(RatesSnapshot):
-    """Samples of the last seconds by key, the newest last; the number is the newest."""
+class FakeRates(RatesSnapshot):
+    """Recent samples by key, oldest first. The current rate is the last sample."""
 
     samples: Mapping[RateKey, Samples] = field(default_factory=dict)
     bytes_each: Mapping[str | int | ClusterKey, float] = field(default_factory=dict)
@@ -27,7 +27,7 @@ class MadeUpRates(RatesSnapshot):
         object.__setattr__(self, "topics", self._picture())
 
     def _picture(self) -> SeriesSnapshot[str]:
-        """The same as frames, which the busiest are found in."""
+        """Return the samples as frames, in which the busiest keys are looked up."""
         names = [key for key in self.samples if isinstance(key, str)]
         count = max((len(self.samples[name]) for name in names), default=0)
         columns = [self.spark(name, count) for name in names]
@@ -58,12 +58,12 @@ class MadeUpRates(RatesSnapshot):
         return self.bytes_each.get(topic)
 
 
-def rates(samples: Mapping[RateKey, Samples], *, revision: int = 1, **fields: object) -> MadeUpRates:
-    return MadeUpRates(revision=revision, samples=samples, **{"at": NOW, **fields})  # type: ignore[arg-type]
+def rates(samples: Mapping[RateKey, Samples], *, revision: int = 1, **fields: object) -> FakeRates:
+    return FakeRates(revision=revision, samples=samples, **{"at": NOW, **fields})  # type: ignore[arg-type]
 
 
-def busy(revision: int = 1, **fields: object) -> MadeUpRates:
-    """`payments` and `orders` move, `invoices` is idle, of the others nothing is known."""
+def busy(revision: int = 1, **fields: object) -> FakeRates:
+    """Return rates in which `payments` and `orders` are busy, `invoices` is idle, and other topics are unknown."""
     values: dict[str, object] = {
         "bytes_each": {"payments": 150.0, "orders": 100.0, "invoices": 100.0, CLUSTER: 140.0},
         **fields,

@@ -1,4 +1,4 @@
-"""A program: the console on a feed that says one thing, for tests at a real terminal."""
+"""A program that runs the console on a fixed cluster state, for tests in a real terminal."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A feed that says what it is told to say, and clocks that stand still."""
+"""A feed that publishes what a test gives it, and clocks that only the test advances."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.tui.builders import NOW
 
 
 class Clocks:
-    """Wall clock and monotonic clock that go on together when told."""
+    """A wall clock and a monotonic clock that the test advances together."""
 
     def __init__(self) -> None:
         self.passed = 0.0
@@ -31,7 +31,7 @@ class Clocks:
 
 
 class ScriptedFeed:
-    """Remembers what was asked of it. `cluster` is what submitted work gets."""
+    """A feed that records the calls made to it. Submitted work receives `cluster`."""
 
     def __init__(self, clocks: Clocks | None = None, cluster: Any = None) -> None:
         self.clocks = clocks or Clocks()
@@ -56,7 +56,7 @@ class ScriptedFeed:
         self.on_picture, self.say = on_picture, say
 
     def give(self, snapshot: ClusterSnapshot | None = None, **parts: Any) -> None:
-        """An answer came and changed the picture, or other parts of it."""
+        """Publish a new snapshot, or other parts of the cluster state."""
         assert self.on_picture is not None
         self.hear()
         state = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
@@ -68,7 +68,7 @@ class ScriptedFeed:
         self.on_picture(self.picture)
 
     def hear(self) -> None:
-        """An answer came and changed nothing."""
+        """Simulate a response that changes nothing."""
         self.heard = self.clocks.monotonic()
 
     def stop(self, limit_s: float = 1.0) -> None:
@@ -119,7 +119,7 @@ async def _awaited(awaitable: Awaitable[Any]) -> Any:
 
 
 class SilentPool(KnownBrokers):
-    """Connections to brokers of which none answers."""
+    """A pool whose brokers never respond."""
 
     def link(self, *_: Any, **__: Any) -> Any:
         from ktui.adapters.common.errors import NoResponseError

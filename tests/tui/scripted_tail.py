@@ -1,4 +1,4 @@
-"""A running tail that shows what it is told, and views made of values."""
+"""A fake tail that shows the records that a test gives it."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def window_of(records: Sequence[Record], first: int = 0) -> RecordWindow:
 
 
 class ScriptedTail:
-    """Notes what was asked of it; every filter and start makes another list, as the real one does."""
+    """Records the calls made to it. As in a real tail, each new filter or start position begins a new list."""
 
     def __init__(self, spec: TailSpec, on_view: OnView) -> None:
         self.spec = spec
@@ -55,7 +55,7 @@ class ScriptedTail:
         self.view = TailSnapshot(spec)
 
     def give(self, records: Sequence[Record] = (), *, first: int = 0, **changes: Any) -> None:
-        """A newer view. Counts follow from the records where they are not given."""
+        """Publish a new snapshot. Counts that are not given are derived from the records."""
         count = len(records) + first
         counts = changes.pop("counts", None) or TailCounts(
             seen=count, matched=count, shown=len(records), dropped=first
@@ -94,7 +94,7 @@ class ScriptedTail:
 
 
 class Tails:
-    """All that were started; stands in for the one way to start a tail."""
+    """Replaces the function that starts tails, and keeps every tail that was started."""
 
     def __init__(self) -> None:
         self.started: list[ScriptedTail] = []

@@ -1,4 +1,4 @@
-"""The states that a cluster is met in, recorded and made up: what the feed says in each, and which screens show it."""
+"""Recorded and synthetic cluster states, each with the feed's data and the screens that show it."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ MAIN: Final = tuple(
 
 @dataclass(frozen=True)
 class State:
-    """What is known, how long ago it was heard, and the places to look at it from."""
+    """A cluster state, its age, and the screens to show it on."""
 
     snapshot: ClusterSnapshot
     places: tuple[Location, ...]
@@ -104,7 +104,7 @@ def _wave(top: float, count: int = 70) -> tuple[float, ...]:
 
 
 def _moving(*names: str) -> RatesSnapshot:
-    """Topics in sight with waves of their own, brokers and the cluster with their sums."""
+    """Return rates with a different wave for each visible topic, and their sums for brokers and the cluster."""
     samples = {name: _wave(8_100 / (1 + at)) for at, name in enumerate(names)}
     each = dict.fromkeys(samples, 150.0) | {CLUSTER: 140.0}
     return rates(
@@ -132,7 +132,7 @@ def _broker_2_dies(scripted: scripted_cluster.ScriptedCluster) -> None:
 
 
 def _broker_2_returns(scripted: scripted_cluster.ScriptedCluster) -> None:
-    """It leads again what it led before."""
+    """Bring broker 2 back as the leader of its former partitions."""
     scripted.tell(scripted.brokers(1, 2, 3))
     rows = [
         replace(row, leader_epoch=row.leader_epoch + 2, version=row.version + 2) for row in partitions(_TABLE)
@@ -156,7 +156,7 @@ def _topic_is_made(scripted: scripted_cluster.ScriptedCluster) -> None:
 
 
 def _recorded(file: Path, after_s: float) -> State:
-    """All main screens, so many seconds after a recording begins; nobody recorded groups."""
+    """Return the state `after_s` seconds into a recording, on all main screens. The recordings have no groups."""
     player = Player(Recording(file))
     player.seek(player.tape.begins_at + after_s)
     return State(
@@ -211,7 +211,7 @@ def broker_down() -> State:
 
 
 def controller_moving() -> State:
-    """102 has taken over a moment ago; 101 does not answer."""
+    """Return a cluster in which controller 102 has just taken over, and 101 does not respond."""
     voters = tuple(
         replace(voter, lag_records=None, caught_up_age_s=None, log_end_offset=None)
         if voter.id == 101
@@ -228,7 +228,7 @@ def controller_moving() -> State:
 
 
 def no_quorum() -> State:
-    """Of the controllers one is left; broker 2 had died before."""
+    """Return a cluster with only one controller left, in which broker 2 had died earlier."""
     busy = ReadFailure(
         "reassignments", "cluster", "10.0.0.11:9092: still busy with an earlier request", NOW - 33
     )
@@ -293,7 +293,7 @@ def empty_cluster() -> State:
 
 
 def many_long_names() -> State:
-    """A thousand topics with names of 200 characters, some of them under-replicated."""
+    """Return a cluster with a thousand topics with 200-character names, some of them under-replicated."""
     names = [f"{at:04d}.{LONG}"[:200] for at in range(1_000)]
     # A leader without followers keeps the topics as problems of their own, whose titles have the long names.
     alone = (partition(at, (1, 2, 3), (1,)) for at in range(3))
@@ -314,7 +314,7 @@ def many_long_names() -> State:
 
 
 def foreign_names() -> State:
-    """Wide and combining characters, in hosts, racks, groups and what is not a name of Kafka's own rules."""
+    """Return a cluster with wide and combining characters in hosts, racks, groups and other free-form names."""
     brokers = (
         broker(1, rack="東京"),
         replace(broker(2, rack="e\u0301tage"), host="ブローカー二.例え.jp"),
@@ -336,7 +336,7 @@ def stale() -> State:
 
 
 def connectors() -> State:
-    """A sink has a task that failed, another one is late, and a source is paused."""
+    """Return a cluster with a sink whose task has failed, a lagging sink and a paused source."""
     trace = (
         "a.b.ConnectException: Tolerance exceeded\n\tat a.b.C\nCaused by: a.b.SinkException: no bucket orders"
     )

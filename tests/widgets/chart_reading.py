@@ -1,4 +1,4 @@
-"""Reads a drawn chart back: which time and which value every dot stands for, by the labels of the axes alone."""
+"""Parses a rendered chart into the time and value of each dot, using only the axis labels."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ FACTORS = {"k": 1e3, "M": 1e6, "G": 1e9}
 
 @dataclass(frozen=True)
 class Axes:
-    """Two labelled marks on each axis: (place in cells, what it stands for)."""
+    """Two labelled ticks on each axis, as (position in cells, value)."""
 
     times: tuple[tuple[int, float], tuple[int, float]]
     values: tuple[tuple[int, float], tuple[int, float]]
@@ -37,7 +37,7 @@ class Axes:
 
 
 def read_axes(text: str, day: datetime) -> Axes:
-    """The axes of a chart whose times are HH:MM in UTC of one day."""
+    """Parse the axes of a chart whose times are HH:MM in UTC on one day."""
     lines = text.splitlines()
     marked = [(row, line) for row, line in enumerate(lines) if "┤" in line]
     values = [(row, number(line.partition("┤")[0])) for row, line in marked]
@@ -49,7 +49,7 @@ def read_axes(text: str, day: datetime) -> Axes:
 
 
 def dots(text: str, axes: Axes) -> Iterator[tuple[float, float]]:
-    """Time and value of each filled quadrant."""
+    """Yield the time and value of each filled quadrant."""
     for row, line in enumerate(text.splitlines()):
         for column, character in enumerate(line):
             if character in BLOCKS:

@@ -1,6 +1,6 @@
-"""A program for a real terminal: fills the screen with a number that it counts up, and notes the last one in a file.
+"""A program for a real terminal that fills the screen with a counter, and saves its last value to a file.
 
-`c` counts to 200, fifty a second; `x` counts once more and leaves, then tells what came for the shell.
+`c` counts to 200 at fifty steps per second. `x` counts once more, exits, and prints the input left for the shell.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Models that count and applications of one widget, for the tests of the widgets."""
+"""Instrumented table models and single-widget apps for widget tests."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ LETTERS = [f"{letter}{number}" for letter in "abcdefgh" for number in range(10)]
 
 
 class Names:
-    """Rows of the given names; counts how often a row was asked for."""
+    """A model with one row per name, which counts row lookups."""
 
     def __init__(self, names: Sequence[str], values: dict[str, int] | None = None) -> None:
         self._names = names
@@ -43,7 +43,7 @@ class Names:
 
 
 class Numbers:
-    """So many rows that they could not all be made; key and name follow from the index."""
+    """A model with too many rows to build in full. Each key and name is derived from the index."""
 
     def __init__(self, count: int, changed: dict[int, int] | None = None) -> None:
         self.count = count
@@ -94,7 +94,7 @@ class TableApp(App[None]):
 
 
 class WidgetApp(App[None]):
-    """One widget, and every message of the given types that reached the application."""
+    """An app with one widget, which records the messages of the given types."""
 
     def __init__(self, *widgets: Widget) -> None:
         super().__init__()
@@ -109,6 +109,6 @@ def shown_lines(widget: Widget) -> list[str]:
 
 
 def shown_rows(table: BigTable) -> list[str]:
-    """The first words of the rows in view, without the mark of the selected one."""
+    """Return the first word of each visible row, without the selection mark."""
     lines = [text.removeprefix(SELECTED_MARK) for text in shown_lines(table)[1:]]
     return [text.split()[0] for text in lines if text.strip()]

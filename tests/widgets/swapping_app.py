@@ -1,7 +1,7 @@
-"""A program for a real terminal: a table of many rows that is shown anew by keys.
+"""A program for a real terminal with a large table, whose model keys can replace.
 
-`e` shows an equal model, `c` one with a changed row. After each, once everything has been painted, it adds the
-key to the file named by its argument.
+`e` sets an equal model, and `c` sets one with a changed row. After painting, it appends the key to the file that its
+argument names.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What the audit file says."""
+"""Reads the audit log."""
 
 from __future__ import annotations
 

@@ -67,7 +67,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
-from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_dead_letters
 from tests.adapters.changes.in_memory_features import InMemoryFeatures
 from tests.adapters.changes.in_memory_groups import READ, with_groups
 from tests.adapters.changes.in_memory_incidents import InMemoryLoggers, with_offline_orders
@@ -123,7 +123,7 @@ def _quotas(admin: FakeAdmin) -> None:
 
 
 def _letters(admin: FakeAdmin) -> None:
-    with_letters(admin)
+    with_dead_letters(admin)
 
 
 def _restorable(admin: FakeAdmin) -> None:
@@ -189,17 +189,17 @@ def _started_balance(admin: FakeAdmin) -> None:
 
 @dataclass(frozen=True)
 class Example:
-    """A change that every guard lets pass, and the cluster that it fits to."""
+    """A change that passes every guard, and the cluster that it applies to."""
 
     change: Change
     prepare: Callable[[FakeAdmin], None] = _orders
     internal: Change | None = None
-    """The same about a topic of Kafka's own, where the change is about topics."""
+    """The same change on an internal topic, if the change concerns topics."""
     modes: tuple[Mode, ...] = (Mode.KRAFT, Mode.ZOOKEEPER)
 
 
 class Given:
-    """These records, then these again: as often as they are gone through."""
+    """A record source that yields the same records on every iteration."""
 
     def __init__(self, *records: NewRecord | None) -> None:
         self._records = records

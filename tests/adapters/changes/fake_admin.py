@@ -1,4 +1,4 @@
-"""A cluster made of values, for the operator."""
+"""An in-memory admin client for tests of the change executor."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ BROKERS = {1: "one:9092", 2: "two:9092", 3: "three:9092"}
 
 @dataclass
 class FakeWriter:
-    """Stores all records in partition 0; raises what it is told to, from the record with that number on."""
+    """Stores all records in partition 0. From a chosen record on, it raises the configured error."""
 
     stored: list[NewRecord] = field(default_factory=list)
     fails_at: int | None = None
@@ -78,7 +78,7 @@ class FakeAdmin:
     cluster_id: str | None = "cluster-a"
     brokers: dict[int, str] = field(default_factory=lambda: dict(BROKERS))
     dead: set[int] = field(default_factory=set)
-    """Brokers that take no connection, though others still tell of them."""
+    """Brokers that refuse connections, although other brokers still list them."""
     topics: dict[str, TopicDescription] = field(default_factory=dict)
     marked: dict[str, bool | None] = field(default_factory=dict)
     configs: dict[str, Mapping[str, str] | None] = field(default_factory=dict)
@@ -89,14 +89,14 @@ class FakeAdmin:
     """Raised by a change after it has taken effect."""
     takes_effect: bool = True
     other_views: list[TopicDescription | None] = field(default_factory=list)
-    """Of brokers that lag behind."""
+    """The metadata of brokers that lag behind."""
     look_error: AdapterError | None = None
     sent: list[object] = field(default_factory=list)
     granted: dict[tuple[SubjectKind, str], frozenset[AclOperation]] = field(default_factory=dict)
-    """Rights as a broker tells them; what is not here is not told."""
+    """The permissions that a broker reports. Missing entries are not reported."""
     dry_runs: list[CreateTopic] = field(default_factory=list)
     link: RespondingLink = field(default_factory=RespondingLink)
-    """Whoever takes a request of an operation."""
+    """The link that receives the operations' requests."""
     on_change: Callable[[], None] | None = None
     writer_made: FakeWriter = field(default_factory=lambda: FakeWriter())
 
@@ -204,7 +204,7 @@ class FakeAdmin:
 
 @dataclass
 class _FakePool:
-    """Leads to the one link of a `FakeAdmin`, whichever broker is asked for."""
+    """Returns the `FakeAdmin`'s only link for every broker."""
 
     admin: FakeAdmin
 

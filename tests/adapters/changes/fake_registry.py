@@ -1,4 +1,4 @@
-"""A schema registry made of values, with one subject; what it is told counts as sent to the cluster."""
+"""An in-memory schema registry with one subject. Its changes count as sent to the cluster."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class FakeRegistry(SubjectRegistry):
 
     @property
     def truth(self) -> object:
-        """All that can be changed."""
+        """Return all mutable state."""
         return self._texts, self._is_deleted, self._rules
 
     def version_numbers(self, name: str, *, with_deleted: bool = False) -> tuple[int, ...]:

@@ -1,4 +1,4 @@
-"""A worker made of values, with one connector; what it is told counts as sent to the cluster."""
+"""An in-memory Connect worker with one connector. Its changes count as sent to the cluster."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ class FakeWorker(ConnectWorker):
         self.stands_at(FakeAdmin(), None)
 
     def stands_at(self, admin: FakeAdmin, state: str | None) -> None:
-        """None: there is no connector."""
+        """Set the connector's state. None means that the connector does not exist."""
         self._admin, self._state = admin, state
         self._values = {"connector.class": "S3Sink", "topics": "orders"}
         self._offsets = {each.partition_text: each for each in parse_offsets(["orders:0=42"])}
 
     @property
     def truth(self) -> object:
-        """All that can be changed."""
+        """Return all mutable state."""
         return self._state, self._values, {where: each.offset_text for where, each in self._offsets.items()}
 
     async def cluster_id(self) -> str | None:

@@ -1,4 +1,4 @@
-"""The requests of operations answered from values: settings, offsets, moves, elections, registered brokers."""
+"""Serves requests for configs, offsets, reassignments, elections and broker registrations from memory."""
 
 from __future__ import annotations
 
@@ -25,39 +25,39 @@ def with_orders(admin: FakeAdmin) -> None:
 
 @dataclass
 class InMemoryCluster:
-    """Behind the link of a `FakeAdmin`, whose topics it changes."""
+    """Serves the link of a `FakeAdmin`, and updates its topics."""
 
     admin: FakeAdmin
     topics: dict[str, Values] = field(default_factory=lambda: {"orders": {"retention.ms": "1000"}})
     brokers: dict[str, Values] = field(default_factory=dict)
-    """By id; the empty one is for all."""
+    """The configs by broker ID. The empty ID holds the cluster-wide defaults."""
     groups: dict[str, Values] | None = field(default_factory=dict)
     """The overrides of each group, or None if the brokers are too old for group configs."""
     moving: dict[tuple[str, int], tuple[tuple[int, ...], tuple[int, ...]]] = field(default_factory=dict)
-    """Adding and removing."""
+    """The adding and removing replicas of each reassignment."""
     looks: int = 0
-    """How often it was asked for its moves."""
+    """The number of requests that listed the reassignments."""
     registered: set[int] = field(default_factory=lambda: {1, 2, 3, 9})
     first: int = 0
     end: int = 10
     cut: dict[int, int] = field(default_factory=dict)
-    """By partition of whichever topic: the first offset, where records were deleted."""
+    """The start offset after records were deleted, by partition index of any topic."""
     has_times: bool = True
-    """Whether leaders tell a newest time: not of records that have none, nor of those in tiered storage."""
+    """Whether leaders report a largest timestamp. They do not for records without one, or in tiered storage."""
     hidden: dict[str, int] = field(default_factory=dict)
-    """By topic that the principal may not describe: how many partitions lie on each broker."""
+    """The partition count on each broker, for each topic that the principal may not describe."""
     gone: dict[str, int] = field(default_factory=dict)
-    """The same of deleted topics, whose directories are still there."""
+    """The same counts for deleted topics whose directories still exist."""
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
-    """Code and words that a request is answered with, and does nothing."""
+    """The error code and message with which a request fails without any effect."""
 
     disk_bytes: int = -1
     """The size of each broker's empty disk, or -1 if the brokers do not report it."""
 
     refusing: dict[str, int] = field(default_factory=dict)
-    """By topic: the code that a change of its settings alone is answered with."""
+    """The error code that a config change returns, by topic."""
     untold: set[str] = field(default_factory=lambda: {"sasl.password"})
-    """Settings whose values are not told."""
+    """Configs whose values are hidden."""
     read_only: set[str] = field(default_factory=lambda: {"node.id"})
 
     def __post_init__(self) -> None:
@@ -145,7 +145,7 @@ class InMemoryCluster:
                 if config.config_operation == 1:
                     values.pop(config.name, None)
                 elif config.config_operation == 2:
-                    # As brokers from 2.6 to 3.2 do where there is no list.
+                    # Brokers from 2.6 to 3.2 do this when the list is null.
                     values[config.name] = f"{values.get(config.name, '')},{config.value}"
                 else:
                     values[config.name] = config.value
@@ -182,7 +182,7 @@ class InMemoryCluster:
         }
 
     def _found(self, part: Any) -> Mapping[str, int]:
-        """Records have their offset as time."""
+        """Look up an offset. Each record's timestamp equals its offset."""
         index, timestamp = part.partition_index, int(part.timestamp)
         if timestamp == -3 and not self.has_times:
             return {"offset": -1, "timestamp": -1}
@@ -310,10 +310,10 @@ class InMemoryCluster:
 
 @dataclass
 class SlowCluster(InMemoryCluster):
-    """Its moves are under way until they are said to `arrive`."""
+    """A cluster whose reassignments stay in progress until `arrive` is called."""
 
     kept: set[tuple[str, int]] = field(default_factory=set)
-    """Moves that it refuses to cancel."""
+    """Reassignments that cannot be cancelled."""
     wanted: dict[tuple[str, int], tuple[int, ...]] = field(default_factory=dict)
 
     def arrive(self, topic: str, index: int) -> None:

@@ -1,4 +1,4 @@
-"""Logs and transactions behind the link of a `FakeAdmin`, for the faults that real brokers do not make on demand."""
+"""In-memory logs and transactions for a `FakeAdmin`, with faults that real brokers cannot produce on demand."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Stored:
 
 @dataclass
 class InMemoryDeadLetters:
-    """One transactional id. Transactions end without a marker, so an answer ends with the first aborted batch."""
+    """Logs with one transactional ID. There are no transaction markers, so a fetch ends at the first aborted batch."""
 
     admin: FakeAdmin
     logs: dict[Place, list[Stored]] = field(default_factory=dict)
@@ -45,9 +45,9 @@ class InMemoryDeadLetters:
     epoch: int = 0
     transactions: int = 0
     written: dict[tuple[Place, int, int], int] = field(default_factory=dict)
-    """Offsets by place, epoch and sequence: what comes twice is stored once."""
+    """The offsets by partition, epoch and sequence number, which deduplicate retries."""
     sequences: Counter[tuple[Place, int]] = field(default_factory=Counter)
-    """The next sequence number by place and epoch."""
+    """The next sequence number by partition and epoch."""
     rejects: Callable[[Any], int] = lambda _: 0
     """Returns the error code for a record that makes the leader reject its batch, or 0."""
     names_invalid_records: bool = True
@@ -56,7 +56,7 @@ class InMemoryDeadLetters:
     """Partitions whose offsets cannot be listed."""
 
     def __post_init__(self) -> None:
-        self.admin.cluster_id = uuid4().hex  # What was sent back on another one does not count.
+        self.admin.cluster_id = uuid4().hex  # Records sent back on another cluster do not count.
         answers = {
             ApiKey.FETCH: self._fetch, ApiKey.LIST_OFFSETS: self.list_offsets, ApiKey.FIND_COORDINATOR: self._find,
             ApiKey.INIT_PRODUCER_ID: self._init, ApiKey.ADD_PARTITIONS_TO_TXN: self._add, ApiKey.PRODUCE: self._produce,
@@ -74,12 +74,12 @@ class InMemoryDeadLetters:
         self._append(place, bytes(builder.build()))
 
     def fail(self, number: int, why: str = "no customer", besides: Headers = ()) -> None:
-        """A dead letter of Kafka Connect, from `orders`."""
+        """Append a Kafka Connect dead-letter record that came from `orders`."""
         headers = connect_headers("orders", number % 2, number, "DataException", f"{why} {number}")
         self.put((DLQ, 0), b"k%d" % number, b"v%d" % number, (*besides, *headers))
 
     def read(self, topic: str, state: str | None = "committed") -> list[Any]:
-        """As aiokafka reads them, partition after partition; None: whatever became of their transactions."""
+        """Decode a topic with aiokafka, one partition at a time. A `state` of None includes all transactions."""
         batches = (each for place, log in sorted(self.logs.items()) if place[0] == topic for each in log)
         return [
             one for each in batches if state in (None, each.state) for one in DefaultRecordBatch(each.data)
@@ -87,7 +87,7 @@ class InMemoryDeadLetters:
 
     @property
     def offsets(self) -> list[bytes]:
-        """What `Faults.truth` compares."""
+        """Return the state that `Faults.truth` compares."""
         return [record.value for record in self.read("orders")]
 
     def _end_of(self, place: Place) -> int:
@@ -224,8 +224,8 @@ class InMemoryDeadLetters:
         return {"error_code": code}
 
 
-def with_letters(admin: FakeAdmin, count: int = 3) -> InMemoryDeadLetters:
-    """`orders`, which the group `billing` reads, and so many dead letters of it."""
+def with_dead_letters(admin: FakeAdmin, count: int = 3) -> InMemoryDeadLetters:
+    """Add `orders`, which the group `billing` consumes, and this many dead-letter records from it."""
     with_groups(admin)
     little = InMemoryDeadLetters(admin)
     little.make("orders", 2)

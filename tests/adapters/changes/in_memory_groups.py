@@ -1,4 +1,4 @@
-"""The requests of operations on groups and access rules answered from values."""
+"""Serves requests for groups and ACLs from memory."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ READ = AclEntry("User:alice", "Topic", "orders", "literal", "Read", "Allow")
 
 
 def with_groups(admin: FakeAdmin) -> InMemoryGroups:
-    """Group `billing` has read three and four records of the two partitions of `orders`, and has no members."""
+    """Add the empty group `billing`, with offsets 3 and 4 on the two partitions of `orders`."""
     with_orders(admin)
     InMemoryCluster(admin)
     return InMemoryGroups(admin)
@@ -27,7 +27,7 @@ def with_groups(admin: FakeAdmin) -> InMemoryGroups:
 
 @dataclass
 class InMemoryGroups:
-    """Behind the link of a `FakeAdmin`."""
+    """Serves the link of a `FakeAdmin`."""
 
     admin: FakeAdmin
     offsets: dict[str, Offsets] = field(
@@ -39,16 +39,16 @@ class InMemoryGroups:
     """The lag of share groups by partition. The default is unknown, as before Kafka 4.2."""
     rules: list[AclEntry] = field(default_factory=lambda: [READ])
     errors: dict[ApiKey, list[int]] = field(default_factory=dict)
-    """Codes that a request is answered with, one after the other, and does nothing."""
+    """The error codes with which successive requests fail without any effect."""
     breaks: dict[ApiKey, AdapterError] = field(default_factory=dict)
-    """Raised after it took effect."""
+    """Raised after the request has taken effect."""
     takes_effect: bool = True
     hidden: set[str] = field(default_factory=set)
     """Topics that this principal may not describe."""
     fetch_errors: dict[str, int] = field(default_factory=dict)
     """The error code that OffsetFetch returns for a group."""
     refused: tuple[AclEntry, ...] = ()
-    """Rules that are neither made nor deleted."""
+    """ACLs that can be neither created nor deleted."""
 
     def __post_init__(self) -> None:
         answers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
@@ -155,7 +155,7 @@ class InMemoryGroups:
         return {"groups": [self._offsets(group) for group in request.groups]}
 
     def _offsets(self, group: Any) -> Mapping[str, Any]:
-        """Those on hidden topics are left out, unless they are asked for by name: then it is said why."""
+        """Return the group's offsets. Hidden topics are omitted, or have an error if they were requested by name."""
         if code := self.fetch_errors.get(str(group.group_id)):
             return {"group_id": str(group.group_id), "error_code": code}
         known = self.offsets.get(str(group.group_id), {}).items()

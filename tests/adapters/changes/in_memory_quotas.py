@@ -1,4 +1,4 @@
-"""The requests of quotas answered from values."""
+"""Serves requests for quotas from memory."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ ALICE: Entity = (("user", "alice"),)
 
 @dataclass
 class InMemoryQuotas:
-    """Behind the link of a `FakeAdmin`."""
+    """Serves the link of a `FakeAdmin`."""
 
     admin: FakeAdmin
     quotas: dict[Entity, dict[str, float]] = field(
         default_factory=lambda: {ALICE: {"producer_byte_rate": 5e6}}
     )
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
-    """Code and words that a request is answered with, and does nothing."""
+    """The error code and message with which a request fails without any effect."""
 
     def __post_init__(self) -> None:
         self.admin.link.answer(ApiKey.DESCRIBE_CLIENT_QUOTAS, self._describe)

@@ -1,4 +1,4 @@
-"""SCRAM users of a cluster made of values, which knows by which password each can log in."""
+"""In-memory SCRAM users, with their passwords."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ def with_users(admin: FakeAdmin) -> InMemoryUsers:
 
 @dataclass
 class InMemoryUsers:
-    """Behind the link of a `FakeAdmin`."""
+    """Serves the link of a `FakeAdmin`."""
 
     admin: FakeAdmin
     users: dict[str, Credentials] = field(default_factory=lambda: {"ann": {"SCRAM-SHA-256": (8192, OLD)}})
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
-    """Code and words that a request is answered with, and does nothing."""
+    """The error code and message with which a request fails without any effect."""
     refused: str = ""
-    """A mechanism of which nothing is changed."""
+    """A mechanism whose credentials cannot be changed."""
 
     def __post_init__(self) -> None:
         self.admin.link.answer(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, self._describe)
@@ -73,7 +73,7 @@ class InMemoryUsers:
 
 
 def _password(one: Any) -> str:
-    """Whose salted form it is."""
+    """Return the password that this salted password was derived from."""
     digest = DIGESTS[one.mechanism]
     return next(
         text

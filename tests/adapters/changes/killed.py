@@ -1,6 +1,6 @@
-"""Makes each kind of change in a process of its own that kills itself at one step; run as a script by the tests.
+"""A script that applies each kind of change in a child process, which kills itself at one step.
 
-The step is the name of a method that is about to be called: what came before it has happened, nothing after it.
+A step is the name of a method. The process dies just before calling it.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def before_the_intent(admin: FakeAdmin) -> None:
 
 def while_the_intent_is_flushed(admin: FakeAdmin) -> None:
     def flush_or_die(handle: int) -> None:
-        """The audit is read too, for its last line; the definitions of topics are only written."""
+        """Flush the file, or die at this step. The audit log is also opened for reading, unlike topic definitions."""
         try:
             os.pread(handle, 1, 0)
         except OSError:
@@ -85,7 +85,7 @@ async def change(name: str, folder: Path, step: str) -> None:
 
 
 def main(root: Path) -> None:
-    """Every kind of change at every step, each in its own child and folder."""
+    """Run every kind of change with every step, each in its own child process and directory."""
     os.fsync = lambda descriptor: None  # A killed process loses nothing that it has written.
     gc.freeze()  # Otherwise a collection in a child copies all the memory that it shares with this process.
     for step in STEPS:

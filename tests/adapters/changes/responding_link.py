@@ -1,4 +1,4 @@
-"""A link whose answers are made from the requests, by functions."""
+"""A link that computes each response from the request with a handler function."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ Answering = Callable[[Any], Mapping[str, Any]]
 
 
 class RespondingLink:
-    """Knows the requests that it has an answer for, at all versions; keeps what was sent, as kio reads it."""
+    """Supports every version of the requests that it has a handler for, and records them as kio decodes them."""
 
     def __init__(self, answers: Mapping[ApiKey, Answering] | None = None) -> None:
         self.answers = dict(answers or {})
         self.sent: list[tuple[ApiKey, Any]] = []
         self.breaks: set[ApiKey] = set()
-        """Requests after whose effect the connection breaks."""
+        """Requests that take effect and then break the connection."""
 
     @property
     def changes(self) -> list[tuple[ApiKey, Any]]:
-        """What was sent that changes something."""
+        """Return the recorded requests that change something."""
         return [
             (api, read)
             for api, read in self.sent

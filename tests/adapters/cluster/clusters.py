@@ -1,4 +1,4 @@
-"""Small made-up clusters for tests of the model."""
+"""Builds small clusters for tests of the model."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Made-up histories of a cluster, and what two pictures must have in common to be the same."""
+"""Generates random event histories, and makes snapshots comparable."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ NAMES = [f"topic-{number}" for number in range(8)]
 
 
 def history(seed: int, batches: int = 60) -> Iterator[list[ClusterEvent]]:
-    """Batches of events about half a second apart; the first ones are those of a fresh start."""
+    """Yield batches of events about half a second apart, beginning with those of a fresh start."""
     rng = random.Random(seed)
     now = BEGAN
     yield [
@@ -90,7 +90,7 @@ def _event(rng: random.Random, now: float) -> ClusterEvent:
 
 
 def picture(snapshot: ClusterSnapshot) -> dict[str, Any]:
-    """All that is in a snapshot, with replica sets as values."""
+    """Return a snapshot's content, with its replica sets resolved to values."""
     fields = {f.name: getattr(snapshot, f.name) for f in dataclasses.fields(snapshot)}
     for name in ("topics", "reported_topics"):
         fields[name] = [

@@ -23,7 +23,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters, with_dead_letters
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -97,7 +97,7 @@ async def test_record_writer_writes_over_the_callers_connections_with_metadata_7
 
 
 async def test_batch_writer_commits_aborts_and_raises() -> None:
-    logs = with_letters(FakeAdmin(), 0)
+    logs = with_dead_letters(FakeAdmin(), 0)
     context = ApplyContext(logs.admin, WaitPolicy(), 5, lambda _: None)
     writer = released("changes.dead_letters.writer").BatchWriter(context, logs.admin.topics, "id")
     for value, end in ((b"kept", writer.commit), (b"dropped", writer.abort)):
@@ -110,7 +110,7 @@ async def test_batch_writer_commits_aborts_and_raises() -> None:
 
 
 async def test_the_requests_make_a_transaction() -> None:
-    logs = with_letters(FakeAdmin(), 0)
+    logs = with_dead_letters(FakeAdmin(), 0)
     link, requests = logs.admin.link, released("changes.dead_letters.requests")
     assert await requests.may_use(link, "id")
     assert await requests.coordinator_of(link, "id") == 1

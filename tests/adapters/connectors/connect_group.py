@@ -1,4 +1,4 @@
-"""The group of the workers of a Kafka Connect cluster, as its coordinator tells of it."""
+"""Builds the group of a Connect cluster's workers, as its coordinator describes it."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tests.adapters.changes.responding_link import Answering
 
 
 def metadata(worker: str) -> bytes:
-    """What a member says of itself: the version, its address, the offset of the configuration that it has read."""
+    """Encode a member's metadata: the version, its address, and its offset in the config topic."""
     url = f"http://{worker}/".encode()
     return struct.pack(f">hh{len(url)}sq", 1, len(url), url, 42)
 

@@ -1,4 +1,4 @@
-"""A worker of Kafka Connect of a few lines, in states that a real one cannot be brought into at will."""
+"""A minimal Connect worker, for states that a real worker cannot be put into on demand."""
 
 from __future__ import annotations
 
@@ -30,30 +30,30 @@ Answer = tuple[int, Any]
 
 
 class StubWorker:
-    """Use as a context manager. `refuses`: what it says to everything, or to these methods and paths."""
+    """A context manager that runs the worker. `refuses` sets an error for all requests, or by method and path."""
 
     def __init__(self, certificate: Path | None = None) -> None:
-        """`certificate`: with its key; it speaks HTTPS then."""
+        """With a `certificate`, which includes its key, the worker serves HTTPS."""
         self.connectors: dict[str, dict[str, Any]] = {}
         self.passwords: list[str] = []
-        """What connectors declare as such."""
+        """The configs that connectors declare as passwords."""
         self.refuses: dict[str, Answer] = {}
         self.login: str | None = None
         self.asked: list[str] = []
         self.sent: list[Any] = []
-        """What came with changes and questions, as JSON."""
+        """The JSON bodies of the received requests."""
         self.required: dict[str, str] = {}
-        """Settings without which no configuration is taken, and what is said of them."""
+        """The required configs, with the error message for each missing one."""
         self.offsets: list[dict[str, Any]] = [{"partition": {"file": "a.csv"}, "offset": {"position": 7}}]
         self.takes_effect = True
         self.without_class: set[str] = set()
-        """Connectors whose plugin is gone, as workers before 4 tell of them: not at all."""
+        """Connectors whose plugin is missing. Workers before Kafka 4 omit them."""
         self.restarts_alone = False
-        """Whether a restart is that of the connector without its tasks, as workers before 3.0 do it."""
+        """Whether a restart excludes the connector's tasks, as before Kafka 3.0."""
         self.unanswered: set[str] = set()
-        """What is heard, has no effect, and gets no answer."""
+        """Requests that are received, but have no effect and get no response."""
         self.refuses_signs = False
-        """Whether it refuses addresses with a slash in a name, as those from 4 on do."""
+        """Whether it rejects URLs with a slash in a name, as workers do since Kafka 4."""
         self.goes_on = threading.Event()
         self.goes_on.set()
         stub = self
@@ -94,11 +94,11 @@ class StubWorker:
 
     @property
     def changes(self) -> list[str]:
-        """Everything but questions."""
+        """Return the received requests that change something."""
         return [each for each in self.asked if not each.startswith("GET") and not each.endswith("/validate")]
 
     def put(self, name: str, *tasks: str, state: str = "RUNNING", kind: str = "sink", **config: str) -> None:
-        """A connector with tasks in these states."""
+        """Add a connector with tasks in these states."""
         self.connectors[name] = {
             "status": {
                 "name": name,
@@ -143,7 +143,7 @@ class StubWorker:
         if path == "/connectors" and request.command == "GET" and not is_whole and refused is None:
             body = list(self.connectors)
         data = b"" if body is None else body.encode() if isinstance(body, str) else json.dumps(body).encode()
-        with contextlib.suppress(ConnectionError):  # whoever asked may have given up
+        with contextlib.suppress(ConnectionError):  # the client may have disconnected
             request.send_response(status)
             request.send_header("Content-Length", str(len(data)))
             request.end_headers()
@@ -195,7 +195,7 @@ class StubWorker:
         return info["config"] if what == "config" else self.connectors[name]["status"] if what else info
 
     def _checked(self, name: str, value: str | None) -> Any:
-        """Numbers must be some; what is refused is quoted, as real workers do."""
+        """Validate a numeric config. As on a real worker, the error quotes the rejected value."""
         errors = [f"Missing required configuration {name}"] if value is None else []
         if name.endswith(".max") and not (value or "").isdecimal():
             errors = [f"Invalid value {value} for configuration {name}: Not a number"]

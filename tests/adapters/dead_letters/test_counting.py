@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters import causes as module
 from ktui.adapters.dead_letters.causes import CauseCounter, CauseReport, detect_dead_letter_writer
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, InMemoryDeadLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, InMemoryDeadLetters, with_dead_letters
 from tests.support.clusters.log_cluster import ZSTD, LogCluster
 
 NOWHERE = Path("/nonexistent")
@@ -20,7 +20,7 @@ NOWHERE = Path("/nonexistent")
 
 @pytest.fixture
 def little() -> InMemoryDeadLetters:
-    return with_letters(FakeAdmin(), 5)
+    return with_dead_letters(FakeAdmin(), 5)
 
 
 async def step(counter: CauseCounter, little: InMemoryDeadLetters, within_s: float = 60) -> CauseReport:

@@ -9,7 +9,7 @@ from ktui.adapters.dead_letters.letter import parse_dead_letter
 from ktui.adapters.dead_letters.originals import ORIGINAL_GONE, OriginalFetcher
 from ktui.adapters.dead_letters.topic_log import TopicLog
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
 
 
 @pytest.mark.parametrize(
@@ -17,7 +17,7 @@ from tests.adapters.changes.in_memory_dead_letters import DLQ, with_letters
     [(True, "the original record could not be read (a transaction is still open)"), (False, ORIGINAL_GONE)],
 )
 async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool, why: str) -> None:
-    little = with_letters(FakeAdmin(), 1)
+    little = with_dead_letters(FakeAdmin(), 1)
     (record,) = await (await TopicLog.open(little.admin, DLQ)).newest(1)
     if is_open:
         little.put(("orders", 0), b"k0", b"v0")
@@ -27,7 +27,7 @@ async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool,
 
 
 async def test_missing_originals_do_not_cost_a_fetch_each() -> None:
-    little = with_letters(FakeAdmin(), 20)
+    little = with_dead_letters(FakeAdmin(), 20)
     records = await (await TopicLog.open(little.admin, DLQ)).newest(20)
     little.admin.link.sent.clear()
     originals = OriginalFetcher(little.admin)

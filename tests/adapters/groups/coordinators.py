@@ -1,4 +1,4 @@
-"""Stub brokers that coordinate any number of groups, each with offsets on one topic, and count what they are asked."""
+"""Stub coordinators of any number of groups, each with offsets on one topic. They count their requests."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ NO_TAGS: Final = b"\0"
 
 
 class Coordinator(Stub):
-    """One broker. `asked_about` counts the groups that it was asked for members and offsets of."""
+    """A stub broker. `asked_about` counts the groups whose members and offsets were requested."""
 
     def __init__(self, names: list[str], *, readers: frozenset[str] | None = None) -> None:
         super().__init__(versions=RANGES)
         self.names = names
         self.readers = frozenset(names) if readers is None else readers
-        """Those that have offsets on the topic."""
+        """The groups that have offsets on the topic."""
         self.described: Counter[str] = Counter()
         self.fetched: Counter[str] = Counter()
         self._list = NO_TAGS + response(LIST, 5, {"groups": [_listed(name) for name in names]})
@@ -86,7 +86,7 @@ class Coordinator(Stub):
         return NO_TAGS + response(LIST_OFFSETS, asked.version, {"topics": topics})
 
     def _records(self, asked: Asked) -> bytes:
-        """The record that is asked for."""
+        """Return the requested record."""
         rows = [
             {
                 "partition_index": part.partition,
@@ -105,7 +105,7 @@ def _listed(name: str) -> dict[str, str]:
 
 
 def read(request: Asked) -> Any:
-    """The request; all that are asked here have flexible headers."""
+    """Decode a request. All requests to this stub have flexible headers."""
     (length,) = struct.unpack_from(">h", request.tail)
     body = request.tail[2 + max(0, length) + 1 :]
     return entity_reader(load_request_schema(request.api_key, request.version))(body, 0)[0]
@@ -118,7 +118,7 @@ def pool_of(brokers: Mapping[int, Address]) -> BrokerPool:
 
 
 def snapshot_of(brokers: Mapping[int, Address], leader: int = 1) -> ClusterSnapshot:
-    """All of them up; one topic, led by one of them."""
+    """Return a snapshot in which all brokers are up, and one of them leads the only topic."""
     rows = [Partition(i, leader, 1, (leader,), (leader,), (), -1) for i in range(PARTITIONS)]
     return ClusterSnapshot(
         brokers=tuple(Broker(b, a.host, a.port, None, BrokerState.UP) for b, a in brokers.items()),

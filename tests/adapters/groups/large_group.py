@@ -1,4 +1,4 @@
-"""One group with as many members and partitions as one likes, on brokers that answer at once."""
+"""A group with any number of members and partitions, on fake brokers that respond immediately."""
 
 from __future__ import annotations
 
@@ -37,16 +37,16 @@ END: Final = 100
 WRITTEN_MS: Final = 1_700_000_000_000
 
 
-class LeavesOut(Protocol):
-    """Counts or measures what is done, and not what these brokers do."""
+class ExcludingMeter(Protocol):
+    """A counter or timer that can exclude the fake brokers' own work."""
 
     def left_out(self) -> AbstractContextManager[None]: ...
 
 
 class LargeGroup(KnownBrokers):
-    """The pool, and every link of it; broker 1 coordinates the group. All partitions are late."""
+    """Acts as the pool and all its links. Broker 1 coordinates the group, and every partition lags."""
 
-    def __init__(self, members: int, partitions: int, pieces: LeavesOut) -> None:
+    def __init__(self, members: int, partitions: int, pieces: ExcludingMeter) -> None:
         self.members, self.partitions, self.pieces = members, partitions, pieces
         rows = [Partition(i, 1 + i % BROKERS, 1, (1,), (1,), (), -1) for i in range(partitions)]
         self.snapshot = ClusterSnapshot(
@@ -104,7 +104,7 @@ def _offset(part: Any) -> Mapping[str, int]:
 
 
 def _kind_of(api: int, request: Any) -> object:
-    """What the answer depends on: of all moments but the first one it is the same."""
+    """Return the response's cache key. All timestamps but the first share one response."""
     if api == ApiKey.FETCH:
         return tuple(part.partition for part in request.topics[0].partitions)
     if api == ApiKey.LIST_OFFSETS:

@@ -12,7 +12,7 @@ from ktui.adapters.groups.history.generations import GroupMetadataRecord, build_
 from ktui.adapters.groups.oneshot import GroupReader
 from tests.adapters.groups.coordinators import TOPIC
 from tests.adapters.groups.large_group import COMMITTED, END, NAME, LargeGroup
-from tests.support.loop_slices import Pieces
+from tests.support.loop_slices import LoopSliceProfiler
 from tests.support.patience import PATIENCE_S
 
 MEMBERS, PARTITIONS = 300, 10_000
@@ -21,11 +21,11 @@ MOST_CALLS = 60_000
 
 
 @pytest.fixture
-def pieces(monkeypatch: pytest.MonkeyPatch) -> Pieces:
-    return Pieces(monkeypatch)
+def pieces(monkeypatch: pytest.MonkeyPatch) -> LoopSliceProfiler:
+    return LoopSliceProfiler(monkeypatch)
 
 
-async def test_the_lag_of_a_large_group(pieces: Pieces) -> None:
+async def test_the_lag_of_a_large_group(pieces: LoopSliceProfiler) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
         reader = GroupReader(cluster, cluster.snapshot, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
@@ -35,7 +35,7 @@ async def test_the_lag_of_a_large_group(pieces: Pieces) -> None:
 
 
 @pytest.mark.thorough
-async def test_the_log_of_a_restless_group(pieces: Pieces) -> None:
+async def test_the_log_of_a_restless_group(pieces: LoopSliceProfiler) -> None:
     """Ten megabytes of rebalances."""
     with pieces.left_out():
         value = rebalance(MEMBERS)
@@ -67,7 +67,7 @@ def rebalance(members: int) -> bytes:
 
 
 @pytest.mark.thorough
-async def test_why_a_large_group_is_behind(pieces: Pieces) -> None:
+async def test_why_a_large_group_is_behind(pieces: LoopSliceProfiler) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
         inspection = GroupInspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]

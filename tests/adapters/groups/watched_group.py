@@ -1,4 +1,4 @@
-"""One group as the console watches it while nobody looks at groups, on a clock that a test moves."""
+"""A group that the console monitors in the background, on a clock that the test advances."""
 
 from __future__ import annotations
 
@@ -37,16 +37,16 @@ from ktui.adapters.groups.unread import FirstRecord
 from ktui.adapters.problems.model import Problem
 
 PER_S: Final = 10
-"""Records that are written."""
+"""The records produced per second."""
 KEY: Final = ("orders", 0)
 
 Reads = Callable[[float], int]
-"""What is committed at a moment."""
+"""Returns the committed offset at a given time."""
 Members = Callable[[float], Sequence[str]]
 
 
 class Clock:
-    """In place of the module `time`."""
+    """A stand-in for the `time` module."""
 
     def __init__(self) -> None:
         self.now = 100_000.0
@@ -59,7 +59,7 @@ class Clock:
 
 
 class WatchedGroup:
-    """`reads` and `members` are told the seconds since the beginning."""
+    """A simulated group. `reads` and `members` are called with the seconds since the start."""
 
     def __init__(
         self,
@@ -71,9 +71,10 @@ class WatchedGroup:
         log_s: int = 3_600,
         ahead_s: float = 0.0,
     ) -> None:
-        """`has_log`: whether the log of its commits may be read; `log_s`: how far back.
+        """Set up the group.
 
-        `ahead_s`: how far the clock of the producer is ahead.
+        `has_log` selects whether its commit log is readable, and `log_s` is how far back that goes. `ahead_s` is how
+        far the producer's clock is ahead.
         """
         self._ahead_s = ahead_s
         self._has_log, self._log_s, self._turns = has_log, log_s, CommitPatternQueue()
@@ -87,7 +88,7 @@ class WatchedGroup:
         self._rules = GroupProblems()
 
     def watch(self, until: float, first: float = 0.0) -> Iterator[tuple[float, list[Problem]]]:
-        """Look after look, what is wrong."""
+        """Yield the problems after each poll."""
         at, is_late = first, False
         while at <= until:
             yield at, self._look(at, is_close=is_late)
@@ -95,7 +96,7 @@ class WatchedGroup:
             at += PRIORITY_CYCLE_S if is_late else MIN_CYCLE_S
 
     def status(self, at: float, watched_s: float = 30.0) -> tuple[list[Problem], bool]:
-        """What a command says that watches it for so long, and whether it knows how the group is."""
+        """Return the problems that a command finds in `watched_s` seconds, and whether it knows the group's state."""
         for passed in range(0, round(watched_s) + 1, 5):
             self._look(at + passed, is_close=True)
         rules = GroupProblems()
@@ -135,7 +136,7 @@ class WatchedGroup:
         return self._rules.detect(book.view, ClusterSnapshot())
 
     def _log(self, now: float) -> GroupLog:
-        """It commits each second, be it the same again."""
+        """Return a log with a commit every second, even if the offset is unchanged."""
         self.logs_read += 1
         seconds = range(round(now) - self._log_s, int(now) + 1)
         times = array("q", (round(1000 * (self._begins + at)) for at in seconds))
@@ -144,5 +145,5 @@ class WatchedGroup:
 
 
 def end_at(at: float) -> int:
-    """What a group has committed that reads up."""
+    """Return the committed offset of a group without lag."""
     return round(PER_S * (at + 10_000))

@@ -1,4 +1,4 @@
-"""A quorum of controllers in memory: it answers Fetch and FetchSnapshot as real ones do, through kio's own writers."""
+"""An in-memory controller quorum, which serves Fetch and FetchSnapshot with kio's encoders."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ LEADER_EPOCH_OLD, NOT_LEADER, OTHER_CLUSTER = 74, 6, 104
 
 @dataclass
 class Quorum:
-    """Three controllers on ports 1, 2 and 3 with ids 101 to 103; the test moves its parts."""
+    """Three controllers with the IDs 101 to 103 on ports 1 to 3. Tests change its attributes."""
 
     leader: int | None = 101
     epoch: int = 1
@@ -28,13 +28,13 @@ class Quorum:
     end: int = 0
     high_watermark: int = -1
     snapshot: tuple[int, int, bytes] | None = None
-    """End offset, epoch and bytes; what asks for less is sent here."""
+    """The snapshot's end offset, epoch and bytes. A fetch of an earlier offset is redirected to it."""
     diverging: tuple[int, int] | None = None
-    """Is told once."""
+    """A divergence that is reported once."""
     top_level_error: int = 0
     down: set[int] = field(default_factory=set)
     strangers: set[int] = field(default_factory=set)
-    """Nodes at whose addresses controllers of another cluster answer."""
+    """Nodes whose addresses lead to controllers of another cluster."""
     fetch_version: int = 17
     sent: list[Sent] = field(default_factory=list)
     slice_bytes: int = 1000

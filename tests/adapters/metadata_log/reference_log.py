@@ -1,6 +1,6 @@
-"""The metadata log written and read slowly, field by field from a table of schemas: what the decoders are held against.
+"""A slow, schema-driven reference codec for the metadata log, which the real decoders are compared with.
 
-Nothing of the program is used here. Schemas: `metadata/src/main/resources/common/metadata/*.json` of Apache Kafka.
+It shares no code with ktui. The schemas are from Apache Kafka's `metadata/src/main/resources/common/metadata/*.json`.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ Value = Any
 
 @dataclass(frozen=True)
 class F:
-    """One field: its name, its type, the version it came with, its tag if it is a tagged one, its default."""
+    """A field: its name, type, first version, optional tag and default."""
 
     name: str
     type: str
@@ -90,7 +90,7 @@ SCHEMAS: Final[Mapping[int, tuple[int, tuple[F, ...]]]] = {
     28: (0, (F("topic", "str"),)),
     29: (0, (F("controller", "i32"),)),
 }  # fmt: skip
-"""By type: the newest version and the fields."""
+"""The latest version and the fields of each record type."""
 
 _NUMBERS: Final = {"i8": ">b", "i16": ">h", "u16": ">H", "i32": ">i", "i64": ">q", "f64": ">d", "bool": ">?"}
 
@@ -118,7 +118,7 @@ def varint(value: int) -> bytes:
 
 
 def written(kind: str, value: Value) -> bytes:
-    """A value of this type."""
+    """Encode a value of this type."""
     if kind in _NUMBERS:
         return struct.pack(_NUMBERS[kind], value)
     if kind == "uuid":
@@ -137,7 +137,7 @@ def written(kind: str, value: Value) -> bytes:
 
 
 def value_of(record: Record) -> bytes:
-    """The value of a record: frame, and the fields of its version."""
+    """Encode a record's value: the frame, followed by the fields of its version."""
     _, fields = SCHEMAS[record.type]
     known = [field for field in fields if field.since <= record.version]
     plain = b"".join(written(f.type, record.fields[f.name]) for f in known if f.tag is None)
@@ -167,7 +167,7 @@ def batch_bytes(
     keys: Sequence[bytes] | None = None,
     packed: tuple[int, bytes] | None = None,
 ) -> bytes:
-    """A batch of these values; `packed` puts a codec and other bytes in place of the records."""
+    """Encode a batch of these values. `packed` replaces the records with a codec and compressed bytes."""
     records = b"".join(
         record_bytes(value, delta, keys[delta] if keys else None) for delta, value in enumerate(values)
     )
@@ -186,17 +186,17 @@ def batch_of(records: Iterable[Record], base: int = 0, *, epoch: int = 1, at_ms:
 
 
 def leader_change(leader: int, base: int, *, epoch: int, at_ms: int = 1_000) -> bytes:
-    """A batch with the control record of an election."""
+    """Encode a batch with the control record of an election."""
     value = struct.pack(">hi", 0, leader) + b"\x02" + struct.pack(">i", leader) + b"\0\x01\0"
     return batch_bytes([value], base, epoch=epoch, at_ms=at_ms, keys=[struct.pack(">hh", 0, 2)])
 
 
 class Broken(Exception):
-    """Bytes that are not what the schema says."""
+    """The bytes do not match the schema."""
 
 
-class PlainReader:
-    """Reads a record's value back, strictly."""
+class ReferenceReader:
+    """A strict decoder of record values."""
 
     def __init__(self, data: bytes) -> None:
         self.data = data
@@ -251,8 +251,8 @@ class PlainReader:
 
 
 def read_value(data: bytes) -> Record:
-    """A record from its value. Broken for what no schema covers."""
-    reader = PlainReader(data)
+    """Decode a record's value. Raises Broken if no schema matches."""
+    reader = ReferenceReader(data)
     if reader.uvarint() != 1:
         raise Broken
     kind, version = reader.uvarint(), reader.uvarint()
@@ -265,7 +265,7 @@ def read_value(data: bytes) -> Record:
         if f.tag is not None:
             read[f.name] = f.default
             if f.tag in tags:
-                inner = PlainReader(tags[f.tag])
+                inner = ReferenceReader(tags[f.tag])
                 read[f.name] = inner.value(f.type)
                 if inner.at != len(inner.data):
                     raise Broken

@@ -1,4 +1,4 @@
-"""Partitions as plain rows, replayed one record after the other: the slow opposite of the image."""
+"""A slow reference for the metadata image, which replays records one at a time into plain rows."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Row:
 
 
 @dataclass
-class PlainState:
+class ReferenceState:
     """Topics by id."""
 
     names: dict[bytes, str] = field(default_factory=dict)
@@ -52,7 +52,7 @@ class PlainState:
             rows[at["partition"]] = _changed(rows[at["partition"]], record)
 
     def told(self) -> dict[str, dict[int, tuple[object, ...]]]:
-        """By topic and partition: leader, epoch, replicas, ISR, offline replicas (not told), version."""
+        """Return the leader, epoch, replicas, ISR, offline replicas (unreported) and version by topic and partition."""
         return {
             self.names[topic]: {
                 index: (row.leader, row.leader_epoch, row.replicas, row.isr, None, row.epoch)
@@ -83,7 +83,7 @@ def _changed(row: Row, record: Record) -> Row:
 
 
 def told_by(topics: Iterable[TopicState]) -> dict[str, dict[int, tuple[object, ...]]]:
-    """The same shape from the program's own tables; partitions that are not loaded left out."""
+    """Return the same structure from ktui's tables, omitting partitions that are not loaded."""
     return {
         topic.name: {
             row.index: (row.leader, row.leader_epoch, row.replicas, row.isr, row.offline, row.version)

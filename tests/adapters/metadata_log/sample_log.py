@@ -7,7 +7,7 @@ from tests.adapters.metadata_log.record_builders import partition, topic
 from tests.adapters.metadata_log.reference_log import batch_of
 
 
-def a_log() -> Quorum:
+def sample_log_batches() -> Quorum:
     quorum = Quorum()
     quorum.append(batch_of([topic(), partition(0), partition(1)], 0), 3)
     return quorum

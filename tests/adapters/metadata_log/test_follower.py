@@ -16,7 +16,7 @@ from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.metadata_log.record_builders import change, partition, topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of
-from tests.adapters.metadata_log.sample_log import a_log
+from tests.adapters.metadata_log.sample_log import sample_log_batches
 from tests.adapters.polling.poll_states import state as poll_state
 
 EMPTY = batch_bytes([b""], keys=[b"\0\0\0\x03"])
@@ -53,7 +53,7 @@ def of(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
 
 
 async def test_a_short_log_is_read_from_its_start_and_told_as_a_whole() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     (event,) = of(following.told, TopicsReplaced)
     assert event.is_complete
@@ -65,7 +65,7 @@ async def test_a_short_log_is_read_from_its_start_and_told_as_a_whole() -> None:
 
 async def test_the_replica_id_is_nobody_s_in_every_version() -> None:
     for version in range(13, 19):
-        quorum = a_log()
+        quorum = sample_log_batches()
         quorum.fetch_version = version
         following = Following(quorum)
         await following.load()
@@ -78,7 +78,7 @@ async def test_the_replica_id_is_nobody_s_in_every_version() -> None:
 
 
 async def test_what_is_not_committed_is_not_told_until_it_is() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1, is_committed=False)
     assert of(await following.follow(), TopicsReplaced) == []
@@ -88,7 +88,7 @@ async def test_what_is_not_committed_is_not_told_until_it_is() -> None:
 
 
 async def test_a_tail_that_the_next_leader_does_not_have_is_withdrawn() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
     quorum.append(batch_of([topic("lost", b"l" * 16)], 3), 1, is_committed=False)
@@ -104,7 +104,7 @@ async def test_a_tail_that_the_next_leader_does_not_have_is_withdrawn() -> None:
 
 
 async def test_a_new_leader_is_found_by_any_controller_and_told() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     following.quorum.leader, following.quorum.epoch = 103, 5
     following.quorum.down.add(101)
@@ -115,7 +115,7 @@ async def test_a_new_leader_is_found_by_any_controller_and_told() -> None:
 
 @pytest.mark.parametrize("is_missed", [True, False])
 async def test_a_quorum_that_was_made_anew_is_followed_though_its_epochs_begin_at_1(is_missed: bool) -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     following.poll_state.cluster_id = "old"
     following.quorum.epoch = 9
     await following.load()
@@ -132,7 +132,7 @@ async def test_a_quorum_that_was_made_anew_is_followed_though_its_epochs_begin_a
 
 
 async def test_an_address_that_became_another_clusters_is_left_for_the_others() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     following.quorum.leader, following.quorum.epoch = 102, 2
     following.quorum.strangers.add(101)
@@ -163,7 +163,7 @@ async def test_a_snapshot_that_is_cut_off_is_not_taken(cut: int) -> None:
 
 
 async def test_falling_behind_reads_the_snapshot_and_marks_a_gap() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
     records = [topic(), partition(0, isr=[1]), partition(1), topic("new", b"n" * 16)]
@@ -180,7 +180,7 @@ async def test_falling_behind_reads_the_snapshot_and_marks_a_gap() -> None:
 
 
 async def test_another_log_than_before_is_read_again_with_a_gap() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
     quorum.log, quorum.end, quorum.high_watermark = [], 0, 0
@@ -193,21 +193,21 @@ async def test_another_log_than_before_is_read_again_with_a_gap() -> None:
 
 @pytest.mark.parametrize(("code", "error"), [(31, AuthorizationError), (104, RequestError)])
 async def test_refusals(code: int, error: type[AdapterError]) -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     quorum.top_level_error = code
     with pytest.raises(error):
         await Following(quorum).load()
 
 
 async def test_nobody_reached_names_all_addresses() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     quorum.down = {101, 102, 103}
     with pytest.raises(ConnectError, match=r"quorum:1.*quorum:2.*quorum:3"):
         await Following(quorum).load()
 
 
 async def test_no_leader_is_said() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     quorum.leader = None
     with pytest.raises(AdapterError, match="the controller quorum has no leader"):
         await Following(quorum).load()
@@ -219,7 +219,7 @@ def test_voters_in_a_brokers_configuration() -> None:
 
 
 async def test_records_that_are_damaged_are_an_error_and_nothing_is_taken() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     data = bytearray(batch_of([topic("later", b"l" * 16)], 3))
     data[-3] ^= 1
@@ -230,7 +230,7 @@ async def test_records_that_are_damaged_are_an_error_and_nothing_is_taken() -> N
 
 
 async def test_unknown_records_are_passed_over() -> None:
-    following = Following(a_log())
+    following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)
     following.quorum.append(batch_of([Record(9, {"topic": b"o" * 16})], 4), 1)

@@ -19,7 +19,7 @@ from ktui.adapters.polling.log_coverage import LogCoverage, LogState
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.metadata_log.record_builders import topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of
-from tests.adapters.metadata_log.sample_log import a_log
+from tests.adapters.metadata_log.sample_log import sample_log_batches
 from tests.adapters.polling.poll_states import state as poll_state
 from tests.support.patience import PATIENCE_S
 
@@ -58,7 +58,7 @@ async def until(fact: Callable[[], Any]) -> None:
 
 
 async def test_a_log_that_is_read_covers_what_brokers_would_be_asked() -> None:
-    async with running(a_log()) as made:
+    async with running(sample_log_batches()) as made:
         assert made.standing.covers, "a head start"
         await until(lambda: made.standing.is_live)
         assert made.standing.covers
@@ -67,7 +67,7 @@ async def test_a_log_that_is_read_covers_what_brokers_would_be_asked() -> None:
 
 
 async def test_a_missing_right_is_told_with_its_name_and_brokers_are_asked() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     quorum.top_level_error = 31
     async with running(quorum) as made:
         await until(lambda: made.standing.state is LogState.STALE)
@@ -82,7 +82,7 @@ async def test_a_missing_right_is_told_with_its_name_and_brokers_are_asked() -> 
 
 
 async def test_controllers_that_cannot_be_reached_are_tried_again() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     quorum.down = {101, 102, 103}
     async with running(quorum) as made:
         await until(lambda: "connection refused" in (made.fault() or ""))
@@ -91,7 +91,7 @@ async def test_controllers_that_cannot_be_reached_are_tried_again() -> None:
 
 
 async def test_a_leader_that_is_missed_for_a_moment_is_no_fault(monkeypatch: Any) -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
         quorum.leader = None
@@ -108,7 +108,7 @@ async def test_a_leader_that_is_missed_for_a_moment_is_no_fault(monkeypatch: Any
 
 
 async def test_another_cluster_is_not_followed() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     quorum.top_level_error = 104
     async with running(quorum) as made:
         await until(lambda: "belong to another cluster" in (made.fault() or ""))
@@ -122,7 +122,7 @@ async def test_another_cluster_is_not_followed() -> None:
 
 
 async def test_a_topic_deleted_while_the_log_was_given_up_is_told_to_be_gone() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
         quorum.top_level_error = 104
@@ -135,12 +135,12 @@ async def test_a_topic_deleted_while_the_log_was_given_up_is_told_to_be_gone() -
 
 
 async def test_a_cluster_on_zookeeper_has_no_such_log() -> None:
-    async with running(a_log(), Mode.ZOOKEEPER) as made:
+    async with running(sample_log_batches(), Mode.ZOOKEEPER) as made:
         await until(lambda: "stores its metadata in ZooKeeper" in (made.fault() or ""))
 
 
 async def test_unknown_records_are_told_and_one_that_matters_ends_the_following() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
         quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)
@@ -154,7 +154,7 @@ async def test_unknown_records_are_told_and_one_that_matters_ends_the_following(
 
 async def test_a_log_that_cannot_be_read_is_not_loaded_again_for_the_same_records(monkeypatch: Any) -> None:
     monkeypatch.setattr(source_module, "REFUSED_BACKOFF_S", 0.001)
-    quorum = a_log()
+    quorum = sample_log_batches()
     quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 3), 1)
     async with running(quorum) as made:
         rests: list[float] = []
@@ -179,7 +179,7 @@ async def test_a_log_that_cannot_be_read_is_not_loaded_again_for_the_same_record
 
 
 async def test_what_brokers_files_say_is_put_below_what_the_log_says() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
         made.standing.defaults = TopicSettings(min_isr=2)
@@ -190,7 +190,7 @@ async def test_what_brokers_files_say_is_put_below_what_the_log_says() -> None:
 
 
 async def test_what_brokers_files_say_is_not_lost_when_it_comes_while_the_log_is_loaded() -> None:
-    quorum = a_log()
+    quorum = sample_log_batches()
     made = Running(quorum)
     fresh, defaults = made.source._follower._create_image, TopicSettings(min_isr=2, cleanup_policy="delete")
 

@@ -1,4 +1,4 @@
-"""Random but possible histories of a cluster, as records."""
+"""Generates random but valid cluster histories as metadata records."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tests.adapters.metadata_log.reference_log import Record
 
 
 class Workload:
-    """Writes what a controller might."""
+    """Generates records that a controller might write."""
 
     def __init__(self, seed: int, *, brokers: int = 6) -> None:
         self.rng = random.Random(seed)
@@ -33,7 +33,7 @@ class Workload:
         return records
 
     def steps(self, count: int) -> Iterator[list[Record]]:
-        """So many batches."""
+        """Yield this many batches."""
         makers = (
             self.topic, self.topic, self.changes, self.changes, self.storm, self.removal, self.fencing, self.noise,
         )  # fmt: skip
@@ -44,7 +44,7 @@ class Workload:
             yield batch
 
     def topic(self, partitions: int | None = None) -> list[Record]:
-        """A new topic, mostly plain."""
+        """Return the records of a new topic, which usually has a simple layout."""
         rng = self.rng
         topic, count = rng.randbytes(16), partitions or rng.choice((1, 3, 20, 70, 150))
         self._topics[topic] = count
@@ -78,7 +78,7 @@ class Workload:
         return Record(3, fields, version)
 
     def changes(self) -> list[Record]:
-        """Some partitions change."""
+        """Return changes to some partitions."""
         rng = self.rng
         records: list[Record] = []
         for topic in rng.sample(list(self._topics), min(len(self._topics), 4)):
@@ -87,7 +87,7 @@ class Workload:
         return records
 
     def storm(self) -> list[Record]:
-        """A broker dies, as controllers write it: many changes of few shapes, a few others among them."""
+        """Return the records of a broker failure: many similar changes, mixed with a few others."""
         rng, records = self.rng, []
         version = rng.choice((0, 1, 2))
         for topic in rng.sample(list(self._topics), min(len(self._topics), 3)):
@@ -134,7 +134,7 @@ class Workload:
         return [Record(17, fields, self.rng.randint(0, 3))]
 
     def noise(self) -> list[Record]:
-        """Records that change nothing about partitions."""
+        """Return records that do not affect partitions."""
         rng = self.rng
         return [
             rng.choice(

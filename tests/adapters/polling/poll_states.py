@@ -1,4 +1,4 @@
-"""A state without connections: links only say where they lead, and events are kept."""
+"""Builds a poll state without connections, which records its events."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from ktui.adapters.polling.poller import PollState
 
 
 @dataclass(frozen=True)
-class NowhereLink:
-    """Leads to a node (None: any) without ever sending anything."""
+class UnconnectedLink:
+    """A link that names a node, or None for any node, and never sends anything."""
 
     node: int | Address | None
     lane: Lane
@@ -39,11 +39,11 @@ class NowherePool:
 
     def link(
         self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False
-    ) -> NowhereLink:
-        return NowhereLink(node, lane)
+    ) -> UnconnectedLink:
+        return UnconnectedLink(node, lane)
 
-    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> NowhereLink:
-        return NowhereLink(None, lane)
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> UnconnectedLink:
+        return UnconnectedLink(None, lane)
 
     def address_of(self, broker: int) -> Address | None:
         return self.learned.get(broker)
@@ -53,7 +53,7 @@ class NowherePool:
 
 
 class Told(list[ClusterEvent]):
-    """Everything that was told, in order."""
+    """All emitted events, in order."""
 
     def __call__(self, events: Sequence[ClusterEvent]) -> None:
         self.extend(events)
@@ -68,7 +68,7 @@ class Told(list[ClusterEvent]):
 def state(
     mode: Mode = Mode.KRAFT, brokers: Sequence[int] = (1, 2, 3), **target: object
 ) -> tuple[PollState, Told]:
-    """A state that knows the kind of cluster and its brokers."""
+    """Return a state that already knows the cluster's mode and brokers."""
     events, pool = Told(), cast(BrokerPool, NowherePool())
     made = PollState(ConnectionConfig(**target), pool, pool, events, mode)  # type: ignore[arg-type]
     made.brokers = {i: Broker(i, f"host{i}", 9092, None, BrokerState.UP) for i in brokers}

@@ -12,7 +12,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError, WrongClusterError
 from ktui.adapters.polling import brokers as module
 from ktui.adapters.polling.brokers import BrokersPoller
-from tests.adapters.polling.poll_states import NowhereLink, state
+from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.patience import PATIENCE_S
 
 THREE = tuple(DescribedBroker(number, f"host{number}", 9092, None) for number in (1, 2, 3))
@@ -41,7 +41,7 @@ class Silent:
         self.asked: list[object] = []
         monkeypatch.setattr(module, "describe_cluster", self._describe)
 
-    async def _describe(self, link: NowhereLink) -> ClusterDescription:
+    async def _describe(self, link: UnconnectedLink) -> ClusterDescription:
         self.asked.append(link.node)
         if link.node not in self.answering:
             raise NoResponseError("silent")
@@ -95,10 +95,10 @@ def test_brokers_of_another_cluster_do_answer() -> None:
 async def test_a_broker_that_refuses_connections_is_missing_when_no_controller_can_fence_it(
     monkeypatch: pytest.MonkeyPatch, has_no_quorum: bool, refusing: set[int], up: list[int]
 ) -> None:
-    async def describe(_: NowhereLink) -> ClusterDescription:
+    async def describe(_: UnconnectedLink) -> ClusterDescription:
         return ClusterDescription("c", THREE, tells_fenced=True)
 
-    async def versions(link: NowhereLink) -> None:
+    async def versions(link: UnconnectedLink) -> None:
         if link.node in refusing and not is_restarted:
             raise ConnectError(f"host{link.node}:9092", ConnectStep.CONNECT, "connection refused")
 
@@ -120,10 +120,10 @@ async def test_a_broker_that_the_restored_quorum_does_not_fence_is_up_again(
 ) -> None:
     """Broker 2 is alive, but its advertised address refuses our connections, as with a missing port-forward."""
 
-    async def describe(_: NowhereLink) -> ClusterDescription:
+    async def describe(_: UnconnectedLink) -> ClusterDescription:
         return ClusterDescription("c", THREE, tells_fenced=True)
 
-    async def versions(link: NowhereLink) -> None:
+    async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:
             raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
 
@@ -141,10 +141,10 @@ async def test_a_broker_that_the_restored_quorum_does_not_fence_is_up_again(
 async def test_a_dead_broker_stays_missing_until_it_responds(monkeypatch: pytest.MonkeyPatch) -> None:
     """After the quorum returns, a probe may time out, and a broker that was hung may report an old list."""
 
-    async def describe(_: NowhereLink) -> ClusterDescription:
+    async def describe(_: UnconnectedLink) -> ClusterDescription:
         return ClusterDescription("c", listed, tells_fenced=False)
 
-    async def versions(link: NowhereLink) -> None:
+    async def versions(link: UnconnectedLink) -> None:
         if link.node == 3:
             raise error
 
@@ -168,7 +168,7 @@ async def test_a_cluster_that_responds_on_another_lane_is_not_unreachable(
     address = Address("host2", 9092)
     poll_state.pool.learn({2: address})
 
-    async def time_out(_: NowhereLink) -> ClusterDescription:
+    async def time_out(_: UnconnectedLink) -> ClusterDescription:
         poll_state.pool.network.node(address).record_response()
         raise NoResponseError("silent")
 
@@ -199,7 +199,7 @@ async def test_silence_during_a_dropped_link_is_not_held_against_a_broker(
 async def test_the_other_pollers_are_notified_once_when_the_link_returns(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def describe(_: NowhereLink) -> ClusterDescription:
+    async def describe(_: UnconnectedLink) -> ClusterDescription:
         return ClusterDescription("c", THREE, tells_fenced=True)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
@@ -225,10 +225,10 @@ async def test_the_other_pollers_are_notified_once_when_the_link_returns(
 async def test_a_refusing_broker_is_missing_while_zookeeper_cannot_be_verified(
     monkeypatch: pytest.MonkeyPatch, failed_at: str | None, zookeeper: str | None, up: list[int]
 ) -> None:
-    async def describe(_: NowhereLink) -> ClusterDescription:
+    async def describe(_: UnconnectedLink) -> ClusterDescription:
         return ClusterDescription("c", THREE, tells_fenced=False)
 
-    async def versions(link: NowhereLink) -> None:
+    async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:
             raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
 

@@ -23,7 +23,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.polling import configured_controllers
 from ktui.adapters.polling import controller as module
 from ktui.adapters.polling.controller import ControllerPoller
-from tests.adapters.polling.poll_states import NowhereLink, Told, state
+from tests.adapters.polling.poll_states import Told, UnconnectedLink, state
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster
 from tests.support.patience import PATIENCE_S
 
@@ -52,7 +52,7 @@ class Voices:
     async def _describe_settings(self, *_: object, **__: object) -> dict[str, ConfigValue]:
         return self.settings
 
-    async def _describe(self, link: NowhereLink) -> QuorumResponse:
+    async def _describe(self, link: UnconnectedLink) -> QuorumResponse:
         self.asked.append(link.node)
         response = self.says.get(link.node)
         if response is None:
@@ -202,7 +202,7 @@ async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_l
     question = ControllerPoller(room)
     held = asyncio.Event()
 
-    async def describe(link: NowhereLink) -> QuorumResponse:
+    async def describe(link: UnconnectedLink) -> QuorumResponse:
         voices.asked.append(link.node)
         await held.wait()
         return answer(101, 9, tells_listeners=False)
@@ -252,7 +252,7 @@ async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_
 async def test_controllers_of_another_cluster_are_told_and_not_believed(
     voices: Voices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def cluster_of(link: NowhereLink) -> str | None:
+    async def cluster_of(link: UnconnectedLink) -> str | None:
         return {HERE[101]: "theirs", HERE[102]: "ours"}.get(link.node)  # type: ignore[call-overload]
 
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
@@ -275,7 +275,7 @@ async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
 ) -> None:
     ids = iter(["theirs", then])
 
-    async def cluster_of(link: NowhereLink) -> str | None:
+    async def cluster_of(link: UnconnectedLink) -> str | None:
         return next(ids)
 
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)

@@ -15,7 +15,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import _cut_off
 from ktui.adapters.polling._cut_off import CutOffPoller
-from tests.adapters.polling.poll_states import NowhereLink, state
+from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.broker_faults import replica
 from tests.support.virtual_time import run_virtual
 
@@ -36,12 +36,12 @@ class Brokers:
         monkeypatch.setattr(_cut_off, "api_versions", self._api_versions)
         monkeypatch.setattr(_cut_off, "describe_quorum", self._describe_quorum)
 
-    async def _api_versions(self, link: NowhereLink) -> None:
+    async def _api_versions(self, link: UnconnectedLink) -> None:
         self.requests += 1
         if not self.responds:
             raise NoResponseError("timed out")
 
-    async def _describe_quorum(self, link: NowhereLink) -> QuorumResponse:
+    async def _describe_quorum(self, link: UnconnectedLink) -> QuorumResponse:
         self.requests += 1
         if not self.forwards:
             await asyncio.sleep(_cut_off.CONFIRM_S)

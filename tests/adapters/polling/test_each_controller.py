@@ -27,7 +27,7 @@ from ktui.adapters.polling.each_controller import (
     short_failure_reason,
 )
 from ktui.adapters.polling.poller import PollState
-from tests.adapters.polling.poll_states import NowhereLink, Told, state
+from tests.adapters.polling.poll_states import Told, UnconnectedLink, state
 from tests.support.broker_faults import OLD_DISK, replaced_voter
 
 NOW = 1_000.0
@@ -55,7 +55,7 @@ class Controllers:
         monkeypatch.setattr(module, "controllers_by_id", self._by_id)
         monkeypatch.setattr(module.time, "time", lambda: self.now)
 
-    async def _known_leader(self, link: NowhereLink, **_: object) -> Leader:
+    async def _known_leader(self, link: UnconnectedLink, **_: object) -> Leader:
         self.asked.append(link.node)
         assert isinstance(link.node, Address)
         response = self.says[link.node]
@@ -68,7 +68,7 @@ class Controllers:
             raise self.configured
         return self.configured
 
-    async def _by_id(self, link: NowhereLink) -> dict[int, Address]:
+    async def _by_id(self, link: UnconnectedLink) -> dict[int, Address]:
         if isinstance(self.says[link.node], AdapterError):  # type: ignore[index]
             raise NoResponseError("gone")
         return HERE

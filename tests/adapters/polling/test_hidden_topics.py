@@ -20,7 +20,7 @@ from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
 from ktui.adapters.polling.topics import TopicsPoller
 from tests.adapters.client.requests.metadata.responses import T, answer, topic
-from tests.adapters.polling.poll_states import NowhereLink, state
+from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 VERSION = 12
 GONE, FORBIDDEN = 3, 29
@@ -50,7 +50,7 @@ class Brokers:
             return T(name, error=FORBIDDEN)
         return topic(name, 2) if name in self.there else T(name, error=GONE)
 
-    async def log_dirs(self, link: NowhereLink, partitions: None = None) -> LogDirs:
+    async def log_dirs(self, link: UnconnectedLink, partitions: None = None) -> LogDirs:
         self.asked_disks.append(link.node)
         if self.disks is not None:
             raise self.disks

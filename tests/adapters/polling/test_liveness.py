@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, NoResponseError
 from ktui.adapters.polling import liveness
 from ktui.adapters.polling.liveness import ROUTINE_EVERY, LivenessPoller
-from tests.adapters.polling.poll_states import NowhereLink, state
+from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 TIMEOUT = NoResponseError("no response")
 REFUSED = ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
@@ -23,7 +23,7 @@ class Brokers:
         monkeypatch.setattr(liveness, "ping", self._respond)
         monkeypatch.setattr(self.state.pool, "silence_s", lambda node: silence_s * (node == 2), raising=False)
 
-    async def _respond(self, link: NowhereLink) -> None:
+    async def _respond(self, link: UnconnectedLink) -> None:
         self.probed.append(link.node)
         if link.node == 2 and self.error is not None:
             raise self.error

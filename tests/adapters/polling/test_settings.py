@@ -22,7 +22,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.polling import settings as module
 from ktui.adapters.polling.settings import BATCH, MAX_IN_FLIGHT, ZOOKEEPER_BATCH, SettingsPoller
-from tests.adapters.polling.poll_states import NowhereLink, state
+from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 
 class Broker:
@@ -36,7 +36,7 @@ class Broker:
         monkeypatch.setattr(module, "fetch_topic_settings", self._describe)
 
     async def _describe(
-        self, link: NowhereLink, names: Sequence[str], keys: Sequence[str]
+        self, link: UnconnectedLink, names: Sequence[str], keys: Sequence[str]
     ) -> TopicSettingsResponse:
         if self.error is not None:
             raise self.error
@@ -103,7 +103,9 @@ async def test_a_withheld_request_ends_the_round_and_leaves_its_topics_due(
 ) -> None:
     attempts = []
 
-    async def withhold(link: NowhereLink, names: Sequence[str], keys: Sequence[str]) -> TopicSettingsResponse:
+    async def withhold(
+        link: UnconnectedLink, names: Sequence[str], keys: Sequence[str]
+    ) -> TopicSettingsResponse:
         attempts.append(names)
         raise RequestWithheldError("DescribeConfigs not sent")
 

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.polling import mode_and_log_dirs
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
-from tests.adapters.polling.poll_states import NowhereLink, state
+from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 
 async def test_releases_that_are_remembered_are_not_heard_anew(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -35,7 +35,7 @@ async def test_only_who_was_silent_is_soon_asked_again(monkeypatch: pytest.Monke
     queried: list[object] = []
     silent = {2}
 
-    async def respond(link: NowhereLink) -> ApiVersions:
+    async def respond(link: UnconnectedLink) -> ApiVersions:
         queried.append(link.node)
         if link.node in silent:
             raise ConnectError("h:1", ConnectStep.CONNECT, "refused")
@@ -62,7 +62,7 @@ async def test_a_broker_that_lets_us_wait_is_not_called_well_meanwhile(
 ) -> None:
     answers = asyncio.Event()
 
-    async def respond(link: NowhereLink) -> ApiVersions:
+    async def respond(link: UnconnectedLink) -> ApiVersions:
         if link.node == 2:
             await answers.wait()
         return ApiVersions({})

@@ -1,4 +1,4 @@
-"""A store that is fed by hand: one cluster, one tick a second, samples as a script says."""
+"""Feeds a rates store with scripted samples, at one tick per second."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def topic(name: str = "t", leaders: Sequence[int] = (1,), *, id_: bytes | None =
 
 
 class Cluster:
-    """Ticks are numbered from 1; the clock stands at `CLOCK` plus the number."""
+    """A scripted cluster. Ticks start at 1, and the clock reads `CLOCK` plus the tick number."""
 
     def __init__(self, *topics: Topic, memory_bytes: int = 32_000_000, patience_s: float = 0.0) -> None:
         self.store = RateStore(memory_bytes=memory_bytes)
@@ -44,7 +44,7 @@ class Cluster:
         failed: Mapping[str, Sequence[int]] | None = None,
         late_s: float = 0.1,
     ) -> RatesSnapshot:
-        """A second later: these end offsets (None: no sample) come `late_s` before its end; others fail."""
+        """Advance one second. The end offsets arrive `late_s` before the tick ends, and None means no sample."""
         self.number += 1
         for name, values in offsets.items():
             known = [(index, value) for index, value in enumerate(values) if value is not None]
@@ -66,7 +66,7 @@ class Cluster:
         return self.view
 
     def ticks(self, name: str, *offsets: int | None) -> RatesSnapshot:
-        """One partition, one sample a second."""
+        """Feed one partition with one sample per second."""
         for offset in offsets:
             self.tick({name: [offset]})
         return self.view

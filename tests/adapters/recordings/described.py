@@ -1,4 +1,4 @@
-"""What a replay shows at a moment, in plain words: the same whichever version of ktui plays it."""
+"""Summarizes a replay's state in a form that does not depend on the version of ktui."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 
 def described(player: Any, partitions: Callable[[bytes], Iterable[Any]]) -> dict[str, Any]:
-    """Brokers, controller, partitions, what happened, and how busy the topics were."""
+    """Return the brokers, controller, partitions, events and topic rates."""
     snapshot, rates = player.snapshot, player.rates()
     controller, quorum = snapshot.controller, snapshot.quorum
     return {

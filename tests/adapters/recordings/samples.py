@@ -1,4 +1,4 @@
-"""Values of any type that an event may hold, made from the type itself: two for each, one of them of defaults."""
+"""Generates sample values from the type hints of events: one with all fields set, and one with defaults."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _numbers = count(1)
 
 
 def sample(hint: Any, *, field: str = "") -> Any:
-    """A value in which nothing is a default and no two numbers are equal. TypeError for other types."""
+    """Return a value without defaults, in which all numbers differ. Raises TypeError for an unsupported type."""
     origin = get_origin(hint)
     if hint is bytes:
         return table(3, isr=(1, 2)) if field == "table" else next(_numbers).to_bytes(16, "big")
@@ -46,14 +46,14 @@ def sample(hint: Any, *, field: str = "") -> Any:
 
 
 def filled(kind: Any) -> Any:
-    """With every field given."""
+    """Return an instance with every field set."""
     hints = get_type_hints(kind)
     given = {f.name: sample(hints[f.name], field=f.name) for f in dataclasses.fields(kind) if f.init}
     return kind(**given)
 
 
 def bare(kind: Any) -> Any:
-    """With only the fields that have no default; None and nothing wherever that is allowed."""
+    """Return an instance with only the required fields, which are None or empty where possible."""
     hints = get_type_hints(kind)
     needed = [
         field

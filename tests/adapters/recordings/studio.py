@@ -1,4 +1,4 @@
-"""A recorder that is fed by hand, and what was live while it recorded."""
+"""Feeds a recorder with scripted data, and keeps the live states for comparison."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ PLENTY = 1 << 30
 
 
 class Studio:
-    """A made-up cluster: its events and its rates, a second at a time."""
+    """A simulated cluster that produces events and rates one second at a time."""
 
     def __init__(
         self,
@@ -32,7 +32,7 @@ class Studio:
     ) -> None:
         self.now = now
         self.set_back_s = 0.0
-        """How much less than that the clock of the machine says."""
+        """How far the machine's clock has been set back."""
         self.reducer = TimelineReducer()
         self.rates = Cluster(topic("topic-1", (1, 2)), topic("topic-2", (3,)))
         self.file: Any = store or RecordingFile(path, limit_bytes=limit_bytes)
@@ -42,11 +42,11 @@ class Studio:
         )  # fmt: skip
         self.batches = list(history(seed, batches=2_000))
         self.lived: list[tuple[float, dict[str, Any]]] = []
-        """The picture after each second."""
+        """The live state after each second."""
         self.views: list[RatesSnapshot] = []
 
     def second(self) -> None:
-        """Two batches, new rates, and the beat."""
+        """Record one second: two event batches, new rates and a heartbeat."""
         for _ in range(2):
             batch: list[ClusterEvent] = self.batches.pop(0)
             self.now += 0.25

@@ -1,4 +1,4 @@
-"""Brokers that each answer for themselves: what they take for in sync, how far their copies are, and the quorum."""
+"""Fake brokers that each report their own view of the ISRs, the replica sizes and the quorum."""
 
 from __future__ import annotations
 
@@ -21,19 +21,19 @@ _RANGES = {ApiKey.METADATA: 12, ApiKey.DESCRIBE_LOG_DIRS: 4, ApiKey.DESCRIBE_QUO
 
 @dataclass
 class FakeBrokers(KnownBrokers):
-    """Takes the place of a pool."""
+    """A stand-in for a pool."""
 
     topics: dict[int, Sequence[T]]
-    """By broker: what it says of all topics. One that is not here does not answer."""
+    """Each broker's view of all topics. A broker without an entry does not respond."""
     bytes: dict[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
-    """By broker, topic and index."""
+    """The replica sizes by broker, topic and partition."""
     voters: Mapping[int, int] = field(default_factory=lambda: {101: 0, 102: 0, 103: 0})
-    """Controllers, each with the milliseconds since it had all of the log. The first one leads."""
+    """The milliseconds since each controller was last caught up. The first controller is the leader."""
     quorum_error: AdapterError | None = None
     errors: dict[tuple[int, int], AdapterError] = field(default_factory=dict)
-    """By broker and API key."""
+    """The errors by broker and API key."""
     asked: list[tuple[int | None, int]] = field(default_factory=list)
-    """Brokers with the keys of requests."""
+    """The broker and API key of each request."""
 
     @property
     def pool(self) -> BrokerPool:

@@ -32,7 +32,7 @@ def verdict(snapshot: ClusterSnapshot, node: int = 1, **options: int | Sequence[
 
 
 def said(found: StopVerdict) -> tuple[str, ...]:
-    """`block offline 2`: what speaks against it, and for whom it waits."""
+    """Summarize a verdict's reasons in the form `block offline 2`, including the nodes that it waits for."""
     reasons = [("block", reason) for reason in found.blocks] + [
         ("warning", reason) for reason in found.warnings
     ]

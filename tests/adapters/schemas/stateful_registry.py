@@ -1,4 +1,4 @@
-"""A schema registry that remembers what it is told, as the registry of some release does by its source."""
+"""A stateful schema registry that imitates different releases, according to their source code."""
 
 from __future__ import annotations
 
@@ -16,23 +16,23 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 @dataclass(frozen=True)
 class Release:
-    """What releases differ in, where subjects are changed."""
+    """The differences between releases in how subjects are changed."""
 
     name: str
     deletes_for_good: bool = True
-    """With `permanent=true`, what was deleted before; earlier ones ignore it, and `deleted=true` too."""
+    """Whether `permanent=true` hard-deletes a soft-deleted item. Older releases ignore it and `deleted=true`."""
     forgets_at_once: bool = False
-    """Whether nothing is left of what is deleted."""
+    """Whether a deletion is always permanent."""
     tells_places: bool = True
-    """By id, and who refers to a version."""
+    """Whether it can list the versions that use an ID, and the schemas that refer to a version."""
     forgets_rules: bool = True
-    """Whether a subject's own rule can be deleted."""
+    """Whether a subject's compatibility level can be deleted."""
     none_is_no_rule: bool = False
-    """Whether NONE, of a subject, is what it has when nothing was set."""
+    """Whether a subject without its own compatibility level reports NONE."""
     base: str = ""
     major: int = 7
     looks_up_without_metadata: bool = False
-    """Whether a schema that took over what its forerunner has is not found by its text."""
+    """Whether a lookup by text misses a schema that inherited its predecessor's metadata."""
 
 
 CONFLUENT_5_4: Final = Release(
@@ -54,12 +54,12 @@ class Version:
     number: int
     id: int
     schema: dict[str, Any]
-    """As it was sent."""
+    """The schema as it was sent."""
     is_deleted: bool = False
 
     @property
     def context(self) -> str:
-        """Ids count in one only, so a question about them has to name it."""
+        """Return the subject's context. IDs are unique only within a context, so a lookup must name it."""
         return self.subject[: self.subject.rfind(":") + 1]
 
     @property
@@ -69,7 +69,7 @@ class Version:
 
 @dataclass
 class Told(Exception):
-    """An error for the client."""
+    """An error response for the client."""
 
     status: int
     code: int
@@ -78,20 +78,20 @@ class Told(Exception):
 
 @dataclass
 class StatefulRegistry:
-    """Use as a context manager. `changes`: what was asked for by another method than GET, without looking up."""
+    """A context manager that runs the registry. `changes` holds all requests other than GETs and lookups."""
 
     release: Release = CONFLUENT_7
     versions: list[Version] = field(default_factory=list)
     rules: dict[str | None, str] = field(default_factory=lambda: {None: "BACKWARD"})
     beside: dict[str, dict[str, Any]] = field(default_factory=dict)
-    """What else is set for subjects than their rules."""
+    """The subjects' settings other than their compatibility level."""
     changes: list[str] = field(default_factory=list)
     incompatible: set[str] = field(default_factory=set)
-    """Texts that break the rule."""
+    """Schemas that fail the compatibility check."""
     guids: dict[str, int] = field(default_factory=dict)
-    """Ids by them, as Confluent 8 knows them."""
+    """The IDs by GUID, as in Confluent 8."""
     hanging: str = "-"
-    """What stands in the path of a question that is never answered."""
+    """Requests whose path contains this never get a response."""
     _is_over: threading.Event = field(default_factory=threading.Event)
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
@@ -114,7 +114,7 @@ class StatefulRegistry:
         return f"http://127.0.0.1:{self._server.server_port}{self.release.base}"
 
     def add(self, subject: str, schema: object, kind: str = "AVRO", *uses: tuple[str, str, int]) -> int:
-        """The id."""
+        """Register a schema and return its ID."""
         sent: dict[str, Any] = {"schema": schema if isinstance(schema, str) else json.dumps(schema)}
         if kind != "AVRO":
             sent["schemaType"] = kind
@@ -215,7 +215,7 @@ class StatefulRegistry:
         raise Told(404, 40402, f"Version {number} not found.")
 
     def _by_id(self, number: int, beside: str = "") -> list[Version]:
-        """In the first context that has it with this subject, the default one before others; else in the one named."""
+        """Look up an ID in the first context that has it for this subject (default first), else in the named one."""
         has_id = [version for version in self.versions if version.id == number]
         named = beside[: beside.rfind(":") + 1]
         with_subject = [v.context for v in has_id if not named and v.subject == v.context + beside]
@@ -309,7 +309,7 @@ def _handler(registry: StatefulRegistry) -> type[BaseHTTPRequestHandler]:
             sent = json.loads(self.rfile.read(length)) if length else None
             status, answer = registry.answer(self.command, self.path, sent)
             body = json.dumps(answer).encode()
-            with contextlib.suppress(ConnectionError):  # Who asked may be gone.
+            with contextlib.suppress(ConnectionError):  # The client may have disconnected.
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()

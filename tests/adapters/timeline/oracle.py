@@ -1,4 +1,4 @@
-"""The slow way: one object a partition, compared one by one. Also a cluster that changes at random."""
+"""A slow reference that compares partitions one by one, and a cluster that changes at random."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from ktui.adapters.timeline.entries import EntryValue
 from ktui.adapters.timeline.kinds import EventKind
 
 Row = tuple[str, str, int | None, EntryValue, EntryValue]
-"""Kind, topic, partition, from, to."""
+"""The kind, topic, partition, old value and new value."""
 
 
 @dataclass
 class MadeUp:
-    """Topics with their partitions; `id` tells those of one name apart."""
+    """Topics and their partitions. `id` distinguishes topics with the same name."""
 
     random: Random
     brokers: tuple[int, ...] = (1, 2, 3, 4, 5)
@@ -35,7 +35,7 @@ class MadeUp:
         return Partition(index, replicas[0], 0, replicas, replicas, (), 0)
 
     def step(self) -> tuple[set[str], set[str]]:
-        """One batch of changes; gives the names of topics that changed, and of those that are gone."""
+        """Apply one batch of changes, and return the names of the changed and the deleted topics."""
         changed: set[str] = set()
         gone: set[str] = set()
         for _ in range(self.random.randint(1, 12)):
@@ -76,7 +76,7 @@ class MadeUp:
 def differences(
     before: Mapping[str, tuple[bytes, list[Partition]]], after: Mapping[str, tuple[bytes, list[Partition]]]
 ) -> Iterator[Row]:
-    """What a timeline must tell of two states that follow each other; an unclean election counts as a leader change."""
+    """Yield the expected events between two consecutive states. An unclean election counts as a leader change."""
     for name in before.keys() | after.keys():
         if name not in after:
             yield (EventKind.TOPIC_DELETED, name, None, None, None)

@@ -1,4 +1,4 @@
-"""A small cluster that things happen to: sources tell of it, the reducer takes it, the timeline is read."""
+"""A small scripted cluster, whose events pass through the reducer into a timeline."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ START = 1_000.0
 
 
 class ScriptedCluster:
-    """Time is one clock for everything; each `tell` is one batch."""
+    """A cluster with a single clock. Each call of `tell` is one batch."""
 
     def __init__(self, source: SourceName = POLL, mode: Mode = Mode.KRAFT) -> None:
         self.source = source
@@ -53,7 +53,7 @@ class ScriptedCluster:
         self.reducer.apply(events)
 
     def wait(self, seconds: float) -> None:
-        """Time passes, and the timeline is looked at."""
+        """Advance the clock and read the timeline."""
         self.now += seconds
         self.reducer.settle()
 
@@ -75,7 +75,7 @@ class ScriptedCluster:
         return self.reducer.timeline.view.stories
 
     def lines(self) -> list[str]:
-        """What was told, short: `isr-shrank a-0 (1, 2, 3) → (1, 3) ← broker-left 2`."""
+        """Return the events in short form: `isr-shrank a-0 (1, 2, 3) → (1, 3) ← broker-left 2`."""
         return [short(entry) for entry in self.told]
 
 
@@ -104,7 +104,7 @@ def topic(
 
 
 def without(state: TopicState, broker: int) -> TopicState:
-    """The topic after this broker was found to be away."""
+    """Return the topic after this broker has gone down."""
     return replace(state, table=build_table(_without(row, broker) for row in partitions(state.table)))
 
 

@@ -30,7 +30,7 @@ class Watched(ScriptedCluster):
         self.see(*connectors)
 
     def see(self, *connectors: Connector) -> list[str]:
-        """The stories as `ktui events` writes them, a second later."""
+        """Advance one second, and return the event groups as `ktui events` prints them."""
         self.now += 1
         self.reducer.timeline.connectors_changed(self.stamp(), connectors)
         self.reducer.settle()

@@ -12,8 +12,8 @@ from typing import Any
 from ktui.adapters.common.web_address import WebAddress, parse_web_address
 
 
-class Lasting(BaseHTTPRequestHandler):
-    """Leaves connections open, as most servers do; `/…` of `answers` is what it says."""
+class KeepAliveHandler(BaseHTTPRequestHandler):
+    """A handler that keeps connections alive, as most servers do, and responds from `answers` by path."""
 
     protocol_version = "HTTP/1.1"
     answers: Any
@@ -26,14 +26,14 @@ class Lasting(BaseHTTPRequestHandler):
         self.wfile.write(body or b"no")
 
     def log_message(self, format: str, *arguments: object) -> None:
-        """Nothing is printed."""
+        """Print nothing."""
 
 
 class Server(ThreadingHTTPServer):
     daemon_threads = True
 
     def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), Lasting)
+        super().__init__(("127.0.0.1", 0), KeepAliveHandler)
         self.answers: dict[str, bytes] = {"/a": b"[1]"}
         self.connections: list[Any] = []
 

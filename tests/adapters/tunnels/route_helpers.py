@@ -11,7 +11,7 @@ REQUEST = RawRequest(METADATA, 12, b"", is_flexible=True)
 
 
 def children(part: str) -> list[psutil.Process]:
-    """Those of this process with these words in their command."""
+    """Return the child processes whose command line contains this text."""
     found = []
     for child in psutil.Process().children(recursive=True):
         try:

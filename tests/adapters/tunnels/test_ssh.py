@@ -37,7 +37,7 @@ from tests.support.programs.terminal import Terminal
 
 @pytest.fixture
 def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Sshd]:
-    if (reason := sshd.why_not()) is not None:
+    if (reason := sshd.skip_reason()) is not None:
         pytest.skip(reason)
     with Sshd(tmp_path) as running:
         monkeypatch.setenv("PATH", running.path)

@@ -1,4 +1,4 @@
-"""A real Watcher that is shown made-up pictures on a clock of the test's own. It connects to nothing."""
+"""A real Watcher that receives scripted cluster states on the test's clock, and opens no connections."""
 
 from __future__ import annotations
 
@@ -119,6 +119,6 @@ def with_problems(*problems: Problem) -> ClusterState:
 
 
 def failed_disks(count: int) -> ClusterState:
-    """Return a picture with many problems of a kind whose alerts are not limited."""
+    """Return a state with many problems of a kind whose alerts are not limited."""
     disks = (ProblemSubject(broker=1, place=f"/data/{number}") for number in range(count))
     return with_problems(*(Problem(ProblemKind.LOG_DIRECTORY_FAILED, disk, Severity.RED) for disk in disks))

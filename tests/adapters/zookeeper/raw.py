@@ -1,4 +1,4 @@
-"""Answers of ZooKeeper as bytes, packed by hand field by field."""
+"""Encodes ZooKeeper responses by hand."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ def got_names(names: Iterable[str]) -> bytes:
     return struct.pack("!i", len(encoded)) + b"".join(parts) + stat(ZNode(b"", 0, 1, 1))
 
 
-def got_many(answers: Iterable[ZNode | int]) -> bytes:
-    """A MultiRead's answer: nodes and error codes."""
+def multi_read_response(answers: Iterable[ZNode | int]) -> bytes:
+    """Encode a MultiRead response from znodes and error codes."""
     parts = [
         struct.pack("!iBii", -1, 0, answer, answer)
         if isinstance(answer, int)

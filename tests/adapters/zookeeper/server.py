@@ -1,4 +1,4 @@
-"""A small ZooKeeper on loopback: the protocol as far as a reading client uses it, and ways to misbehave."""
+"""A minimal read-only ZooKeeper server on loopback, with injectable faults."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Self
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
-from tests.adapters.zookeeper.raw import got_data, got_many, got_names, stat
+from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_response, stat
 from tests.adapters.zookeeper.tree import Tree
 
 UNIMPLEMENTED = -6
@@ -27,12 +27,12 @@ class FakeServer:
         self.tree = tree
         self._tls = tls
         self.version: str | None = "3.8.4"
-        """What `srvr` says; None: the word is not allowed."""
+        """The version that `srvr` reports, or None if the command is not allowed."""
         self.has_multi_read = True
         self.is_silent = False
         self.expires_sessions = False
         self.refuses_the_future = False
-        """Closes on whoever has seen a later transaction than it has, as ZooKeeper does."""
+        """Whether it disconnects clients that have seen a later transaction, as ZooKeeper does."""
         self.opcodes: list[int] = []
         self.auth: list[bytes] = []
         self.connections: list[asyncio.StreamWriter] = []
@@ -161,7 +161,7 @@ class FakeServer:
             (length,) = struct.unpack_from("!i", body, offset + 9)
             answers.append(self._find(body[offset + 13 : offset + 13 + length].decode()))
             offset += 13 + length + 1
-        return got_many(answers)
+        return multi_read_response(answers)
 
     def _reply(self, writer: asyncio.StreamWriter, xid: int, body: bytes = b"", error: int = 0) -> None:
         answer = struct.pack("!iqi", xid, self.tree.zxid, error) + body

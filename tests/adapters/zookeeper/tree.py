@@ -1,4 +1,4 @@
-"""A tree of nodes in memory, and a session that reads it: what the source sees of ZooKeeper, without one."""
+"""An in-memory znode tree and a session that reads it, so that the source can run without ZooKeeper."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 from tests.adapters.zookeeper.raw import got_data
 
 WRITTEN_AT_MS = 1_700_000_000_000
-"""Every transaction is a millisecond later than the one before."""
+"""The time of the first transaction. Each later one adds a millisecond."""
 
 
 class Tree:
-    """Nodes by path, and everyone who watches."""
+    """The znodes by path, and their watchers."""
 
     def __init__(self) -> None:
         self.nodes: dict[str, ZNode] = {}
@@ -36,7 +36,7 @@ class Tree:
         self.delay_s = 0.0
 
     def put(self, path: str, data: bytes | str | dict[str, object] = b"") -> None:
-        """Make or change a node, its parents with it."""
+        """Create or update a znode, creating its parents if needed."""
         raw = (
             json.dumps(data).encode()
             if isinstance(data, dict)
@@ -63,7 +63,7 @@ class Tree:
             self.nodes[parent] = self.nodes[parent]._replace(pzxid=self.zxid)
 
     def delete(self, path: str) -> None:
-        """Take away a node and all below."""
+        """Delete a znode and its descendants."""
         for below in [name for name in reversed(self.nodes) if name.startswith(f"{path}/")]:
             del self.nodes[below]
             self._tell("data", below)
@@ -94,7 +94,7 @@ class Tree:
         self.sessions.append(session)
         return session
 
-    # -- what a cluster keeps in it ---------------------------------------------------------------------
+    # Kafka's znodes
 
     def cluster(self) -> None:
         self.put("/cluster/id", {"version": "1", "id": "st1C5ysiS-iZI1dMWpEtBg"})
@@ -142,7 +142,7 @@ class Tree:
 
 
 class FakeSession:
-    """A `ZkSession` on a tree; a test breaks and restores it."""
+    """A `ZkSession` on a tree, which a test can disconnect and restore."""
 
     def __init__(
         self,
@@ -161,7 +161,7 @@ class FakeSession:
         self._started_at = 0.0
         self.asked: Counter[str] = Counter()
         self.most_open = 0
-        """So many questions were under way at once."""
+        """The largest number of concurrent requests."""
         self.state = SessionState.CONNECTING
         self.failure: ConnectError | None = None
         self.failed_rounds = 0

@@ -1,4 +1,4 @@
-"""A running source on a tree, and all that it told."""
+"""Runs a source on a tree, and records its events."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ E = TypeVar("E")
 
 
 class Watched:
-    """A running source and all that it told."""
+    """A running source and its events."""
 
     def __init__(self, tree: Tree, source: ZooKeeperSource) -> None:
         self.tree = tree
@@ -35,7 +35,7 @@ class Watched:
                 await self._came.wait()
 
     async def rounds(self, number: int) -> None:
-        """Until so many more questions about states were answered."""
+        """Wait until this many more state requests have completed."""
         session = self.session
         before = session.asked["many"]
         while session.asked["many"] < before + number + 1:  # noqa: ASYNC110 - a counter of the double

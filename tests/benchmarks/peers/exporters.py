@@ -19,7 +19,7 @@ from confluent_kafka.admin import AdminClient
 from tests.benchmarks.peers.figures import Figures, Value
 from tests.benchmarks.peers.places import READY_S, TOPICS, Place
 from tests.benchmarks.peers.tools import Tool
-from tests.benchmarks.process_costs import resident_mb, usual_cores
+from tests.benchmarks.process_costs import resident_mb, typical_core_seconds
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import becomes_true
 from tests.support.programs.terminal import ROOT
@@ -63,7 +63,7 @@ def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] 
     share = 100 * (sum(process.cpu_times()[:2]) - before) / (time.monotonic() - began)
     return {
         "scrape": statistics.median(waited_ms),
-        "exporter_idle": usual_cores(share),
+        "exporter_idle": typical_core_seconds(share),
         "exporter_memory": resident_mb(process.pid),
     }
 

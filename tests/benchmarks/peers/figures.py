@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.benchmarks.peers.places import Place
-from tests.benchmarks.process_costs import usual_cores
+from tests.benchmarks.process_costs import typical_core_seconds
 
 Value = float | str
 """A number in the unit of its row, or why there is none."""
@@ -118,5 +118,5 @@ def machine() -> dict[str, Any]:
         "cores": os.cpu_count(),
         "system": f"{platform.system()} {platform.machine()}",
         "python": platform.python_version(),
-        "slower_than_a_usual_core": round(1 / usual_cores(1.0), 2),
+        "slower_than_a_usual_core": round(1 / typical_core_seconds(1.0), 2),
     }

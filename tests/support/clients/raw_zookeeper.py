@@ -20,7 +20,7 @@ CREATE, SET_DATA, MULTI, PING, CLOSE = 1, 5, 14, 11, -11
 ANYONE: Final = struct.pack("!ii", 1, 31) + struct.pack("!i5si6s", 5, b"world", 6, b"anyone")
 SESSION_MS: Final = 30_000
 NODES_A_MULTI: Final = 1_000
-WRITES_A_MULTI: Final = 20
+WRITES_PER_MULTI: Final = 20
 """Without batching, the writes would take more than two seconds on two cores."""
 PERSISTENT: Final = struct.pack("!i", 0)
 ANY_VERSION: Final = struct.pack("!i", -1)
@@ -137,8 +137,8 @@ def main() -> None:
     states = states_to_write(topics, partitions, writes, epoch)
     changes = [_text(path) + _buffer(data) + ANY_VERSION for path, data in states]
     ready = [
-        transaction(SET_DATA, changes[first : first + WRITES_A_MULTI])
-        for first in range(0, writes, WRITES_A_MULTI)
+        transaction(SET_DATA, changes[first : first + WRITES_PER_MULTI])
+        for first in range(0, writes, WRITES_PER_MULTI)
     ]
     with RawZooKeeper(port) as client:
         sys.stdout.write("ready\n")

@@ -36,7 +36,7 @@ from tests.support.clusters.simulated_brokers import (
     create_topics,
 )
 
-FIRST_MADE_UP: Final = 1001
+FIRST_SIMULATED_ID: Final = 1001
 PARTITIONS_A_STEP: Final = 5_000
 START_TIMEOUT_S: Final = 240.0
 PROPERTIES: Final = {"broker.heartbeat.interval.ms": "1000"}
@@ -54,7 +54,7 @@ class BigCluster:
         topics: int,
         partitions_per_topic: int,
         *,
-        made_up_brokers: int = 30,
+        simulated_broker_count: int = 30,
         replication_factor: int = 3,
         session_timeout_s: float = 9.0,
         are_reachable: bool = False,
@@ -66,7 +66,7 @@ class BigCluster:
         self.partitions = topics * partitions_per_topic
         self._partitions_per_topic = partitions_per_topic
         self._replication_factor = replication_factor
-        self._ids = range(FIRST_MADE_UP, FIRST_MADE_UP + made_up_brokers)
+        self._ids = range(FIRST_SIMULATED_ID, FIRST_SIMULATED_ID + simulated_broker_count)
         self._say = say
         self._folder = Path(tempfile.mkdtemp(prefix="ktui-big-"))
         self._running: list[ProcessIdentity] = []

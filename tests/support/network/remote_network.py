@@ -26,7 +26,7 @@ _OWN_NAMES: Final = 'mount --bind "$1" /etc/hosts && shift && exec "$@"'
 
 
 @cache
-def why_not() -> str | None:
+def skip_reason() -> str | None:
     """Return the reason why this machine cannot create the network, or None if it can."""
     if shutil.which("unshare") is None or shutil.which("nsenter") is None:
         return "needs unshare and nsenter (Debian: apt install util-linux)"

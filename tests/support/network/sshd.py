@@ -52,7 +52,7 @@ ControlPath {folder}/m-%C
 
 
 @cache
-def why_not() -> str | None:
+def skip_reason() -> str | None:
     """Return the reason why this machine cannot run an SSH server, or None if it can."""
     if shutil.which("ssh") is None:
         return "needs OpenSSH's ssh (Debian: apt install openssh-client)"

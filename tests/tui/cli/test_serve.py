@@ -200,7 +200,7 @@ async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password(
 async def test_a_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) -> None:
     """Nor is the terminal in which the page was started: nobody may be there."""
     pytest.importorskip("textual_serve")
-    if (reason := sshd.why_not()) is not None:
+    if (reason := sshd.skip_reason()) is not None:
         pytest.skip(reason)
     import aiohttp
 

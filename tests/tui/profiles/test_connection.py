@@ -67,7 +67,7 @@ def test_a_profile_that_comes_to_ask_later_does_not(tmp_path: Path) -> None:
 def test_ssh_opens_no_window_for_a_password_until_somebody_logs_in(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    if (reason := sshd.why_not()) is not None:
+    if (reason := sshd.skip_reason()) is not None:
         pytest.skip(reason)
     with sshd.Sshd(tmp_path) as server:
         server.lock_key("open sesame")

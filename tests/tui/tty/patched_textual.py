@@ -1,6 +1,6 @@
-"""A Textual in which parts are elsewhere that are its own: ktui does not find them, Textual itself does.
+"""Hides Textual's private APIs from ktui but not from Textual, as if a new release had moved them.
 
-As a program: the console at a terminal, with `MODULE:NAME` hidden.
+As a program, it runs the console in a terminal with `MODULE:NAME` hidden.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ def _asks_for_ktui() -> bool:
 
 
 class Hidden:
-    """Takes the place of an attribute of a class or of its instances."""
+    """A descriptor that hides an attribute of a class or of its instances."""
 
     def __init__(self, of: type, name: str) -> None:
         self._name = name

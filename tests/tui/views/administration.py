@@ -1,4 +1,4 @@
-"""A cluster made of values whose topics, partitions and brokers are changed by keyboard."""
+"""An in-memory cluster for tests that change topics, partitions and brokers by keyboard."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ SNAPSHOT = small()
 
 
 class Stage:
-    """The topics of the snapshot behind an admin client that answers the requests of operations."""
+    """The snapshot's topics, behind a fake admin client that serves the operations' requests."""
 
     def __init__(self, tmp_path: Path) -> None:
         self.admin = FakeAdmin()

@@ -44,7 +44,7 @@ from ktui.tui.views.topic.tabs import access
 from ktui.tui.views.upgrade import view as upgrade_view
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
 from tests.adapters.groups.causes import fact_builders
 from tests.adapters.latency.measurements import STALLING, activity, diagnosed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -164,7 +164,7 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def _cluster(directory: Path) -> SimpleNamespace:
     """Return a cluster with two causes of dead letters, one of which has two records."""
-    letters = with_letters(FakeAdmin(), 0)
+    letters = with_dead_letters(FakeAdmin(), 0)
     for offset, error in enumerate(("a.Unknown", "a.Unknown", "b.Timeout")):
         letters.put(("orders", 1), b"c%d" % offset, b"{}")
         letters.put((DLQ, 0), b"c%d" % offset, b"{}", spring_headers("orders", 1, offset, error, "failed"))

@@ -13,7 +13,7 @@ from ktui.adapters.restarts.model import StopAssessment
 
 
 class Brokers:
-    """They answer when they may."""
+    """Stub brokers that respond only when the test allows it."""
 
     def __init__(self) -> None:
         self.is_held = False

@@ -29,5 +29,5 @@ async def replay(path: Path, **options: Any) -> AsyncIterator[Console]:
 
 
 async def reach(console: Console, part: str) -> None:
-    """Wait until the header has it."""
+    """Wait until the header contains this text."""
     await console.until(lambda: part in console.header)

@@ -16,7 +16,7 @@ PART = ("orders", 0)
 
 
 def history(since_ms: int) -> GroupHistory:
-    """Somebody left three hours ago; since then it is behind."""
+    """Return the history of a group that has lagged since a member left three hours ago."""
     generations = (
         Generation(NOW_MS - 9 * HOUR_MS, 4, (READER, OTHER)),
         Generation(NOW_MS - 3 * HOUR_MS, 5, (OTHER,)),

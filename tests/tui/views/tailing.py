@@ -1,4 +1,4 @@
-"""The console with a scripted tail on its screen."""
+"""Runs the console with a scripted tail."""
 
 from __future__ import annotations
 

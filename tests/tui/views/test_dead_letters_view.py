@@ -18,7 +18,7 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.tui.views.tail.read_options import create_decoder
 from tests.adapters.changes import in_memory_dead_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_dead_letters
 from tests.support.clients.dead_letters import quarkus_headers, spring_headers
 from tests.support.records import record
 from tests.tui.builders import small, topic
@@ -31,7 +31,7 @@ ORDER = b'{"card": "4111", "order": 7}'
 @pytest.fixture
 def little() -> InMemoryDeadLetters:
     """Two letters of Spring whose originals are there; that of the newer one has other bytes."""
-    made = with_letters(FakeAdmin(), 0)
+    made = with_dead_letters(FakeAdmin(), 0)
     for offset, original in enumerate((ORDER, ORDER.replace(b" ", b""))):
         made.put(("orders", 1), b"c42", original)
         made.put(

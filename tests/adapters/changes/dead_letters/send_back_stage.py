@@ -19,7 +19,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_dead_letters
 from tests.support.virtual_time import run_virtual
 
 ALL = [b"v%d" % number for number in range(6)]
@@ -27,7 +27,7 @@ ALL = [b"v%d" % number for number in range(6)]
 
 @dataclass
 class Stage:
-    """Six letters, sent two at a time; no time passes."""
+    """Six dead-letter records, sent back in batches of two on a frozen clock."""
 
     little: InMemoryDeadLetters
     folder: Path
@@ -59,7 +59,7 @@ class Stage:
         return self.apply(self.plan(**given))
 
     def break_off(self, api: ApiKey, *, has_effect: bool) -> None:
-        """From this request on the cluster cannot be reached, until ktui has given up."""
+        """Make the cluster unreachable from this request on, until ktui gives up."""
         plan, link = self.plan(), self.little.admin.link
         own, is_gone = link.request, [False]
 
@@ -80,4 +80,4 @@ class Stage:
 @pytest.fixture
 def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
     monkeypatch.setattr(os, "fsync", lambda handle: None)
-    return Stage(with_letters(FakeAdmin(), 6), tmp_path, monkeypatch, ConnectionConfig())
+    return Stage(with_dead_letters(FakeAdmin(), 6), tmp_path, monkeypatch, ConnectionConfig())

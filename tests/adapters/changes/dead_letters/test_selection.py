@@ -25,7 +25,7 @@ from tests.adapters.changes import in_memory_dead_letters
 from tests.adapters.changes.dead_letters.java_partitioner import java
 from tests.adapters.changes.dead_letters.send_back_stage import ALL, Stage
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, with_letters
+from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, with_dead_letters
 from tests.adapters.dead_letters.old_journals import FORMAT_1
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, spring_headers
 
@@ -36,7 +36,7 @@ KEYS = [b"c%d" % number for number in range(40)]
 def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
     """An empty dead-letter topic, `orders` with two partitions, and `payments`."""
     monkeypatch.setattr(os, "fsync", lambda handle: None)
-    little = with_letters(FakeAdmin(), 0)
+    little = with_dead_letters(FakeAdmin(), 0)
     little.make("payments")
     return Stage(little, tmp_path, monkeypatch, ConnectionConfig())
 

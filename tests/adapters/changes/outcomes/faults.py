@@ -1,4 +1,4 @@
-"""What can go wrong at each step of a change, with every double that the examples use."""
+"""Injects faults into each step of a change, in all the test doubles that the examples use."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from tests.adapters.changes.in_memory_groups import InMemoryGroups
 from tests.adapters.changes.responding_link import QUESTIONS
 
 SLOW_S: Final = 4.0
-"""Longer than a plan waits for what is only good to know."""
+"""Longer than a plan waits for optional information."""
 LATE_S: Final = 2.0
 DENIED: Final = 31
 TIMED_OUT: Final = 7
@@ -77,17 +77,17 @@ class Fault(Enum):
 
 @dataclass
 class Faults:
-    """At some of the steps; without any the steps are only counted."""
+    """Injects faults at chosen steps. Without any faults, it only counts the steps."""
 
     admin: FakeAdmin
     at: Mapping[int, Fault] = field(default_factory=dict)
-    """By the number of the step, from 1 on."""
+    """The faults by step number, starting at 1."""
     steps: int = 0
     changed_at: list[int] = field(default_factory=list)
     """The steps that change something."""
 
     def begin(self) -> None:
-        """From here on; whatever was asked before was answered."""
+        """Start counting steps and injecting faults. Earlier requests are unaffected."""
         for name in _OF_ADMIN:
             own = getattr(self.admin, name)
             setattr(self.admin, name, self._around(own, is_change=name in _CHANGING, refuse=self._say_no))
@@ -110,7 +110,7 @@ class Faults:
                 vars(one).pop(name, None)
 
     def truth(self) -> str:
-        """All that can be changed, as it is."""
+        """Return all mutable state as text."""
         owners = {
             id(owner): owner for answer in self.admin.link.answers.values() if (owner := _owner(answer))
         }
@@ -119,7 +119,7 @@ class Faults:
         return repr((self.admin.topics, little, writer.stored, CONNECT.truth, REGISTRY.truth))
 
     def _next(self, *, is_change: bool) -> Fault | None:
-        """What happens to this step."""
+        """Advance one step, and return its fault."""
         self.steps += 1
         if is_change:
             self.changed_at.append(self.steps)
@@ -216,12 +216,12 @@ class Faults:
 
 
 def _owner(answering: Callable[..., Any]) -> Any:
-    """The double whose method it is."""
+    """Return the test double that a bound method belongs to."""
     return getattr(answering, "__self__", None)
 
 
 def _filled(state: Any) -> str:
-    """Without what holds nothing."""
+    """Return the state without its empty parts."""
     is_by_name = isinstance(state, dict)
     return repr({name: value for name, value in state.items() if value != {}} if is_by_name else state)
 

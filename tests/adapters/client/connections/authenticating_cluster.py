@@ -25,12 +25,12 @@ MINUTE, HOUR, DAY = 60, 3_600, 86_400
 
 
 class Cluster:
-    """Brokers that look a password up in one place, and somebody who wants to be connected to all of them."""
+    """Brokers that share one password store, and a client that keeps connecting to all of them."""
 
     def __init__(self, password: str, brokers: int) -> None:
         self.password = password
         self.refused: list[int] = []
-        """By which brokers."""
+        """The brokers that rejected an authentication attempt."""
         self.unaware: set[int] = set()
         """Brokers that do not know the user."""
         self.nodes = [self._node(number) for number in range(brokers)]
@@ -57,7 +57,7 @@ class Cluster:
                 await self.pool.close()
 
     async def want(self, lane: Lane = Lane.READ) -> list[bool]:
-        """To each broker, at once and without patience: which are connected."""
+        """Try to connect to every broker without waiting, and return which ones are connected."""
         links = [self.pool.link(node.address, lane, timeout_s=5, is_urgent=True) for node in self.nodes]
         answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
         assert all(
@@ -66,7 +66,7 @@ class Cluster:
         return [not isinstance(each, BaseException) for each in answers]
 
     async def wait(self, seconds: float, step_s: float = 5) -> None:
-        """All want to be connected again and again meanwhile."""
+        """Advance the clock while repeatedly trying to connect to every broker."""
         until = self.now + seconds
         while self.now < until:
             self.now += step_s

@@ -36,7 +36,7 @@ async def ask(link: Link, api_key: int = METADATA) -> bytes:
 
 
 async def asked_for(stub: Stub, api_key: int) -> None:
-    """Wait until the stub was asked this."""
+    """Wait until the stub has received this request."""
     async with asyncio.timeout(PATIENCE_S):
         while not any(request.api_key == api_key for request in stub.asked):  # noqa: ASYNC110 - it has no events
             await asyncio.sleep(0.001)

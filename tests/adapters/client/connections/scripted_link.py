@@ -1,4 +1,4 @@
-"""A link that answers from a list, and kio's way of making such answers."""
+"""A link that returns scripted responses, and a function that encodes them with kio."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ktui.adapters.client.connections.link import VersionRange
 
 
 class Sent(NamedTuple):
-    """A request as it was handed to the link."""
+    """A request as the link received it."""
 
     api_key: int
     version: int
@@ -24,14 +24,14 @@ class Sent(NamedTuple):
     is_flexible: bool
 
     def read(self) -> Any:
-        """As kio reads it."""
+        """Decode the request with kio."""
         entity, size = entity_reader(load_request_schema(self.api_key, self.version))(self.body, 0)
         assert size == len(self.body)
         return entity
 
 
 class ScriptedLink:
-    """Takes the place of a connection."""
+    """A stand-in for a connection."""
 
     def __init__(self, ranges: Mapping[int, VersionRange], answers: Sequence[bytes]) -> None:
         self.ranges = ranges
@@ -47,13 +47,13 @@ class ScriptedLink:
 
 
 def scripted(api_key: int, version: int, *answers: Mapping[str, Any]) -> ScriptedLink:
-    """A link to a node that knows this one request in this one version."""
+    """Return a link to a node that supports only this version of this request."""
     encoded = [response(api_key, version, one) for one in answers]
     return ScriptedLink({api_key: VersionRange(version, version)}, encoded)
 
 
 def response(api_key: int, version: int, values: Mapping[str, Any]) -> bytes:
-    """An answer; fields that are not given are empty, 0 or false, and those that the version lacks are left out."""
+    """Encode a response. Omitted fields are empty, 0 or false, and fields that the version lacks are ignored."""
     cls = load_response_schema(api_key, version)
     stream = io.BytesIO()
     entity_writer(cls)(stream, made(cls, values))

@@ -1,4 +1,4 @@
-"""A node that speaks just enough Kafka for tests: ApiVersions, and canned answers by api key."""
+"""A minimal Kafka node for tests, which serves ApiVersions and canned responses by API key."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ VERSIONS = {
 
 @dataclass(frozen=True)
 class Asked:
-    """One request as it came; `tail` is everything after the correlation id: client id, tags, body."""
+    """A received request. `tail` is everything after the correlation ID: the client ID, tags and body."""
 
     api_key: int
     version: int
@@ -36,12 +36,12 @@ class Asked:
 
 
 Answer = Callable[[Asked], bytes | None]
-"""The answer after the correlation id; None: be silent."""
+"""The response after the correlation ID, or None to send no response."""
 
 
 @dataclass
 class Stub:
-    """One listening node; `answers` may be changed while it runs."""
+    """A listening node. `answers` may be changed while it runs."""
 
     answers: dict[int, Answer | bytes] = field(default_factory=dict)
     versions: Mapping[int, tuple[int, int]] = field(default_factory=lambda: dict(VERSIONS))
@@ -50,13 +50,13 @@ class Stub:
     address: Address = field(default=Address("127.0.0.1", 1))
     connections: int = 0
     bytes_moved: int = 0
-    """Both ways, whole frames."""
+    """The size of all frames in both directions."""
     bytes_of_logins: int = 0
-    """Those of them that were about versions."""
+    """The part of those bytes that ApiVersions accounts for."""
     is_hung: bool = False
-    """Silent to everything, ApiVersions included."""
+    """Whether the node ignores all requests, including ApiVersions."""
     closes_at: int | None = None
-    """The api key at which it closes the connection instead of answering."""
+    """The API key on which the node closes the connection instead of responding."""
     sends_bytes: int | None = None
     """How much of each response is sent, except for ApiVersions. The rest never arrives."""
     _writers: set[asyncio.StreamWriter] = field(default_factory=set)
@@ -68,12 +68,12 @@ class Stub:
         self.address = Address("127.0.0.1", self._server.sockets[0].getsockname()[1])
 
     def cut(self) -> None:
-        """Close all connections, as a broker does with expired logins."""
+        """Close all connections, as a broker does when their sessions expire."""
         for writer in list(self._writers):
             writer.transport.abort()
 
     async def stop(self) -> None:
-        """Gone: connections closed, port refused."""
+        """Close all connections and stop listening."""
         if self._server is not None:
             self._server.close()
         self.cut()
@@ -84,7 +84,7 @@ class Stub:
         await asyncio.sleep(0)
 
     async def restart(self) -> None:
-        """Back at the same port."""
+        """Listen again on the same port."""
         await self.start(self.address.port)
 
     @property
@@ -92,7 +92,7 @@ class Stub:
         return len(self._writers)
 
     def keys(self) -> list[int]:
-        """The api keys asked for, ApiVersions left out."""
+        """Return the API keys of the received requests, except ApiVersions."""
         return [request.api_key for request in self.asked if request.api_key != API_VERSIONS]
 
     def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -138,7 +138,7 @@ class Stub:
 
 
 def versions_body(versions: Mapping[int, tuple[int, int]], error: int = 0) -> bytes:
-    """An ApiVersions v0 answer."""
+    """Encode an ApiVersions v0 response."""
     rows = b"".join(struct.pack(">hhh", key, low, high) for key, (low, high) in versions.items())
     return struct.pack(">hi", error, len(versions)) + rows
 
@@ -159,7 +159,7 @@ async def running(*stubs: Stub) -> AsyncIterator[None]:
 async def speaking(
     serve: Callable[[asyncio.StreamReader, asyncio.StreamWriter], object], tls: ssl.SSLContext | None = None
 ) -> AsyncIterator[Address]:
-    """A port that speaks whatever `serve` does; it closes when that ends."""
+    """Listen on a port, and close each connection when `serve` returns."""
     tasks: set[asyncio.Task[None]] = set()
 
     async def run(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -1,4 +1,4 @@
-"""Facts of made-up groups: partitions that are written at a rate and read by a habit, seen at one moment."""
+"""Builds the facts of a group at one point in time, from produce rates and commit patterns."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ def member(name: str = "reader", *indexes: int, session_s: float | None = 10.0) 
 
 
 def written(per_s: float, for_s: float = 320.0) -> tuple[OffsetMove, ...]:
-    """Where a partition ended, each 5 s, when it began at 0."""
+    """Return a partition's end offset every 5 s, starting at 0."""
     steps = int(for_s / 5)
     return tuple(OffsetMove(NOW - for_s + 5 * step, round(5 * step * per_s)) for step in range(steps + 1))
 
 
 def commits(every_s: float, per_s: float, for_s: float = 300.0, until: float = NOW) -> tuple[OffsetMove, ...]:
-    """Of a member that reads so much a second."""
+    """Return the commits of a member that consumes `per_s` records per second."""
     steps = int(for_s / every_s)
     return tuple(
         OffsetMove(until - for_s + every_s * step, round(every_s * step * per_s)) for step in range(steps + 1)
@@ -33,7 +33,7 @@ def commits(every_s: float, per_s: float, for_s: float = 300.0, until: float = N
 def part(
     index: int = 0, *, ends: Sequence[OffsetMove] = (), moves: Sequence[OffsetMove] = (), **given: Any
 ) -> PartitionFacts:
-    """The newest of both is what it is now; the next record is unread since it was written."""
+    """Build a partition's facts. The last end offset and commit are current, and the next record is still unread."""
     end = given.pop("end", ends[-1].offset if ends else None)
     committed = given.pop("committed", moves[-1].offset if moves else None)
     made = PartitionFacts(
@@ -48,7 +48,7 @@ def unread(offset: int, age_s: float, key: bytes | None = b"k") -> UnreadRecord:
 
 
 def group(*parts: PartitionFacts, **given: Any) -> GroupFacts:
-    """Stable, with the members that hold its partitions."""
+    """Build a stable group whose members own its partitions."""
     owners = {one.owner.id: one.owner for one in parts if one.owner is not None}
     members = given.pop("members", tuple(owners.values()))
     rosters = (Roster(NOW - 600, {one.id: one.client_id for one in members}),)

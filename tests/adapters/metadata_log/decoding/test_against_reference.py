@@ -23,14 +23,14 @@ from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import (
     SCHEMAS,
     Broken,
-    PlainReader,
     Record,
+    ReferenceReader,
     batch_bytes,
     batch_of,
     read_value,
     value_of,
 )
-from tests.adapters.metadata_log.reference_state import PlainState, told_by
+from tests.adapters.metadata_log.reference_state import ReferenceState, told_by
 from tests.adapters.metadata_log.workload import Workload
 
 NOW = 5.0
@@ -55,7 +55,7 @@ def folded(events: list[ClusterEvent], topics: dict[str, TopicState]) -> None:
 
 @pytest.mark.parametrize("seed", seeds(8))
 def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
-    work, plain, image = Workload(seed), PlainState(), MetadataImage()
+    work, plain, image = Workload(seed), ReferenceState(), MetadataImage()
     topics: dict[str, TopicState] = {}
     base = 0
     for records in [work.registrations(), *work.steps(60)]:
@@ -81,7 +81,7 @@ def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
 def test_a_snapshot_is_the_same_state_however_it_is_cut_into_batches() -> None:
     work = Workload(99)
     records = [*work.registrations(), *(one for _ in range(40) for one in work.topic())]
-    plain = PlainState()
+    plain = ReferenceState()
     plain.replay(records)
     for size in (1, 7, 100, len(records)):
         image = MetadataImage()
@@ -98,7 +98,7 @@ def test_a_snapshot_is_the_same_state_however_it_is_cut_into_batches() -> None:
 
 def plainly(batch: bytes) -> tuple[list[Record], int]:
     """The records of a batch whose frame is whole, and how many cannot be read; Broken: none can be trusted."""
-    reader = PlainReader(batch)
+    reader = ReferenceReader(batch)
     reader.take(57)
     count = int.from_bytes(reader.take(4), "big", signed=True)
     records, unreadable = [], 0
@@ -126,7 +126,7 @@ def _possible(record: Record) -> Record:
     return record
 
 
-def _value(batch: bytes, reader: PlainReader, end: int) -> bytes:
+def _value(batch: bytes, reader: ReferenceReader, end: int) -> bytes:
     reader.take(1)
     for _ in range(2):
         while reader.take(1)[0] > 0x7F:
@@ -153,7 +153,7 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
             broken[at] = mutated(rng, broken[at])
         raw = batch_bytes(broken, len(start))
         records, unreadable = plainly(raw)
-        image, plain = MetadataImage(), PlainState()
+        image, plain = MetadataImage(), ReferenceState()
         for part in (batch_of(start), raw):
             for batch in iter_log_batches(part):
                 image.apply_batch(batch, seen_at=NOW)

@@ -1,4 +1,4 @@
-"""Stub brokers that lead partitions: each answers ListOffsets for what it leads, and can be silent or gone."""
+"""Stub leaders that serve ListOffsets for their partitions, and can hang or stop."""
 
 from __future__ import annotations
 
@@ -38,17 +38,17 @@ def topic(name: str, leaders: Sequence[int]) -> Topic:
 
 @dataclass
 class Leaders:
-    """A cluster; `offsets` may be changed while it runs."""
+    """A stub cluster. `offsets` may be changed while it runs."""
 
     topics: list[Topic]
     offsets: dict[tuple[str, int], int] = field(default_factory=dict)
     asked: Counter[tuple[str, int]] = field(default_factory=Counter)
-    """Partitions by how often they were asked for."""
+    """The number of requests for each partition."""
     requests: Counter[int] = field(default_factory=Counter)
     missing: set[int] = field(default_factory=set)
     stubs: dict[int, Stub] = field(default_factory=dict)
     truth: dict[tuple[str, int], int] = field(default_factory=dict)
-    """Who leads, when that is not what the snapshot says."""
+    """The actual leaders, where they differ from the snapshot."""
     forbidden: set[str] = field(default_factory=set)
     told: Told = field(default_factory=Told)
 
@@ -90,7 +90,7 @@ class Leaders:
 
 
 class Watched:
-    """The questions about throughput, asked by hand: a tick when the test says so."""
+    """Samples throughput only when the test calls `tick`."""
 
     def __init__(self, leaders: Leaders, state: PollState, hurried: list[int]) -> None:
         self.leaders = leaders
@@ -100,7 +100,7 @@ class Watched:
         self.quiet = IdleTopicsPoller(self.rates)
 
     async def tick(self, **moved: int) -> RatesSnapshot:
-        """All partitions of these topics move by so many records; then everything is sampled."""
+        """Advance all partitions of these topics by the given number of records, and then sample everything."""
         for name, records in moved.items():
             for key in [
                 (t.name, i) for t in self.leaders.topics for i in range(t.partition_count) if t.name == name
@@ -116,7 +116,7 @@ class Watched:
 async def watched(
     *topics: Topic, brokers: Sequence[int] = (1, 2, 3), budget: int = 250_000, answer_s: float = PATIENCE_S
 ) -> AsyncIterator[Watched]:
-    """`answer_s`: after which a question counts as not answered; stubs share a processor, which may be busy."""
+    """Run the sampler. `answer_s` is the request timeout, which must allow for stubs that share a busy CPU."""
     leaders = Leaders(list(topics))
     leaders.stubs = {broker: _stub(leaders, broker) for broker in brokers}
     async with running(*leaders.stubs.values()):

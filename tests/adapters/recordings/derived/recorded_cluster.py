@@ -1,4 +1,4 @@
-"""Groups and connectors that are made up, and a recorder that is shown them."""
+"""Builds groups and connectors, and feeds them to a recorder."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from tests.adapters.recordings.studio import Studio
 
 
 def group(name: str, at: float, *, partitions: int = 2, is_stuck: bool = False) -> GroupDetail:
-    """With one member that reads topic-1; the numbers differ from moment to moment."""
+    """Build a group with one member that consumes topic-1. Its numbers depend on the time."""
     rng = random.Random(f"{name} {at}")
     member = Member(f"{name}-1", None, f"{name}-client", "/10.0.0.7", {"topic-1": tuple(range(partitions))})
     parts = []
@@ -62,14 +62,14 @@ def connectors(*, has_failed: bool) -> ConnectorsSnapshot:
 
 
 def told(view: GroupsSnapshot) -> dict[str, Any]:
-    """Views and details are equal only to themselves."""
+    """Return a comparable form of a view. Views and details compare by identity."""
     details = [[getattr(one, field.name) for field in fields(one)] for _, one in sorted(view.details.items())]
     heads = (view.is_listed, view.faults, view.stale_coordinators)
     return {"heads": heads, "listed": view.listed, "by_name": dict(view.by_name), "details": details}
 
 
 class RecordedCluster:
-    """A cluster that is well, whose groups and connectors are set by hand."""
+    """A healthy cluster whose groups and connectors the test sets."""
 
     def __init__(self, path: Path, **more: Any) -> None:
         self.studio = studio = Studio(path, **more)
@@ -84,7 +84,7 @@ class RecordedCluster:
         return self.studio.now
 
     def second(self, **views: Any) -> None:
-        """`groups` and `connectors`, where they are new."""
+        """Record one second, with `groups` and `connectors` if they have changed."""
         studio = self.studio
         state = replace(self.picture, snapshot=studio.reducer.snapshot, **views)
         problems = self.judge.check(state.snapshot, state.groups, state.connectors, now=studio.now)
@@ -99,7 +99,7 @@ class RecordedCluster:
 
 
 def incident(path: Path, **more: Any) -> RecordedCluster:
-    """`reports` is stuck from second 20 to 60, and the task of `warehouse` fails from 40 to 70."""
+    """Record an incident: `reports` is stuck from second 20 to 60, and `warehouse`'s task fails from 40 to 70."""
     cluster = RecordedCluster(path, **more)
     for second in range(80):
         view = groups(

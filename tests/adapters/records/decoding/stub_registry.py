@@ -1,4 +1,4 @@
-"""A schema registry of a few lines, as far as readers use it, that answers as the registry of some generation does."""
+"""A minimal read-only schema registry, which imitates different registry versions."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 @dataclass(frozen=True)
 class Generation:
-    """What registries differ in, by their source."""
+    """The differences between registry versions, according to their source code."""
 
     name: str
     kinds: frozenset[str] = frozenset(("AVRO", "JSON", "PROTOBUF"))
     refuse_serialized: frozenset[str] = frozenset()
-    """Kinds for which `format=serialized` is an internal error."""
+    """The schema types for which `format=serialized` causes an internal error."""
     gives_descriptors: bool = True
-    """Of Protobuf with that parameter; else the text comes all the same."""
+    """Whether that parameter returns a Protobuf descriptor instead of the schema's text."""
     has_guids: bool = False
     base: str = ""
     lost: str = '{"error_code":404,"message":"HTTP 404 Not Found"}'
-    """What it says of a path that it does not know."""
+    """The response for an unknown path."""
 
 
 CONFLUENT_5_4: Final = Generation("Confluent 5.4", frozenset(("AVRO",)), gives_descriptors=False)
@@ -42,25 +42,26 @@ _KNOWN: Final = "/schemas/ids/|/subjects|/config|/compatibility/subjects/[^/]+/v
 
 
 class StubRegistry:
-    """Use as a context manager. `answers` by path; an int is a status, bytes are sent as they are.
+    """A context manager that runs the registry.
 
-    A path with `?subject=NAME` is that of an id in the context where this subject is.
+    `answers` maps paths to responses. An int is a status code, and bytes are sent unchanged. A path with
+    `?subject=NAME` looks up an ID in that subject's context.
     """
 
     def __init__(self, generation: Generation = CONFLUENT_7_5) -> None:
         self.generation = generation
         self.answers: dict[str, Any] = {}
         self.descriptors: dict[str, str] = {}
-        """By path: what stands for a Protobuf schema with `format=serialized`."""
+        """The response for a Protobuf schema with `format=serialized`, by path."""
         self.deleted: set[str] = set()
-        """Paths that are found with `deleted=true` only."""
+        """Paths that are found only with `deleted=true`."""
         self.limits_to_subject = False
-        """Whether an id is unknown where a subject is named that has none of it."""
+        """Whether an ID is unknown if the request names a subject that does not use it."""
         self.asked: list[str] = []
         self.sent: list[Any] = []
-        """What was posted."""
+        """The bodies of the POST requests."""
         self.unanswered: set[str] = set()
-        """Method and path of what is heard, and never answered."""
+        """The method and path of requests that never get a response."""
         self.logins: list[str | None] = []
         self.pause = threading.Event()
         self.pause.set()
@@ -97,7 +98,7 @@ class StubRegistry:
         return f"http://127.0.0.1:{self._server.server_port}{self.generation.base}"
 
     def add(self, number: object, schema: object, kind: str = "AVRO", references: object = ()) -> None:
-        """`number`: an id, or the GUID as text."""
+        """Add a schema. `number` is its ID, or its GUID as text."""
         text = schema if isinstance(schema, str) else json.dumps(schema)
         answer: dict[str, object] = {"schema": text}
         if kind != "AVRO":
@@ -114,7 +115,7 @@ class StubRegistry:
         rule: str | None = None,
         references: object = (),
     ) -> None:
-        """With a version for each schema; without a rule the general one is in force."""
+        """Add a subject with a version for each schema. Without `rule`, the global compatibility level applies."""
         path = f"/subjects/{name}/versions"
         self.answers[path] = list(range(1, len(schemas) + 1))
         for number, schema in enumerate(schemas, 1):

@@ -1,4 +1,4 @@
-"""Record sets as producers write them, made with aiokafka's builders; the oracle reads them with its own walk."""
+"""Builds record sets with aiokafka's builders, and decodes them with aiokafka as a reference."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ Headers = list[tuple[str, bytes | None]]
 
 
 class Made(NamedTuple):
-    """What was put into a batch."""
+    """A record that was put into a batch."""
 
     offset: int
     timestamp: int
@@ -33,7 +33,7 @@ def batch(
     base: int | None = None,
     last: int | None = None,
 ) -> bytes:
-    """Of magic 2. `attributes` are bits beside the codec; `base` and `last` may leave gaps, as compaction does."""
+    """Build a magic 2 batch. `attributes` excludes the codec. `base` and `last` may leave gaps, as compaction does."""
     first = records[0].offset if base is None else base
     builder = DefaultRecordBatchBuilder(
         magic=2, compression_type=codec, is_transactional=0, producer_id=producer_id, producer_epoch=0,
@@ -50,7 +50,7 @@ def batch(
 
 
 def signed(data: bytearray) -> bytes:
-    """With the right checksum."""
+    """Return the batch with a correct checksum."""
     from aiokafka.record.util import calc_crc32c
 
     struct.pack_into(">I", data, 17, calc_crc32c(bytes(data[21:])))
@@ -58,7 +58,7 @@ def signed(data: bytearray) -> bytes:
 
 
 def legacy(records: Sequence[Made], *, magic: int, codec: int = 0) -> bytes:
-    """Messages of magic 0 or 1, compressed ones inside one that holds them."""
+    """Build messages of magic 0 or 1. Compressed messages are nested in a wrapper message."""
     builder = LegacyRecordBatchBuilder(magic=magic, compression_type=codec, batch_size=1 << 26)
     first = records[0].offset if codec and magic else 0
     for record in records:
@@ -70,9 +70,9 @@ def legacy(records: Sequence[Made], *, magic: int, codec: int = 0) -> bytes:
 
 
 def oracle(data: bytes) -> list[Made]:
-    """As aiokafka reads it, checksums and control batches included."""
+    """Decode a record set with aiokafka, including checksums and control batches."""
     found: list[Made] = []
-    # The compiled walk takes the format of the first batch for that of all.
+    # The compiled reader assumes that all batches have the first one's format.
     memory = _MemoryRecordsPy(data)
     while memory.has_next():
         one: Any = memory.next_batch()
@@ -87,7 +87,7 @@ def oracle(data: bytes) -> list[Made]:
 
 
 def some_records(chance: random.Random, first: int, count: int, *, has_headers: bool = True) -> list[Made]:
-    """With gaps, empty and absent keys and values."""
+    """Generate records with offset gaps, and with empty and null keys and values."""
     found, offset = [], first
     for _ in range(count):
         headers: Headers = []

@@ -8,7 +8,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 class Unconnected:
-    """A cluster that is never asked."""
+    """A cluster that never receives a request."""
 
     def __init__(self, target: ConnectionConfig) -> None:
         self.target = target

@@ -15,7 +15,7 @@ from ktui.adapters.zookeeper.connection.wire import (
     decode_nodes,
     decode_watch_path,
 )
-from tests.adapters.zookeeper.raw import got_data, got_many, got_names
+from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_response
 
 NODES = [ZNode(b'{"a":1}', 3, 10, 12, 0, 1_700_000_000_001, 13), ZNode(b"", 0, 11, 11, 0, 7, 11)]
 
@@ -47,18 +47,18 @@ def test_the_instant_of_a_write() -> None:
 
 
 def test_each_answer_of_a_multi_read_is_a_node_or_an_error_of_its_own() -> None:
-    answer = got_many([NODES[0], NO_NODE, NODES[1], NO_AUTH])
+    answer = multi_read_response([NODES[0], NO_NODE, NODES[1], NO_AUTH])
     assert decode_nodes(answer) == [NODES[0], ZNode(b"", error=NO_NODE), NODES[1], ZNode(b"", error=NO_AUTH)]
 
 
 def test_the_header_of_a_reply_is_left_out() -> None:
-    assert MultiRead([]).deserialize(b"header" + got_many(NODES), 6) == got_many(NODES)
+    assert MultiRead([]).deserialize(b"header" + multi_read_response(NODES), 6) == multi_read_response(NODES)
 
 
 TOO_LONG = b"\0\0\0\4\0\0\0\0\0\x7f\xff\xff\xff" + b"x" * 99
 
 
-@pytest.mark.parametrize("broken", [b"\0" * 40, got_many(NODES)[:60], TOO_LONG])
+@pytest.mark.parametrize("broken", [b"\0" * 40, multi_read_response(NODES)[:60], TOO_LONG])
 def test_bytes_that_are_no_answer_are_a_bad_answer(broken: bytes) -> None:
     with pytest.raises(ProtocolError, match="malformed"):
         decode_nodes(broken)

@@ -16,7 +16,7 @@ from ktui.adapters.zookeeper.topics.partition_states import (
     decode_partition_states,
     parse_partition_state,
 )
-from tests.adapters.zookeeper.raw import got_many
+from tests.adapters.zookeeper.raw import multi_read_response
 
 BEFORE = b"what was read already"
 
@@ -51,7 +51,7 @@ def one_by_one(answer: bytes) -> list[object]:
 
 
 def test_many_states_are_cut_into_columns_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    answer = BEFORE + got_many(some_nodes(random.Random(4), 500))
+    answer = BEFORE + multi_read_response(some_nodes(random.Random(4), 500))
     expected = one_by_one(answer)
     monkeypatch.setattr(
         partition_states, "_decode_individually", lambda *answer: pytest.fail("read one at a time")
@@ -70,13 +70,13 @@ def test_whatever_is_in_the_nodes_the_columns_are_those_of_reading_them_one_by_o
                 (b"", b"0", b"-", b" ", b",", b"]", b"}", b'"', b"9" * 12, b"\xff", b'"leader":', bytes(text))
             )
         nodes[2] = nodes[2]._replace(data=bytes(text))
-        answer = BEFORE + got_many(nodes)
+        answer = BEFORE + multi_read_response(nodes)
         assert columns(decode_partition_states(answer, len(BEFORE))) == one_by_one(answer)
 
 
 def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
     nodes = [ZNode(written(2, 5, [2, 1]), 7, 1, 9, mtime=4), NO_NODE, NO_AUTH, ZNode(b"{", 1, 1, 9)]
-    states = decode_partition_states(got_many(nodes), 0)
+    states = decode_partition_states(multi_read_response(nodes), 0)
     assert list(states.leaders) == [2, NOT_LOADED, NOT_LOADED, NOT_LOADED]
     assert list(states.versions[:2]) == [7, -1]
     assert states.faults == {
@@ -88,9 +88,9 @@ def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
 
 
 def test_an_answer_without_states() -> None:
-    assert columns(decode_partition_states(got_many([]), 0)) == [[], [], [], [], [], [], {}]
+    assert columns(decode_partition_states(multi_read_response([]), 0)) == [[], [], [], [], [], [], {}]
     with pytest.raises(ProtocolError):
-        decode_partition_states(got_many(some_nodes(random.Random(1), 3))[:90], 0)
+        decode_partition_states(multi_read_response(some_nodes(random.Random(1), 3))[:90], 0)
 
 
 def test_a_state() -> None:

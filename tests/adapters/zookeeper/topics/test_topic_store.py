@@ -15,7 +15,7 @@ from ktui.adapters.zookeeper.topics.topic_store import (
     ReadOutcome,
     TopicStore,
 )
-from tests.adapters.zookeeper.raw import got_many
+from tests.adapters.zookeeper.raw import multi_read_response
 
 
 def topic(replicas: Sequence[Sequence[int]], version: int = 0, czxid: int = 1, **more: object) -> ZNode:
@@ -43,7 +43,7 @@ def store() -> TopicStore:
 
 
 def take(store: TopicStore, answers: Sequence[ZNode | int]) -> ReadOutcome:
-    return store.apply_response(only(list(store.all_requests())), got_many(answers))
+    return store.apply_response(only(list(store.all_requests())), multi_read_response(answers))
 
 
 def rows(topic: TopicState) -> list[Partition]:
@@ -60,7 +60,7 @@ def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
         "/brokers/topics/orders/partitions/1/state",
     ]
     outcome = store.apply_response(
-        question, got_many([topic([[1, 2], [2, 1]]), state(1, [2, 1], 4, 9), NO_NODE])
+        question, multi_read_response([topic([[1, 2], [2, 1]]), state(1, [2, 1], 4, 9), NO_NODE])
     )
     assert rows(outcome.changed[0]) == [
         Partition(0, 1, 4, (1, 2), (2, 1), (), 9),
@@ -78,7 +78,7 @@ def test_an_answer_that_did_not_change_is_not_decoded(
         "ktui.adapters.zookeeper.topics.topic_store.decode_partition_states",
         lambda *answer: pytest.fail("decoded"),
     )
-    answer = got_many([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
+    answer = multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
     assert store.apply_response(question, answer) == ReadOutcome()
 
 
@@ -129,14 +129,16 @@ def test_an_older_topic_never_wins(store: TopicStore) -> None:
 def test_single_partitions_are_asked_with_their_topic(store: TopicStore) -> None:
     (question,) = store.requests_for_partitions({"orders": {1}, "unknown": {0}})
     assert question.paths() == ["/brokers/topics/orders", "/brokers/topics/orders/partitions/1/state"]
-    outcome = store.apply_response(question, got_many([topic([[1, 2], [2, 1]]), state(1, [1], 1, 1)]))
+    outcome = store.apply_response(
+        question, multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1], 1, 1)])
+    )
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
 def test_what_was_not_asked_of_a_topic_that_grew_is_named(store: TopicStore) -> None:
     (question,) = store.requests_for_partitions({"orders": {0}})
     grown = topic([[1], [2], [3]], version=1)
-    outcome = store.apply_response(question, got_many([grown, state(1, [1])]))
+    outcome = store.apply_response(question, multi_read_response([grown, state(1, [1])]))
     assert outcome.missing == {"orders": {1, 2}}
 
 
@@ -199,7 +201,7 @@ def test_lists_are_compared_and_topics_removed(store: TopicStore) -> None:
     assert len(store) == 1
     nodes = [topic([[1, 2], [2, 1]]), topic([[3]])]
     outcome = store.apply_response(
-        late, got_many([*nodes, state(2, [1, 2]), state(2, [2, 1]), state(3, [3])])
+        late, multi_read_response([*nodes, state(2, [1, 2]), state(2, [2, 1]), state(3, [3])])
     )
     assert [changed.name for changed in outcome.changed] == ["single"]
 
@@ -228,9 +230,9 @@ def test_a_wide_topic_is_put_together_from_several_answers() -> None:
     store.add("wide", node)
     first, second = store.all_requests()
     assert store.apply_response(
-        first, got_many([node, *[state(1, [1, 2])] * NODES_PER_REQUEST])
+        first, multi_read_response([node, *[state(1, [1, 2])] * NODES_PER_REQUEST])
     ).unsettled == {"wide"}
-    outcome = store.apply_response(second, got_many([state(2, [2])] * 500))
+    outcome = store.apply_response(second, multi_read_response([state(2, [2])] * 500))
     assert outcome.unsettled == set()
     leaders = [row.leader for row in rows(outcome.changed[0])]
     assert leaders == [1] * NODES_PER_REQUEST + [2] * 500

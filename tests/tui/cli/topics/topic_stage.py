@@ -61,13 +61,13 @@ class FakeCluster:
         return SNAPSHOT
 
     async def _preliminary_snapshot(self, complete: object) -> None:
-        """The cluster is not distant."""
+        """Do nothing, because the fake cluster has no latency."""
 
     async def topic_names(self) -> list[str]:
         return [topic.name for topic in TOPICS]
 
     async def wait_until_reachable(self) -> None:
-        """A broker has answered."""
+        """Return at once, as if a broker had responded."""
 
 
 @dataclass

@@ -11,7 +11,7 @@ from tests.adapters.client.requests.metadata.responses import P, T
 
 
 def random_topics(rng: random.Random, count: int) -> list[T]:
-    """Of all sizes: uniform and mixed, sorted and unsorted, healthy and not."""
+    """Generate topics of all sizes: uniform and mixed, sorted and unsorted, healthy and unhealthy."""
     topics = []
     for number in range(count):
         size = rng.choice((0, 1, 2, 3, 7, 40))
@@ -33,7 +33,7 @@ def random_topics(rng: random.Random, count: int) -> list[T]:
 
 
 def expected_rows(version: int, kio_topic: Any) -> list[Partition]:
-    """What the rows must be, from kio's reading of the same bytes."""
+    """Return the expected rows, based on kio's decoding of the same bytes."""
     rows = []
     for part in kio_topic.partitions:
         leader = part.leader_id

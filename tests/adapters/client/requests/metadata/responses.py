@@ -1,4 +1,4 @@
-"""Metadata answers for tests, written and read by kio: another implementation than ours."""
+"""Metadata responses for tests, encoded and decoded by kio as an independent implementation."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ NOT_TOLD = -(2**31)
 
 @dataclass(frozen=True)
 class P:
-    """A partition of an answer."""
+    """A partition in a response."""
 
     index: int
     leader: int = 1
@@ -37,7 +37,7 @@ class P:
 
 @dataclass(frozen=True)
 class T:
-    """A topic of an answer."""
+    """A topic in a response."""
 
     name: str
     partitions: tuple[P, ...] = ()
@@ -57,7 +57,7 @@ def _module(version: int) -> ModuleType:
 
 
 def _made(cls: type[Any], values: Mapping[str, object]) -> Any:
-    """Of this version's class, with those values that the version has."""
+    """Instantiate this version's class with the values that the version supports."""
     known = {f.name for f in fields(cls)}
     return cls(**{name: value for name, value in values.items() if name in known})
 
@@ -122,9 +122,9 @@ def _partition(module: ModuleType, part: P) -> Any:
 
 
 def read_by_kio(version: int, data: bytes) -> Any:
-    """The answer as kio reads it; raises whatever kio raises, and ValueError when bytes are left over or missing.
+    """Decode a response with kio. Raises kio's errors, or ValueError if bytes are missing or left over.
 
-    kio must not see a length that cannot be: it would end the process.
+    An impossible length must not reach kio, because it would abort the process.
     """
     check_lengths(_module(version).MetadataResponse, data)
     entity, size = entity_reader(_module(version).MetadataResponse)(data, 0)

@@ -1,4 +1,4 @@
-"""ListOffsets answers of any version, as kio writes and reads them."""
+"""ListOffsets responses of any version, encoded and decoded by kio."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ VERSIONS = range(1, 12)
 
 
 class Row(NamedTuple):
-    """One partition of an answer."""
+    """A partition in a response."""
 
     index: int
     offset: int = 0
