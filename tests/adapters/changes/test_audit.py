@@ -22,7 +22,9 @@ def lines(path: Path) -> list[dict[str, object]]:
     return [json.loads(line) for line in path.read_text("utf-8").splitlines()]
 
 
-def test_intent_and_result_with_who_and_where(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_audit_log_records_intent_and_result_with_user_and_host(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("SUDO_USER", "ada")
     monkeypatch.setenv("SSH_CLIENT", "10.0.0.9 5555 22")
     audit = AuditLog(tmp_path / "a" / "audit.jsonl", now=lambda: datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC))
@@ -42,14 +44,14 @@ def test_intent_and_result_with_who_and_where(tmp_path: Path, monkeypatch: pytes
     assert (second["outcome"], second["detail"]) == ("done", "Created orders.")
 
 
-def test_only_the_user_may_read_it(tmp_path: Path) -> None:
+def test_audit_log_is_readable_only_by_its_owner(tmp_path: Path) -> None:
     path = tmp_path / "state" / "audit.jsonl"
     AuditLog(path).write_intent(INTENT)
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
     assert stat.S_IMODE(path.parent.stat().st_mode) == 0o700
 
 
-def test_it_only_grows(tmp_path: Path) -> None:
+def test_audit_log_is_append_only(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
     path.write_text('{"kept":1}\n')
     AuditLog(path).write_intent(INTENT)
@@ -63,7 +65,7 @@ def test_a_line_cut_off_by_a_killed_writer_does_not_swallow_the_next(tmp_path: P
     assert json.loads(path.read_text().splitlines()[1])["subject"]["names"] == ["orders"]
 
 
-def test_text_that_is_not_unicode_and_line_breaks_stay_inside_one_line(tmp_path: Path) -> None:
+def test_invalid_unicode_and_newlines_stay_within_one_audit_line(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
     AuditLog(path).write_intent(
         AuditIntent("create-topic", ChangeSubject.topics("x"), {"configs": {"a": "1\n2\udc80"}}, None)
@@ -71,7 +73,7 @@ def test_text_that_is_not_unicode_and_line_breaks_stay_inside_one_line(tmp_path:
     assert lines(path)[0]["parameters"] == {"configs": {"a": "1\n2\udc80"}}
 
 
-def test_unwritable_means_refused(tmp_path: Path) -> None:
+def test_unwritable_audit_log_refuses_the_change(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     audit = AuditLog(tmp_path / "file" / "audit.jsonl")
     with pytest.raises(GuardError, match="Nothing was changed") as caught:
@@ -80,7 +82,7 @@ def test_unwritable_means_refused(tmp_path: Path) -> None:
     assert "could not be written" in (audit.write_result(INTENT, "done", "") or "")
 
 
-def test_a_full_disk_means_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_short_audit_write_refuses_the_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "write", lambda handle, data: len(data) - 1)
     with pytest.raises(GuardError, match="the disk may be full"):
         AuditLog(tmp_path / "audit.jsonl").write_intent(INTENT)

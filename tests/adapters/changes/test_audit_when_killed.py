@@ -1,4 +1,6 @@
-"""The audit when ktui is killed at any step of any kind of change: nothing is sent that was not written down first."""
+"""The audit log when ktui is killed at any step of any operation: the intent is logged before
+sending.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +35,7 @@ def killed(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.mark.parametrize("name", EXAMPLES)
 @pytest.mark.parametrize("step", STEPS)
-def test_at_least_the_intent_is_there(killed: Path, step: str, name: str) -> None:
+def test_intent_is_in_the_audit_log_after_a_kill(killed: Path, step: str, name: str) -> None:
     folder = killed / step / name
     assert int((folder / "ended").read_text()) == -signal.SIGKILL
     audit = folder / "audit.jsonl"

@@ -1,4 +1,4 @@
-"""What is told at the end of a change: done only where the server shows what was asked for."""
+"""A change is reported as done only if the server shows the requested state."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ LOST = "The connection was lost."
 
 
 async def end(lost: str | None, *reported: int | None) -> ChangeOutcome:
-    """Of a change to 5, while the server tells these values one after the other; None: it fails."""
+    """Return the outcome of a change to 5 while the server reports these values in turn. None
+    is a failed read.
+    """
     left = list(reported)
 
     async def read() -> int:
@@ -33,20 +35,20 @@ async def end(lost: str | None, *reported: int | None) -> ChangeOutcome:
     )
 
 
-async def test_what_was_asked_for_is_waited_for() -> None:
+async def test_change_is_done_once_the_requested_value_is_observed() -> None:
     assert await end(None, 1, None, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.")
     assert await end(LOST, None, 1, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.", notes=(LOST,))
 
 
 @pytest.mark.parametrize("told", [1, None])
-async def test_anything_else_is_no_proof(told: int | None) -> None:
+async def test_other_value_or_failed_read_is_no_proof(told: int | None) -> None:
     assert await end(None, told) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
     with pytest.raises(UnknownOutcomeError, match=r"The connection was lost\. Is it\?"):
         await end(LOST, told)
 
 
 @pytest.mark.parametrize("is_seen", [True, False])
-def test_what_lacks_a_part_is_neither_done_nor_queued(is_seen: bool) -> None:
+def test_partial_change_is_neither_done_nor_queued(is_seen: bool) -> None:
     evidence = ChangeEvidence(
         None, is_seen, pending=OutcomeState.QUEUED, is_whole=False, notes=("One was refused.",)
     )
@@ -54,12 +56,12 @@ def test_what_lacks_a_part_is_neither_done_nor_queued(is_seen: bool) -> None:
     assert (outcome.state, outcome.notes) == (OutcomeState.INCOMPLETE, ("One was refused.",))
 
 
-def test_notes_are_told_also_when_the_end_is_not_known() -> None:
+def test_notes_are_included_in_an_unknown_outcome() -> None:
     with pytest.raises(UnknownOutcomeError, match=r"lost\. Is it\? The throttle stays on\.$"):
         evaluate_evidence(ChangeEvidence(LOST, False, unknown="Is it?", notes=("The throttle stays on.",)))
 
 
-async def test_the_last_look_is_given_when_the_time_is_up() -> None:
+async def test_poll_until_returns_the_last_result_on_timeout() -> None:
     seen: list[int] = []
 
     async def look() -> int:

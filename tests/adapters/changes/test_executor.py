@@ -34,7 +34,7 @@ def impact_of(plan: ChangePlan) -> TopicImpact:
     return plan.impact
 
 
-async def test_a_plan_says_everything_and_sends_nothing(
+async def test_create_topic_plan_is_complete_and_sends_nothing(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     target = ConnectionConfig(
@@ -64,7 +64,7 @@ async def test_a_plan_says_everything_and_sends_nothing(
     assert audit_lines(paths) == []
 
 
-async def test_defaults_are_named_as_such(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_plan_labels_cluster_defaults(admin: FakeAdmin, operator_of: Make) -> None:
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request == (
         "CreateTopics: orders, partitions from the cluster default (1), replication factor from the cluster "
@@ -76,7 +76,7 @@ async def test_defaults_are_named_as_such(admin: FakeAdmin, operator_of: Make) -
     assert any("min.insync.replicas was not checked" in warning for warning in plan.warnings)
 
 
-async def test_created_and_watched_until_every_partition_has_a_leader(
+async def test_create_topic_waits_until_every_partition_has_a_leader(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -104,7 +104,9 @@ async def test_the_intent_is_on_disk_before_the_request(
     assert seen == [[("intent", None)]]
 
 
-async def test_partitions_without_a_leader_are_not_done(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_create_topic_is_incomplete_while_a_partition_has_no_leader(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 1))
     admin.takes_effect = False
@@ -115,7 +117,7 @@ async def test_partitions_without_a_leader_are_not_done(admin: FakeAdmin, operat
     assert "partition 1 has no leader (broker 3 is down)" in outcome.sentence
 
 
-async def test_created_without_the_right_to_look(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmin, operator_of: Make) -> None:
     operator = operator_of()
     admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
     plan = await operator.plan(CreateTopic("orders", 2, 1))
@@ -130,7 +132,7 @@ async def test_created_without_the_right_to_look(admin: FakeAdmin, operator_of: 
         await operator.apply(plan)
 
 
-async def test_a_broker_that_lags_behind_is_waited_for(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_outcome_reports_brokers_with_stale_metadata(admin: FakeAdmin, operator_of: Make) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.other_views = [None]
@@ -142,7 +144,7 @@ async def test_a_broker_that_lags_behind_is_waited_for(admin: FakeAdmin, operato
     assert "some brokers still report it" in outcome.sentence
 
 
-async def test_bad_values_and_taken_names_are_refused_before_anything(
+async def test_invalid_or_existing_topic_name_is_refused_during_planning(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     operator = operator_of()
@@ -158,7 +160,7 @@ async def test_bad_values_and_taken_names_are_refused_before_anything(
     assert admin.sent == []
 
 
-async def test_zookeeper_mode_would_take_brokers_that_do_not_exist(
+async def test_assignment_to_an_unknown_broker_is_refused_in_zookeeper_mode(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     spec = CreateTopic("orders", assignment=((1, 77),))
@@ -169,7 +171,7 @@ async def test_zookeeper_mode_would_take_brokers_that_do_not_exist(
         await operator_of().plan(spec)
 
 
-async def test_a_name_taken_between_plan_and_apply(
+async def test_create_topic_is_refused_if_the_name_was_taken_after_planning(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -210,7 +212,7 @@ async def test_a_name_taken_between_plan_and_apply(
         (ChangeResult(9999), "error 9999"),
     ],
 )
-async def test_each_refusal_of_a_creation_is_its_own_sentence(
+async def test_each_create_topics_error_has_its_own_message(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
 ) -> None:
     operator = operator_of()
@@ -238,7 +240,7 @@ async def test_a_validation_that_times_out_says_so_and_keeps_the_error_class(
         await operator_of().validate(CreateTopic("orders", 1, 1))
 
 
-async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
+async def test_dry_run_changes_nothing_and_returns_the_would_be_result(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.answer = ChangeResult(partitions=6, replication_factor=3)
@@ -258,7 +260,7 @@ async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
         (ConnectionConfig(), None, GuardName.NAME),
     ],
 )
-async def test_a_refused_deletion_is_not_sent_and_is_written_down(
+async def test_refused_deletion_is_audited_and_not_sent(
     admin: FakeAdmin,
     operator_of: Make,
     paths: ChangePaths,
@@ -279,7 +281,7 @@ async def test_a_refused_deletion_is_not_sent_and_is_written_down(
     assert not paths.definitions.exists()
 
 
-async def test_the_cluster_is_asked_who_it_is_right_before(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_cluster_id_is_rechecked_just_before_sending(admin: FakeAdmin, operator_of: Make) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of(ConnectionConfig(expect_cluster_id="cluster-a"))
     plan = await operator.plan(DeleteTopic("orders"))
@@ -289,7 +291,9 @@ async def test_the_cluster_is_asked_who_it_is_right_before(admin: FakeAdmin, ope
     assert admin.sent == []
 
 
-async def test_no_audit_no_change(admin: FakeAdmin, operator_of: Make, paths: ChangePaths) -> None:
+async def test_create_topic_is_refused_if_the_audit_log_is_unwritable(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
     paths.audit.parent.parent.joinpath("state").write_text("in the way")
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
@@ -299,7 +303,7 @@ async def test_no_audit_no_change(admin: FakeAdmin, operator_of: Make, paths: Ch
     assert admin.sent == []
 
 
-async def test_deleted_by_id_with_its_definition_saved(
+async def test_topic_is_deleted_by_id_and_its_definition_is_saved(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.put("orders", ((1, 2), (2, 3)))
@@ -325,7 +329,7 @@ async def test_deleted_by_id_with_its_definition_saved(
     assert result["outcome"] == "done"
 
 
-async def test_a_topic_made_anew_meanwhile_survives(
+async def test_topic_recreated_after_planning_is_not_deleted(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.put("orders", ((1, 2),))
@@ -338,7 +342,7 @@ async def test_a_topic_made_anew_meanwhile_survives(
     assert list(paths.definitions.iterdir()) == []
 
 
-async def test_a_topic_made_anew_right_after_is_told_of(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_topic_recreated_right_after_deletion_is_reported(admin: FakeAdmin, operator_of: Make) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
@@ -364,7 +368,7 @@ async def test_a_topic_made_anew_right_after_is_told_of(admin: FakeAdmin, operat
         (ChangeResult(89), "Try again shortly"),
     ],
 )
-async def test_each_refusal_of_a_deletion_is_its_own_sentence(
+async def test_each_delete_topics_error_has_its_own_message(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
 ) -> None:
     admin.put("orders", ((1, 2),))
@@ -378,7 +382,7 @@ async def test_each_refusal_of_a_deletion_is_its_own_sentence(
 
 
 @pytest.mark.parametrize("mark", [True, None])
-async def test_zookeeper_mode_is_queued_until_the_marker_is_gone(
+async def test_zookeeper_deletion_is_queued_until_the_marker_is_gone(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths, mark: bool | None
 ) -> None:
     admin.mode = Mode.ZOOKEEPER
@@ -395,7 +399,9 @@ async def test_zookeeper_mode_is_queued_until_the_marker_is_gone(
     assert phases(paths)[-1] == ("result", "queued")
 
 
-async def test_zookeeper_mode_is_done_when_the_marker_goes(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_zookeeper_deletion_is_done_once_the_marker_is_gone(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     admin.mode = Mode.ZOOKEEPER
     admin.put("orders", ((1, 2),))
     admin.marked["orders"] = True

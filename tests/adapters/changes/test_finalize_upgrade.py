@@ -29,7 +29,7 @@ def executor(cluster: InMemoryFeatures, tmp_path: Path) -> ChangeExecutor:
 @pytest.mark.parametrize(
     ("release", "undo"), [("4.2", "This can be undone"), ("4.3", "This cannot be undone")]
 )
-async def test_planning_only_validates(
+async def test_finalize_plan_sends_only_a_validate_only_request(
     cluster: InMemoryFeatures, executor: ChangeExecutor, release: str, undo: str
 ) -> None:
     assert (await executor.plan(FinalizeUpgrade(release))).undo.startswith(undo)
@@ -38,7 +38,7 @@ async def test_planning_only_validates(
     ]
 
 
-async def test_a_blocker_that_appears_after_planning_stops_it(
+async def test_finalize_is_refused_if_a_broker_is_fenced_after_planning(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
@@ -48,7 +48,7 @@ async def test_a_blocker_that_appears_after_planning_stops_it(
     assert not cluster.admin.link.changes
 
 
-async def test_a_broker_that_disappears_after_planning_stops_it(
+async def test_finalize_is_refused_if_a_broker_disappears_after_planning(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
@@ -86,7 +86,7 @@ async def test_a_plan_that_was_never_validated_stays_refused(
     assert not cluster.admin.link.changes
 
 
-async def test_the_controllers_objection_is_passed_on(
+async def test_controller_validation_error_is_reported(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.errors[ApiKey.UPDATE_FEATURES] = (95, "Controller 7 only supports versions 1-21")

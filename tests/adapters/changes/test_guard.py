@@ -29,7 +29,7 @@ def names(guard: ChangeGuard, question: GuardedChange) -> list[GuardName]:
     return [refusal.guard for refusal in guard.refusals(question)]
 
 
-def test_nothing_in_the_way() -> None:
+def test_guard_allows_a_change_that_matches_no_restriction() -> None:
     assert (
         names(
             ChangeGuard.from_config(ConnectionConfig(expect_cluster_id="a", protected_topics=("pay*",))),
@@ -40,18 +40,18 @@ def test_nothing_in_the_way() -> None:
 
 
 @pytest.mark.parametrize("cluster_id", [None, "b"])
-def test_an_expected_cluster_that_cannot_be_told_is_refused(cluster_id: str | None) -> None:
+def test_unknown_or_unexpected_cluster_id_is_refused(cluster_id: str | None) -> None:
     assert names(ChangeGuard(expect_cluster_id="a"), asked(cluster_id=cluster_id)) == [GuardName.CLUSTER]
 
 
-def test_another_cluster_than_the_one_planned_for() -> None:
+def test_check_same_cluster_rejects_a_different_cluster_id() -> None:
     check_same_cluster("a", "a")
     with pytest.raises(GuardError, match="planned for cluster a, but ktui is now connected to cluster b"):
         check_same_cluster("a", "b")
 
 
 @pytest.mark.parametrize("name", ["__consumer_offsets", "__transaction_state", "__cluster_metadata"])
-def test_topics_of_kafka_itself(name: str) -> None:
+def test_kafka_internal_topics_are_guarded_by_name(name: str) -> None:
     assert names(ChangeGuard(), asked(ChangeSubject.topics("orders", name))) == [GuardName.INTERNAL]
     assert (
         names(ChangeGuard(), dataclasses.replace(asked(ChangeSubject.topics(name)), spares_internal=False))
@@ -59,18 +59,18 @@ def test_topics_of_kafka_itself(name: str) -> None:
     )
 
 
-def test_a_topic_that_the_broker_calls_internal() -> None:
+def test_topic_flagged_internal_by_the_broker_is_guarded() -> None:
     assert names(ChangeGuard(), asked(is_internal=True)) == [GuardName.INTERNAL]
 
 
 @pytest.mark.parametrize("typed", [None, "", "order", "Orders", "orders ", "orders\n"])
-def test_a_name_is_typed_exactly(typed: str | None) -> None:
+def test_confirmation_name_must_match_exactly(typed: str | None) -> None:
     with pytest.raises(GuardError, match="orders was not deleted") as caught:
         check_confirmation(ORDERS, "deleted", Confirmation.name("orders"), typed)
     assert caught.value.guard is GuardName.NAME
 
 
-def test_what_is_typed_for_each_kind_of_confirmation() -> None:
+def test_each_confirmation_kind_requires_its_own_input() -> None:
     check_confirmation(ORDERS, "deleted", NO_CONFIRMATION, None)
     check_confirmation(ORDERS, "deleted", YES, "yes")
     several = ChangeSubject.topics("a", "b")
@@ -85,17 +85,17 @@ def test_what_is_typed_for_each_kind_of_confirmation() -> None:
 
 
 @pytest.mark.parametrize("pattern", ["[o]rders", "orders.*", "rder", "(orders|x)", "order"])
-def test_patterns_know_only_star_and_question_mark(pattern: str) -> None:
+def test_protected_patterns_support_only_star_and_question_mark(pattern: str) -> None:
     assert names(ChangeGuard(protected_topics=(pattern,)), asked()) == []
     assert names(ChangeGuard(protected_topics=("order?",)), asked()) == [GuardName.PROTECTED]
 
 
-def test_patterns_are_about_topics_only() -> None:
+def test_protected_patterns_apply_only_to_topics() -> None:
     guard = ChangeGuard(protected_topics=("*",))
     assert names(guard, asked(ChangeSubject(SubjectKind.GROUP, ("orders",)))) == []
 
 
-def test_what_is_read_only_cannot_be_undone() -> None:
+def test_read_only_flag_of_a_guard_is_immutable() -> None:
     guard = ChangeGuard(is_read_only=True)
     with pytest.raises(dataclasses.FrozenInstanceError):
         guard.is_read_only = False  # type: ignore[misc]

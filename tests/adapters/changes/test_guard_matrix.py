@@ -1,4 +1,6 @@
-"""Every kind of change meets every guard: made from the registry, so that a new one cannot be forgotten."""
+"""Every operation against every guard. The cases come from the registry, so new operations are
+included.
+"""
 
 from __future__ import annotations
 
@@ -45,7 +47,7 @@ WITHOUT_RIGHTS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)
 
 
 class Gate:
-    """An operator on a cluster made of values that the example fits to."""
+    """An executor on an in-memory cluster that is prepared for the operation's example."""
 
     def __init__(self, tmp_path: Path, operation: Operation[Any]) -> None:
         self.example: Example = EXAMPLES[operation.name]
@@ -87,14 +89,14 @@ def gate(tmp_path: Path, operation: Operation[Any]) -> Gate:
     return Gate(tmp_path, operation)
 
 
-def test_every_kind_of_change_has_an_example_and_every_example_its_kind() -> None:
+def test_operations_and_examples_correspond_one_to_one() -> None:
     assert set(EXAMPLES) == set(OPERATIONS_BY_NAME)
     assert len(OPERATIONS_BY_NAME) == len(OPERATIONS)
     for name, example in EXAMPLES.items():
         assert operation_for(example.change).name == name
 
 
-def test_every_command_that_changes_the_cluster_names_its_kind() -> None:
+def test_every_mutating_command_names_a_registered_operation() -> None:
     assert {command.operation for command in COMMANDS if command.changes_cluster} <= set(OPERATIONS_BY_NAME)
 
 
@@ -113,7 +115,7 @@ async def test_a_plan_is_complete_and_sends_nothing(gate: Gate) -> None:
 
 
 @EVERY
-async def test_read_only(gate: Gate) -> None:
+async def test_read_only_profile_refuses_every_operation(gate: Gate) -> None:
     operator = gate.operator(ConnectionConfig(is_read_only=True))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.READ_ONLY]
@@ -136,7 +138,7 @@ async def test_a_production_cluster_is_locked_until_it_is_unlocked(gate: Gate) -
 
 
 @EVERY
-async def test_unlocking_never_goes_past_read_only(gate: Gate) -> None:
+async def test_unlocking_does_not_override_read_only(gate: Gate) -> None:
     lock = WriteLock(is_locked=True)
     lock.unlock(60)
     operator = gate.operator(ConnectionConfig(environment="production", is_read_only=True), lock)
@@ -144,7 +146,7 @@ async def test_unlocking_never_goes_past_read_only(gate: Gate) -> None:
 
 
 @EVERY
-async def test_another_cluster_than_expected(gate: Gate) -> None:
+async def test_unexpected_cluster_id_refuses_every_operation(gate: Gate) -> None:
     operator = gate.operator(ConnectionConfig(expect_cluster_id="other"))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.CLUSTER]
@@ -152,7 +154,7 @@ async def test_another_cluster_than_expected(gate: Gate) -> None:
 
 
 @EVERY
-async def test_another_cluster_than_the_one_planned_for(gate: Gate) -> None:
+async def test_cluster_id_change_after_planning_refuses_every_operation(gate: Gate) -> None:
     operator = gate.operator()
     plan = await gate.plan(operator)
     gate.admin.cluster_id = "cluster-b"
@@ -160,7 +162,7 @@ async def test_another_cluster_than_the_one_planned_for(gate: Gate) -> None:
 
 
 @TOUCHING_TOPICS
-async def test_a_protected_topic(gate: Gate) -> None:
+async def test_operation_on_a_protected_topic_is_refused(gate: Gate) -> None:
     operator = gate.operator(ConnectionConfig(protected_topics=("o*",)))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
@@ -168,7 +170,7 @@ async def test_a_protected_topic(gate: Gate) -> None:
 
 
 @ABOUT_TOPICS
-async def test_a_topic_of_kafkas_own(gate: Gate) -> None:
+async def test_internal_topic_is_refused_by_operations_that_guard_it(gate: Gate) -> None:
     change = gate.example.internal
     assert change is not None
     gate.admin.put("__consumer_offsets", ((1, 2), (2, 3)), is_internal=True, leaders=(2, 3))
@@ -183,7 +185,7 @@ async def test_a_topic_of_kafkas_own(gate: Gate) -> None:
 
 
 @WITH_RIGHTS
-async def test_a_right_that_is_known_to_be_missing(gate: Gate) -> None:
+async def test_operation_is_refused_if_a_permission_is_known_to_be_missing(gate: Gate) -> None:
     for need in gate.operation.required_permissions((await gate.plan()).change):
         for right in need.any_of:
             gate.admin.granted[right.kind, right.name] = frozenset()
@@ -194,7 +196,7 @@ async def test_a_right_that_is_known_to_be_missing(gate: Gate) -> None:
 
 
 @EVERY
-async def test_one_right_of_several_is_enough(gate: Gate) -> None:
+async def test_any_one_of_the_alternative_permissions_is_enough(gate: Gate) -> None:
     for need in gate.operation.required_permissions((await gate.plan()).change):
         for right in need.any_of[1:]:
             gate.admin.granted[right.kind, right.name] = frozenset()
@@ -206,7 +208,7 @@ async def test_one_right_of_several_is_enough(gate: Gate) -> None:
 
 @EVERY
 @pytest.mark.parametrize("typed", [None, "", "order", "YES", "orders ", "orders\n"])
-async def test_what_must_be_typed_is_typed_exactly(gate: Gate, typed: str | None) -> None:
+async def test_inexact_confirmation_is_refused(gate: Gate, typed: str | None) -> None:
     operator = gate.operator()
     plan = await gate.plan(operator)
     if plan.confirmation.kind is ConfirmKind.NONE:
@@ -217,7 +219,7 @@ async def test_what_must_be_typed_is_typed_exactly(gate: Gate, typed: str | None
 
 
 @EVERY
-async def test_no_audit_no_change(gate: Gate) -> None:
+async def test_unwritable_audit_log_refuses_every_operation(gate: Gate) -> None:
     gate.paths.audit.mkdir(parents=True)
     operator = gate.operator()
     plan = await gate.plan(operator)

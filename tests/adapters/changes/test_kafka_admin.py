@@ -44,7 +44,7 @@ Where = tuple[int | str, Lane]
 
 @dataclass
 class FakePool:
-    """Its links are only names; the questions are replaced."""
+    """A pool whose links are only labels, because the request functions are patched."""
 
     learned: dict[int, Address] = field(default_factory=dict)
 
@@ -63,7 +63,7 @@ class FakePool:
 
 @dataclass
 class FakeAnswers:
-    """What the replaced questions answer, and what was sent where."""
+    """The responses of the patched request functions, and a record of where each request went."""
 
     mode: Mode = Mode.KRAFT
     controllers: list[int | None] = field(default_factory=lambda: [1])
@@ -136,7 +136,7 @@ async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(co
 
 
 @pytest.mark.parametrize(("code", "is_marked"), [(36, True), (0, False), (44, False), (29, None), (89, None)])
-async def test_a_dry_run_tells_whether_a_name_is_marked(
+async def test_dry_run_detects_whether_a_topic_is_marked_for_deletion(
     context: FakeAnswers, code: int, is_marked: bool | None
 ) -> None:
     context.mode, context.codes = Mode.ZOOKEEPER, [code]
@@ -144,7 +144,7 @@ async def test_a_dry_run_tells_whether_a_name_is_marked(
     assert [is_dry for _, is_dry in context.sent] == [True]
 
 
-async def test_zookeeper_tells_whether_a_name_is_marked_where_it_can(context: FakeAnswers) -> None:
+async def test_deletion_marker_is_read_from_zookeeper_when_available(context: FakeAnswers) -> None:
     async def pending() -> Collection[str]:
         return {"a"}
 
@@ -154,7 +154,7 @@ async def test_zookeeper_tells_whether_a_name_is_marked_where_it_can(context: Fa
     assert context.sent == []
 
 
-async def test_a_zookeeper_that_cannot_be_read_leaves_it_to_the_dry_run(context: FakeAnswers) -> None:
+async def test_deletion_marker_check_falls_back_to_a_dry_run_without_zookeeper(context: FakeAnswers) -> None:
     async def pending() -> None:
         return None
 
@@ -164,11 +164,11 @@ async def test_a_zookeeper_that_cannot_be_read_leaves_it_to_the_dry_run(context:
 
 
 @pytest.mark.parametrize("name", ["", "a b", "\udc80", "x" * 250])
-async def test_a_name_that_cannot_be_is_not_asked_for(context: FakeAnswers, name: str) -> None:
+async def test_invalid_topic_name_is_not_sent_to_the_broker(context: FakeAnswers, name: str) -> None:
     assert await BrokerAdmin(context.pool).topic(name) is None
 
 
-async def test_brokers_that_do_not_answer_are_no_witnesses(
+async def test_describe_on_brokers_omits_unresponsive_brokers(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic = seen(1)
@@ -184,7 +184,7 @@ async def test_brokers_that_do_not_answer_are_no_witnesses(
     assert await BrokerAdmin(context.pool).describe_on_brokers("a") == [topic, None]
 
 
-async def test_the_controller_is_the_first_witness(
+async def test_describe_on_brokers_queries_the_controller_first(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     queried: list[Any] = []
@@ -203,7 +203,7 @@ async def test_the_controller_is_the_first_witness(
 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, None])
-async def test_rights_on_a_group_are_asked_of_its_coordinator(
+async def test_group_permissions_are_read_from_the_coordinator(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch, kind: GroupType | None
 ) -> None:
     async def groups_of(link: Any, broker: int) -> tuple[GroupListing, ...]:
@@ -223,10 +223,12 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
 
 
 @pytest.mark.parametrize("told", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
-async def test_no_right_on_the_cluster_means_that_none_was_told(
+async def test_empty_cluster_permissions_are_treated_as_unknown(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch, told: frozenset[AclOperation]
 ) -> None:
-    """Kafka answers 0 to who may not Describe it, also where AlterConfigs is there."""
+    """Kafka returns 0 to a principal without Describe on the cluster, even if it has
+    AlterConfigs.
+    """
 
     async def described(link: Any, *, include_operations: bool) -> ClusterDescription:
         return ClusterDescription("cluster-a", (), tells_fenced=True, operations=told)
@@ -235,7 +237,7 @@ async def test_no_right_on_the_cluster_means_that_none_was_told(
     assert await BrokerAdmin(context.pool).authorized_operations(SubjectKind.CLUSTER, "") == (told or None)
 
 
-async def test_a_missing_right_is_told_by_any_witness(
+async def test_describe_on_brokers_propagates_an_authorization_error(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def topic_at(
@@ -252,7 +254,7 @@ def value(name: str, text: str | None, source: ConfigSource = ConfigSource.DEFAU
     return ConfigValue(name, text, source, False, False, None, None)
 
 
-async def test_defaults_from_the_first_broker_that_answers(
+async def test_topic_defaults_come_from_the_first_responsive_broker(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
@@ -269,7 +271,9 @@ async def test_defaults_from_the_first_broker_that_answers(
     assert await BrokerAdmin(context.pool).defaults() == TopicDefaults(6, 3, None, False, None)
 
 
-async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_defaults_are_unknown_without_permission(
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
 
@@ -277,7 +281,7 @@ async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: 
     assert await BrokerAdmin(context.pool).defaults() == TopicDefaults()
 
 
-async def test_only_what_is_set_on_the_topic_itself_is_an_override(
+async def test_only_topic_level_configs_count_as_overrides(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(client: KafkaClient, name: str) -> Mapping[str, ConfigValue]:
@@ -292,7 +296,7 @@ def seen(*leaders: int) -> TopicDescription:
     return TopicDescription("orders", None, False, rows)
 
 
-async def test_size_is_the_sum_over_the_leaders_or_not_known(
+async def test_topic_size_is_the_sum_over_the_leaders_or_unknown(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = {1: {"orders": {0: 10, 1: 99}}, 2: {"orders": {1: 5}}}

@@ -57,7 +57,7 @@ async def test_a_topic_without_compaction_is_not_read(admin: FakeAdmin, operator
     assert [api for api, _ in admin.link.sent] == [ApiKey.DESCRIBE_CONFIGS]
 
 
-async def test_auto_says_when_it_has_to_guess(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_auto_partitioner_warns_when_it_has_to_guess(admin: FakeAdmin, operator_of: Make) -> None:
     fill(admin, crc32, keys=0)
     assert "Assuming murmur2" in (await operator_of().plan(tombstones("auto"))).warnings[0]
 

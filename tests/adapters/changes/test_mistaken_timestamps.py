@@ -28,7 +28,7 @@ __all__ = ["stage"]
         20261218130000,
     ],
 )
-def test_numbers_as_people_write_times(number: int) -> None:
+def test_common_time_formats_look_like_timestamps(number: int) -> None:
     assert looks_like_timestamp(number)
 
 
@@ -67,6 +67,6 @@ async def test_a_change_is_refused_when_a_lookup_by_time_is_inconclusive(
     assert caught.value.code == ErrorCode.INVALID_TIMESTAMP
 
 
-async def test_any_other_offset_behind_the_end_means_all(stage: Stage) -> None:
+async def test_other_offset_beyond_the_log_end_deletes_all_records(stage: Stage) -> None:
     plan = await stage.plan(DeleteRecords("orders", 2**63 - 1))
     assert plan.change.before == {0: 10, 1: 10}  # type: ignore[attr-defined]

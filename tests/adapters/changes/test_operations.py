@@ -1,4 +1,4 @@
-"""What each kind of change does when all is well, when the cluster refuses, and when the connection breaks."""
+"""Each operation on success, on refusal by the cluster, and on a lost connection."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def stage(tmp_path: Path) -> Stage:
 
 
 @EVERY
-async def test_done_and_written_down(stage: Stage, name: str) -> None:
+async def test_successful_change_is_done_and_audited(stage: Stage, name: str) -> None:
     EXAMPLES[name].prepare(stage.admin)
     outcome = await stage.run(EXAMPLES[name].change)
     assert outcome.is_done, outcome
@@ -94,7 +94,7 @@ async def test_done_and_written_down(stage: Stage, name: str) -> None:
 
 
 @EVERY
-async def test_connection_lost_after_it_took_effect(stage: Stage, name: str) -> None:
+async def test_applied_change_is_done_despite_a_lost_connection(stage: Stage, name: str) -> None:
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
     stage.admin.link.breaks = {REQUESTS[name]}
@@ -108,7 +108,7 @@ async def test_connection_lost_after_it_took_effect(stage: Stage, name: str) -> 
 
 
 @EVERY
-async def test_connection_lost_and_nothing_to_be_seen_is_unknown(stage: Stage, name: str) -> None:
+async def test_unconfirmed_change_is_unknown_after_a_lost_connection(stage: Stage, name: str) -> None:
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
     stage.admin.takes_effect = False
@@ -127,7 +127,7 @@ async def test_connection_lost_and_nothing_to_be_seen_is_unknown(stage: Stage, n
         (31, None, AuthorizationError),
     ],
 )
-async def test_refused_with_the_clusters_own_words(
+async def test_refusal_includes_the_broker_error_message(
     stage: Stage, name: str, code: int, words: str | None, kind: type[RequestError]
 ) -> None:
     EXAMPLES[name].prepare(stage.admin)
@@ -150,7 +150,7 @@ async def test_refused_with_the_clusters_own_words(
         DeleteRecords("orders", 5),
     ],
 )
-async def test_what_kafka_takes_by_name_spares_a_topic_made_anew(stage: Stage, change: Change) -> None:
+async def test_change_by_topic_name_is_refused_for_a_recreated_topic(stage: Stage, change: Change) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(change)
@@ -161,8 +161,10 @@ async def test_what_kafka_takes_by_name_spares_a_topic_made_anew(stage: Stage, c
 
 
 @pytest.mark.parametrize(("first", "offsets"), [(0, 20), (4, 12), (10, 0)])
-async def test_a_topic_is_empty_only_where_no_offset_is_held(stage: Stage, first: int, offsets: int) -> None:
-    """No leader tells a newest record here, as where all are in tiered storage."""
+async def test_topic_is_empty_only_if_its_offset_range_is_empty(
+    stage: Stage, first: int, offsets: int
+) -> None:
+    """No leader reports a newest record, as when all records are in tiered storage."""
     with_orders(stage.admin)
     InMemoryCluster(stage.admin, first=first, has_times=False)
     stage.admin.configs["orders"] = {"remote.storage.enable": "true"}
@@ -179,7 +181,7 @@ async def test_a_topic_is_empty_only_where_no_offset_is_held(stage: Stage, first
     )
 
 
-async def test_a_topic_with_a_partition_that_cannot_be_asked_is_not_called_empty(stage: Stage) -> None:
+async def test_topic_with_a_leaderless_partition_is_not_reported_as_empty(stage: Stage) -> None:
     stage.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     InMemoryCluster(stage.admin, first=10)
     plan = await stage.operator.plan(DeleteTopic("orders"))
@@ -221,7 +223,7 @@ async def test_a_bulk_deletion_lists_sizes_with_units(stage: Stage) -> None:
     assert "   41 GiB   " in plan.facts[0]
 
 
-async def test_several_topics_are_all_or_none(stage: Stage) -> None:
+async def test_bulk_deletion_deletes_nothing_if_one_topic_was_recreated(stage: Stage) -> None:
     with_orders(stage.admin)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert [fact.split()[0] for fact in plan.facts] == ["orders", "others"]
@@ -235,14 +237,14 @@ async def test_several_topics_are_all_or_none(stage: Stage) -> None:
 
 @pytest.mark.parametrize("owner", [ConfigOwner.broker(1), ConfigOwner.all_brokers()])
 @pytest.mark.parametrize("key", ["log.retention.ms", "log.retention.bytes", "log.cleanup.policy"])
-async def test_what_deletes_the_records_of_all_topics_is_warned_of(
+async def test_broker_retention_change_warns_of_permanent_deletion(
     stage: Stage, owner: ConfigOwner, key: str
 ) -> None:
     plan = await stage.operator.plan(AlterConfig(owner, {key: "5"}))
     assert any(warning.startswith(f"{key}: ") and "permanently" in warning for warning in plan.warnings)
 
 
-async def test_a_broker_that_is_not_up_may_still_live(stage: Stage) -> None:
+async def test_unregister_plan_warns_that_a_down_broker_may_return(stage: Stage) -> None:
     InMemoryCluster(stage.admin)
     stage.operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("held", 4, brokers=(9,))]))
     plan = await stage.operator.plan(UnregisterBroker(9))
@@ -254,7 +256,7 @@ async def test_a_broker_that_is_not_up_may_still_live(stage: Stage) -> None:
     )
 
 
-async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) -> None:
+async def test_secret_values_are_neither_shown_nor_audited(stage: Stage) -> None:
     InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "hunter2"}))
     shown = " ".join((plan.request, plan.undo, plan.command, str(plan.kafka_command), *plan.facts))
@@ -283,7 +285,7 @@ async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) ->
         (UnregisterBroker(77), "not registered"),
     ],
 )
-async def test_what_cannot_be_is_refused_before_anything(stage: Stage, change: Change, part: str) -> None:
+async def test_impossible_change_is_refused_during_planning(stage: Stage, change: Change, part: str) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     with pytest.raises(RequestError, match=part):
@@ -308,12 +310,12 @@ async def test_what_cannot_be_is_refused_before_anything(stage: Stage, change: C
         CancelReassignment({}),
     ],
 )
-def test_values_that_cannot_be_used(change: Change) -> None:
+def test_invalid_change_parameters_are_rejected(change: Change) -> None:
     with pytest.raises(ConfigError):
         operation_for(change).check(change)
 
 
-async def test_records_up_to_a_time(stage: Stage) -> None:
+async def test_delete_records_resolves_a_time_to_offsets(stage: Stage) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4))
@@ -323,7 +325,7 @@ async def test_records_up_to_a_time(stage: Stage) -> None:
     assert any("will be left empty" in warning for warning in everything.warnings)
 
 
-async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
+async def test_delete_records_warns_about_a_future_time(stage: Stage) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     tomorrow = round(time.time() * 1000) + DAY_MS
@@ -331,7 +333,7 @@ async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
     assert plan.warnings[0].endswith(" UTC will be deleted. That time is in the future.")
 
 
-async def test_the_time_up_to_which_records_go_is_named_with_its_zone(stage: Stage) -> None:
+async def test_delete_records_shows_the_cutoff_with_its_time_zone(stage: Stage) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4, zone=timezone(timedelta(hours=-5))))
@@ -358,7 +360,7 @@ async def test_records_are_deleted_unless_a_topic_is_compacted_only(
             await stage.operator.plan(DeleteRecords("orders", 5))
 
 
-async def test_a_throttle_is_put_on_before_and_taken_off_after(stage: Stage) -> None:
+async def test_throttle_is_set_before_and_removed_after_a_reassignment(stage: Stage) -> None:
     with_orders(stage.admin)
     little = InMemoryCluster(stage.admin)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
@@ -370,7 +372,7 @@ async def test_a_throttle_is_put_on_before_and_taken_off_after(stage: Stage) -> 
     assert not any(little.brokers.values())
 
 
-async def test_a_refused_move_leaves_no_throttle_behind(stage: Stage) -> None:
+async def test_refused_reassignment_leaves_no_throttle_behind(stage: Stage) -> None:
     with_orders(stage.admin)
     little = InMemoryCluster(stage.admin, errors={ApiKey.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
     with pytest.raises(RequestError):
@@ -378,7 +380,7 @@ async def test_a_refused_move_leaves_no_throttle_behind(stage: Stage) -> None:
     assert not any(little.brokers.values())
 
 
-async def test_a_move_that_is_not_waited_for_is_only_started(stage: Stage) -> None:
+async def test_reassignment_without_waiting_is_reported_as_started(stage: Stage) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000, waits=False))
@@ -386,7 +388,7 @@ async def test_a_move_that_is_not_waited_for_is_only_started(stage: Stage) -> No
     assert "--clear-throttle" in outcome.notes[-1]
 
 
-async def test_the_definition_of_a_topic_that_may_be_deleted_is_kept_where_another_is_refused(
+async def test_definition_is_kept_for_an_unknown_deletion_when_another_is_refused(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with_orders(stage.admin)
@@ -405,8 +407,8 @@ async def test_the_definition_of_a_topic_that_may_be_deleted_is_kept_where_anoth
     assert list(stage.paths.definitions.glob("others-*"))
 
 
-async def test_a_private_key_is_written_nowhere(stage: Stage) -> None:
-    """Brokers take it with the prefix of a listener only, and do not list it before it is set."""
+async def test_private_key_appears_in_neither_the_outcome_nor_the_audit_log(stage: Stage) -> None:
+    """Brokers accept the key only with a listener prefix, and do not list it until it is set."""
     InMemoryCluster(stage.admin)
     change = AlterConfig(ConfigOwner.broker(1), {"listener.name.internal.ssl.keystore.key": "MIIEvQ"})
     outcome = await stage.run(change)
@@ -414,7 +416,7 @@ async def test_a_private_key_is_written_nowhere(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("before", [{}, {LEADER_RATE: "1000000"}])
-async def test_a_throttle_that_brokers_call_read_only_is_changed_all_the_same(
+async def test_throttle_rate_can_be_changed_although_brokers_report_it_read_only(
     stage: Stage, before: dict[str, str]
 ) -> None:
     little = InMemoryCluster(stage.admin, brokers={"1": before}, read_only={LEADER_RATE, "node.id"})

@@ -25,7 +25,9 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 
-async def test_connection_lost_and_the_topic_is_there(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_create_topic_is_done_if_the_topic_exists_after_a_lost_connection(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
     admin.error = ConnectionLostError("one:9092 closed the connection")
@@ -37,7 +39,7 @@ async def test_connection_lost_and_the_topic_is_there(admin: FakeAdmin, operator
     assert "Checking whether" in stages[-1].sentence
 
 
-async def test_connection_lost_and_nothing_to_be_seen(
+async def test_create_topic_is_unknown_if_the_topic_is_absent_after_a_lost_connection(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -48,7 +50,9 @@ async def test_connection_lost_and_nothing_to_be_seen(
     assert phases(paths)[-1] == ("result", "unknown")
 
 
-async def test_connection_lost_and_a_different_topic_is_there(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_create_topic_is_unknown_if_the_topic_differs_after_a_lost_connection(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
     admin.error, admin.takes_effect = ConnectionLostError("gone"), False
@@ -57,7 +61,7 @@ async def test_connection_lost_and_a_different_topic_is_there(admin: FakeAdmin, 
         await operator.apply(plan)
 
 
-async def test_connection_lost_while_deleting(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_delete_topic_is_verified_after_a_lost_connection(admin: FakeAdmin, operator_of: Make) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
@@ -68,7 +72,9 @@ async def test_connection_lost_while_deleting(admin: FakeAdmin, operator_of: Mak
     assert (await operator.apply(plan, typed="orders")).is_done
 
 
-async def test_the_controller_being_slow_is_looked_after(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_create_topic_is_verified_after_a_controller_timeout(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.answer = ChangeResult(7)
@@ -78,7 +84,9 @@ async def test_the_controller_being_slow_is_looked_after(admin: FakeAdmin, opera
     assert "did not finish before the request timed out" in outcome.notes[0]
 
 
-async def test_not_sent_is_told_from_unknown(admin: FakeAdmin, operator_of: Make, paths: ChangePaths) -> None:
+async def test_connect_failure_is_audited_as_not_sent(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.error, admin.takes_effect = ConnectError("one:9092", ConnectStep.CONNECT, "refused"), False
@@ -87,7 +95,7 @@ async def test_not_sent_is_told_from_unknown(admin: FakeAdmin, operator_of: Make
     assert phases(paths)[-1] == ("result", "not sent")
 
 
-async def test_all_rights_are_named_with_the_first_that_is_missing(
+async def test_authorization_error_lists_all_required_permissions(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders")
@@ -97,7 +105,7 @@ async def test_all_rights_are_named_with_the_first_that_is_missing(
         await operator_of().plan(DeleteTopic("orders"))
 
 
-async def test_the_definition_of_a_topic_that_stays_is_not_kept(
+async def test_saved_definition_is_removed_if_the_deletion_was_not_sent(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.put("orders", ((1,),))
@@ -109,7 +117,7 @@ async def test_the_definition_of_a_topic_that_stays_is_not_kept(
     assert list(paths.definitions.iterdir()) == []
 
 
-async def test_an_interrupted_change_is_written_down(
+async def test_interrupted_change_is_audited_as_unknown(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -128,7 +136,7 @@ async def test_an_interrupted_change_is_written_down(
     assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, message)
 
 
-def test_what_is_told_of_an_interrupted_change_fits_how_far_it_was() -> None:
+def test_interruption_message_matches_the_stage() -> None:
     spec = DeleteTopic("orders")
     messages = {stage: operation_for(spec).interruption_message(spec, stage) for stage in ChangeStage}
     assert messages[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
@@ -136,7 +144,7 @@ def test_what_is_told_of_an_interrupted_change_fits_how_far_it_was() -> None:
     assert messages[ChangeStage.SENT] == messages[ChangeStage.LOST] == unknown
 
 
-async def test_a_result_that_cannot_be_written_is_told(
+async def test_failure_to_audit_the_result_is_reported(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -159,10 +167,12 @@ async def test_a_result_that_cannot_be_written_is_told(
         (Reassign({("orders", 0): (2, 3), ("others", 0): (2, 3)}), "2 topics were not moved"),
     ],
 )
-async def test_what_was_never_sent_is_said_not_to_be_done(
+async def test_error_before_sending_states_that_nothing_was_changed(
     admin: FakeAdmin, operator_of: Make, change: Change, undone: str
 ) -> None:
-    """Everybody has gone between plan and request; the reason alone would leave it open."""
+    """All brokers went down after planning. The connection error alone would leave the outcome
+    unclear.
+    """
     with_orders(admin)
     InMemoryCluster(admin)
     operator = operator_of()

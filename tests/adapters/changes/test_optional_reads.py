@@ -1,4 +1,4 @@
-"""What is good to know for a plan: no answer is UNKNOWN, which is neither yes nor no."""
+"""Optional reads for a plan: a failed read returns UNKNOWN, which is neither true nor false."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.support.virtual_time import run_virtual
 
 
-async def none_there() -> None:
+async def returns_none() -> None:
     return None
 
 
@@ -31,13 +31,15 @@ async def failing() -> None:
 
 
 @pytest.mark.parametrize(
-    ("question", "told"), [(none_there(), None), (silent(), UNKNOWN), (failing(), UNKNOWN)]
+    ("question", "told"), [(returns_none(), None), (silent(), UNKNOWN), (failing(), UNKNOWN)]
 )
-async def test_no_answer_is_not_the_answer_none(question: Awaitable[None], told: object) -> None:
+async def test_best_effort_distinguishes_no_response_from_none(
+    question: Awaitable[None], told: object
+) -> None:
     assert await best_effort(question, within_s=0.01) is told
 
 
-def test_nobody_asks_it_for_yes_or_no() -> None:
+def test_unknown_has_no_truth_value() -> None:
     with pytest.raises(TypeError, match="UNKNOWN has no truth value"):
         bool(UNKNOWN)
     assert unknown_to_none(UNKNOWN) is None

@@ -1,4 +1,4 @@
-"""The last look before a change by name, where brokers do not all know the same."""
+"""The final check before a change by topic name, when brokers have inconsistent metadata."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ NEW = replace(OLD, id=SECOND_ID)
 
 
 class Brokers(FakeAdmin):
-    """`looks`: what they tell, one look after the other; the last one stays."""
+    """`looks` holds the brokers' responses for each poll. The last entry repeats."""
 
     def __init__(self, *looks: Sequence[TopicDescription | None]) -> None:
         super().__init__()
@@ -38,36 +38,36 @@ async def look(*descriptions: Sequence[TopicDescription | None]) -> int:
     return brokers.requests
 
 
-async def test_all_tell_of_the_same() -> None:
+async def test_check_passes_at_once_if_all_brokers_report_the_same_topic_id() -> None:
     assert await look([OLD, OLD, OLD]) == 1
 
 
-async def test_one_broker_that_lags_behind_does_not_hide_that_it_was_made_anew() -> None:
+async def test_one_stale_broker_does_not_hide_a_recreated_topic() -> None:
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await look([OLD, NEW, NEW])
 
 
-async def test_all_tell_of_another_one() -> None:
+async def test_check_fails_if_all_brokers_report_another_topic_id() -> None:
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await look([NEW, NEW])
 
 
-async def test_a_broker_that_has_not_heard_yet_is_waited_for() -> None:
+async def test_check_waits_for_a_broker_with_stale_metadata() -> None:
     assert await look([OLD, None], [OLD, OLD]) == 2
     assert await look([OLD, NEW], [OLD, OLD]) == 2
 
 
-async def test_brokers_that_do_not_come_to_agree() -> None:
+async def test_check_fails_if_the_brokers_never_agree() -> None:
     with pytest.raises(RequestError, match="Only some brokers report topic orders"):
         await look([OLD, None])
 
 
-async def test_it_is_gone() -> None:
+async def test_check_fails_if_the_topic_was_deleted() -> None:
     with pytest.raises(RequestError, match="Topic orders does not exist"):
         await look([None, None])
 
 
-async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
+async def test_check_is_skipped_without_describe_permission() -> None:
     class Hidden(Brokers):
         async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
@@ -75,7 +75,7 @@ async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
     await check_topic_unchanged(Hidden([]), "orders", FIRST_ID, BRIEF)
 
 
-async def test_without_topic_ids_it_only_has_to_be_there() -> None:
+async def test_check_requires_only_existence_without_topic_ids() -> None:
     bare = replace(OLD, id=None)
     await check_topic_unchanged(Brokers([bare, bare]), "orders", None, BRIEF)
     with pytest.raises(RequestError, match="Topic orders does not exist"):

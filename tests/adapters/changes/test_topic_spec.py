@@ -12,7 +12,7 @@ from ktui.adapters.changes.topic_spec import (
 from ktui.adapters.common.errors import ConfigError
 
 
-def test_a_spec_may_leave_everything_to_the_cluster() -> None:
+def test_create_topic_with_only_a_name_is_valid() -> None:
     validate_create_topic(CreateTopic("orders"))
 
 
@@ -35,24 +35,24 @@ def test_a_spec_may_leave_everything_to_the_cluster() -> None:
         (CreateTopic("a", configs={"k": "\udc80"}), "not valid UTF-8"),
     ],
 )
-def test_a_value_that_cannot_be_used_is_named(spec: CreateTopic, part: str) -> None:
+def test_create_topic_validation_names_the_invalid_value(spec: CreateTopic, part: str) -> None:
     with pytest.raises(ConfigError) as caught:
         validate_create_topic(spec)
     assert part in str(caught.value)
 
 
-def test_assignment_as_kafka_topics_takes_it() -> None:
+def test_replica_assignment_uses_the_kafka_topics_format() -> None:
     assert parse_assignment("1:2, 2:3") == ((1, 2), (2, 3))
     assert format_assignment(((1, 2), (2, 3))) == "1:2,2:3"
 
 
 @pytest.mark.parametrize("text", ["", "1:", "1;2", "1:2,,3", "a", "-1", "²"])
-def test_bad_assignment_is_one_sentence(text: str) -> None:
+def test_malformed_replica_assignment_error_explains_the_format(text: str) -> None:
     with pytest.raises(ConfigError, match="Separate brokers with colons"):
         parse_assignment(text)
 
 
-def test_configs() -> None:
+def test_parse_configs_splits_pairs_and_rejects_malformed_or_duplicate_ones() -> None:
     assert parse_configs(["a=1", "b=x=y", "c="]) == {"a": "1", "b": "x=y", "c": ""}
     with pytest.raises(ConfigError, match="NAME=VALUE"):
         parse_configs(["a"])

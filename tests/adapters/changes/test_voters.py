@@ -170,7 +170,7 @@ async def test_an_addition_sends_the_registered_listener_and_the_observers_direc
         (RemoveVoter(103, OLD_DISK), f"not {OLD_DISK}"),
     ],
 )
-async def test_an_impossible_change_is_explained(
+async def test_impossible_voter_change_is_refused_with_a_reason(
     executor: ChangeExecutor, change: Change, reason: str
 ) -> None:
     with pytest.raises(RequestError, match=reason):
@@ -183,7 +183,7 @@ async def test_adding_a_voter_again_changes_nothing(executor: ChangeExecutor) ->
 
 
 @pytest.mark.parametrize("change", [AddVoter(104), RemoveVoter(103)])
-async def test_a_static_quorum_is_explained(
+async def test_voter_change_is_refused_on_a_static_quorum(
     cluster: InMemoryQuorum, executor: ChangeExecutor, change: Change
 ) -> None:
     cluster.is_static = True

@@ -76,7 +76,7 @@ def test_only_the_unacknowledged_partition_has_an_unknown_outcome(stage: Stage) 
     assert stage.seen == ALL
 
 
-def test_the_next_record_is_the_trial_if_the_first_is_rejected(stage: Stage) -> None:
+def test_next_record_is_the_trial_record_if_the_first_is_rejected(stage: Stage) -> None:
     reject(stage, b"v0", ErrorCode.INVALID_RECORD)
     progress: list[str] = []
     stage.apply(stage.plan(wait_s=5), lambda report: progress.append(report.sentence))
@@ -105,7 +105,7 @@ def test_a_record_that_fits_only_compressed_is_sent(stage: Stage, is_limit_reada
     assert stage.seen == [value, *ALL]
 
 
-def test_a_run_is_incomplete_if_a_requested_record_stays(stage: Stage) -> None:
+def test_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage: Stage) -> None:
     configure(stage, {"max.message.bytes": "2000"})
     stage.little.put((DLQ, 0), b"k", os.urandom(2_000), connect_headers("orders", 0, 9, "X", "no"))
     assert stage.send(first=2).is_done

@@ -167,7 +167,7 @@ def test_a_copied_payload_keeps_the_mask_that_its_own_headers_give_it(stage: Sta
         stage.plan(to=to)
 
 
-def test_a_target_that_begins_with_an_underscore_must_be_named(stage: Stage) -> None:
+def test_internal_looking_target_topic_must_be_named_explicitly(stage: Stage) -> None:
     stage.little.make("_schemas")
     stage.little.put((DLQ, 0), b"k", b"v", spring("_schemas"))
     with pytest.raises(RequestError, match="_schemas looks like an internal topic"):
@@ -276,7 +276,7 @@ def test_keep_timestamp_uses_an_identical_original_where_no_header_has_it(stage:
 # The partition
 
 
-def test_letters_keep_their_partitions_in_a_topic_that_never_grew(stage: Stage) -> None:
+def test_dead_letters_keep_their_partitions_in_a_topic_that_never_grew(stage: Stage) -> None:
     fill(stage, 12, KEYS, lambda key: java(key) % 12)
     expected = {key: crc32(key) % 12 for key in (b"import-%d" % number for number in range(30))}
     for key, partition in expected.items():
@@ -286,7 +286,7 @@ def test_letters_keep_their_partitions_in_a_topic_that_never_grew(stage: Stage) 
     assert sent_partitions(stage) == expected
 
 
-def test_letters_move_if_one_earlier_partition_count_explains_them_all(stage: Stage) -> None:
+def test_dead_letters_are_repartitioned_if_an_earlier_partition_count_explains_them(stage: Stage) -> None:
     fill(stage, 12, KEYS, lambda key: crc32(key) % 12)
     for key in KEYS:
         stage.little.put((DLQ, 0), key, b"again", spring("orders", crc32(key) % 5, 999))
@@ -305,7 +305,7 @@ def test_a_few_keys_rule_out_murmur2_and_the_plan_reports_a_guess(stage: Stage) 
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
 
 
-def test_no_partitioner_is_used_against_the_samples_unless_it_is_named(stage: Stage) -> None:
+def test_partitioner_that_contradicts_the_samples_is_used_only_on_request(stage: Stage) -> None:
     fill(stage, 12, KEYS, lambda key: KEYS.index(key) % 12)
     for key in (KEYS[7], b"new"):
         stage.little.put((DLQ, 0), key, b"again")
@@ -328,7 +328,7 @@ def test_a_resumed_run_keeps_the_partitioner_of_the_records_already_sent(stage: 
 # What was sent before
 
 
-def test_letters_sent_to_another_topic_can_be_resent_once(stage: Stage) -> None:
+def test_dead_letters_sent_to_another_topic_can_be_resent_once(stage: Stage) -> None:
     fail(stage, 6)
     stage.send(to="payments")
     with pytest.raises(NothingToDoError, match=r"6 dead letters were already sent to payments.*--resend"):
@@ -342,7 +342,7 @@ def test_letters_sent_to_another_topic_can_be_resent_once(stage: Stage) -> None:
         stage.plan(resends=True)
 
 
-def test_one_chosen_letter_can_be_resent_to_the_same_topic(stage: Stage) -> None:
+def test_selected_dead_letter_can_be_resent_to_the_same_topic(stage: Stage) -> None:
     fail(stage, 2)
     stage.send()
     assert "1 dead letter was already sent to orders and will be resent" in plan_text(
@@ -372,7 +372,7 @@ def test_a_format_1_journal_still_prevents_duplicates(stage: Stage) -> None:
 # Causes
 
 
-def test_a_root_cause_selects_its_letters_and_the_outer_id_selects_all(stage: Stage) -> None:
+def test_root_cause_id_selects_its_dead_letters_and_the_outer_id_selects_all(stage: Stage) -> None:
     for number, root in enumerate(("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid: negative")):
         headers = dict(connect_headers("orders", 0, number, "X", "no customer c42"))
         headers["__connect.errors.exception.stacktrace"] = f"X: no\n\tat a\nCaused by: {root}\n".encode()

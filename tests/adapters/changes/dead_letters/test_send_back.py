@@ -1,4 +1,4 @@
-"""Sending dead letters back: what a plan says, what stays, and going on after a break."""
+"""Sending dead letters back: the plan, skipped records, and resuming after an interruption."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ from tests.tui.builders import topic
 __all__ = ["stage"]
 
 
-def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
+def test_repeated_send_back_skips_dead_letters_that_were_already_sent(stage: Stage) -> None:
     assert stage.send(first=1).sentence == f"Sent 1 dead letter from {DLQ} back to orders."
     assert stage.seen == ALL[:1]
     assert "Not included: 1 dead letter was already sent to orders." in stage.plan().facts
@@ -50,7 +50,7 @@ def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("readable", [(), ("audit",)])
-def test_an_unreadable_group_is_not_taken_for_no_group(stage, readable):
+def test_unreadable_group_is_not_treated_as_absent(stage, readable):
     admin = stage.little.admin
     offsets = {name: {("orders", 0): 0} for name in ("billing", *readable)}
     InMemoryGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
@@ -60,14 +60,14 @@ def test_an_unreadable_group_is_not_taken_for_no_group(stage, readable):
     assert ("audit" in warnings) == bool(readable)
 
 
-def test_only_what_the_plan_has_shown_is_sent(stage: Stage) -> None:
+def test_dead_letters_that_arrive_after_planning_are_not_sent(stage: Stage) -> None:
     plan = stage.plan()
     stage.little.fail(6)
     stage.apply(plan)
     assert stage.seen == ALL
 
 
-def test_two_plans_of_the_same_letters_send_them_once(stage: Stage) -> None:
+def test_overlapping_plans_send_each_dead_letter_once(stage: Stage) -> None:
     for plan in (stage.plan(first=4), stage.plan()):
         assert stage.apply(plan).is_done
     assert stage.seen == ALL
@@ -86,7 +86,7 @@ def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Sta
     assert plan.facts[-1].startswith("The retry topic orders-retry-0 exists.")
 
 
-def test_a_letter_that_the_target_would_not_take_stays(stage: Stage) -> None:
+def test_plan_warns_about_a_dead_letter_that_exceeds_max_message_bytes(stage: Stage) -> None:
     InMemoryCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     stage.little.fail(6, besides=[("long", os.urandom(200))])
@@ -96,7 +96,7 @@ def test_a_letter_that_the_target_would_not_take_stays(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
-def test_what_is_masked_goes_to_no_topic_where_it_could_be_read(stage: Stage, masked: str) -> None:
+def test_masked_records_cannot_be_sent_to_a_topic_without_the_mask(stage: Stage, masked: str) -> None:
     for name in ("open", "alike", "whole"):
         stage.little.make(name)
     rules = (
@@ -133,7 +133,7 @@ OF_KARAFKA = (
     ],
     ids=["Streams", "Quarkus, value", "Quarkus, key", "Karafka"],
 )
-def test_of_a_letter_that_lacks_key_or_value_only_the_original_is_sent(
+def test_original_record_is_sent_if_the_dead_letter_lacks_its_key_or_value(
     stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
 ) -> None:
     stage.little.put((DLQ, 0), key, value, headers)
@@ -158,7 +158,7 @@ def test_the_plan_warns_when_the_headers_of_the_application_are_lost(stage: Stag
     assert "headers" not in " ".join(stage.plan().warnings)
 
 
-def test_an_original_that_goes_after_the_plan_is_not_taken_for_a_missing_letter(stage: Stage) -> None:
+def test_original_deleted_after_planning_is_reported_as_unsendable(stage: Stage) -> None:
     stage.little.put((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
     stage.little.put(("orders", 1), b"key", b"value")
     plan = stage.plan(only=(0, 6))
@@ -166,7 +166,7 @@ def test_an_original_that_goes_after_the_plan_is_not_taken_for_a_missing_letter(
     assert stage.apply(plan).sentence.endswith("The rest could not be sent.")
 
 
-def test_it_is_not_done_while_a_partition_could_not_be_read(stage: Stage) -> None:
+def test_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> None:
     admin = stage.little.admin
     admin.put(DLQ, ((1,), (2,)), topic_id=admin.topics[DLQ].id, leaderless=(1,))
     assert stage.send(first=1).is_done
@@ -176,7 +176,7 @@ def test_it_is_not_done_while_a_partition_could_not_be_read(stage: Stage) -> Non
     assert stage.seen == ALL
 
 
-def test_the_rate_is_kept(stage: Stage) -> None:
+def test_send_back_respects_the_rate_limit(stage: Stage) -> None:
     times: list[float] = []
     stage.apply(
         stage.plan(rate=2),
@@ -186,21 +186,23 @@ def test_the_rate_is_kept(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("has_effect", [True, False])
-def test_after_a_lost_commit_the_target_says_whether_it_was_made(stage: Stage, *, has_effect: bool) -> None:
+def test_lost_commit_response_is_resolved_by_reading_the_target_topic(
+    stage: Stage, *, has_effect: bool
+) -> None:
     stage.break_off(ApiKey.END_TXN, has_effect=has_effect)
     assert ("Its transaction is ended first" in " ".join(stage.plan().warnings)) is not has_effect
     assert stage.send().sentence.startswith(f"Sent {4 if has_effect else 6} dead letters")
     assert stage.seen == ALL
 
 
-def test_where_the_target_has_lost_the_last_batch_that_is_said_beforehand(stage: Stage) -> None:
+def test_plan_warns_of_duplicates_if_the_last_batch_cannot_be_verified(stage: Stage) -> None:
     stage.break_off(ApiKey.END_TXN, has_effect=True)
     stage.little.logs["orders", 0][0].data = stage.little.logs[DLQ, 0][0].data
     assert "The outcome of that batch is unknown, so it may be duplicated." in " ".join(stage.plan().warnings)
     assert stage.send().sentence.startswith("Sent 6 dead letters")
 
 
-def test_without_transactions_no_more_than_the_last_batch_comes_twice(stage: Stage) -> None:
+def test_only_the_last_batch_is_duplicated_without_transactions(stage: Stage) -> None:
     stage.little.allows_transactions = False
     assert "After an interruption, the last batch (up to 2 records) may be duplicated." in " ".join(
         stage.plan().warnings
@@ -211,7 +213,7 @@ def test_without_transactions_no_more_than_the_last_batch_comes_twice(stage: Sta
     assert stage.seen == sorted([*ALL[:2], *ALL])
 
 
-def test_who_may_not_read_the_target_is_not_promised_once(stage: Stage) -> None:
+def test_plan_does_not_promise_exactly_once_without_read_on_the_target(stage: Stage) -> None:
     stage.little.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
     plan = stage.plan()
     assert "each record once" not in " ".join(plan.facts)
@@ -236,7 +238,7 @@ def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stag
     assert stage.seen == ALL
 
 
-def test_an_interrupt_lets_the_batch_end_that_is_under_way(stage: Stage) -> None:
+def test_interrupt_lets_the_in_flight_batch_finish(stage: Stage) -> None:
     plan = stage.plan()
 
     async def interrupted() -> None:
@@ -251,7 +253,7 @@ def test_an_interrupt_lets_the_batch_end_that_is_under_way(stage: Stage) -> None
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
-def test_a_cause_whose_first_letter_fails_again_stays_and_the_others_go(stage: Stage) -> None:
+def test_cause_whose_trial_record_fails_again_is_skipped_and_others_are_sent(stage: Stage) -> None:
     for number in (6, 7):
         stage.little.fail(number, "too late")
 
@@ -342,7 +344,7 @@ def test_a_trial_does_not_pass_if_a_new_batch_is_corrupt(stage: Stage) -> None:
     )
 
 
-def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
+def test_unsendable_dead_letters_are_skipped_and_the_plan_explains_why(stage: Stage) -> None:
     little = stage.little
     little.fail(6, besides=[("ktui-sent-back", b"1")])
     little.fail(7, besides=[("ktui-sent-back", b"2")])
@@ -376,7 +378,7 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
         stage.plan()
 
 
-def test_the_guards_see_the_topics_that_the_headers_name(stage: Stage) -> None:
+def test_guards_check_the_target_topics_named_in_headers(stage: Stage) -> None:
     stage.target = ConnectionConfig(protected_topics=("orders",))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
     stage.target = ConnectionConfig()
@@ -385,7 +387,7 @@ def test_the_guards_see_the_topics_that_the_headers_name(stage: Stage) -> None:
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
 
 
-def test_a_line_that_was_cut_off_is_passed_over_and_a_damaged_one_is_not(stage: Stage) -> None:
+def test_truncated_journal_line_is_ignored_but_a_corrupt_line_is_an_error(stage: Stage) -> None:
     stage.send(first=2)
     stage.journal.write_text(stage.journal.read_text() + '{"letters":[[0,')
     stage.send(first=2)
@@ -395,7 +397,7 @@ def test_a_line_that_was_cut_off_is_passed_over_and_a_damaged_one_is_not(stage: 
         stage.plan()
 
 
-def test_one_run_at_a_time(stage: Stage) -> None:
+def test_concurrent_send_back_is_refused(stage: Stage) -> None:
     stage.send(first=1)
     with (
         Journal.lock(stage.journal),
@@ -411,7 +413,7 @@ def test_one_run_at_a_time(stage: Stage) -> None:
      ({"only": (0, 6)}, "no matching dead letter at 0:6"),
      ({"to": "nowhere"}, "Topic nowhere does not exist"), ({"topic": "nowhere"}, "Topic nowhere does not exist")],
 )  # fmt: skip
-def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
+def test_unknown_cause_offset_or_topic_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
     with pytest.raises(RequestError, match=said) as caught:
         stage.plan(**given)
     assert not isinstance(caught.value, NothingToDoError)
@@ -421,7 +423,7 @@ def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said:
     "given",
     [{"causes": ("x",)}, {"first": 0}, {"rate": 0}, {"wait_s": 3_601}, {"to": DLQ}, {"partitioner": "x"}],
 )
-def test_values_that_cannot_be_used(given: dict[str, Any]) -> None:
+def test_invalid_send_back_options_are_rejected(given: dict[str, Any]) -> None:
     change = SendBack(DLQ, **given)
     with pytest.raises(ConfigError):
         operation_for(change).check(change)

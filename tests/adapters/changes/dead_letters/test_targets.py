@@ -1,4 +1,4 @@
-"""Which partition a letter goes back to."""
+"""Choosing the target partition for a dead letter."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ KEYS = [b"c%d" % number for number in range(40)]
 
 
 def target(count: int, place: Callable[[bytes], int]) -> TargetTopic:
-    """One whose newest records stand there."""
+    """Return a topic whose newest records are in the partitions that `place` chooses."""
     admin = FakeAdmin()
     admin.put("orders", ((1,),) * count)
     newest = [Record("orders", place(key), 0, 0, TimestampType.CREATE, key, b"") for key in KEYS]
@@ -40,7 +40,9 @@ def partitions(
 
 @pytest.mark.parametrize("hashed", [java, crc32])
 @pytest.mark.parametrize("written_with", [3, 8], ids=["before it grew", "since it grew"])
-def test_in_a_topic_that_has_grown_the_key_decides(hashed: Callable[[bytes], int], written_with: int) -> None:
+def test_key_hash_chooses_the_partition_after_the_topic_has_grown(
+    hashed: Callable[[bytes], int], written_with: int
+) -> None:
     grown = target(8, lambda key: hashed(key) % written_with)
     assert partitions(grown, lambda key: hashed(key) % 3) == [hashed(key) % 8 for key in KEYS]
 
@@ -52,7 +54,7 @@ def test_partitions_that_an_application_chooses_itself_are_kept() -> None:
         assert set(partitions(own, lambda key: 2)) == {2}
 
 
-def test_without_a_partition_to_go_back_to() -> None:
+def test_key_or_round_robin_chooses_the_partition_if_the_original_is_missing() -> None:
     small = target(2, lambda key: 0)
     assert {small.partition_for(key, 5, 0) for key in KEYS} == {0}
     unseen = [b"new-" + key for key in KEYS]
@@ -61,25 +63,25 @@ def test_without_a_partition_to_go_back_to() -> None:
     assert [small.partition_for(None, None, turn) for turn in range(3)] == [0, 1, 0]
 
 
-def test_producers_with_different_partitioners_are_not_taken_for_growth() -> None:
+def test_mixed_partitioners_are_not_mistaken_for_topic_growth() -> None:
     mixed = target(12, lambda key: (java if key in KEYS[:10] else crc32)(key) % 12)
     assert partitions(mixed, lambda key: crc32(key) % 12) == [crc32(key) % 12 for key in KEYS]
 
 
-def test_one_letter_is_no_evidence_of_growth() -> None:
+def test_single_dead_letter_is_no_evidence_of_topic_growth() -> None:
     steady = target(12, lambda key: java(key) % 12)
     for came_from in range(12):
         for key in KEYS:
             assert partitions(steady, lambda _, came_from=came_from: came_from, [key]) == [came_from]
 
 
-def test_one_letter_moves_if_the_samples_show_the_growth() -> None:
+def test_single_dead_letter_is_repartitioned_if_the_samples_show_growth() -> None:
     grown = target(8, lambda key: java(key) % 3)
     for key in KEYS:
         assert partitions(grown, lambda key: java(key) % 3, [key]) == [java(key) % 8]
 
 
-def test_a_topic_that_grew_from_one_partition() -> None:
+def test_growth_from_one_partition_is_detected() -> None:
     grown = target(6, lambda key: crc32(key) % 6)
     assert partitions(grown, lambda key: 0) == [crc32(key) % 6 for key in KEYS]
     assert set(partitions(target(6, lambda key: 0), lambda key: 0)) == {0}

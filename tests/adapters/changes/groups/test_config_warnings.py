@@ -39,7 +39,7 @@ async def test_an_unknown_group_config_is_refused(admin: FakeAdmin, operator_of:
         await operator_of().plan(AlterConfig(ConfigOwner.group("billing"), {"retention.ms": "1"}))
 
 
-async def test_an_old_cluster_gets_the_required_version_and_no_change(
+async def test_group_config_change_on_an_old_cluster_names_the_required_version(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)

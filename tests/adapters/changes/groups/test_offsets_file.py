@@ -12,13 +12,13 @@ from ktui.adapters.common.errors import ConfigError
 OFFSETS = {("orders", 0): 5, ("orders", 10): 7, ("pay", 2): 0}
 
 
-def test_one_group_without_its_name_several_with() -> None:
+def test_offsets_csv_has_a_group_column_only_for_multiple_groups() -> None:
     assert format_offsets_csv({"billing": OFFSETS}) == "orders,0,5\norders,10,7\npay,2,0\n"
     assert format_offsets_csv({"a,b": {("t", 1): 2}, "c": {("t", 0): 3}}) == '"a,b",t,1,2\nc,t,0,3\n'
 
 
 @pytest.mark.parametrize("groups", [("billing",), ("a,b", 'quoted "c"', "d;e"), ("report", "report ", " x")])
-def test_what_was_written_is_read(tmp_path: Path, groups: tuple[str, ...]) -> None:
+def test_offsets_csv_round_trips(tmp_path: Path, groups: tuple[str, ...]) -> None:
     file = tmp_path / "offsets.csv"
     offsets = {
         group: {key: at + number for key, at in OFFSETS.items()} for number, group in enumerate(groups)
@@ -27,7 +27,7 @@ def test_what_was_written_is_read(tmp_path: Path, groups: tuple[str, ...]) -> No
     assert read_offsets(file, groups) == offsets
 
 
-def test_of_other_groups_nothing_is_taken(tmp_path: Path) -> None:
+def test_offsets_of_other_groups_are_ignored_with_a_note(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("billing,orders,0,5\nother,orders,0,6\n")
     notes: list[str] = []
@@ -52,7 +52,9 @@ def test_of_other_groups_nothing_is_taken(tmp_path: Path) -> None:
         ("", "a", "has no offsets for a"),
     ],
 )
-def test_the_line_that_is_wrong_is_named(tmp_path: Path, text: str, groups: str, sentence: str) -> None:
+def test_invalid_offsets_file_error_names_the_line(
+    tmp_path: Path, text: str, groups: str, sentence: str
+) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text(text)
     with pytest.raises(ConfigError) as caught:

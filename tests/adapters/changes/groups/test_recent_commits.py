@@ -23,6 +23,6 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_commit_age(case: str) -> None:
+def test_commit_age_counts_only_recent_commits_by_non_members(case: str) -> None:
     fields, expected = CASES[case]
     assert commit_age(GroupLog("job", read_at=NOW, **fields), ["orders"]) == expected

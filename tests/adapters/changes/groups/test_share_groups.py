@@ -104,7 +104,7 @@ async def test_nothing_is_sent_if_the_share_group_is_gone_after_the_plan(
     assert (caught.value.code, groups.admin.link.changes) == (ErrorCode.GROUP_ID_NOT_FOUND, [])
 
 
-async def test_a_member_that_joins_at_the_last_moment_fails_the_reset(
+async def test_member_that_joins_just_before_the_request_fails_the_reset(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.errors[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = [ErrorCode.NON_EMPTY_GROUP]
@@ -125,7 +125,7 @@ async def test_after_a_lost_response_a_trailing_start_offset_is_no_evidence(
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
-async def test_a_share_group_on_kafka_4_0_gets_the_required_version(
+async def test_share_group_reset_on_kafka_4_0_names_the_required_version(
     groups: InMemoryGroups, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     offered = await groups.admin.link.versions()

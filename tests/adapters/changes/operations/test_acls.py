@@ -1,4 +1,4 @@
-"""ACLs made and deleted, against values."""
+"""Creating and deleting ACLs on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ DENY_ALL = AclEntry("User:*", "Group", "g", "prefixed", "All", "Deny", "10.0.0.1
 
 
 def asked(words: str) -> tuple[AclEntry, ...]:
-    """The rules that the shell makes of these options."""
+    """Return the ACLs that the CLI builds from these options."""
     given = create.make_context("create", shlex.split(words)).params
     change = CREATE.build_change(parse_field_values(CREATE, given))
     CREATE.check(change)
@@ -49,7 +49,7 @@ def stage(tmp_path: Path) -> Stage:
     return Stage(tmp_path)
 
 
-async def test_new_rules_are_made_and_old_ones_left(stage: Stage) -> None:
+async def test_create_acls_adds_only_the_acls_that_do_not_exist(stage: Stage) -> None:
     plan = await stage.plan(CreateAcls((READ, WRITE, WRITE)))
     assert plan.facts == ("+ Allow User:alice Write on Topic orders",)
     assert plan.warnings == ()
@@ -82,14 +82,14 @@ async def test_new_rules_are_made_and_old_ones_left(stage: Stage) -> None:
         ({"kind": "Group"}, "Write has no effect on a Group"),
     ],
 )
-async def test_a_rule_that_is_about_nobody_or_nothing(
+async def test_plan_warns_about_an_acl_that_matches_nothing(
     stage: Stage, fields: dict[str, str], warning: str
 ) -> None:
     plan = await stage.plan(CreateAcls((replace(WRITE, permission="Deny", **fields),)))
     assert warning in plan.warnings[0]
 
 
-async def test_the_first_rule_of_a_resource_locks_others_out(stage: Stage) -> None:
+async def test_plan_warns_that_the_first_acl_on_a_resource_locks_others_out(stage: Stage) -> None:
     plan = await stage.plan(CreateAcls((replace(READ, name="others"),)))
     assert "This is the first ACL on Topic others" in plan.warnings[0]
     plan = await stage.plan(CreateAcls((DENY_ALL,)))
@@ -117,7 +117,7 @@ async def test_the_first_rule_of_a_resource_locks_others_out(stage: Stage) -> No
         (AclEntry("User:a", "Cluster", "kafka-cluster", "literal", "Alter", "Allow"), "--cluster"),
     ],
 )
-async def test_the_way_back_of_a_rule_is_about_the_same_thing(
+async def test_undo_command_recreates_the_acl_on_the_same_resource(
     stage: Stage, rule: AclEntry, options: str
 ) -> None:
     stage.groups.rules = [rule]
@@ -172,7 +172,7 @@ TRANSACTIONS = {"Write on TransactionalId tx", "Describe on TransactionalId tx"}
         ),
     ],
 )
-async def test_all_that_an_application_needs_as_kafka_acls_has_it(
+async def test_consumer_and_producer_roles_expand_to_the_same_acls_as_kafka_acls(
     stage: Stage, options: str, rules: set[str]
 ) -> None:
     """`AclCommand.getResourceFilterToAcls`."""
@@ -204,12 +204,12 @@ async def test_all_that_an_application_needs_as_kafka_acls_has_it(
         ("--operation Read --cluster --resource-pattern-type prefixed", "cannot use the prefixed"),
     ],
 )
-def test_what_makes_no_rules(options: str, why: str) -> None:
+def test_invalid_acl_option_combinations_are_rejected(options: str, why: str) -> None:
     with pytest.raises(ConfigError, match=why):
         asked(f"--allow-principal User:app {options}")
 
 
-def test_several_things_and_operations_are_a_rule_each() -> None:
+def test_each_resource_and_operation_pair_becomes_one_acl() -> None:
     words = "--deny-principal User:b --operation read --operation DESCRIBE --topic a --topic b --group g"
     text = " ".join(
         entry.text.removeprefix("Deny User:b ") for entry in asked(f"{words} --deny-host 10.0.0.1")
@@ -222,8 +222,8 @@ def test_several_things_and_operations_are_a_rule_each() -> None:
     assert text == " ".join(of_each)
 
 
-async def test_what_consumers_and_producers_share_may_be_gone_already(stage: Stage) -> None:
-    """Who takes away what a producer needs leaves a consumer without Describe, which Read implies."""
+async def test_deleting_a_role_tolerates_a_shared_acl_that_is_already_gone(stage: Stage) -> None:
+    """Removing the producer role leaves a consumer without Describe, which Read implies."""
     words = "--allow-principal User:alice --consumer --topic orders --group billing"
     stage.groups.rules = [READ, replace(READ, kind="Group", name="billing")]
     plan = await stage.plan(DeleteAcls(asked(words)))
@@ -234,7 +234,7 @@ async def test_what_consumers_and_producers_share_may_be_gone_already(stage: Sta
     assert stage.groups.rules == []
 
 
-async def test_rules_that_differ_in_their_operation_are_one_command(stage: Stage) -> None:
+async def test_acls_that_differ_only_by_operation_share_one_command(stage: Stage) -> None:
     stage.groups.rules = entries = [
         replace(READ, operation=word) for word in ("Read", "Write", "Create", "Delete")
     ]
@@ -244,7 +244,7 @@ async def test_rules_that_differ_in_their_operation_are_one_command(stage: Stage
     assert words in plan.command
 
 
-async def test_blanks_at_the_end_of_a_principal_are_seen_and_kept(stage: Stage) -> None:
+async def test_trailing_spaces_in_a_principal_are_quoted_and_preserved(stage: Stage) -> None:
     rule = replace(READ, principal="User:trail ")
     stage.groups.rules = [READ, rule]
     plan = await stage.plan(DeleteAcls((rule,)))
@@ -258,7 +258,7 @@ async def test_blanks_at_the_end_of_a_principal_are_seen_and_kept(stage: Stage) 
     }
 
 
-async def test_a_prefix_is_new_where_there_are_rules_for_single_names_only(stage: Stage) -> None:
+async def test_prefixed_acl_counts_as_the_first_if_only_literal_acls_exist(stage: Stage) -> None:
     prefix = replace(READ, pattern="prefixed")
     assert (
         "first ACL on every Topic with the prefix orders"
@@ -268,7 +268,7 @@ async def test_a_prefix_is_new_where_there_are_rules_for_single_names_only(stage
     assert (await stage.plan(CreateAcls((prefix,)))).warnings == ()
 
 
-async def test_rules_are_deleted(stage: Stage) -> None:
+async def test_delete_acls_removes_the_acl_and_warns_that_none_remain(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     assert plan.confirmation.expected == "User:alice"
     assert "No ACLs will remain on Topic orders" in plan.warnings[0]
@@ -278,7 +278,7 @@ async def test_rules_are_deleted(stage: Stage) -> None:
     assert "This ACL does not exist: Allow User:alice" in await stage.refused(DeleteAcls((READ,)))
 
 
-async def test_rules_of_several_principals_need_a_phrase(stage: Stage) -> None:
+async def test_deleting_acls_of_several_principals_requires_a_confirmation_phrase(stage: Stage) -> None:
     stage.groups.rules = [READ, DENY_ALL]
     plan = await stage.plan(DeleteAcls((READ, DENY_ALL)))
     assert plan.confirmation.expected == "delete 2 ACLs"
@@ -287,7 +287,7 @@ async def test_rules_of_several_principals_need_a_phrase(stage: Stage) -> None:
     assert "Deleting a Deny ACL restores any access that another ACL allows." in plan.warnings
 
 
-async def test_a_rule_that_went_meanwhile(stage: Stage) -> None:
+async def test_acl_deleted_after_planning_fails_the_deletion(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     stage.groups.rules = []
     with pytest.raises(RequestError, match="This ACL does not exist"):
@@ -303,7 +303,9 @@ EACH = pytest.mark.parametrize(
 
 
 @EACH
-async def test_no_right_and_no_authorizer(stage: Stage, change: Change, api: ApiKey) -> None:
+async def test_acl_change_reports_a_missing_permission_or_authorizer(
+    stage: Stage, change: Change, api: ApiKey
+) -> None:
     stage.groups.errors[api] = [31]
     with pytest.raises(AuthorizationError, match="needs Alter on Cluster"):
         await stage.do(change)
@@ -314,14 +316,18 @@ async def test_no_right_and_no_authorizer(stage: Stage, change: Change, api: Api
 
 
 @EACH
-async def test_lost_answers(stage: Stage, change: Change, api: ApiKey) -> None:
+async def test_applied_acl_change_is_done_despite_a_lost_response(
+    stage: Stage, change: Change, api: ApiKey
+) -> None:
     stage.groups.breaks[api] = ConnectionLostError("it broke")
     outcome = await stage.do(change)
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
 @EACH
-async def test_lost_and_not_to_be_found_out(stage: Stage, change: Change, api: ApiKey) -> None:
+async def test_unconfirmed_acl_change_is_unknown_after_a_lost_response(
+    stage: Stage, change: Change, api: ApiKey
+) -> None:
     stage.groups.breaks[api] = ConnectionLostError("it broke")
     stage.groups.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match="unknown whether"):
@@ -338,6 +344,6 @@ async def test_lost_and_not_to_be_found_out(stage: Stage, change: Change, api: A
         (replace(READ, kind="Cluster", pattern="prefixed"),),
     ],
 )
-async def test_rules_that_cannot_be(stage: Stage, bad: tuple[AclEntry, ...]) -> None:
+async def test_invalid_acls_are_rejected(stage: Stage, bad: tuple[AclEntry, ...]) -> None:
     with pytest.raises(ConfigError):
         await stage.plan(CreateAcls(bad))

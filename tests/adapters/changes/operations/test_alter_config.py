@@ -1,4 +1,4 @@
-"""Settings changed: whose they are, what is warned of, and the way back."""
+"""Altering configs: ownership, warnings and undo commands."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_order
         (ConfigOwner.broker(1), "unclean.leader.election.enable", "false"),
     ],
 )
-async def test_what_keeps_all_records_is_not_warned_of(
+async def test_config_change_that_deletes_no_records_has_no_warning(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, value: str
 ) -> None:
     with_orders(admin)
@@ -50,7 +50,7 @@ async def test_what_keeps_all_records_is_not_warned_of(
         (ConfigOwner.all_brokers(), "log.retention.hours", "36", "older than 36h will be"),
     ],
 )
-async def test_what_is_deleted_from_then_on_is_told_with_its_unit(
+async def test_retention_warning_states_the_new_limit_with_its_unit(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, value: str, limit: str
 ) -> None:
     with_orders(admin)
@@ -70,7 +70,7 @@ async def test_a_default_that_reaches_protected_topics_names_them(
     assert (await operator.plan(AlterConfig(everyone, {"num.io.threads": "5"}))).warnings == ()
 
 
-async def test_a_topic_that_is_only_compacted_loses_nothing_by_its_retention(
+async def test_retention_change_on_a_compact_only_topic_has_no_warning(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_orders(admin)
@@ -81,8 +81,10 @@ async def test_a_topic_that_is_only_compacted_loses_nothing_by_its_retention(
     assert len((await operator_of().plan(both)).warnings) == 2
 
 
-async def test_the_defaults_of_all_brokers_are_not_those_of_one(admin: FakeAdmin, operator_of: Make) -> None:
-    """Broker 1 has a value of its own for one that is set for all, and for one that is not."""
+async def test_cluster_wide_defaults_are_distinct_from_per_broker_values(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    """Broker 1 overrides two configs, only one of which has a cluster-wide default."""
     key, other = "log.cleaner.threads", "num.io.threads"
     little = InMemoryCluster(admin, brokers={"": {key: "2"}, "1": {key: "8", other: "9"}})
     everyone = ConfigOwner.all_brokers()
@@ -98,13 +100,13 @@ async def test_the_defaults_of_all_brokers_are_not_those_of_one(admin: FakeAdmin
     assert little.brokers[""] == {key: "2", other: "4"}
 
 
-async def test_a_refusal_names_all_brokers(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_refused_cluster_wide_change_names_all_brokers(admin: FakeAdmin, operator_of: Make) -> None:
     InMemoryCluster(admin)
     with pytest.raises(RequestError, match="all brokers were not changed"):
         await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"node.id": "2"}))
 
 
-async def test_what_each_broker_has_is_asked_of_one_that_answers(admin: FakeAdmin) -> None:
+async def test_cluster_wide_configs_are_read_from_any_responsive_broker(admin: FakeAdmin) -> None:
     InMemoryCluster(admin)
     admin.dead = {1, 2}
     assert "node.id" in await read_configs(admin, ConfigOwner.all_brokers())
@@ -113,7 +115,7 @@ async def test_what_each_broker_has_is_asked_of_one_that_answers(admin: FakeAdmi
         await read_configs(admin, ConfigOwner.all_brokers())
 
 
-async def test_without_the_settings_of_now_there_is_no_way_back_to_tell(
+async def test_undo_is_unknown_if_the_current_configs_are_unreadable(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_orders(admin)
@@ -127,7 +129,7 @@ async def test_without_the_settings_of_now_there_is_no_way_back_to_tell(
     ("key", "value"),
     [("retention.ms", "01000"), ("cleanup.policy", "compact, delete"), ("preallocate", "TRUE")],
 )
-async def test_a_value_is_seen_however_it_was_written(
+async def test_config_value_is_verified_regardless_of_its_formatting(
     admin: FakeAdmin, operator_of: Make, key: str, value: str
 ) -> None:
     with_orders(admin)
@@ -139,8 +141,10 @@ async def test_a_value_is_seen_however_it_was_written(
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
-async def test_a_value_that_was_not_known_before_proves_nothing(admin: FakeAdmin, operator_of: Make) -> None:
-    """The first questions fail, the change is lost, and then the broker tells the value that it always had."""
+async def test_previously_unknown_value_is_no_evidence_of_a_change(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    """The first reads fail, the change is lost, and then the broker reports its unchanged value."""
     with_orders(admin)
     cluster = InMemoryCluster(admin, topics={"orders": {"retention.ms": "604800000"}})
     admin.takes_effect = False
@@ -158,7 +162,7 @@ async def test_a_value_that_was_not_known_before_proves_nothing(admin: FakeAdmin
 
 
 @pytest.mark.parametrize(("before", "is_known"), [({}, True), ({"sasl.password": "old"}, False)])
-async def test_of_a_lost_secret_only_that_it_is_set_can_be_seen(
+async def test_lost_secret_change_is_confirmed_only_if_the_secret_was_unset(
     admin: FakeAdmin, operator_of: Make, before: dict[str, str], is_known: bool
 ) -> None:
     InMemoryCluster(admin, brokers={"1": before})

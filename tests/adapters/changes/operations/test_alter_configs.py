@@ -1,4 +1,4 @@
-"""The same settings of several topics: one request, and the truth about each."""
+"""Altering the configs of several topics in one request, with an outcome for each topic."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def retentions(little: InMemoryCluster) -> list[str | None]:
     return [little.topics.get(name, {}).get("retention.ms") for name in NAMES]
 
 
-async def test_one_request_and_each_gets_its_own_value_back(
+async def test_bulk_config_change_sends_one_request_and_has_an_undo_per_topic(
     admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -58,7 +58,9 @@ async def test_one_request_and_each_gets_its_own_value_back(
     assert retentions(little) == ["86400000"] * 3
 
 
-async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, little: InMemoryCluster) -> None:
+async def test_bulk_config_change_is_incomplete_if_one_topic_is_refused(
+    operator_of: Make, little: InMemoryCluster
+) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     little.refusing = {"payments": 29}
     outcome = await operator_of().apply(plan, typed="yes")
@@ -70,7 +72,9 @@ async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, litt
     assert retentions(little) == ["86400000", "1000", "86400000"]
 
 
-async def test_all_are_refused(operator_of: Make, little: InMemoryCluster) -> None:
+async def test_bulk_config_change_fails_if_all_topics_are_refused(
+    operator_of: Make, little: InMemoryCluster
+) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     little.refusing = dict.fromkeys(NAMES, 29)
     with pytest.raises(
@@ -80,7 +84,7 @@ async def test_all_are_refused(operator_of: Make, little: InMemoryCluster) -> No
         await operator_of().apply(plan, typed="yes")
 
 
-async def test_a_lost_answer_is_looked_up_for_each(
+async def test_each_topic_is_verified_after_a_lost_response(
     admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -96,7 +100,7 @@ async def test_a_lost_answer_is_looked_up_for_each(
     assert (outcome.is_done, len(outcome.notes)) == (True, 1)
 
 
-async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
+async def test_unconfirmed_bulk_config_change_is_not_reported_as_unchanged(
     admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     admin.takes_effect = False
@@ -110,15 +114,13 @@ async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
     assert "Changed" not in str(caught.value)
 
 
-async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
-    operator_of: Make, little: InMemoryCluster
-) -> None:
+async def test_timed_out_config_validation_is_an_error(operator_of: Make, little: InMemoryCluster) -> None:
     little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
     with pytest.raises(RequestError, match="orders was not changed: the request timed out on the cluster"):
         await operator_of().validate(build_config_change(OWNERS, DAY))
 
 
-async def test_none_is_changed_when_one_was_made_anew(
+async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
     admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -128,11 +130,11 @@ async def test_none_is_changed_when_one_was_made_anew(
     assert retentions(little) == ["1000", "1000", None]
 
 
-def test_one_is_a_change_of_one() -> None:
+def test_single_owner_builds_a_single_alter_config() -> None:
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
-async def test_what_is_not_changed_at_once(operator_of: Make, little: InMemoryCluster) -> None:
+async def test_invalid_bulk_config_changes_are_rejected(operator_of: Make, little: InMemoryCluster) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)
     for wrong in (
         (orders,),

@@ -28,7 +28,7 @@ from tests.support.patience import patient
 MANY = PlacementPlan(tuple(Move((f"topic-{number}", 0), (1,), (2,), 10) for number in range(2_000)), ())
 
 
-async def test_protected_topics_stay_and_the_others_move() -> None:
+async def test_balance_skips_protected_topics_and_moves_the_others() -> None:
     cluster = UnevenCluster()
     executor = cluster.executor(ConnectionConfig(protected_topics=("ORD*",)))
     plan = await executor.plan(BalanceDisks())

@@ -1,4 +1,6 @@
-"""A throttle taken off: which is found, and what is said of brokers that do not answer."""
+"""Removing a replication throttle: which throttles are found, and how unreachable brokers are
+reported.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +34,7 @@ def operator(operator_of: Callable[..., ChangeExecutor], cluster: InMemoryCluste
     return operator_of()
 
 
-async def test_a_rate_that_is_not_told_is_a_throttle(
+async def test_hidden_throttle_rate_still_counts_as_a_throttle(
     operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
@@ -58,7 +60,7 @@ async def test_a_broker_that_is_down_may_still_be_throttled(
     assert outcome.notes == (down,)
 
 
-async def test_who_may_not_ask_is_told_the_rights(
+async def test_denied_clear_throttle_names_the_required_permissions(
     operator: ChangeExecutor, cluster: InMemoryCluster, admin: FakeAdmin
 ) -> None:
     def refuse(request: object) -> Mapping[str, object]:
@@ -71,7 +73,7 @@ async def test_who_may_not_ask_is_told_the_rights(
         await operator.plan(CLEAR)
 
 
-async def test_a_damaged_list_is_said_and_taken_off(
+async def test_malformed_throttled_replicas_list_is_reported_and_removed(
     operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
     cluster.topics = {"orders": {LEADER_REPLICAS: ",0:1"}, "others": {LEADER_REPLICAS: "*"}}

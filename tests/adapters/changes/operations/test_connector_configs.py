@@ -1,4 +1,6 @@
-"""A connector made, its configuration changed and its offsets set; secrets go to the worker and nowhere else."""
+"""Creating connectors and changing their configs and offsets. Secrets are sent only to the
+Connect worker.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +49,9 @@ def operator(tmp_path: Path) -> ChangeExecutor:
 
 @pytest.fixture
 def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator[Make]:
-    """Nothing that is told or written holds what was planted."""
+    """Apply connector changes, then check that no secret appears in any output or in the audit
+    log.
+    """
     seen: list[object] = []
 
     async def change(kind: Callable[[ConnectWorker, str], ConnectorChange]) -> str:
@@ -63,7 +67,7 @@ def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator
     assert "hunter" not in repr(seen) + (audit.read_text() if audit.exists() else "")
 
 
-async def test_one_value_changes_and_secrets_are_sent_as_they_were(stub: StubWorker, make: Make) -> None:
+async def test_editing_one_connector_config_preserves_the_secrets(stub: StubWorker, make: Make) -> None:
     sets = {"topics": Secret("new"), "pin": Secret("***"), "url": Secret("http://***@s3/")}
     assert await make(partial(EditConnector, sets=sets)) == "to-s3 was changed and is running."
     config = {"connector.class": KIND, "topics": "new", "pin": "hunter1", "url": "http://me:hunter4@s3/"}
@@ -74,7 +78,7 @@ async def test_one_value_changes_and_secrets_are_sent_as_they_were(stub: StubWor
         await make(partial(EditConnector, sets={"pin": Secret("***")}))
 
 
-async def test_what_the_connector_refuses_is_told_by_setting_without_secrets(
+async def test_connector_validation_errors_are_listed_per_config_without_secrets(
     stub: StubWorker, make: Make
 ) -> None:
     stub.required = {"bucket": "Where it writes."}
@@ -85,10 +89,10 @@ async def test_what_the_connector_refuses_is_told_by_setting_without_secrets(
     assert stub.changes == []
 
 
-async def test_what_the_worker_quotes_when_it_is_sent_is_hidden(
+async def test_secrets_quoted_in_a_worker_error_are_redacted(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
-    """As where the connector takes the values at first, and not a moment later."""
+    """The connector accepts the values during validation and rejects them on submission."""
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     create = await operator.plan(CreateConnector(worker, "new", NEW))
     edit = await operator.plan(EditConnector(worker, "to-s3", {"pin": Secret("hunter7")}))
@@ -99,7 +103,7 @@ async def test_what_the_worker_quotes_when_it_is_sent_is_hidden(
             await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_what_somebody_else_changed_meanwhile_is_not_lost(
+async def test_concurrent_connector_edit_is_not_overwritten(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
@@ -110,10 +114,10 @@ async def test_what_somebody_else_changed_meanwhile_is_not_lost(
     assert stub.changes == []
 
 
-async def test_an_edit_that_never_arrived_is_not_told_as_done(
+async def test_connector_edit_that_never_arrived_has_an_unknown_outcome(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
-    """The connector runs on with its old configuration."""
+    """The connector keeps running with its old configuration."""
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(EditConnector(worker, "to-s3", {"topics": Secret("new")}))
     stub.unanswered = {"PUT /connectors/to-s3/config"}
@@ -121,7 +125,7 @@ async def test_an_edit_that_never_arrived_is_not_told_as_done(
         await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_one_that_was_made_and_failed_is_told_although_its_answer_was_lost(
+async def test_created_connector_that_failed_is_reported_despite_a_lost_response(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
@@ -134,14 +138,16 @@ async def test_one_that_was_made_and_failed_is_told_although_its_answer_was_lost
     assert outcome.sentence == "new was created and failed: no bucket orders (LoginException)"
 
 
-async def test_a_new_connector_may_begin_stopped(stub: StubWorker, make: Make) -> None:
+async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, make: Make) -> None:
     del stub.connectors["to-s3"]
     kind = partial(CreateConnector, values=NEW, initial_state="STOPPED")
     assert await make(kind) == "to-s3 was created and is still stopped."
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
-async def test_a_new_connector_is_made_of_its_configuration(stub: StubWorker, make: Make) -> None:
+async def test_create_connector_sends_its_config_and_rejects_duplicates_and_masks(
+    stub: StubWorker, make: Make
+) -> None:
     with pytest.raises(RequestError, match="Connector to-s3 already exists at"):
         await make(partial(CreateConnector, values=NEW))
     del stub.connectors["to-s3"]
@@ -154,10 +160,10 @@ async def test_a_new_connector_is_made_of_its_configuration(stub: StubWorker, ma
     }
 
 
-async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
+async def test_source_offsets_are_compared_regardless_of_field_order(
     stub: StubWorker, operator: ChangeExecutor, tmp_path: Path
 ) -> None:
-    """Workers tell the fields of a partition in an order of their own."""
+    """Connect workers return the fields of a partition in arbitrary order."""
     stub.put("to-s3", state="STOPPED", kind="source")
     stub.offsets = [{"partition": {"protocol": "1", "table": "a"}, "offset": {"id": 5, "at": 1}}]
     file = tmp_path / "offsets.json"
@@ -174,7 +180,7 @@ async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
         await operator.plan(change)
 
 
-async def test_offsets_that_a_connector_keeps_elsewhere_are_pointed_at(
+async def test_offset_reset_mentions_externally_stored_offsets(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED", kind="source")
@@ -190,7 +196,7 @@ async def test_offsets_that_a_connector_keeps_elsewhere_are_pointed_at(
     )
 
 
-async def test_offsets_are_changed_of_a_stopped_connector_only(stub: StubWorker, make: Make) -> None:
+async def test_connector_offsets_can_be_changed_only_while_stopped(stub: StubWorker, make: Make) -> None:
     wanted = tuple(parse_offsets(["orders:0=7"]))
     with pytest.raises(RequestError, match=r"the connector is running\. Stop it first"):
         await make(partial(SetConnectorOffsets, offsets=wanted))

@@ -1,4 +1,4 @@
-"""What becomes of a connector that is told something, as the worker tells it afterwards."""
+"""Connector lifecycle changes, verified against the status that the Connect worker reports."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def make(stub: StubWorker, tmp_path: Path) -> Make:
     return change
 
 
-async def test_only_what_failed_is_restarted(stub: StubWorker, make: Make) -> None:
+async def test_restart_affects_only_failed_instances(stub: StubWorker, make: Make) -> None:
     outcome = await make(RestartConnector)
     assert outcome == ChangeOutcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
@@ -57,14 +57,16 @@ async def test_only_what_failed_is_restarted(stub: StubWorker, make: Make) -> No
         await make(RestartConnector)
 
 
-async def test_what_fails_again_is_told_with_its_cause(stub: StubWorker, make: Make) -> None:
+async def test_connector_that_fails_again_after_a_restart_is_reported_with_its_cause(
+    stub: StubWorker, make: Make
+) -> None:
     stub.takes_effect = False
     outcome = await make(RestartConnector)
     text = "to-s3 was restarted and failed again: no bucket orders (LoginException)"
     assert outcome == ChangeOutcome(OutcomeState.INCOMPLETE, text)
 
 
-async def test_a_worker_before_3_restarts_each_task(stub: StubWorker, make: Make) -> None:
+async def test_tasks_are_restarted_individually_before_kafka_3(stub: StubWorker, make: Make) -> None:
     stub.restarts_alone = True
     assert await make(RestartConnector) == ChangeOutcome(
         OutcomeState.DONE, "to-s3 was restarted and is running."
@@ -72,20 +74,20 @@ async def test_a_worker_before_3_restarts_each_task(stub: StubWorker, make: Make
     assert stub.changes[1:] == ["POST /connectors/to-s3/tasks/1/restart"]
 
 
-async def test_a_restart_that_stopped_half_way_is_not_said_to_be_none(stub: StubWorker, make: Make) -> None:
+async def test_partial_connector_restart_has_an_unknown_outcome(stub: StubWorker, make: Make) -> None:
     stub.restarts_alone = True
     stub.refuses["POST /connectors/to-s3/tasks"] = (500, {"message": "no"})
     with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was restarted"):
         await make(RestartConnector)
 
 
-async def test_one_without_tasks_is_resumed(stub: StubWorker, make: Make) -> None:
-    """As a source whose tables are not there yet."""
+async def test_connector_without_tasks_is_resumed(stub: StubWorker, make: Make) -> None:
+    """An example is a source connector whose tables do not exist yet."""
     stub.put("to-s3", state="PAUSED")
     assert await make(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
 
 
-async def test_what_had_failed_before_a_pause_is_told_when_it_ends(stub: StubWorker, make: Make) -> None:
+async def test_resume_reports_tasks_that_had_failed_before_the_pause(stub: StubWorker, make: Make) -> None:
     stub.put("to-s3", "PAUSED", "FAILED", state="PAUSED")
     stub.takes_effect = False
     making = asyncio.create_task(make(ResumeConnector))
@@ -99,7 +101,7 @@ async def test_what_had_failed_before_a_pause_is_told_when_it_ends(stub: StubWor
     )
 
 
-async def test_each_is_done_when_the_worker_says_so(stub: StubWorker, make: Make) -> None:
+async def test_connector_change_is_done_once_the_worker_reports_it(stub: StubWorker, make: Make) -> None:
     for kind, words in (
         (PauseConnector, "paused"),
         (ResumeConnector, "resumed"),
@@ -111,7 +113,9 @@ async def test_each_is_done_when_the_worker_says_so(stub: StubWorker, make: Make
 
 
 @pytest.mark.parametrize("kind", [PauseConnector, StopConnector, DeleteConnector])
-async def test_taken_and_not_done(stub: StubWorker, make: Make, kind: type[ConnectorChange]) -> None:
+async def test_accepted_connector_change_without_effect_is_incomplete(
+    stub: StubWorker, make: Make, kind: type[ConnectorChange]
+) -> None:
     stub.takes_effect = False
     assert (await make(kind)).state is OutcomeState.INCOMPLETE
 
@@ -126,13 +130,15 @@ async def test_nothing_is_sent_to_a_worker_of_another_cluster(
     assert stub.changes == []
 
 
-async def test_a_rebalance_refuses_it(stub: StubWorker, make: Make) -> None:
+async def test_connector_change_is_refused_during_a_rebalance(stub: StubWorker, make: Make) -> None:
     stub.refuses["PUT"] = (409, {"message": "rebalance"})
     with pytest.raises(RequestError, match="rebalancing; try again"):
         await make(PauseConnector)
 
 
-async def test_a_leader_that_is_dead_leaves_it_open(stub: StubWorker, make: Make) -> None:
+async def test_connector_change_has_an_unknown_outcome_if_forwarding_to_the_leader_fails(
+    stub: StubWorker, make: Make
+) -> None:
     stub.refuses["PUT"] = (500, {"message": "IO Error trying to forward REST request: refused"})
     with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was paused"):
         await make(PauseConnector)

@@ -1,4 +1,4 @@
-"""A group goes with all its offsets, so the topics that they are on have a say."""
+"""Deleting a group deletes all its offsets, so the guards of their topics apply."""
 
 from __future__ import annotations
 
@@ -14,7 +14,9 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
 
 
-async def test_offsets_on_a_protected_topic_keep_the_group(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_delete_group_is_refused_for_offsets_on_a_protected_topic(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     groups = with_groups(admin)
     operator = operator_of(ConnectionConfig(protected_topics=("ord*",)))
     plan = await operator.plan(DeleteGroup("billing"))
@@ -24,7 +26,9 @@ async def test_offsets_on_a_protected_topic_keep_the_group(admin: FakeAdmin, ope
     assert "billing" in groups.offsets
 
 
-async def test_offsets_on_another_topic_that_were_set_meanwhile(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_delete_group_is_refused_if_the_group_gained_a_topic_after_planning(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     groups = with_groups(admin)
     operator = operator_of()
     plan = await operator.plan(DeleteGroup("billing"))
@@ -36,7 +40,7 @@ async def test_offsets_on_another_topic_that_were_set_meanwhile(admin: FakeAdmin
     assert "billing" in groups.offsets
 
 
-async def test_the_plan_says_that_there_may_be_offsets_which_are_not_told(
+async def test_plan_mentions_possible_offsets_on_unauthorized_topics(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     groups, operator = with_groups(admin), operator_of()

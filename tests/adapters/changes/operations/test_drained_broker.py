@@ -1,4 +1,6 @@
-"""A broker is empty when its directories are, and not when this login sees nothing there."""
+"""A drained broker is empty only if its log directories are, whichever topics the principal can
+describe.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +26,9 @@ def little(admin: FakeAdmin) -> InMemoryCluster:
     return InMemoryCluster(admin, hidden={"secret": 3})
 
 
-async def test_what_is_not_seen_is_told_before_and_after(little: InMemoryCluster, operator_of: Make) -> None:
+async def test_hidden_replicas_are_reported_in_the_plan_and_the_outcome(
+    little: InMemoryCluster, operator_of: Make
+) -> None:
     operator = operator_of()
     plan = await operator.plan(OFF_2)
     assert plan.warnings[0] == REMAIN
@@ -33,7 +37,9 @@ async def test_what_is_not_seen_is_told_before_and_after(little: InMemoryCluster
     assert outcome.notes == (REMAIN,)
 
 
-async def test_nothing_that_one_sees_is_not_nothing(little: InMemoryCluster, operator_of: Make) -> None:
+async def test_drain_with_only_hidden_replicas_is_an_authorization_error(
+    little: InMemoryCluster, operator_of: Make
+) -> None:
     operator, nothing = operator_of(), Reassign({}, drained=2)
     with pytest.raises(AuthorizationError, match=REMAIN):
         await operator.plan(nothing)
@@ -42,10 +48,10 @@ async def test_nothing_that_one_sees_is_not_nothing(little: InMemoryCluster, ope
         await operator.plan(nothing)
 
 
-async def test_a_broker_that_does_not_tell(
+async def test_drain_warns_if_the_broker_cannot_be_checked(
     little: InMemoryCluster, admin: FakeAdmin, operator_of: Make
 ) -> None:
-    """One that is down is often drained, and nobody can look into it: that is said, and is not a failure."""
+    """A drained broker is often down and cannot be inspected. That is a warning, not a failure."""
     operator = operator_of()
     admin.dead = {2}
     assert (
@@ -60,7 +66,7 @@ async def test_a_broker_that_does_not_tell(
     assert plan.warnings[0] == outcome.notes[0]
 
 
-async def test_moves_that_were_made_stay_made_when_nobody_answers_afterwards(
+async def test_finished_reassignments_are_reported_if_the_final_check_fails(
     little: InMemoryCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def silence() -> ClusterInfo:
@@ -73,7 +79,9 @@ async def test_moves_that_were_made_stay_made_when_nobody_answers_afterwards(
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
 
 
-async def test_a_broker_without_secrets_is_empty(little: InMemoryCluster, operator_of: Make) -> None:
+async def test_drain_is_done_if_the_broker_has_no_hidden_replicas(
+    little: InMemoryCluster, operator_of: Make
+) -> None:
     little.hidden, little.gone = {}, {"deleted": 2}
     operator = operator_of()
     outcome = await operator.apply(await operator.plan(OFF_2), typed="yes")

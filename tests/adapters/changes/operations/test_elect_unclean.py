@@ -148,7 +148,9 @@ def test_a_crash_needs_the_whole_elr_and_the_last_leader(
     assert "unflushed" in advice
 
 
-async def test_the_outcome_reports_the_loss(admin: FakeAdmin, operator_of: Executors) -> None:
+async def test_unclean_election_outcome_reports_the_data_loss(
+    admin: FakeAdmin, operator_of: Executors
+) -> None:
     with_offline_orders(admin)
     plan = await operator_of().plan(SEEN)
     assert plan.facts[0] == "orders-0   leader none → 2"
@@ -253,7 +255,7 @@ async def test_a_silent_leader_is_named_without_failing_the_command() -> None:
         await require_live_leaders(client, "orders", {2})
 
 
-async def test_there_must_be_an_offline_partition_with_a_live_replica(
+async def test_unclean_election_requires_an_offline_partition_with_a_live_replica(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)

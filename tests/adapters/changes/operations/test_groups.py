@@ -1,4 +1,4 @@
-"""Offsets of groups set and deleted, groups deleted, against values: what is planned, refused, sent and found out."""
+"""Resetting and deleting offsets, and deleting groups, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         (ResetTarget.SHIFT, 3, (6, 7)),
     ],
 )
-async def test_where_offsets_are_set_to(
+async def test_each_reset_target_resolves_to_the_expected_offsets(
     stage: Stage, aim: ResetTarget, value: int, after: tuple[int, int]
 ) -> None:
     plan = await stage.plan(ResetOffsets("billing", aim, value))
@@ -76,7 +76,7 @@ async def test_where_offsets_are_set_to(
     assert tuple(stage.offsets.values()) == after
 
 
-async def test_a_time_is_named_with_its_zone(stage: Stage) -> None:
+async def test_reset_to_time_shows_the_time_zone(stage: Stage) -> None:
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, 6_000, zone=AN_HOUR_AHEAD))
     assert plan.warnings[0] == "Target: first record at or after 1970-01-01 01:00:06 UTC+01:00."
     assert plan.command.startswith("ktui group reset billing --to-time 1970-01-01T00:00:06.000Z")
@@ -84,13 +84,13 @@ async def test_a_time_is_named_with_its_zone(stage: Stage) -> None:
     assert outcome.sentence.endswith("in 2 partitions to 1970-01-01 01:00:06 UTC+01:00.")
 
 
-async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
+async def test_reset_to_a_future_time_gets_a_warning(stage: Stage) -> None:
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, tomorrow))
     assert plan.warnings[0].endswith(" UTC. That time is in the future.")
 
 
-async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> None:
+async def test_reset_can_select_partitions_and_topics_without_offsets(stage: Stage) -> None:
     plan = await stage.plan(
         ResetOffsets("billing", ResetTarget.LATEST, only=(("orders", (1,)), ("others", None)))
     )
@@ -102,9 +102,7 @@ async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> 
     assert "others 0   none → 10   new lag 0" in plan.facts
 
 
-async def test_the_records_that_would_be_read_next_are_told(
-    stage: Stage, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_reset_plan_previews_the_next_record(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     async def first(stream: RecordStream, count: int, *, max_reads: int) -> list[Record]:
         offset = stream.position + 1
         return [Record("orders", 0, offset, 1_000 * offset, TimestampType.CREATE, b"c42", None)]
@@ -117,7 +115,7 @@ async def test_the_records_that_would_be_read_next_are_told(
     )
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (0,)),)))
     assert isinstance(plan.change, ResetOffsets)
-    # The record at offset 3 is gone by compaction: the next one is at 4.
+    # Compaction removed the record at offset 3, so the next record is at offset 4.
     assert plan.change.moves == (PlannedOffset("orders", 0, 3, 5),)
     assert plan.warnings[0] == (
         "billing will skip orders 0 offset 4: 1970-01-01 00:00:04 UTC, key ***. There are no other readable "
@@ -126,7 +124,7 @@ async def test_the_records_that_would_be_read_next_are_told(
     assert "--skip-record --topic orders:0 --execute" in plan.command
 
 
-async def test_a_record_is_skipped_only_where_there_is_one(stage: Stage) -> None:
+async def test_skip_record_requires_a_partition_with_a_next_record(stage: Stage) -> None:
     with pytest.raises(ConfigError, match="Specify the partition"):
         await stage.plan(ResetOffsets("billing", ResetTarget.SKIP))
     stage.offsets["orders", 0] = 10
@@ -138,7 +136,7 @@ async def test_a_record_is_skipped_only_where_there_is_one(stage: Stage) -> None
     )
 
 
-async def test_offsets_of_a_file(stage: Stage) -> None:
+async def test_reset_from_file_plans_only_the_offsets_that_differ(stage: Stage) -> None:
     change = reset_from_file("billing", "a.csv", {("orders", 1): 4, ("orders", 0): 9})
     plan = await stage.plan(change)
     assert isinstance(plan.change, ResetOffsets)
@@ -150,13 +148,13 @@ async def test_offsets_of_a_file(stage: Stage) -> None:
     assert "--reset-offsets --from-file a.csv --execute" in plan.kafka_command
 
 
-async def test_what_is_there_already_is_not_sent(stage: Stage) -> None:
+async def test_reset_to_the_current_offsets_sends_nothing(stage: Stage) -> None:
     outcome = await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, 3, only=(("orders", (0,)),)))
     assert outcome.sentence == "billing is already at these offsets. Nothing was sent."
     assert stage.admin.link.changes == []
 
 
-async def test_partitions_without_a_leader_or_a_topic_stay_as_they_are(stage: Stage) -> None:
+async def test_reset_skips_leaderless_partitions_and_deleted_topics(stage: Stage) -> None:
     stage.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     stage.offsets["gone", 0] = 5
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.EARLIEST))
@@ -174,7 +172,7 @@ EACH = pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change
 
 
 @EACH
-async def test_refused_while_members_are_there(stage: Stage, change: Change) -> None:
+async def test_group_change_is_refused_while_the_group_has_members(stage: Stage, change: Change) -> None:
     stage.groups.members["billing"] = [MEMBER]
     refusal = await stage.refused(change)
     assert (
@@ -188,7 +186,7 @@ async def test_refused_while_members_are_there(stage: Stage, change: Change) -> 
 
 
 @EACH
-async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, change: Change) -> None:
+async def test_group_change_is_refused_if_members_join_after_planning(stage: Stage, change: Change) -> None:
     plan = await stage.plan(change)
     stage.groups.members["billing"] = [MEMBER]
     with pytest.raises(RequestError, match=r"Stop (the consumer|them) first"):
@@ -197,15 +195,17 @@ async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, ch
 
 
 @EACH
-async def test_a_group_that_is_not_there(stage: Stage, change: Change) -> None:
+async def test_group_change_is_refused_for_an_unknown_group(stage: Stage, change: Change) -> None:
     del stage.groups.offsets["billing"]
     refusal = await stage.refused(change)
     assert refusal.startswith("Group billing does not exist, or you are not authorized to describe it.")
     assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
 
 
-async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
-    stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the topic of the offsets is only being made
+async def test_reset_creates_a_group_that_does_not_exist_yet(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the offsets topic is still being created
     plan = await stage.plan(ResetOffsets("later", ResetTarget.OFFSET, 7, only=(("orders", (1,)),)))
     assert (
         plan.warnings[0]
@@ -252,14 +252,16 @@ async def test_a_coordinator_that_cannot_be_found_again_may_have_stored_the_chan
 
 
 @EACH
-async def test_a_coordinator_that_was_loading_has_appended_nothing(stage: Stage, change: Change) -> None:
+async def test_refusal_is_definite_after_coordinator_load_in_progress(stage: Stage, change: Change) -> None:
     stage.groups.errors[API[type(change)]] = [14, 25]
     assert (await stage.refused(change)).startswith("billing was not")
 
 
 @EACH
 @pytest.mark.parametrize("code", [30, 25, 68, 86])
-async def test_the_coordinator_says_no(stage: Stage, change: Change, code: int) -> None:
+async def test_coordinator_error_leaves_the_offsets_unchanged(
+    stage: Stage, change: Change, code: int
+) -> None:
     stage.groups.errors[API[type(change)]] = [code] * 9
     before = dict(stage.offsets)
     with pytest.raises(AuthorizationError if code == 30 else RequestError) as caught:
@@ -269,7 +271,7 @@ async def test_the_coordinator_says_no(stage: Stage, change: Change, code: int) 
 
 
 @EACH
-async def test_a_lost_answer_is_found_out(stage: Stage, change: Change) -> None:
+async def test_applied_group_change_is_done_despite_a_lost_response(stage: Stage, change: Change) -> None:
     stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
     outcome = await stage.do(change)
     assert outcome.state is OutcomeState.DONE
@@ -277,14 +279,16 @@ async def test_a_lost_answer_is_found_out(stage: Stage, change: Change) -> None:
 
 
 @EACH
-async def test_a_lost_answer_that_cannot_be_found_out(stage: Stage, change: Change) -> None:
+async def test_unconfirmed_group_change_is_unknown_after_a_lost_response(
+    stage: Stage, change: Change
+) -> None:
     stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
     stage.groups.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match=r"is not known|is unknown"):
         await stage.do(change)
 
 
-async def test_a_group_and_some_offsets_are_gone(stage: Stage) -> None:
+async def test_delete_offsets_and_delete_group_take_effect(stage: Stage) -> None:
     stage.offsets["others", 0] = 1
     outcome = await stage.do(DeleteGroupOffsets("billing", ("others",)))
     assert outcome.sentence == "Deleted 1 offset from group billing."
@@ -293,14 +297,14 @@ async def test_a_group_and_some_offsets_are_gone(stage: Stage) -> None:
     assert stage.groups.offsets == {}
 
 
-async def test_offsets_of_a_topic_that_no_member_reads(stage: Stage) -> None:
+async def test_active_group_can_delete_offsets_of_a_topic_that_no_member_consumes(stage: Stage) -> None:
     stage.offsets["others", 0] = 1
     stage.groups.members["billing"] = [MEMBER]
     assert (await stage.do(DeleteGroupOffsets("billing", ("others",)))).is_done
     assert "has no offsets for others" in await stage.refused(DeleteGroupOffsets("billing", ("others",)))
 
 
-def test_topics_and_partitions_as_they_are_written() -> None:
+def test_parse_topic_selection_accepts_a_topic_with_optional_partitions() -> None:
     assert parse_topic_selection("orders") == ("orders", None)
     assert parse_topic_selection("orders:0, 2") == ("orders", (0, 2))
     for bad in ("", ":1", "orders:", "orders:x", "orders:-1"):
@@ -308,14 +312,14 @@ def test_topics_and_partitions_as_they_are_written() -> None:
             parse_topic_selection(bad)
 
 
-async def test_values_that_cannot_be(stage: Stage) -> None:
+async def test_invalid_group_changes_are_rejected(stage: Stage) -> None:
     nowhere, negative = ResetOffsets("", ResetTarget.LATEST), ResetOffsets("g", ResetTarget.OFFSET, -1)
     for bad in (nowhere, negative, DeleteGroupOffsets("g", ())):
         with pytest.raises(ConfigError):
             await stage.plan(bad)
 
 
-async def test_what_is_lost_with_a_group(stage: Stage) -> None:
+async def test_delete_group_plan_explains_the_effect_on_new_consumers(stage: Stage) -> None:
     plan = await stage.plan(DeleteGroup("billing"))
     assert plan.undo.endswith(
         "New consumers in this group will start from the position set by auto.offset.reset."
@@ -325,7 +329,7 @@ async def test_what_is_lost_with_a_group(stage: Stage) -> None:
     assert plan.undo == "The group has no offsets. It is recreated as soon as a consumer joins it."
 
 
-async def test_who_reads_a_topic(stage: Stage) -> None:
+async def test_delete_topic_plan_names_the_consuming_groups(stage: Stage) -> None:
     topic = stage.admin.topics["orders"]
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.offsets["idle"] = {}
@@ -371,13 +375,13 @@ async def test_a_topic_with_records_never_has_a_size_of_zero(stage):
     assert (impact.offsets, impact.size_bytes) == (20, None)
 
 
-async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -> None:
+async def test_consumers_are_unknown_if_groups_cannot_be_listed(stage: Stage) -> None:
     del stage.admin.link.answers[ApiKey.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].startswith("Cannot determine which groups are consuming this topic")
 
 
-async def test_readers_are_unknown_while_an_offsets_partition_is_offline(stage: Stage) -> None:
+async def test_consumers_are_unknown_while_an_offsets_partition_is_offline(stage: Stage) -> None:
     orders = stage.admin.topics["orders"]
     offline = (replace(orders.partitions[0], leader=-1),)
     stage.admin.topics["__consumer_offsets"] = replace(orders, name="__consumer_offsets", partitions=offline)
@@ -389,8 +393,8 @@ async def test_readers_are_unknown_while_an_offsets_partition_is_offline(stage: 
     assert plan.warnings[0] == "This topic is being consumed by billing (1 member, lag 13)."
 
 
-async def test_the_lag_of_readers_counts_what_is_there(stage: Stage) -> None:
-    """The group has read 3 and 4 records of the two partitions, of which the first 5 are gone."""
+async def test_consumer_lag_counts_only_retained_records(stage: Stage) -> None:
+    """The group is at offsets 3 and 4, and the first 5 records of each partition are deleted."""
     InMemoryCluster(stage.admin, first=5)
     topic = stage.admin.topics["orders"]
     stage.admin.brokers = {1: "one:9092"}
@@ -399,7 +403,7 @@ async def test_the_lag_of_readers_counts_what_is_there(stage: Stage) -> None:
     assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 0, None),)
 
 
-async def test_what_is_said_of_several_topics_names_those_that_it_is_about(stage: Stage) -> None:
+async def test_bulk_deletion_warnings_name_the_topic_they_apply_to(stage: Stage) -> None:
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
@@ -408,7 +412,7 @@ async def test_what_is_said_of_several_topics_names_those_that_it_is_about(stage
     assert any(warning.startswith("auto.create.topics.enable is true, so") for warning in plan.warnings)
 
 
-async def test_offsets_that_may_not_be_told_are_not_taken_for_none(stage: Stage) -> None:
+async def test_offsets_on_unauthorized_topics_are_not_treated_as_absent(stage: Stage) -> None:
     stage.offsets.clear()
     stage.offsets["secret", 0] = 9
     stage.groups.hidden = {"secret", "__consumer_offsets"}

@@ -1,4 +1,4 @@
-"""What is so already is not a failure: a script that runs every night goes on."""
+"""A change that is already in effect is not a failure, so that scripts can be rerun."""
 
 from __future__ import annotations
 
@@ -43,7 +43,9 @@ from tests.adapters.changes.in_memory_groups import READ, with_groups
     ],
     ids=lambda value: type(value).__name__ if isinstance(value, Change) else "",
 )
-async def test_it_is_so_already(admin: FakeAdmin, operator_of: Make, change: Change, state: str) -> None:
+async def test_change_that_is_already_in_effect_exits_successfully(
+    admin: FakeAdmin, operator_of: Make, change: Change, state: str
+) -> None:
     with_groups(admin)
     CONNECT.stands_at(admin, state)
     REGISTRY.stands_at(admin)
@@ -57,7 +59,7 @@ async def test_it_is_so_already(admin: FakeAdmin, operator_of: Make, change: Cha
     [DeleteAcls((READ,)), DeleteGroupOffsets("billing", ("others",)), AddPartitions("orders", 1)],
     ids=lambda change: type(change).__name__,
 )
-async def test_what_is_not_there_or_cannot_be_is_a_failure(
+async def test_impossible_change_or_missing_resource_exits_as_refused(
     admin: FakeAdmin, operator_of: Make, change: Change
 ) -> None:
     with_groups(admin).rules = []

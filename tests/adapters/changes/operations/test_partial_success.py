@@ -1,4 +1,4 @@
-"""Changes of several things of which some were made: both halves are told, and what was never sent is not a riddle."""
+"""Partially applied changes report both parts, and a part that was never sent is not unknown."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ async def run(operator_of: Make, change: Change) -> ChangeOutcome:
         (None, "the policy says no"),
     ],
 )
-async def test_topics_of_which_one_was_not_deleted_are_not_called_queued(
+async def test_partial_topic_deletion_is_incomplete_rather_than_queued(
     admin: FakeAdmin, operator_of: Make, error: AdapterError | None, note: str
 ) -> None:
     with_orders(admin)
@@ -74,7 +74,7 @@ async def test_topics_of_which_one_was_not_deleted_are_not_called_queued(
         (DeleteAcls((READ, ALTER)), "Deleted 1 of 2 ACLs.", [ALTER]),
     ],
 )
-async def test_rules_of_which_one_was_refused(
+async def test_acl_change_is_incomplete_if_one_acl_is_refused(
     admin: FakeAdmin, operator_of: Make, change: CreateAcls | DeleteAcls, sentence: str, left: list[object]
 ) -> None:
     groups = with_groups(admin)
@@ -90,10 +90,10 @@ RECORDS = DeleteRecords("orders", 5)
 
 
 @pytest.mark.parametrize("why", ["it has no leader", "cannot reach broker 2"])
-async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
+async def test_delete_records_reports_a_partition_with_an_unreachable_leader_as_failed(
     admin: FakeAdmin, operator_of: Make, why: str
 ) -> None:
-    """Its leader went between plan and request."""
+    """The leader became unavailable between planning and the request."""
     with_orders(admin)
     InMemoryCluster(admin)
     operator = operator_of()
@@ -110,7 +110,9 @@ async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
         await operator.apply(later, typed="orders")
 
 
-async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_delete_records_is_unknown_for_a_partition_whose_response_was_lost(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     with_orders(admin)
     InMemoryCluster(admin)
     answers, admin.takes_effect = admin.link.answers[ApiKey.DELETE_RECORDS], False

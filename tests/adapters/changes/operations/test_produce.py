@@ -53,7 +53,7 @@ def numbered(count: int) -> list[NewRecord]:
     return [NewRecord(b"v", number=number) for number in range(1, count + 1)]
 
 
-async def test_one_audit_line_however_many_records(state: Producing) -> None:
+async def test_produce_writes_one_audit_result_regardless_of_record_count(state: Producing) -> None:
     change, outcome = await state.write(Given(*numbered(1_200)))
     assert outcome.sentence == "Wrote 1,200 records to orders."
     assert change.tally.landed == {0: ProduceResult(1_200, 0, 1_199)}
@@ -62,13 +62,13 @@ async def test_one_audit_line_however_many_records(state: Producing) -> None:
     assert state.writer.is_closed
 
 
-async def test_a_pause_waits_for_the_acknowledgement(state: Producing) -> None:
+async def test_pause_in_the_input_flushes_the_producer(state: Producing) -> None:
     first, second = numbered(2)
     await state.write(Given(None, first, None, second))
     assert state.writer.flushes == 3
 
 
-async def test_no_topic_no_record(state: Producing) -> None:
+async def test_produce_is_refused_for_a_missing_or_recreated_topic(state: Producing) -> None:
     with pytest.raises(RequestError, match="Topic gone does not exist"):
         await state.operator.plan(Produce("gone", Given(*numbered(1))))
     plan = await state.operator.plan(Produce("orders", Given(*numbered(1))))
@@ -78,7 +78,7 @@ async def test_no_topic_no_record(state: Producing) -> None:
     assert state.writer.stored == []
 
 
-async def test_what_stands_before_a_bad_record_is_written(state: Producing) -> None:
+async def test_records_before_an_invalid_record_are_written(state: Producing) -> None:
     records = [*numbered(2), NewRecord(b"v", partition=2, number=3), NewRecord(b"v", number=4)]
     change, outcome = await state.write(Given(*records))
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -105,7 +105,7 @@ async def test_without_any_known_limit_a_record_may_be_compressed_to_fit(state: 
     assert outcome.is_done
 
 
-async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Producing) -> None:
+async def test_record_above_the_topic_size_limit_is_not_sent(state: Producing) -> None:
     state.writer.largest_batch = 1_000
     records = [*numbered(2), NewRecord(os.urandom(2_000), number=3), NewRecord(b"v", number=4)]
     message = (
@@ -127,7 +127,9 @@ async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Produci
         (UnknownOutcomeError("too large."), "unknown"),
     ],
 )
-async def test_a_refusal_says_how_far_it_came(state: Producing, error: AdapterError, ended: str) -> None:
+async def test_produce_error_reports_how_many_records_were_written(
+    state: Producing, error: AdapterError, ended: str
+) -> None:
     state.writer.fails_at, state.writer.error = 3, error
     with pytest.raises(type(error)) as caught:
         await state.write(Given(*numbered(5)))
@@ -138,14 +140,14 @@ async def test_a_refusal_says_how_far_it_came(state: Producing, error: AdapterEr
     assert state.writer.is_closed
 
 
-async def test_a_lost_broker_after_the_first_records(state: Producing) -> None:
+async def test_produce_is_incomplete_if_the_broker_is_lost_midway(state: Producing) -> None:
     state.writer.fails_at, state.writer.error = 3, NoResponseError("broker 1: no answer")
     change, outcome = await state.write(Given(*numbered(5)))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert change.tally.stopped_by is state.writer.error
 
 
-async def test_nothing_was_written(state: Producing) -> None:
+async def test_failure_before_the_first_record_is_audited_as_not_sent(state: Producing) -> None:
     state.writer.fails_at, state.writer.error = 0, NoResponseError("broker 1: no answer")
     with pytest.raises(NoResponseError, match="broker 1: no answer"):
         await state.write(Given(*numbered(5)))
@@ -159,7 +161,7 @@ async def test_a_plan_warns_of_partitions_without_a_leader(state: Producing) -> 
     assert plan.command == "ktui produce orders"
 
 
-async def test_an_interrupt_tells_how_much_was_written(state: Producing) -> None:
+async def test_interrupted_produce_reports_how_many_records_were_written(state: Producing) -> None:
     waits = asyncio.Event()
 
     async def records() -> AsyncIterator[NewRecord | None]:
@@ -185,7 +187,7 @@ async def test_an_interrupt_tells_how_much_was_written(state: Producing) -> None
     assert message.endswith("; line 2 is the first unacknowledged record.")
 
 
-async def test_an_interrupt_after_the_last_record_forgets_none(
+async def test_interrupt_after_the_last_record_counts_all_records(
     state: Producing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(state.writer, "close", AsyncMock(side_effect=asyncio.CancelledError))

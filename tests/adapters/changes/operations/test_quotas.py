@@ -1,4 +1,4 @@
-"""Limits set and deleted, against values."""
+"""Setting and deleting quotas on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def operator(operator_of: Callable[..., ChangeExecutor], quotas: InMemoryQuotas)
 
 
 def given(plan: ChangePlan) -> Change:
-    """What its command asks for."""
+    """Return the change that the plan's command line parses to."""
     _, _, *words = operation_for(plan.change).command_args(plan.change)
     command = ChangeCommand("x", plan.operation, "")
     context = command.make_context("x", [*words])
@@ -56,7 +56,7 @@ def given(plan: ChangePlan) -> Change:
     return change
 
 
-async def test_limits_are_set_one_by_one(
+async def test_set_quota_is_planned_applied_and_audited_per_key(
     operator: ChangeExecutor, quotas: InMemoryQuotas, paths: ChangePaths
 ) -> None:
     requested: Limits = {PRODUCER: 20e6, CONSUMER: 5e6}
@@ -96,13 +96,17 @@ async def test_limits_are_set_one_by_one(
         ),
     ],
 )
-async def test_whom_it_reaches(operator: ChangeExecutor, entity: dict[str, str | None], told: str) -> None:
+async def test_quota_plan_explains_which_clients_are_affected(
+    operator: ChangeExecutor, entity: dict[str, str | None], told: str
+) -> None:
     plan = await operator.plan(SetQuota(entity, {PRODUCER: 1e6}))
     assert told in " ".join((*plan.facts, *plan.warnings))
     assert given(plan) == SetQuota(entity, {PRODUCER: 1e6})
 
 
-async def test_what_to_know(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
+async def test_quota_plan_warns_about_precedence_throttling_and_mistaken_names(
+    operator: ChangeExecutor, quotas: InMemoryQuotas
+) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))
     assert "A more specific producer rate quota takes precedence: user alice (5 MB/s)." in plan.warnings
     assert "Clients that exceed the new quota will be throttled immediately." in plan.warnings
@@ -117,7 +121,9 @@ async def test_what_to_know(operator: ChangeExecutor, quotas: InMemoryQuotas) ->
     assert default.warnings[0].endswith("For the default quota, use --client-defaults.")
 
 
-async def test_what_holds_when_a_limit_is_gone(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
+async def test_plan_names_the_quota_that_applies_after_a_deletion(
+    operator: ChangeExecutor, quotas: InMemoryQuotas
+) -> None:
     assert (await operator.plan(DeleteQuota(OF_ALICE))).warnings == ("No other quota will apply.",)
     quotas.quotas[("user", None),] = {PRODUCER: 1e6}
     for change in (DeleteQuota(OF_ALICE), SetQuota(OF_ALICE, {PRODUCER: None})):
@@ -128,7 +134,9 @@ async def test_what_holds_when_a_limit_is_gone(operator: ChangeExecutor, quotas:
         )
 
 
-async def test_some_limits_are_deleted_or_all(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
+async def test_delete_quota_removes_the_selected_keys_or_all_keys(
+    operator: ChangeExecutor, quotas: InMemoryQuotas
+) -> None:
     quotas.quotas[ALICE] = {PRODUCER: 5e6, CONSUMER: 1e6, REQUESTS: 12.5}
     plan = await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
     assert plan.facts == ("consumer rate   1 MB/s → none",)
@@ -146,7 +154,7 @@ async def test_some_limits_are_deleted_or_all(operator: ChangeExecutor, quotas: 
         await operator.plan(DeleteQuota(OF_ALICE))
 
 
-async def test_a_limit_that_is_not_there_is_not_deleted(operator: ChangeExecutor) -> None:
+async def test_deleting_an_unset_quota_is_refused(operator: ChangeExecutor) -> None:
     with pytest.raises(RequestError, match="it has no consumer rate"):
         await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
 
@@ -165,12 +173,16 @@ async def test_a_limit_that_is_not_there_is_not_deleted(operator: ChangeExecutor
         (DeleteQuota({"user": "alice", "cell": "7"}), "Quota entity type 'cell' is not supported"),
     ],
 )
-async def test_what_no_cluster_takes(operator: ChangeExecutor, change: Change, sentence: str) -> None:
+async def test_invalid_quota_changes_are_rejected(
+    operator: ChangeExecutor, change: Change, sentence: str
+) -> None:
     with pytest.raises(ConfigError, match=sentence):
         await operator.plan(change)
 
 
-async def test_it_is_refused_without_the_right(operator: ChangeExecutor, quotas: InMemoryQuotas) -> None:
+async def test_denied_quota_change_names_the_required_permission(
+    operator: ChangeExecutor, quotas: InMemoryQuotas
+) -> None:
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     quotas.errors[ApiKey.ALTER_CLIENT_QUOTAS] = (31, None)
     with pytest.raises(
@@ -179,7 +191,7 @@ async def test_it_is_refused_without_the_right(operator: ChangeExecutor, quotas:
         await operator.apply(plan, typed="yes")
 
 
-async def test_a_lost_answer_is_found_out(
+async def test_quota_change_is_verified_after_a_lost_response(
     operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
 ) -> None:
     admin.link.breaks = {ApiKey.ALTER_CLIENT_QUOTAS}
@@ -193,7 +205,7 @@ async def test_a_lost_answer_is_found_out(
         await operator.apply(plan, typed="yes")
 
 
-async def test_what_others_changed_meanwhile_is_looked_at_again(
+async def test_quota_change_is_refused_if_the_quotas_changed_after_planning(
     operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     plan = await operator.plan(DeleteQuota(OF_ALICE))
@@ -203,7 +215,7 @@ async def test_what_others_changed_meanwhile_is_looked_at_again(
     assert quotas.quotas[ALICE] == {PRODUCER: 7e6}
 
 
-async def test_an_answer_about_nothing_is_a_lost_one(
+async def test_empty_alter_quotas_response_is_treated_as_lost(
     operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
 ) -> None:
     admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
@@ -212,7 +224,7 @@ async def test_an_answer_about_nothing_is_a_lost_one(
         await operator.apply(plan, typed="yes")
 
 
-async def test_the_largest_limit_of_all_can_be_set_again(
+async def test_undo_command_restores_the_maximum_quota_value(
     operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     quotas.quotas[ALICE] = {PRODUCER: float(2**63 - 1)}
@@ -224,7 +236,9 @@ async def test_the_largest_limit_of_all_can_be_set_again(
     )
 
 
-async def test_an_old_broker(operator: ChangeExecutor, admin: FakeAdmin) -> None:
+async def test_quota_change_on_an_old_broker_names_the_required_version(
+    operator: ChangeExecutor, admin: FakeAdmin
+) -> None:
     del admin.link.answers[ApiKey.DESCRIBE_CLIENT_QUOTAS]
     with pytest.raises(NotSupportedError, match=r"requires Kafka 2\.6 or later"):
         await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
@@ -239,7 +253,7 @@ async def test_an_old_broker(operator: ChangeExecutor, admin: FakeAdmin) -> None
         ("--user", "", "must not be empty"),
     ],
 )
-def test_what_cannot_be_typed(option: str, typed: str, sentence: str) -> None:
+def test_invalid_quota_option_values_are_usage_errors(option: str, typed: str, sentence: str) -> None:
     operation: Any = operation_for(SetQuota({}))
     command = ChangeCommand("x", "set-quota", "")
     with pytest.raises(click.UsageError, match=f"{option}: {sentence}"):

@@ -1,4 +1,6 @@
-"""Moves that take their time: their throttle, and what is told while controllers are away."""
+"""Long-running reassignments: their throttles, and the outcome while controllers are
+unavailable.
+"""
 
 from __future__ import annotations
 
@@ -46,7 +48,7 @@ async def run(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
 async def begun(
     operator: ChangeExecutor, cluster: SlowCluster, *changes: Reassign
 ) -> list[asyncio.Task[ChangeOutcome]]:
-    """The moves, each on its way before the next: what two find at the same moment is chance."""
+    """Start the reassignments one after the other, because simultaneous starts would race."""
     tasks = []
     for change in changes:
         tasks.append(asyncio.create_task(run(operator, change)))
@@ -55,7 +57,7 @@ async def begun(
     return tasks
 
 
-async def test_two_moves_that_are_asked_for_at_once_leave_no_throttle(
+async def test_two_simultaneous_reassignments_leave_no_throttle(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
@@ -71,7 +73,7 @@ async def test_two_moves_that_are_asked_for_at_once_leave_no_throttle(
     assert throttled(cluster) == set()
 
 
-async def test_a_copy_that_was_added_after_the_plan_is_not_taken_away(
+async def test_replica_added_after_planning_is_not_removed(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 1)}, waits=False))
@@ -85,7 +87,7 @@ def throttled(cluster: SlowCluster) -> set[str]:
     return {broker for broker, values in cluster.brokers.items() if values}
 
 
-async def test_the_end_of_one_move_leaves_the_throttle_of_another_on(
+async def test_finished_reassignment_keeps_the_throttle_of_a_running_reassignment(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
@@ -99,7 +101,7 @@ async def test_the_end_of_one_move_leaves_the_throttle_of_another_on(
     assert throttled(cluster) == set()
 
 
-async def test_moves_outlast_controllers_that_do_not_answer(
+async def test_reassignment_wait_survives_a_brief_controller_outage(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     answers = admin.link.answers[ApiKey.LIST_PARTITION_REASSIGNMENTS]
@@ -112,7 +114,7 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     await request_seen.wait()
-    await asyncio.sleep(0.4)  # longer than the patience of the operator
+    await asyncio.sleep(0.4)  # longer than the executor's wait policy
     assert not task.done()
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, answers)
     cluster.arrive(*ORDERS)
@@ -128,7 +130,7 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     assert throttled(cluster) == {"1", "2", "3"}
 
 
-async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
+async def test_unknown_outcome_of_an_unthrottled_reassignment_mentions_no_throttle(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def silent(_request: Any) -> Any:
@@ -141,7 +143,7 @@ async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
         await task
 
 
-async def test_the_plan_says_what_becomes_of_throttles(
+async def test_plan_explains_the_effect_on_existing_throttles(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
@@ -155,7 +157,7 @@ async def test_the_plan_says_what_becomes_of_throttles(
     assert not any("already throttled" in warning for warning in warnings)
 
 
-async def test_the_plan_names_a_broker_that_is_down_and_stays(
+async def test_plan_warns_about_replicas_that_stay_on_a_down_broker(
     operator: ChangeExecutor, admin: FakeAdmin
 ) -> None:
     del admin.brokers[2]
@@ -168,7 +170,7 @@ def silent(_request: Any) -> Any:
     raise NoResponseError("broker 1: no answer")
 
 
-async def test_a_plan_does_not_guess_what_is_moving(
+async def test_plan_warns_if_running_reassignments_cannot_be_listed(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
@@ -179,14 +181,14 @@ async def test_a_plan_does_not_guess_what_is_moving(
     assert warning.startswith("Could not list the running reassignments")
 
 
-async def test_a_throttle_that_others_may_need_stays_on(
+async def test_throttle_is_kept_if_other_reassignments_cannot_be_ruled_out(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
     topics_named = admin.describe_topics
 
     async def last_look(names: Any) -> Any:
-        """They have arrived, and only the throttle is left."""
+        """The reassignment has finished, and only the throttle remains."""
         admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
         return await topics_named(names)
 
@@ -199,7 +201,7 @@ async def test_a_throttle_that_others_may_need_stays_on(
 
 
 @pytest.mark.parametrize(("throttle", "is_told"), [(20, True), (20_000_000, False)])
-async def test_a_throttle_without_its_unit_is_told(
+async def test_plan_warns_about_a_throttle_that_probably_lacks_a_unit(
     operator: ChangeExecutor, cluster: SlowCluster, throttle: int, is_told: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
@@ -212,7 +214,7 @@ async def test_a_throttle_without_its_unit_is_told(
     ("refused", "sentence"),
     [({OTHERS}, "Cancelled the reassignment of 2 partitions."), ({ORDERS, OTHERS}, "1 part")],
 )
-async def test_a_cancellation_that_is_refused_in_part_tells_of_the_rest(
+async def test_partially_refused_cancellation_reports_both_parts(
     operator: ChangeExecutor,
     cluster: SlowCluster,
     paths: ChangePaths,
@@ -232,10 +234,10 @@ async def test_a_cancellation_that_is_refused_in_part_tells_of_the_rest(
     ("arrives", "sentence"),
     [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
 )
-async def test_a_move_that_ended_by_itself_is_not_said_to_be_cancelled(
+async def test_completed_reassignment_is_not_reported_as_cancelled(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
 ) -> None:
-    """The answer to the cancellation is lost, and then nothing is moving any more."""
+    """The response to the cancellation is lost, and afterwards no reassignment is running."""
     moving = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     plan = await operator.plan(CancelReassignment({"orders": (0,)}))
     admin.link.breaks = {ApiKey.ALTER_PARTITION_REASSIGNMENTS}
@@ -248,7 +250,7 @@ async def test_a_move_that_ended_by_itself_is_not_said_to_be_cancelled(
     await asyncio.gather(*moving)
 
 
-async def test_what_has_arrived_holds_up_no_cancellation(
+async def test_cancellation_skips_partitions_that_are_not_being_reassigned(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     both = CancelReassignment({"orders": (0, 1), "others": (0,)})
@@ -262,9 +264,7 @@ async def test_what_has_arrived_holds_up_no_cancellation(
     assert (await operator.apply(plan, typed="yes")).sentence == "Cancelled the reassignment of 1 partition."
 
 
-async def test_a_cancellation_that_is_refused_as_a_whole(
-    operator: ChangeExecutor, cluster: SlowCluster
-) -> None:
+async def test_fully_refused_cancellation_is_an_error(operator: ChangeExecutor, cluster: SlowCluster) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
     cluster.kept = {OTHERS}
     with pytest.raises(RequestError, match="others-0 was not cancelled"):
@@ -272,7 +272,7 @@ async def test_a_cancellation_that_is_refused_as_a_whole(
 
 
 @pytest.mark.parametrize(("rates", "count"), [({LEADER_RATE: "777"}, 1), ({}, 0)])
-async def test_a_cancellation_tells_of_a_throttle_where_there_is_one(
+async def test_cancellation_plan_mentions_a_throttle_only_if_one_is_set(
     operator: ChangeExecutor, cluster: SlowCluster, rates: dict[str, str], count: int
 ) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
@@ -282,7 +282,7 @@ async def test_a_cancellation_tells_of_a_throttle_where_there_is_one(
     assert [warning.startswith("Broker 1 is throttled.") for warning in warnings] == [True] * count
 
 
-async def test_a_move_that_nobody_carries_out_is_not_said_to_be_cancelled(
+async def test_reassignment_without_effect_is_reported_as_cancelled_or_never_started(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}))
@@ -296,7 +296,7 @@ async def test_a_move_that_nobody_carries_out_is_not_said_to_be_cancelled(
     )
 
 
-async def test_a_topic_that_is_deleted_on_the_way_has_not_arrived(
+async def test_topic_deleted_during_a_reassignment_is_not_counted_as_reassigned(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
@@ -306,7 +306,7 @@ async def test_a_topic_that_is_deleted_on_the_way_has_not_arrived(
     assert outcome.notes == ("orders-0 no longer exists, or you are not authorized to describe it.",)
 
 
-async def test_where_partitions_are_is_not_guessed(
+async def test_reassignment_outcome_is_unknown_if_assignments_are_unreadable(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
@@ -321,7 +321,7 @@ async def test_where_partitions_are_is_not_guessed(
     assert throttled(cluster) == set()
 
 
-async def test_an_interrupted_move_tells_of_its_throttle(
+async def test_interrupted_reassignment_mentions_its_throttle_and_rollback_file(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     reports: list[ChangeProgress] = []

@@ -1,4 +1,4 @@
-"""What becomes of a schema that is registered, by what the registry says."""
+"""Registering a schema, with the outcome taken from the registry's responses."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
     return RegisterSchema(SubjectRegistry(stub.url, 0.3), subject, "order.avsc", json.dumps(NEW), "AVRO")
 
 
-async def test_it_is_the_next_version(stub: StubRegistry, operator: ChangeExecutor) -> None:
+async def test_schema_is_registered_as_the_next_version(stub: StubRegistry, operator: ChangeExecutor) -> None:
     plan = await operator.plan(change(stub))
     assert plan.facts == ("orders-value   follows version 1 (BACKWARD)",)
     stub.answers[LOOK_UP] = {"version": 2}
@@ -52,11 +52,13 @@ async def test_it_is_the_next_version(stub: StubRegistry, operator: ChangeExecut
         await operator.plan(change(stub))
 
 
-async def test_a_new_subject(stub: StubRegistry, operator: ChangeExecutor) -> None:
+async def test_plan_shows_that_the_subject_is_new(stub: StubRegistry, operator: ChangeExecutor) -> None:
     assert (await operator.plan(change(stub, "new-value"))).facts == ("new-value   new subject",)
 
 
-async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator: ChangeExecutor) -> None:
+async def test_incompatible_schema_is_refused_during_planning(
+    stub: StubRegistry, operator: ChangeExecutor
+) -> None:
     stub.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": False}
     with pytest.raises(
         RequestError, match="it violates BACKWARD compatibility: shop is new and has no default"
@@ -64,14 +66,16 @@ async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator
         await operator.plan(change(stub))
 
 
-async def test_the_registry_refuses(stub: StubRegistry, operator: ChangeExecutor) -> None:
+async def test_registry_rejection_is_reported_with_its_http_status(
+    stub: StubRegistry, operator: ChangeExecutor
+) -> None:
     plan = await operator.plan(change(stub))
     stub.answers[REGISTER] = 409
     with pytest.raises(RequestError, match=r"order\.avsc was not registered: the registry returned HTTP 409"):
         await operator.apply(plan)
 
 
-async def test_an_answer_that_never_comes_leaves_it_open(
+async def test_registration_without_a_response_has_an_unknown_outcome(
     stub: StubRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(change(stub))

@@ -1,4 +1,6 @@
-"""Subjects deleted and their rule set, on registries that do it as their source says."""
+"""Deleting subjects and setting compatibility levels, on fakes modelled on each registry's
+source code.
+"""
 
 from __future__ import annotations
 
@@ -63,7 +65,7 @@ async def delete(operator: ChangeExecutor, change: DeleteSchema) -> str:
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_7], ids=lambda release: release.name)
-async def test_a_subject_is_deleted(
+async def test_subject_is_soft_deleted_by_default(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = DeleteSchema(registry, "orders-value")
@@ -76,7 +78,7 @@ async def test_a_subject_is_deleted(
 
 
 @EVERY
-async def test_and_for_good(
+async def test_permanent_deletion_soft_deletes_the_subject_first(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
 ) -> None:
     change = DeleteSchema(registry, "orders-value", for_good=True)
@@ -91,7 +93,7 @@ async def test_and_for_good(
 
 
 @pytest.mark.parametrize("release", [APICURIO], ids=lambda release: release.name)
-async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
+async def test_soft_delete_is_refused_if_the_registry_only_deletes_permanently(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     with pytest.raises(RequestError, match=r"only supports permanent deletion.*can no longer be decoded"):
@@ -99,7 +101,7 @@ async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
     assert server.changes == []
 
 
-async def test_one_version_and_later_for_good(
+async def test_soft_deleted_version_can_later_be_deleted_permanently(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = DeleteSchema(registry, "orders-value", 2)
@@ -114,7 +116,7 @@ async def test_one_version_and_later_for_good(
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
-async def test_what_others_refer_to_stays(
+async def test_referenced_schema_cannot_be_deleted(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.add("cart-value", '"Order"', "AVRO", ("Order", "orders-value", 2))
@@ -124,7 +126,7 @@ async def test_what_others_refer_to_stays(
     assert (await operator.plan(unused)).refusals == ()
 
 
-async def test_a_version_that_was_registered_meanwhile_stays(
+async def test_subject_deletion_is_refused_if_a_version_was_added_after_planning(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
@@ -137,7 +139,7 @@ async def test_a_version_that_was_registered_meanwhile_stays(
     assert server.changes == []
 
 
-async def test_a_lost_answer_on_the_way_does_not_end_a_deletion_for_good(
+async def test_permanent_deletion_continues_after_a_lost_soft_delete_response(
     server: StatefulRegistry,
     registry: SubjectRegistry,
     operator: ChangeExecutor,
@@ -158,7 +160,7 @@ async def test_a_lost_answer_on_the_way_does_not_end_a_deletion_for_good(
     assert server.versions == []
 
 
-async def test_nothing_is_deleted_for_good_while_it_is_not_known_who_refers_to_it(
+async def test_permanent_deletion_is_refused_if_references_are_unknown(
     registry: SubjectRegistry, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def is_silent(version: SubjectVersion) -> tuple[SubjectVersion, ...]:
@@ -183,7 +185,7 @@ async def test_the_subjects_of_a_protected_topic_are_protected(
 
 
 @EVERY
-async def test_a_rule_is_set(
+async def test_subject_compatibility_level_is_set(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = SetCompatibility(registry, "orders-value", "FULL")
@@ -200,7 +202,7 @@ async def test_a_rule_is_set(
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
-async def test_a_rule_is_taken_away(
+async def test_default_removes_the_subject_compatibility_level(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.rules["orders-value"] = "FULL"
@@ -211,7 +213,7 @@ async def test_a_rule_is_taken_away(
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, CONFLUENT_8], ids=lambda release: release.name)
-async def test_a_rule_is_taken_away_without_what_else_is_set(
+async def test_removing_a_compatibility_level_preserves_other_subject_configs(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
 ) -> None:
     server.rules["orders-value"] = "FULL"
@@ -230,7 +232,7 @@ async def test_a_rule_is_taken_away_without_what_else_is_set(
     assert server.beside["orders-value"] == {"normalize": True, "alias": "orders"}
 
 
-async def test_a_rule_that_somebody_else_set_meanwhile_stays(
+async def test_concurrent_compatibility_change_is_not_overwritten(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "NONE"))
@@ -243,7 +245,7 @@ async def test_a_rule_that_somebody_else_set_meanwhile_stays(
 @pytest.mark.parametrize(
     "release", [CONFLUENT_7, Release("Confluent 7.4", looks_up_without_metadata=True)], ids=lambda r: r.name
 )
-async def test_what_was_registered_is_seen_with_what_it_took_over(
+async def test_registration_is_confirmed_despite_inherited_metadata(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.versions[-1].schema["metadata"] = {"properties": {"owner": "shop"}}
@@ -253,7 +255,7 @@ async def test_what_was_registered_is_seen_with_what_it_took_over(
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_6], ids=lambda release: release.name)
-async def test_an_older_registry_cannot_take_it_away(
+async def test_compatibility_level_cannot_be_removed_before_confluent_7(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.rules["orders-value"] = "FULL"
@@ -265,14 +267,16 @@ async def test_an_older_registry_cannot_take_it_away(
         await operator.apply(plan, typed="yes")
 
 
-async def test_a_rule_for_all_names_the_protected_topics(registry: SubjectRegistry, tmp_path: Path) -> None:
+async def test_global_compatibility_change_names_the_protected_topics(
+    registry: SubjectRegistry, tmp_path: Path
+) -> None:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     operator = ChangeExecutor(FakeAdmin(), ConnectionConfig(protected_topics=("pay*", "audit")), paths=paths)
     (warning,) = (await operator.plan(SetCompatibility(registry, None, "FULL"))).warnings
     assert warning.startswith("This also applies to subjects of protected topics (pay*, audit)")
 
 
-async def test_the_rule_of_all(
+async def test_global_compatibility_level_can_be_set_but_not_to_default(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, None, "NONE"))

@@ -136,7 +136,7 @@ async def test_a_refused_change_keeps_the_earlier_timer_and_a_permanent_one_ends
     assert fake.loggers.levels[REQUESTS] == "DEBUG"
 
 
-async def test_what_cannot_be_set_or_restored_is_refused(fake: Cluster) -> None:
+async def test_log_level_that_cannot_be_set_or_restored_is_refused(fake: Cluster) -> None:
     fake.loggers.levels["silent"] = "OFF"
     for change, error, text in (
         (SetLogLevel(1, "log", "DEBUG"), RequestError, "Did you mean kafka.log"),

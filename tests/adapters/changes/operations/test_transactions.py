@@ -70,7 +70,7 @@ async def test_the_marker_uses_the_epochs_that_the_leader_reported(
 
 
 @pytest.mark.parametrize("reason", NOT_HANGING)
-async def test_the_verdict_is_checked_for_the_plan_and_again_before_sending(
+async def test_abort_checks_that_the_transaction_is_hanging_at_planning_and_before_sending(
     fake: InMemoryTransactions, operator_of: Make, paths: ChangePaths, reason: str
 ) -> None:
     executor = operator_of()

@@ -1,4 +1,4 @@
-"""SCRAM users made, given another password and deleted, against values."""
+"""Creating SCRAM users, changing their passwords and deleting them, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ async def do(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_a_new_user(users: InMemoryUsers, operator: ChangeExecutor) -> None:
+async def test_new_user_is_created_with_scram_sha_512(users: InMemoryUsers, operator: ChangeExecutor) -> None:
     plan = await operator.plan(BOB)
     assert plan.facts == ("SCRAM-SHA-512   new, 4,096 iterations",)
     assert "bob has no access until an ACL grants it" in plan.warnings[0]
@@ -58,7 +58,7 @@ async def test_a_new_user(users: InMemoryUsers, operator: ChangeExecutor) -> Non
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
 
 
-async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
+async def test_new_password_applies_to_the_existing_mechanisms(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(ANN)
@@ -73,7 +73,7 @@ async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
 
 
-async def test_an_old_password_that_still_works_is_told(
+async def test_plan_warns_that_the_old_password_still_works_with_another_mechanism(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(replace(ANN, mechanisms=("SCRAM-SHA-512",), iterations=5000))
@@ -85,7 +85,9 @@ async def test_an_old_password_that_still_works_is_told(
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, OLD), "SCRAM-SHA-512": (5000, NEW)}
 
 
-async def test_who_logs_in_as_the_user_is_told(users: InMemoryUsers, admin: FakeAdmin) -> None:
+async def test_plan_warns_if_ktui_is_authenticated_as_the_user(
+    users: InMemoryUsers, admin: FakeAdmin
+) -> None:
     operator = ChangeExecutor(admin, ConnectionConfig(), principal="User:ann")
     for change in (ANN, DeleteUser("ann")):
         assert any(
@@ -94,7 +96,7 @@ async def test_who_logs_in_as_the_user_is_told(users: InMemoryUsers, admin: Fake
         )
 
 
-async def test_the_password_stands_nowhere(
+async def test_password_appears_in_no_plan_command_or_audit_entry(
     users: InMemoryUsers, operator: ChangeExecutor, paths: ChangePaths
 ) -> None:
     plan = await operator.plan(ANN)
@@ -107,8 +109,10 @@ async def test_the_password_stands_nowhere(
     }
 
 
-async def test_each_mechanism_is_a_request_of_its_own(users: InMemoryUsers, operator: ChangeExecutor) -> None:
-    """KRaft refuses two of one user in one request."""
+async def test_each_scram_mechanism_is_sent_in_a_separate_request(
+    users: InMemoryUsers, operator: ChangeExecutor
+) -> None:
+    """KRaft rejects two alterations for the same user in one request."""
     await do(operator, replace(BOB, mechanisms=BOTH))
     assert users.users["bob"] == dict.fromkeys(BOTH, (4096, NEW))
     outcome = await do(operator, DeleteUser("bob"))
@@ -116,7 +120,9 @@ async def test_each_mechanism_is_a_request_of_its_own(users: InMemoryUsers, oper
     assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
 
 
-async def test_one_of_two_mechanisms_is_refused(users: InMemoryUsers, operator: ChangeExecutor) -> None:
+async def test_set_user_is_incomplete_if_one_mechanism_is_refused(
+    users: InMemoryUsers, operator: ChangeExecutor
+) -> None:
     users.refused = "SCRAM-SHA-512"
     outcome = await do(operator, replace(BOB, mechanisms=BOTH))
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -125,7 +131,9 @@ async def test_one_of_two_mechanisms_is_refused(users: InMemoryUsers, operator: 
         await do(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
-async def test_a_user_and_one_mechanism_are_deleted(users: InMemoryUsers, operator: ChangeExecutor) -> None:
+async def test_delete_user_removes_one_mechanism_or_all(
+    users: InMemoryUsers, operator: ChangeExecutor
+) -> None:
     await do(operator, replace(ANN, mechanisms=BOTH))
     plan = await operator.plan(DeleteUser("ann", ("SCRAM-SHA-256",)))
     assert plan.facts == ("SCRAM-SHA-256   8,192 iterations   → deleted",)
@@ -146,7 +154,7 @@ async def test_a_user_and_one_mechanism_are_deleted(users: InMemoryUsers, operat
         (DeleteUser("ann", BOTH), "ann was not deleted: it has no SCRAM-SHA-512 credentials."),
     ],
 )
-async def test_who_is_not_there_is_not_deleted(
+async def test_deleting_a_missing_user_or_mechanism_is_refused(
     users: InMemoryUsers, operator: ChangeExecutor, change: Change, why: str
 ) -> None:
     with pytest.raises(RequestError) as caught:
@@ -155,7 +163,7 @@ async def test_who_is_not_there_is_not_deleted(
 
 
 @pytest.mark.parametrize("change", [BOB, ANN, DeleteUser("ann")], ids=["new", "password", "delete"])
-async def test_somebody_was_quicker(
+async def test_user_change_is_refused_if_credentials_changed_after_planning(
     users: InMemoryUsers, operator: ChangeExecutor, change: SetUser | DeleteUser
 ) -> None:
     plan = await operator.plan(change)
@@ -168,7 +176,7 @@ async def test_somebody_was_quicker(
 @pytest.mark.parametrize(
     "change", [BOB, replace(ANN, iterations=4096), DeleteUser("ann")], ids=["new", "iterations", "delete"]
 )
-async def test_a_lost_answer_is_made_up_for_by_what_is_there(
+async def test_user_change_is_verified_after_a_lost_response(
     users: InMemoryUsers, operator: ChangeExecutor, change: Change
 ) -> None:
     users.admin.link.breaks = {ALTER}
@@ -176,10 +184,10 @@ async def test_a_lost_answer_is_made_up_for_by_what_is_there(
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
-async def test_a_password_that_may_be_replaced_is_never_told_as_done(
+async def test_password_replacement_is_unknown_after_a_lost_response(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
-    """It looks the same with the old one."""
+    """The described credentials look the same with either password."""
     users.admin.link.breaks = {ALTER}
     with pytest.raises(
         UnknownOutcomeError, match=r"whether the password of ann was set\. It is safe to set it again"
@@ -187,10 +195,10 @@ async def test_a_password_that_may_be_replaced_is_never_told_as_done(
         await do(operator, ANN)
 
 
-async def test_what_was_refused_is_told_beside_a_lost_answer(
+async def test_refused_mechanism_is_reported_alongside_a_lost_response(
     users: InMemoryUsers, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Of two mechanisms."""
+    """The user has two mechanisms."""
     users.users["ann"] = dict.fromkeys(BOTH, (8192, OLD))
     users.refused, own = "SCRAM-SHA-512", users.admin.link.request
 
@@ -207,7 +215,7 @@ async def test_what_was_refused_is_told_beside_a_lost_answer(
         await do(operator, ANN)
 
 
-async def test_a_name_is_written_as_rules_and_shells_take_it(
+async def test_user_name_is_prefixed_and_quoted_in_the_suggested_acl_command(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings
@@ -217,7 +225,7 @@ async def test_a_name_is_written_as_rules_and_shells_take_it(
     assert "--allow-principal 'User:User:bob b' …" in warnings[1]
 
 
-async def test_brokers_without_scram_users(operator: ChangeExecutor) -> None:
+async def test_broker_without_the_scram_api_names_the_required_version(operator: ChangeExecutor) -> None:
     with pytest.raises(
         NotSupportedError,
         match=r"managing SCRAM users requires Kafka 2\.7 or later \(3\.5 or later with KRaft\)",
@@ -225,7 +233,9 @@ async def test_brokers_without_scram_users(operator: ChangeExecutor) -> None:
         await operator.plan(BOB)
 
 
-async def test_no_right(users: InMemoryUsers, operator: ChangeExecutor) -> None:
+async def test_denied_user_change_names_the_required_permission(
+    users: InMemoryUsers, operator: ChangeExecutor
+) -> None:
     users.errors[ALTER] = (31, None)
     with pytest.raises(AuthorizationError, match="Requires Alter on Cluster"):
         await do(operator, BOB)
@@ -242,6 +252,6 @@ async def test_no_right(users: InMemoryUsers, operator: ChangeExecutor) -> None:
         DeleteUser("ann", ("PLAIN",)),
     ],
 )
-async def test_what_cannot_be(operator: ChangeExecutor, bad: Change) -> None:
+async def test_invalid_user_changes_are_rejected(operator: ChangeExecutor, bad: Change) -> None:
     with pytest.raises(ConfigError):
         await operator.plan(bad)

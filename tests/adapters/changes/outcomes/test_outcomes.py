@@ -1,6 +1,5 @@
-"""Whatever goes wrong at any step of any kind of change: what is told of it is true.
-
-The truth is looked up in the doubles afterwards. A kind that is new is among them by its example.
+"""The reported outcome is accurate for any fault at any step of any operation. The actual state
+is read from the fakes afterwards. New operations are covered through their examples.
 """
 
 from __future__ import annotations
@@ -71,8 +70,8 @@ class Run:
     faults: Faults
 
 
-def stand(name: str, folder: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
-    """A cluster that the example of this kind fits to."""
+def build_executor(name: str, folder: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
+    """Return an executor, the operation's example change, and a cluster prepared for it."""
     example, admin = CASES[name], FakeAdmin()
     example.prepare(admin)
     folder /= uuid4().hex  # An unfinished balance of an earlier trial would block this one.
@@ -93,8 +92,8 @@ def saved_run(plan: ChangePlan) -> str:
 
 
 async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> Run:
-    """With these faults while it is applied; `after`: the truth when all goes well."""
-    operator, change, admin = stand(name, folder)
+    """Apply the change with these faults. `after` is the cluster state after a successful run."""
+    operator, change, admin = build_executor(name, folder)
     plan = await operator.plan(change)
     faults = Faults(admin, at)
     before = faults.truth() + saved_run(plan)
@@ -126,23 +125,25 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
     return Run(state, message, truth == after, truth != before, bool(judged), faults)
 
 
-def wrongs(one: Run) -> Iterator[str]:
-    """What is not true of what was told."""
+def misreports(one: Run) -> Iterator[str]:
+    """Yield each way in which the reported outcome contradicts the actual state."""
     if one.told == OutcomeState.DONE and not one.is_done:
         yield "told as done"
     if one.told not in ("refused", "not sent", "interrupted") and not one.is_judged:
         yield f"told as {one.told} by the operation itself"
-    is_owned_up = CLEAR_THROTTLE_COMMAND in one.sentence  # How to end a throttle that was left.
+    is_owned_up = (
+        CLEAR_THROTTLE_COMMAND in one.sentence
+    )  # The message says how to remove a leftover throttle.
     if one.told in ("refused", "not sent") and one.is_touched and not is_owned_up:
         yield f"told as {one.told}, but changed"
     if one.told in (OutcomeState.INCOMPLETE, OutcomeState.QUEUED) and not one.is_touched:
         yield "told as begun, but nothing was changed"
 
 
-def knowable(name: str, one: Run) -> Iterator[str]:
-    """What was not told although it could be found out, with one fault only."""
+def avoidable_unknowns(name: str, one: Run) -> Iterator[str]:
+    """Yield each outcome that was not reported although a single fault left it verifiable."""
     ((at, kind),) = one.faults.at.items()
-    # Records are acknowledged or not: nobody looks for them.
+    # Produce relies on acknowledgements and never reads the records back.
     if (
         kind not in (Fault.DEAD, Fault.ONE_DEAD)
         and name != "produce"
@@ -156,7 +157,7 @@ def knowable(name: str, one: Run) -> Iterator[str]:
 
 @dataclass
 class Trials:
-    """The same change again and again, and what was told wrongly."""
+    """Repeated runs of one change with different faults."""
 
     name: str
     folder: Path
@@ -167,7 +168,7 @@ class Trials:
         return run_virtual(run(self.name, self.folder, at, self.after), self.patch)
 
     def well(self) -> int:
-        """How many steps it has when nothing goes wrong."""
+        """Run without faults and return the number of steps."""
         ended = self.one({})
         assert ended.told == OutcomeState.DONE, ended.sentence
         self.after = ended.faults.truth()
@@ -184,25 +185,25 @@ EVERY = pytest.mark.parametrize("name", CASES)
 
 @pytest.mark.thorough_cases("reassign?with*", "set-user?by*", *PAUSING)
 @EVERY
-def test_one_fault_at_each_step(trials: Trials) -> None:
+def test_outcome_is_accurate_with_one_fault_at_each_step(trials: Trials) -> None:
     wrong = []
     for at, kind in product(range(1, trials.well() + 1), Fault):
         ended = trials.one({at: kind})
-        found = (*wrongs(ended), *knowable(trials.name, ended))
+        found = (*misreports(ended), *avoidable_unknowns(trials.name, ended))
         wrong += [f"{kind.name} at {at}: {what}: {ended.sentence}" for what in found]
     assert not wrong, "\n".join(wrong)
 
 
 @pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
 @EVERY
-def test_many_faults_at_once(trials: Trials) -> None:
+def test_outcome_is_accurate_with_many_random_faults(trials: Trials) -> None:
     steps, chance = trials.well(), random.Random(trials.name)
     wrong = []
     for _ in range(30):
         at = {step: chance.choice(list(Fault)) for step in range(1, steps + 5) if chance.random() < 0.3}
         ended = trials.one(at)
         injected = ", ".join(f"{kind.name} at {step}" for step, kind in at.items())
-        wrong += [f"{injected}: {what}: {ended.sentence}" for what in wrongs(ended)]
+        wrong += [f"{injected}: {what}: {ended.sentence}" for what in misreports(ended)]
     assert not wrong, "\n".join(wrong)
 
 
@@ -210,8 +211,8 @@ OWNS_UP = re.compile(r"unknown|cannot be|Cannot (check|determine)|[Cc]ould not|n
 
 
 async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[ChangePlan | None, int]:
-    """With these faults while it is planned; None: there is no plan then. And how many steps it took."""
-    operator, change, admin = stand(name, folder)
+    """Plan with these faults. Return the plan (None if planning fails) and the number of steps."""
+    operator, change, admin = build_executor(name, folder)
     faults = Faults(admin, at)
     faults.begin()
     try:
@@ -223,7 +224,7 @@ async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[Cha
 
 
 @EVERY
-def test_a_plan_that_lacks_something_says_so(
+def test_plan_discloses_information_that_could_not_be_read(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     whole, steps = run_virtual(planned(name, tmp_path, {}), monkeypatch)
@@ -231,15 +232,17 @@ def test_a_plan_that_lacks_something_says_so(
     wrong = []
     for at, kind in product(range(1, steps + 1), (Fault.SLOW, Fault.LOST, Fault.REFUSED)):
         plan, _ = run_virtual(planned(name, tmp_path, {at: kind}), monkeypatch)
-        if plan is None or _said(plan) == _said(whole):
+        if plan is None or _plan_texts(plan) == _plan_texts(whole):
             continue
-        new = [text for text in _said(plan) if text not in _said(whole)]
+        new = [text for text in _plan_texts(plan) if text not in _plan_texts(whole)]
         if not OWNS_UP.search(" ".join(new)):
-            lacking = [text for text in _said(whole) if text not in _said(plan)]
+            lacking = [text for text in _plan_texts(whole) if text not in _plan_texts(plan)]
             wrong.append(f"{kind.name} at {at}: says {new} in place of {lacking}")
     assert not wrong, "\n".join(wrong)
 
 
-def _said(plan: ChangePlan) -> list[str]:
-    """In words. Its `TopicImpact` says by None what is not known."""
+def _plan_texts(plan: ChangePlan) -> list[str]:
+    """Return the plan's text. `TopicImpact` is excluded because it marks unknown values with
+    None.
+    """
     return [plan.request, plan.undo, *plan.facts, *plan.warnings]

@@ -34,7 +34,7 @@ def given(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:
         ("3.6", 3, (3, 2, 1), None),
     ],
 )
-async def test_warns_without_refusing(
+async def test_lower_replication_factor_gets_a_min_isr_warning_without_a_refusal(
     admin: FakeAdmin,
     operator_of: Callable[..., ChangeExecutor],
     release: str | None,

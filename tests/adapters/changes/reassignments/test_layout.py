@@ -45,7 +45,7 @@ def test_a_partition_has_the_size_of_its_largest_in_sync_replica() -> None:
     assert "1 topic that you are not authorized to describe" in layout.notes[0]
 
 
-def test_a_running_reassignment_counts_as_finished_and_claims_its_room() -> None:
+def test_running_reassignment_counts_as_finished_and_reserves_disk_space() -> None:
     snapshot = kraft([topic("t", [partition(0, (1, 4, 3), (1, 3))])], brokers=tuple(map(broker, range(1, 6))))
     running = {("t", 0): Reassignment(adding=(4,), removing=(3,), replicas=(1, 4, 3))}
     reports = {id_: LogDirs(DISK, {"t": {0: size}}) for id_, size in {1: 50, 3: 50, 4: 20}.items()}
@@ -59,7 +59,7 @@ def test_a_running_reassignment_counts_as_finished_and_claims_its_room() -> None
     assert ReassignmentRequest(from_broker=1).plan_moves(snapshot, running) == {("t", 0): (2, 4)}
 
 
-async def test_a_future_replica_takes_room_twice(little: InMemoryCluster) -> None:
+async def test_future_replica_counts_in_both_log_directories(little: InMemoryCluster) -> None:
     def directory(path: str, **replica: Any) -> Mapping[str, Any]:
         return {
             "log_dir": path,

@@ -1,4 +1,4 @@
-"""The throttle of a move: what is set before it, and what stands there afterwards."""
+"""Reassignment throttles: the configs set beforehand, and those that remain afterwards."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def of(cluster: InMemoryCluster) -> ReassignmentThrottle:
     return ReassignmentThrottle(cluster.admin, NOW, MOVES, 1.0)
 
 
-async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: InMemoryCluster) -> None:
+async def test_throttle_configs_are_set_and_then_fully_removed(cluster: InMemoryCluster) -> None:
     throttle = of(cluster)
     await throttle.apply(5000)
     assert cluster.topics["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
@@ -53,7 +53,7 @@ async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: InMemoryClu
         (",1:2", "1:2,0:1,0:2", "1:2"),
     ],
 )
-async def test_entries_that_stood_there_stay(
+async def test_existing_throttled_replica_entries_are_preserved(
     cluster: InMemoryCluster, before: str, during: str, after: str
 ) -> None:
     cluster.topics["orders"] = {LEADER_REPLICAS: before}
@@ -64,7 +64,7 @@ async def test_entries_that_stood_there_stay(
     assert cluster.topics["orders"] == {LEADER_REPLICAS: after}
 
 
-async def test_a_throttle_that_stood_there_is_put_back(cluster: InMemoryCluster) -> None:
+async def test_previous_throttle_rate_is_restored(cluster: InMemoryCluster) -> None:
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     throttle = of(cluster)
     await throttle.apply(5000)
@@ -73,7 +73,9 @@ async def test_a_throttle_that_stood_there_is_put_back(cluster: InMemoryCluster)
     assert cluster.brokers == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
 
 
-async def test_a_throttle_of_an_unknown_rate_is_said_to_be_off(cluster: InMemoryCluster) -> None:
+async def test_previous_throttle_with_an_unknown_rate_is_reported_as_removed(
+    cluster: InMemoryCluster,
+) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
     throttle = of(cluster)
     await throttle.apply(5000)
@@ -82,7 +84,9 @@ async def test_a_throttle_of_an_unknown_rate_is_said_to_be_off(cluster: InMemory
     assert cluster.brokers["1"] == {}
 
 
-async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluster: InMemoryCluster) -> None:
+async def test_throttle_of_a_replaced_reassignment_is_removed_with_its_successor(
+    cluster: InMemoryCluster,
+) -> None:
     cluster.moving = {ORDERS: ((3,), (1,))}
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "0:1,0:2"}
@@ -96,7 +100,7 @@ async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluste
 
 
 @pytest.mark.parametrize("first", [0, 1])
-async def test_two_that_begin_together_leave_no_throttle_whichever_ends_first(
+async def test_concurrent_reassignments_leave_no_throttle_whichever_ends_first(
     cluster: InMemoryCluster, first: int
 ) -> None:
     others = ("others", 0)
@@ -116,7 +120,7 @@ async def test_two_that_begin_together_leave_no_throttle_whichever_ends_first(
     assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
 
 
-async def test_a_throttle_stays_that_of_before_when_others_begin_later(
+async def test_previous_rate_is_restored_if_other_reassignments_start_later(
     cluster: InMemoryCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(move_throttle, "CONCURRENT_START_S", 0.0)
@@ -130,7 +134,9 @@ async def test_a_throttle_stays_that_of_before_when_others_begin_later(
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
-async def test_what_cannot_be_taken_off_is_named(cluster: InMemoryCluster, admin: FakeAdmin) -> None:
+async def test_throttle_that_cannot_be_removed_is_reported(
+    cluster: InMemoryCluster, admin: FakeAdmin
+) -> None:
     throttle = of(cluster)
     await throttle.apply(5000)
     alter = admin.link.answers[ApiKey.INCREMENTAL_ALTER_CONFIGS]

@@ -1,4 +1,4 @@
-"""Files of moves, as kafka-reassign-partitions writes and reads them."""
+"""Reassignment files in the format of kafka-reassign-partitions."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ def written(tmp_path: Path, document: object) -> Path:
     return file
 
 
-def test_what_kafkas_tool_writes_is_read(tmp_path: Path) -> None:
+def test_file_from_kafka_reassign_partitions_is_parsed(tmp_path: Path) -> None:
     rows = [row(log_dirs=["any", "any"]), row(partition=1, replicas=[2])]
     moves = read_reassignment_file(written(tmp_path, {"version": 1, "partitions": rows}))
     assert moves == {("orders", 0): (1, 2), ("orders", 1): (2,)}
 
 
-def test_the_file_for_the_way_back_is_read_and_its_directories_are_left_to_the_brokers(
+def test_log_dirs_in_a_rollback_file_are_ignored_with_a_note(
     tmp_path: Path,
 ) -> None:
     messages: list[str] = []
@@ -44,7 +44,7 @@ def test_the_file_for_the_way_back_is_read_and_its_directories_are_left_to_the_b
     assert len(messages) == 1
 
 
-def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:
+def test_raw_generate_output_is_rejected_with_advice(tmp_path: Path) -> None:
     file = tmp_path / "moves.json"
     document = json.dumps({"version": 1, "partitions": [row()]})
     headings = ("Current partition replica assignment", "Proposed partition reassignment configuration")
@@ -65,7 +65,7 @@ def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:
         ({"partition": 1}, "lists orders-1 twice"),
     ],
 )
-def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any], why: str) -> None:
+def test_invalid_reassignment_entries_are_rejected(tmp_path: Path, wrong: dict[str, Any], why: str) -> None:
     with pytest.raises(ConfigError, match=why):
         read_reassignment_file(written(tmp_path, {"partitions": [row(partition=1), row(**wrong)]}))
 
@@ -79,12 +79,14 @@ def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any
         ({"partitions": ["orders"]}, "expected an object"),
     ],
 )
-def test_other_files(tmp_path: Path, document: object, why: str) -> None:
+def test_documents_that_are_not_reassignment_files_are_rejected(
+    tmp_path: Path, document: object, why: str
+) -> None:
     with pytest.raises(ConfigError, match=why):
         read_reassignment_file(written(tmp_path, document))
 
 
-def test_a_name_that_stands_twice_in_an_entry(tmp_path: Path) -> None:
+def test_duplicate_json_key_in_an_entry_is_rejected(tmp_path: Path) -> None:
     file = tmp_path / "moves.json"
     file.write_text(
         '{"partitions": [{"topic": "orders", "partition": 0, "replicas": [1],\n"replicas": [2]}]}'

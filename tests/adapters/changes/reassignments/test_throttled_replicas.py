@@ -1,4 +1,4 @@
-"""The lists of throttled replicas: merged, shortened, and damaged ones told apart."""
+"""Throttled replica lists: adding entries, removing entries and detecting malformed lists."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from ktui.adapters.changes.reassignments.throttled_replicas import (
         ("*", "*"),
     ],
 )
-def test_entries_are_added_to_what_is_there(now: str | None, after: str) -> None:
+def test_add_entries_merges_with_the_existing_list(now: str | None, after: str) -> None:
     assert add_entries(now, ("0:1", "0:2")) == after
 
 
 @pytest.mark.parametrize(
     ("now", "after"), [("0:1,5:1", "5:1"), ("0:1", None), (None, None), ("*", "*"), (",5:1", "5:1")]
 )
-def test_entries_are_taken_away_again(now: str | None, after: str | None) -> None:
+def test_remove_entries_keeps_the_other_entries(now: str | None, after: str | None) -> None:
     assert remove_entries(now, {"0:1"}) == after
 
 
@@ -41,5 +41,5 @@ def test_a_list_with_an_empty_entry_is_damaged(value: str, is_so: bool) -> None:
     assert has_empty_entry(value) is is_so
 
 
-def test_entries_of_a_move_that_is_replaced_do_not_stay() -> None:
+def test_entries_of_a_replaced_reassignment_are_not_kept() -> None:
     assert entries_to_keep("0:1,10:1", "orders", {("orders", 0), ("others", 10)}) == {"10:1"}

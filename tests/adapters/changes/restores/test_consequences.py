@@ -26,7 +26,7 @@ async def test_only_a_change_of_offsets_is_reported(
     assert "state directories" in list(offset_warnings(backup, "app-counts-changelog", [target_end]))[-1]
 
 
-async def test_each_skipped_group_is_named_with_its_fate(tmp_path: Path) -> None:
+async def test_each_skipped_group_is_named_with_the_consequence(tmp_path: Path) -> None:
     groups = {name: {"0": 1} for name in ("restored", "at-end", "absent")}
     path = write_backup(tmp_path / "file", [stored(0)], groups=groups)
     change = RestoreTopic(path, groups=("restored",)).with_backup(await verify_backup(path))

@@ -1,4 +1,4 @@
-"""Definitions of deleted topics, read from files that somebody has edited."""
+"""Loading definitions of deleted topics from hand-edited files."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ SAVED = '{"name": "orders", "partitions": 2, "replication_factor": 2, "configs":
 ORDERS = CreateTopic("orders", 2, 2)
 
 
-def test_a_file_that_an_editor_has_marked_is_read(tmp_path: Path) -> None:
+def test_definition_with_a_byte_order_mark_is_loaded(tmp_path: Path) -> None:
     file = tmp_path / "orders.json"
     file.write_text(SAVED, "utf-8-sig")
     assert load_definition(file) == ORDERS
@@ -26,7 +26,9 @@ def test_a_file_that_an_editor_has_marked_is_read(tmp_path: Path) -> None:
     ("text", "why"),
     [("[]", "not a saved topic definition"), (SAVED[:-1], "line 1"), ("[" * 100_000, "deeply")],
 )
-def test_a_damaged_file_is_told_and_passed_over(tmp_path: Path, text: str, why: str) -> None:
+def test_corrupt_definition_fails_to_load_and_is_skipped_in_a_search(
+    tmp_path: Path, text: str, why: str
+) -> None:
     (tmp_path / "orders.json").write_text(SAVED)
     damaged = tmp_path / "newer.json"
     damaged.write_text(text)
@@ -35,7 +37,7 @@ def test_a_damaged_file_is_told_and_passed_over(tmp_path: Path, text: str, why: 
     assert newest_definition(tmp_path, None, "a") == ORDERS
 
 
-def test_an_older_file_does_not_stand_in_for_one_that_was_edited_wrongly(tmp_path: Path) -> None:
+def test_older_definition_is_not_substituted_for_a_corrupt_newer_file(tmp_path: Path) -> None:
     older = tmp_path / "orders-20260101T000000000000Z-no-id.json"
     older.write_text(SAVED)
     os.utime(older, (0, 0))

@@ -24,7 +24,7 @@ INDEX = "__remote_log_metadata"
 @pytest.mark.parametrize(
     "change", [AddPartitions(INDEX, 2), DeleteRecords(INDEX, 5), Produce(INDEX, Given(NewRecord(b"v")))]
 )
-async def test_a_change_needs_the_override(
+async def test_change_to_the_remote_log_metadata_topic_needs_the_override(
     admin: FakeAdmin, operator_of: Make, change: AddPartitions | DeleteRecords | Produce
 ) -> None:
     admin.put(INDEX, ((1,),))
@@ -39,5 +39,5 @@ async def test_a_change_needs_the_override(
     assert (await operator.apply(plan, typed=plan.confirmation.expected)).is_done
 
 
-def test_the_console_hides_it_with_the_internal_topics() -> None:
+def test_console_hides_remote_log_metadata_with_the_internal_topics() -> None:
     assert [is_listed(Topic(name, None, False, b"")) for name in (INDEX, "__other")] == [False, True]

@@ -14,7 +14,7 @@ def about_min_isr(factor: int, min_isr: int, *, is_strict: bool) -> list[str]:
     return [message for message in warnings if message.startswith("min.insync.replicas")]
 
 
-def test_only_brokers_before_kafka_3_7_could_never_write() -> None:
+def test_min_isr_above_the_replication_factor_blocks_writes_only_before_kafka_3_7() -> None:
     assert about_min_isr(1, 2, is_strict=True) == [
         "min.insync.replicas (2) exceeds the replication factor (1): acks=all writes would always fail."
     ]
@@ -22,7 +22,7 @@ def test_only_brokers_before_kafka_3_7_could_never_write() -> None:
 
 
 @pytest.mark.parametrize(("min_isr", "word"), [(2, "equals"), (3, "exceeds")])
-def test_all_replicas_are_asked_for(min_isr: int, word: str) -> None:
+def test_min_isr_that_requires_all_replicas_gets_a_warning(min_isr: int, word: str) -> None:
     assert about_min_isr(2, min_isr, is_strict=False) == [
         f"min.insync.replicas {word} the replication factor (2): acks=all writes will fail if one broker goes "
         "down."

@@ -44,7 +44,7 @@ EARLIER = {
 
 
 class KilledError(Exception):
-    """Stands for SIGKILL: nothing catches it, and no later step runs."""
+    """Simulates SIGKILL: nothing catches it, and no later step runs."""
 
 
 def throttled_plan(cluster: ReassigningCluster) -> list[Move]:
@@ -157,7 +157,9 @@ async def test_a_new_run_is_refused_while_one_is_unfinished(cluster: Reassigning
     assert len(list((cluster.state_folder / "rollbacks").iterdir())) == 1
 
 
-async def test_one_process_runs_a_journal_and_another_can_cancel_it(cluster: ReassigningCluster) -> None:
+async def test_only_one_process_runs_a_journal_and_another_can_cancel_the_run(
+    cluster: ReassigningCluster,
+) -> None:
     journal = await killed_in_second_move(cluster)
     is_running = asyncio.Event()
     cluster.on_tick = is_running.set
@@ -173,7 +175,7 @@ async def test_one_process_runs_a_journal_and_another_can_cancel_it(cluster: Rea
         await run_moves(cluster.context, journal)
 
 
-async def test_a_request_to_stop_an_earlier_run_does_not_stop_this_one(cluster: ReassigningCluster) -> None:
+async def test_stop_request_for_an_earlier_run_does_not_stop_a_new_run(cluster: ReassigningCluster) -> None:
     earlier = MoveJournal.create(cluster.state_folder, cluster.cluster_id, (), SETTINGS)
     with contextlib.ExitStack() as stack:
         cluster.on_start = lambda _: stack.enter_context(journal_file.stop_request(earlier))

@@ -154,7 +154,7 @@ async def test_a_drain_succeeds_only_if_the_broker_is_empty(
     assert any("No other broker has new-1" in note for note in outcome.notes) != is_empty
 
 
-async def test_the_limit_protects_brokers_that_the_user_chose(
+async def test_disk_limit_also_applies_to_brokers_that_the_user_chose(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.other_bytes[4] = 48 * SIZE

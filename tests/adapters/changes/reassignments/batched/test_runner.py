@@ -378,7 +378,7 @@ async def test_the_run_waits_to_remove_the_throttle_from_a_broker_that_is_down(
     assert (left, cluster.throttles) == ([{"2"}], {})
 
 
-async def test_an_accepted_removal_is_not_enough_evidence(cluster: ReassigningCluster) -> None:
+async def test_throttle_removal_is_retried_until_verified(cluster: ReassigningCluster) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "takes_effect", False))
     cluster.on_tick = lambda: setattr(cluster, "takes_effect", cluster.takes_effect or cluster.ticks > 15)
     await cluster.run(cluster.plan(TO_FOUR))
@@ -409,7 +409,7 @@ async def test_nothing_starts_while_the_state_cannot_be_read(
 
 @pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "not-applied"])
 @pytest.mark.parametrize("api", [ApiKey.ALTER_PARTITION_REASSIGNMENTS, ApiKey.INCREMENTAL_ALTER_CONFIGS])
-async def test_lost_responses_are_survived(
+async def test_batched_run_survives_lost_responses(
     cluster: ReassigningCluster, api: ApiKey, is_applied: bool
 ) -> None:
     sent: list[ApiKey] = []
@@ -426,7 +426,7 @@ async def test_lost_responses_are_survived(
 
 
 @pytest.mark.parametrize("code", [ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT])
-async def test_a_controller_change_is_survived(cluster: ReassigningCluster, code: int) -> None:
+async def test_batched_run_survives_a_controller_change(cluster: ReassigningCluster, code: int) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = code
     attempts: list[ApiKey] = []
 

@@ -28,7 +28,7 @@ FIRST, SECOND, THIRD = (("orders", index) for index in range(3))
 
 
 class KilledError(Exception):
-    """Stands for SIGKILL."""
+    """Simulates SIGKILL."""
 
 
 @pytest.fixture(autouse=True)
@@ -102,7 +102,7 @@ async def test_a_removed_throttle_is_set_again_once_and_then_pauses_the_run(
     assert "set it again" in evidence.notes[0]
 
 
-async def test_one_removal_may_go_from_broker_to_broker(
+async def test_throttle_removal_spread_across_brokers_counts_as_one_removal(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(throttles, "_SWEEP_FACTOR", 10**9)
@@ -245,7 +245,9 @@ async def test_a_resume_overrules_an_earlier_cancellation(
     assert (evidence.notes, cluster.row(FIRST).replicas) == ((), (3, 2))
 
 
-async def test_giving_up_restores_the_order_or_says_how_to(cluster: ReassigningCluster) -> None:
+async def test_abandoning_a_run_restores_the_replica_order_or_gives_the_command(
+    cluster: ReassigningCluster,
+) -> None:
     at_ticks(cluster, {2: kill})
     with pytest.raises(KilledError):
         await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
