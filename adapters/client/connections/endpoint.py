@@ -86,7 +86,8 @@ class Endpoint:
             try:
                 return await self._pipeline.send(lane, send, self.supply._share_wait_s)
             except HeldUpError:
-                if connection is not None:
+                # If the lane has let go of the connection, the guard may be waiting on it for a late response.
+                if connection is not None and connection is reads._connection:
                     reads._retire(connection)
                 call = replace(call, deadline=call.deadline + loop.time() - started_at)
         return await self.lane(lane).request(call)

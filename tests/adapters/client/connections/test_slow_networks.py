@@ -207,6 +207,24 @@ async def test_other_lanes_do_not_wait_for_a_blocked_request_of_the_read_lane() 
         blocked.cancel()
 
 
+async def test_a_held_up_read_leaves_the_guard_its_connection_for_a_late_response() -> None:
+    stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
+    stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
+    network = SlowLink(rtt_s=0.1)
+    async with behind(network, stub) as pool:
+        pool.shares_connections = True
+        link = pool.link(1, Lane.READ, timeout_s=4 * PATIENCE_S)
+        await link.versions()
+        blocked = asyncio.create_task(link.request(ApiKey.FIND_COORDINATOR, 0, b"\0\1g", is_flexible=False))
+        await asked_for(stub, ApiKey.FIND_COORDINATOR)
+        queued = asyncio.create_task(read(pool, Lane.GROUPS, PATIENCE_S))
+        await asyncio.sleep(0)
+        network.rtt_s = 0.4  # The read is still reconnecting when it counts as held up.
+        blocked.cancel()
+        assert await queued == stub.answers[METADATA]
+        assert [connection.is_open for _, connection in pool.guard._pending.values()] == [True]
+
+
 async def test_changes_are_never_pipelined() -> None:
     link = SlowLink(rtt_s=0.02)
     async with behind(link, answering()) as pool:
