@@ -8,10 +8,10 @@ from typing import Final
 
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListing
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui.adapters.groups.schedule import MAX_CYCLE_S, MIN_CYCLE_S
+from ktui.adapters.groups.schedule import MAX_CYCLE_S
 
-_REST_S: Final = MAX_CYCLE_S - MIN_CYCLE_S / 2
-"""The time for which a group skips cycles, so that it is still polled once in `MAX_CYCLE_S`."""
+_REST_S: Final = MAX_CYCLE_S + 5
+"""The longest time between two polls of a resting group. The margin allows for cycles that start late."""
 
 
 class RestingGroups:
@@ -31,11 +31,11 @@ class RestingGroups:
             if all(map(self.is_topic_idle, topics)):
                 self._rests[name] = time.monotonic() + _REST_S, topics
 
-    def is_resting(self, group: GroupListing) -> bool:
+    def is_resting(self, group: GroupListing, cycle_s: float) -> bool:
+        """Return whether the group can wait for the next cycle, which comes in `cycle_s`."""
         until, topics = self._rests.get(group.name, (0.0, frozenset()))
-        return (
-            time.monotonic() < until and group.state in EMPTY_STATES and all(map(self.is_topic_idle, topics))
-        )
+        can_wait = time.monotonic() + cycle_s < until
+        return can_wait and group.state in EMPTY_STATES and all(map(self.is_topic_idle, topics))
 
     def drop_expired(self) -> None:
         """Release the entries whose rest is over, which include those of deleted groups."""

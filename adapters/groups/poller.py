@@ -237,7 +237,7 @@ class GroupPoller:
         for schedule, groups, excluded in schedules:
             batch = schedule.next(groups, self._interest.groups | excluded, is_free, self.pace)
             if schedule is self.rounds:
-                batch = [group for group in batch if not self._resting.is_resting(group)]
+                batch = [group for group in batch if not self._resting.is_resting(group, schedule.lasts_s)]
             if batch:
                 broker = batch[0].coordinator
                 schedule.spend(len(batch), self.pace)

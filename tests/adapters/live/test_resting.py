@@ -12,6 +12,7 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.groups.schedule import MAX_CYCLE_S
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.polling import _rest, topics
 from ktui.adapters.rates.keys import CLUSTER
@@ -106,9 +107,9 @@ class Console:
         return broker.state is BrokerState.UP and broker.silent_since is None
 
 
-async def seconds_until(condition: Callable[[], bool]) -> float:
+async def seconds_until(condition: Callable[[], bool], limit_s: float = 60) -> float:
     began = time.monotonic()
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(limit_s):
         while not condition():  # noqa: ASYNC110 - the clock is simulated
             await asyncio.sleep(0.1)
     return round(time.monotonic() - began, 1)
@@ -221,3 +222,23 @@ def test_an_empty_group_skips_cycles_only_while_nothing_changes_its_lag(
         return console.requested[ApiKey.OFFSET_FETCH, GROUP]
 
     assert console.run(scenario) == polls
+
+
+@pytest.mark.thorough_except("45")
+@pytest.mark.parametrize("cycle_s", [20, 30, 45])
+def test_a_resting_group_is_polled_once_a_minute_however_long_a_cycle_lasts(
+    monkeypatch: pytest.MonkeyPatch, cycle_s: float
+) -> None:
+    console = Console(monkeypatch)
+    console.with_groups, console.end_offsets[HIDDEN] = True, 100
+
+    async def until_next_poll() -> float:
+        console.requested.clear()
+        return await seconds_until(lambda: console.requested[ApiKey.OFFSET_FETCH, GROUP] > 0, limit_s=200)
+
+    async def scenario() -> float:
+        console.cluster.groups.rounds.least_s = cycle_s
+        await until_next_poll()
+        return max(await until_next_poll(), await until_next_poll())
+
+    assert console.run(scenario) < MAX_CYCLE_S + 5
