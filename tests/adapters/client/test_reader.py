@@ -28,7 +28,7 @@ async def reads(stream: RecordStream) -> list[list[int]]:
 
 
 @pytest.mark.parametrize(("read_committed", "offsets"), [(True, [2]), (False, [0, 2, 3, 4])])
-async def test_aborted_and_open_transactions(
+async def test_stream_excludes_aborted_and_open_transactions_only_with_read_committed(
     cluster: LogCluster, read_committed: bool, offsets: list[int]
 ) -> None:
     log, reader = cluster.topics["t"][0], reader_of(cluster, read_committed=read_committed)
@@ -74,7 +74,7 @@ async def test_a_missing_permission_is_named_and_not_retried(cluster: LogCluster
     assert len(cluster.fetches) == 1
 
 
-async def test_the_record_after_a_corrupt_batch_is_not_taken_for_the_next_one(cluster: LogCluster) -> None:
+async def test_corrupt_batch_is_an_error_rather_than_skipped(cluster: LogCluster) -> None:
     log = cluster.topics["t"][0]
     log.append([(None, b"a")])
     log.append([(None, b"b")])

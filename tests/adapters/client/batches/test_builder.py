@@ -1,4 +1,4 @@
-"""Batches as other readers read them."""
+"""Built record batches, checked with independent readers."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def batch_of(*records: NewRecord) -> BatchBuilder:
     return builder
 
 
-def test_aiokafka_reads_what_was_written() -> None:
+def test_built_batch_is_readable_by_aiokafka() -> None:
     chance = random.Random(1)
 
     def some() -> bytes | None:
@@ -48,7 +48,7 @@ def test_aiokafka_reads_what_was_written() -> None:
     ]
 
 
-def test_the_name_of_a_header_keeps_bytes_that_are_no_text() -> None:
+def test_header_name_preserves_bytes_that_are_not_utf8() -> None:
     record = NewRecord(b"v", headers=(("\udcff", b"1"),))
     data = batch_of(record).build(ProducerId(7, 0), 0, is_transactional=False)
     assert len(data) == batch_size(record)
@@ -57,7 +57,7 @@ def test_the_name_of_a_header_keeps_bytes_that_are_no_text() -> None:
     ]
 
 
-def test_a_full_batch_accepts_no_more_but_an_empty_one_accepts_anything() -> None:
+def test_batch_size_limit_applies_to_every_record_but_the_first() -> None:
     builder = BatchBuilder(100)
     assert [builder.append(None, b"v" * 200), builder.append(None, b""), builder.count] == [True, False, 1]
 

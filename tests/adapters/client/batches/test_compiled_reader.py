@@ -1,4 +1,4 @@
-"""The walk and the reader against aiokafka's own, on the same bytes."""
+"""The batch parser and the record reader, compared with aiokafka on the same bytes."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def read(data: bytes) -> list[Made]:
     return found
 
 
-def some_set(chance: random.Random) -> bytes:
+def random_record_set(chance: random.Random) -> bytes:
     data, offset = b"", chance.randint(0, 1 << 40)
     for _ in range(chance.randint(1, 5)):
         kind = chance.choice([0, 1, 2, 2, 2])
@@ -59,8 +59,8 @@ def some_set(chance: random.Random) -> bytes:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_records_stay_when_the_memory_of_the_answer_is_used_again(seed: int) -> None:
-    data = some_set(random.Random(seed))
+def test_records_survive_reuse_of_the_response_buffer(seed: int) -> None:
+    data = random_record_set(random.Random(seed))
     memory: Any = bytearray(data)
     found = read(memory)
     memory[:] = b"x" * len(memory)
@@ -68,15 +68,15 @@ def test_records_stay_when_the_memory_of_the_answer_is_used_again(seed: int) -> 
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_as_the_oracle_reads_it(seed: int) -> None:
-    data = some_set(random.Random(seed))
+def test_whole_and_truncated_record_sets_decode_as_in_aiokafka(seed: int) -> None:
+    data = random_record_set(random.Random(seed))
     assert read(data) == oracle(data)
     cut = data[: random.Random(seed).randrange(len(data))]
     assert read(cut) == oracle(cut)
 
 
 @pytest.mark.parametrize("codec", CODECS)
-def test_header_and_body(codec: int) -> None:
+def test_batch_header_and_records_are_decoded_with_every_codec(codec: int) -> None:
     records = some_records(random.Random(codec), 100, 5_001)
     data = batch(records, codec=codec, base=90, last=9_000_000)
     (one,) = parse_batches(data, 0, len(data))
@@ -96,14 +96,14 @@ def test_header_and_body(codec: int) -> None:
     assert slowly == records
 
 
-def test_a_multiple_of_the_chunk_ends() -> None:
+def test_exact_multiple_of_the_chunk_size_yields_no_empty_chunk() -> None:
     records = some_records(random.Random(1), 0, RECORDS_PER_CHUNK)
     data = batch(records)
     (one,) = parse_batches(data, 0, len(data))
     assert [len(chunk) for chunk in iter_record_chunks(data, one)] == [RECORDS_PER_CHUNK]
 
 
-def test_a_header_that_is_not_text() -> None:
+def test_header_name_that_is_not_utf8_is_decoded_losslessly() -> None:
     records = [Made(n, 5, b"k%d" % n, b"v", [("name", b"x")] if n == 3 else []) for n in range(6)]
     data = bytearray(batch(records))
     at = data.index(b"name")
@@ -117,8 +117,8 @@ def test_a_header_that_is_not_text() -> None:
     assert first_keys(whole, one, None, 6) == [b"k%d" % n for n in range(6)]
 
 
-def test_lz4_of_the_oldest_format() -> None:
-    """Its frames have a checksum of their own, as Kafka's clients of that time and librdkafka write it."""
+def test_lz4_with_the_broken_magic_0_checksum_is_decoded() -> None:
+    """Old Kafka clients and librdkafka write a nonstandard frame checksum in this format."""
     messages = b"".join(legacy([Made(n, -1, b"k", b"lz4-" * n, [])], magic=0) for n in range(40))
     positions = [one.start for one in parse_batches(messages, 0, len(messages))]
     numbered = bytearray(messages)
@@ -134,7 +134,7 @@ def test_lz4_of_the_oldest_format() -> None:
     assert found == [(n, b"lz4-" * n) for n in range(40)]
 
 
-def test_a_flipped_bit_is_noticed() -> None:
+def test_crc_check_detects_a_flipped_bit() -> None:
     for made in (
         batch(some_records(random.Random(2), 0, 20)),
         legacy([Made(0, 1, b"k", b"v" * 50, [])], magic=1),
@@ -147,11 +147,11 @@ def test_a_flipped_bit_is_noticed() -> None:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_malformed_bytes_are_bad_answers(seed: int) -> None:
+def test_malformed_batches_raise_only_adapter_errors(seed: int) -> None:
     chance = random.Random(1_000 + seed)
     refused = 0
     for _ in range(100):
-        data = bytearray(some_set(chance))
+        data = bytearray(random_record_set(chance))
         for _ in range(chance.randint(1, 4)):
             data[chance.randrange(len(data))] = chance.randrange(256)
         try:
@@ -170,7 +170,7 @@ def read_unchecked(data: bytes) -> int:
     )
 
 
-def test_lengths_that_cannot_be() -> None:
+def test_impossible_batch_length_or_record_count_is_a_protocol_error() -> None:
     data = bytearray(batch(some_records(random.Random(3), 0, 2)))
     struct.pack_into(">i", data, 8, 3)
     with pytest.raises(ProtocolError):
@@ -181,7 +181,7 @@ def test_lengths_that_cannot_be() -> None:
         parse_batches(bytes(data), 0, len(data))
 
 
-def test_snappy_with_and_without_frames() -> None:
+def test_snappy_is_decompressed_with_and_without_xerial_framing() -> None:
     text = b"some text " * 9_000
     header = b"\x82SNAPPY\0" + struct.pack(">ii", 1, 1)
     framed = header
@@ -195,7 +195,7 @@ def test_snappy_with_and_without_frames() -> None:
             decompress(2, memoryview(bad))
 
 
-def test_codecs_that_are_not_known() -> None:
+def test_unknown_codec_and_invalid_compressed_data_are_rejected() -> None:
     with pytest.raises(NotSupportedError, match="codec 6"):
         decompress(6, memoryview(b"x"))
     for codec in (1, 3, 4):

@@ -1,4 +1,6 @@
-"""How often a refused login is sent: accounts are locked after a few. Brokers are stubs, and time is the test's own."""
+"""How often rejected credentials are retried, since accounts lock after a few failures. Brokers
+are stubs, and time is simulated.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +28,7 @@ from tests.adapters.client.connections.sasl_stubs import (
 from tests.adapters.client.connections.stub import Asked, Stub, running
 
 
-async def test_a_wrong_password_is_tried_three_times_in_the_first_half_hour_and_then_no_more() -> None:
+async def test_wrong_password_is_tried_only_three_times() -> None:
     cluster = Cluster("new", brokers=6)
     async with cluster.reached_by(login("old")):
         assert not any(await cluster.want())
@@ -38,7 +40,7 @@ async def test_a_wrong_password_is_tried_three_times_in_the_first_half_hour_and_
         assert cluster.pool.login_wait_s == float("inf")
 
 
-async def test_whoever_asks_for_it_has_it_tried_once() -> None:
+async def test_manual_retry_tries_rejected_credentials_once() -> None:
     cluster = Cluster("new", brokers=6)
     async with cluster.reached_by(login("old")):
         await cluster.wait(30 * MINUTE, step_s=MINUTE)
@@ -53,7 +55,7 @@ async def test_whoever_asks_for_it_has_it_tried_once() -> None:
         assert cluster.pool.login_wait_s == 0
 
 
-async def test_a_password_that_is_changed_while_all_are_connected() -> None:
+async def test_password_changed_while_connected_is_tried_only_three_times() -> None:
     cluster = Cluster("old", brokers=6)
     async with cluster.reached_by(login("old")):
         assert all(await cluster.want())
@@ -65,8 +67,8 @@ async def test_a_password_that_is_changed_while_all_are_connected() -> None:
         assert len(cluster.refused) == 3
 
 
-async def test_a_broker_that_alone_refuses_a_login_shuts_nobody_else_out() -> None:
-    """It was restarted, perhaps, and does not have the user yet."""
+async def test_one_broker_rejecting_the_credentials_does_not_block_the_others() -> None:
+    """The broker may have just restarted and not know the user yet."""
     cluster = Cluster("old", brokers=4)
     async with cluster.reached_by(login("old")):
         assert all(await cluster.want())
@@ -81,7 +83,7 @@ async def test_a_broker_that_alone_refuses_a_login_shuts_nobody_else_out() -> No
         assert cluster.refused == [2]
 
 
-async def test_a_broker_that_goes_on_refusing_alone_is_asked_three_times() -> None:
+async def test_single_broker_that_keeps_rejecting_credentials_is_tried_three_times() -> None:
     cluster = Cluster("old", brokers=4)
     cluster.unaware = {0}
     async with cluster.reached_by(login("old")):
@@ -93,7 +95,7 @@ async def test_a_broker_that_goes_on_refusing_alone_is_asked_three_times() -> No
         assert cluster.refused == [0, 0, 0]
 
 
-async def test_a_password_that_was_corrected_in_its_file_is_taken_without_a_key(tmp_path: Path) -> None:
+async def test_password_corrected_in_its_file_is_picked_up_automatically(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_text(PLAIN.replace("s3cret", "old"))
     cluster = Cluster("new", brokers=3)
@@ -106,7 +108,7 @@ async def test_a_password_that_was_corrected_in_its_file_is_taken_without_a_key(
         assert len(cluster.refused) == 3
 
 
-async def test_a_file_that_cannot_be_read_just_then_is_read_later(tmp_path: Path) -> None:
+async def test_temporarily_invalid_properties_file_is_reloaded_later(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_text(PLAIN.replace("s3cret", "old"))
     cluster = Cluster("new", brokers=1)
@@ -120,8 +122,8 @@ async def test_a_file_that_cannot_be_read_just_then_is_read_later(tmp_path: Path
         assert len(cluster.refused) == 1
 
 
-async def test_a_login_without_an_answer_may_have_been_refused() -> None:
-    """Some directories let a wrong password wait."""
+async def test_unanswered_authentication_counts_as_a_possible_rejection() -> None:
+    """Some directory services delay the response to a wrong password."""
     requests: list[Asked] = []
     node = Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: requests.append(each)})
     now = [0.0]
@@ -134,7 +136,7 @@ async def test_a_login_without_an_answer_may_have_been_refused() -> None:
     assert len(requests) == 3
 
 
-async def test_controllers_do_not_count_anew() -> None:
+async def test_controller_pool_shares_the_authentication_failure_count() -> None:
     cluster = Cluster("new", brokers=2)
     async with cluster.reached_by(login("old")):
         assert not any(await cluster.want())
@@ -145,7 +147,7 @@ async def test_controllers_do_not_count_anew() -> None:
         assert len(cluster.refused) == 1
 
 
-async def test_controllers_with_users_of_their_own_shut_nobody_out_of_the_brokers() -> None:
+async def test_rejections_by_controllers_do_not_block_broker_connections() -> None:
     cluster = Cluster("old", brokers=6)
     cluster.unaware = {3, 4, 5}
     async with cluster.reached_by(login("old")):
@@ -161,7 +163,7 @@ async def test_controllers_with_users_of_their_own_shut_nobody_out_of_the_broker
         assert all(await cluster.want())
 
 
-async def test_a_controller_that_hung_in_its_logins_is_there_again_when_it_answers() -> None:
+async def test_controller_is_reachable_again_after_hung_authentications() -> None:
     cluster = Cluster("old", brokers=2)
     broker, controller = cluster.nodes
     answer = controller.answers[AUTHENTICATE]
@@ -177,7 +179,7 @@ async def test_a_controller_that_hung_in_its_logins_is_there_again_when_it_answe
         assert all(await cluster.want())
 
 
-async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
+async def test_broker_that_hangs_in_authentication_does_not_delay_the_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
@@ -193,7 +195,9 @@ async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
         first.cancel()
 
 
-async def test_brokers_that_are_slow_to_refuse_refuse_three_times(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_slow_authentication_responses_stay_within_three_attempts(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("new", brokers=8)
     requests: list[Asked] = []
@@ -206,7 +210,7 @@ async def test_brokers_that_are_slow_to_refuse_refuse_three_times(monkeypatch: p
     assert len(requests) == 3
 
 
-async def test_of_many_brokers_few_are_asked_at_once_while_some_refuse() -> None:
+async def test_concurrent_authentications_are_limited_while_brokers_reject() -> None:
     cluster = Cluster("old", brokers=12)
     cluster.unaware = set(range(1, 12))
     async with cluster.reached_by(login("old")):
@@ -215,8 +219,8 @@ async def test_of_many_brokers_few_are_asked_at_once_while_some_refuse() -> None
         assert len(cluster.refused) <= 3
 
 
-async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_not_sent() -> None:
-    """A program may ask somebody for it."""
+async def test_old_secret_is_not_sent_while_a_slow_reload_is_in_progress() -> None:
+    """The program that supplies the secret may prompt a person."""
     reported = threading.Event()
 
     def read() -> Security:

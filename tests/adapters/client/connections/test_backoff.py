@@ -1,4 +1,4 @@
-"""How long an address is left alone."""
+"""Reconnect backoff for an address."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class Clock:
 
 
 def waits(error: ConnectError, times: int, jitter: float = 0.5) -> list[float]:
-    """How long each of several failures in a row holds, in steps of 10 ms."""
+    """Return the backoff after each of several consecutive failures, in steps of 10 ms."""
     clock = Clock()
     back_off = Backoff(clock, lambda: jitter)
     found = []
@@ -32,7 +32,7 @@ def waits(error: ConnectError, times: int, jitter: float = 0.5) -> list[float]:
     return found
 
 
-def test_doubles_up_to_five_seconds() -> None:
+def test_backoff_doubles_up_to_five_seconds() -> None:
     assert waits(SILENT, 8) == pytest.approx([0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 5.0, 5.0], abs=0.02)
 
 
@@ -40,12 +40,12 @@ def test_refused_connections_are_tried_again_within_a_second() -> None:
     assert max(waits(REFUSED, 12)) == pytest.approx(1.0, abs=0.02)
 
 
-def test_jitter() -> None:
+def test_backoff_has_twenty_percent_jitter() -> None:
     assert waits(SILENT, 1, jitter=0.0) == pytest.approx([0.08], abs=0.011)
     assert waits(SILENT, 1, jitter=1.0) == pytest.approx([0.12], abs=0.011)
 
 
-def test_holds_with_the_last_error_until_reset() -> None:
+def test_backoff_keeps_the_last_error_until_reset() -> None:
     back_off = Backoff(Clock())
     assert back_off.active_error() is None
     back_off.record_failure(SILENT)

@@ -1,4 +1,4 @@
-"""Requests through kio: the version that is agreed on, and bytes that are no answer."""
+"""Requests encoded with kio: version negotiation and malformed responses."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def link(lowest: int, highest: int, api: ApiKey = ApiKey.DESCRIBE_CLUSTER) -> Sc
 @pytest.mark.parametrize(
     ("offered", "bounds", "agreed"), [((0, 9), (0, None), 2), ((0, 1), (0, None), 1), ((0, 9), (0, 1), 1)]
 )
-async def test_the_highest_common_version(
+async def test_negotiate_version_picks_the_highest_common_version(
     offered: tuple[int, int], bounds: tuple[int, int | None], agreed: int
 ) -> None:
     lowest, highest = bounds
@@ -34,14 +34,14 @@ async def test_the_highest_common_version(
     assert version == agreed
 
 
-async def test_no_common_version_is_said_in_numbers() -> None:
+async def test_negotiate_version_reports_both_ranges() -> None:
     with pytest.raises(NotSupportedError, match="supports versions 7 to 9, but ktui requires 0 to 2"):
         await negotiate_version(link(7, 9), ApiKey.DESCRIBE_CLUSTER)
     with pytest.raises(NotSupportedError):
         await negotiate_version(link(0, 1), ApiKey.DESCRIBE_CLUSTER, lowest=2)
 
 
-async def test_an_unknown_request() -> None:
+async def test_unsupported_api_or_version_is_detected() -> None:
     with pytest.raises(NotSupportedError, match="does not support DescribeQuorum"):
         await negotiate_version(link(0, 1), ApiKey.DESCRIBE_QUORUM)
     assert not await supports(link(0, 1), ApiKey.DESCRIBE_QUORUM)
@@ -86,7 +86,7 @@ SAMPLES = [
 
 
 @pytest.mark.parametrize(("api_key", "version", "values"), SAMPLES)
-def test_true_answers_pass_and_cut_off_ones_do_not(
+def test_valid_responses_decode_and_truncated_responses_are_rejected(
     api_key: int, version: int, values: dict[str, object]
 ) -> None:
     codec, data = get_codec(ApiKey(api_key), version), response(api_key, version, values)
@@ -113,7 +113,9 @@ def test_a_nullable_array_may_be_followed_by_trailing_bytes() -> None:
 
 
 @pytest.mark.parametrize(("api_key", "version", "values"), SAMPLES)
-def test_broken_answers_are_refused_or_read(api_key: int, version: int, values: dict[str, object]) -> None:
+def test_corrupted_responses_decode_or_raise_a_protocol_error(
+    api_key: int, version: int, values: dict[str, object]
+) -> None:
     codec, data = get_codec(ApiKey(api_key), version), response(api_key, version, values)
     rng = random.Random(api_key)
     refused = 0
@@ -127,14 +129,14 @@ def test_broken_answers_are_refused_or_read(api_key: int, version: int, values: 
     assert 0 < refused < 400
 
 
-def test_a_count_that_cannot_be_does_not_end_the_process() -> None:
+def test_huge_array_count_is_a_protocol_error_rather_than_a_crash() -> None:
     codec = get_codec(ApiKey.DELETE_TOPICS, 1)
     with pytest.raises(ProtocolError, match="truncated"):
         codec.decode(bytes(4) + b"\x7f\xff\xff\xff")
 
 
 @pytest.mark.parametrize("code", [999, 10_005, -7])
-def test_an_error_code_that_is_not_in_the_list_is_a_code_too(code: int) -> None:
+def test_unknown_error_code_is_decoded_as_a_number(code: int) -> None:
     topic = b"\0\x01a" + code.to_bytes(2, "big", signed=True)
     answer = get_codec(ApiKey.DELETE_TOPICS, 1).decode(bytes(4) + (1).to_bytes(4, "big") + topic)
     assert (answer.responses[0].name, int(answer.responses[0].error_code)) == ("a", code)
@@ -150,7 +152,7 @@ def test_lengths_are_checked_against_the_class() -> None:
         check_lengths(DeleteTopicsResponse, bytes(7))
 
 
-def test_kio_is_imported_when_needed_only() -> None:
+def test_kio_is_imported_lazily() -> None:
     code = "import sys, ktui.adapters.client.requests.describe_quorum; print('kio' in sys.modules)"
     path = os.environ | {"PYTHONPATH": str(Path(ktui.__file__).parents[1])}
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True, env=path)

@@ -1,4 +1,6 @@
-"""Every way in which a connection does not come about, each with its step and a sentence; and requests over one."""
+"""Each way in which connecting can fail, with its step and reason, and requests over an open
+connection.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +34,7 @@ REQUEST = RawRequest(METADATA, 12, b"question", is_flexible=True)
 
 
 async def failure(address: Address, timeout_s: float = 5) -> ConnectError:
-    """The failure to connect."""
+    """Try to connect and return the error."""
     with pytest.raises(ConnectError) as caught:
         await ConnectionOpener(PLAINTEXT).open(address, timeout_s=timeout_s)
     assert str(address) in str(caught.value)
@@ -48,7 +50,7 @@ def says(data: bytes) -> Callable[[asyncio.StreamReader, asyncio.StreamWriter], 
     return lambda reader, writer: writer.write(data)
 
 
-async def answers_http(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def respond_with_http(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     await reader.read(4)
     writer.write(b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")
 
@@ -71,18 +73,18 @@ def silent_name_server(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
 
 
 @pytest.mark.parametrize("name", ["no-such-name.invalid", "two..dots", "x" * 300])
-async def test_a_name_that_does_not_resolve(name: str) -> None:
+async def test_unresolvable_host_fails_at_the_name_step(name: str) -> None:
     error = await failure(Address(name, 9092))
     assert (error.step, error.reason.split(" (")[0]) == (ConnectStep.NAME, "does not resolve")
 
 
-async def test_a_silent_name_server_uses_up_the_time_but_no_more(silent_name_server: list[str]) -> None:
+async def test_unresponsive_dns_server_fails_at_the_timeout(silent_name_server: list[str]) -> None:
     error = await failure(Address("a.silent", 9092), timeout_s=0.2)
     assert error.step is ConnectStep.NAME
     assert error.reason == "does not resolve (no response within 0.2 s from the DNS server)"
 
 
-async def test_a_silent_name_server_gets_one_thread_a_name_and_holds_up_no_other(
+async def test_hung_dns_lookup_uses_one_thread_per_name_and_blocks_no_other(
     silent_name_server: list[str],
 ) -> None:
     stub, connector = Stub(), ConnectionOpener(PLAINTEXT)
@@ -101,7 +103,7 @@ async def test_a_silent_name_server_gets_one_thread_a_name_and_holds_up_no_other
 
 
 @pytest.mark.parametrize("trouble", [Stub(is_hung=True), Stub(closes_at=API_VERSIONS)])
-async def test_a_name_of_several_brokers_the_first_of_which_does_not_answer(
+async def test_next_resolved_address_is_tried_if_the_first_does_not_respond(
     trouble: Stub, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     well = Stub()
@@ -128,7 +130,7 @@ async def test_each_address_is_tried_once_when_all_refuse(monkeypatch: pytest.Mo
     assert tried == [sockaddr for _, sockaddr in found]
 
 
-def test_a_silent_name_server_does_not_hold_up_the_exit() -> None:
+def test_hung_dns_lookup_does_not_delay_process_exit() -> None:
     program = """
         import asyncio, socket, threading
         from ktui.adapters.common.addresses import Address
@@ -154,7 +156,7 @@ def test_a_silent_name_server_does_not_hold_up_the_exit() -> None:
     assert (run.returncode, run.stderr) == (0, "")
 
 
-async def test_refused() -> None:
+async def test_closed_port_fails_with_connection_refused() -> None:
     error = await failure(parse_addresses(closed_port(), "closed")[0])
     assert (error.step, error.reason) == (ConnectStep.CONNECT, "connection refused")
 
@@ -164,7 +166,7 @@ async def test_refused() -> None:
     [(errno.ECONNREFUSED, "connection refused"), (errno.EHOSTUNREACH, "no route to host")],
 )
 @pytest.mark.parametrize("by_ipv6", [errno.EADDRNOTAVAIL, errno.ENETUNREACH, errno.ECONNREFUSED])
-async def test_a_machine_without_ipv6_tells_what_became_of_the_other_address(
+async def test_ipv4_error_is_reported_when_ipv6_is_unavailable(
     by_ipv6: int, by_ipv4: int, reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     codes = {socket.AF_INET6: by_ipv6, socket.AF_INET: by_ipv4}
@@ -179,7 +181,7 @@ async def test_a_machine_without_ipv6_tells_what_became_of_the_other_address(
     assert (error.step, error.reason) == (ConnectStep.CONNECT, reason)
 
 
-async def test_connecting_takes_too_long() -> None:
+async def test_connect_timeout_fails_at_the_connect_step() -> None:
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))
         server.listen(0)
@@ -211,15 +213,17 @@ async def test_connecting_takes_too_long() -> None:
         (b"", ConnectStep.PROTOCOL, None),
     ],
 )
-async def test_what_is_not_kafka(data: bytes, step: ConnectStep, reason: str | None) -> None:
+async def test_non_kafka_server_is_identified_from_its_response(
+    data: bytes, step: ConnectStep, reason: str | None
+) -> None:
     async with speaking(says(data)) as address:
         error = await failure(address)
     assert error.step is step
     assert reason is None or error.reason == reason
 
 
-async def test_an_http_server() -> None:
-    async with speaking(answers_http) as address:
+async def test_http_server_is_identified_as_not_kafka() -> None:
+    async with speaking(respond_with_http) as address:
         error = await failure(address)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "this is an HTTP server, not Kafka")
 
@@ -230,21 +234,21 @@ async def test_a_port_that_closes_names_the_likely_causes() -> None:
     assert "not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
 
 
-async def test_a_port_that_says_nothing() -> None:
+async def test_silent_port_times_out_at_the_protocol_step() -> None:
     stub = Stub(is_hung=True)
     async with running(stub):
         error = await failure(stub.address, timeout_s=1)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "no response within 1 s")
 
 
-async def test_an_error_code_for_apiversions() -> None:
+async def test_api_versions_error_fails_at_the_protocol_step() -> None:
     stub = Stub(answers={18: versions_body({}, error=35)})
     async with running(stub):
         error = await failure(stub.address)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "ApiVersions failed with error 35")
 
 
-async def test_requests_and_versions() -> None:
+async def test_open_connection_reports_versions_and_exchanges_requests() -> None:
     def echo(request: Asked) -> bytes:
         return b"\0" + request.tail
 
@@ -259,7 +263,7 @@ async def test_requests_and_versions() -> None:
         await connection.wait_closed()
 
 
-async def test_a_large_answer() -> None:
+async def test_large_response_is_received_intact() -> None:
     answer = bytes(range(256)) * 40_000
     stub = Stub(answers={METADATA: b"\0" + answer})
     async with running(stub):
@@ -268,7 +272,7 @@ async def test_a_large_answer() -> None:
         connection.abort()
 
 
-async def test_closed_while_waiting() -> None:
+async def test_close_before_the_first_response_suggests_authentication() -> None:
     stub = Stub(closes_at=METADATA)
     async with running(stub):
         connection = await opened(stub)
@@ -279,7 +283,7 @@ async def test_closed_while_waiting() -> None:
 
 
 @pytest.mark.parametrize("size", [MAX_RESPONSE_BYTES + 1, 0x7FFFFFFF, -5, 0])
-async def test_a_wild_size_allocates_nothing(size: int) -> None:
+async def test_invalid_frame_size_is_rejected_without_allocating(size: int) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(4)
         body = versions_body({METADATA: (0, 13)})
@@ -300,7 +304,7 @@ async def test_a_wild_size_allocates_nothing(size: int) -> None:
         assert not connection.is_open
 
 
-async def test_an_answer_to_another_question() -> None:
+async def test_mismatched_correlation_id_closes_the_connection() -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(4)
         body = versions_body({METADATA: (0, 13)})
@@ -316,7 +320,7 @@ async def test_an_answer_to_another_question() -> None:
         assert not connection.is_open
 
 
-def test_nothing_of_aiokafka_reaches_the_log(caplog: pytest.LogCaptureFixture) -> None:
+def test_aiokafka_log_records_are_suppressed(caplog: pytest.LogCaptureFixture) -> None:
     with caplog.at_level(logging.DEBUG):
         for name in ("aiokafka", "aiokafka.conn"):
             logger = logging.getLogger(name)
@@ -325,15 +329,15 @@ def test_nothing_of_aiokafka_reaches_the_log(caplog: pytest.LogCaptureFixture) -
     assert caplog.records == []
 
 
-async def test_a_time_out_is_kept() -> None:
+async def test_opening_a_hung_broker_respects_the_timeout() -> None:
     stub = Stub(is_hung=True)
     async with running(stub):
         async with asyncio.timeout(PROCESS_PATIENCE_S):
             await failure(stub.address, timeout_s=0.1)
 
 
-async def test_a_broker_that_has_answered_before_is_not_taken_for_something_else() -> None:
-    """It is dying or being restarted; its settings were right."""
+async def test_close_by_a_known_broker_does_not_suggest_wrong_settings() -> None:
+    """The broker is shutting down or restarting, and the connection settings were correct."""
     stub = Stub(answers={METADATA: b"\0answer"})
     async with running(stub):
         opener = ConnectionOpener(PLAINTEXT)

@@ -1,4 +1,4 @@
-"""Logins against a stub: what is sent, and what each refusal says."""
+"""SASL authentication against a stub: what is sent, and the reason given for each failure."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ async def refusal(node: Stub, properties: str = PLAIN) -> str:
     return caught.value.reason
 
 
-async def test_plain() -> None:
+async def test_sasl_plain_sends_the_handshake_and_the_credentials() -> None:
     node = stub(verdict())
     async with running(node):
         connection = await login(node)
@@ -55,7 +55,7 @@ async def test_plain() -> None:
     assert connection.renew_at is None
 
 
-async def test_a_login_that_ends_is_to_be_renewed_before() -> None:
+async def test_session_with_a_lifetime_is_scheduled_for_renewal() -> None:
     node = stub(verdict(lifetime_ms=60_000))
     async with running(node):
         connection = await login(node)
@@ -63,7 +63,7 @@ async def test_a_login_that_ends_is_to_be_renewed_before() -> None:
     assert connection.renew_at is not None
 
 
-async def test_wrong_password() -> None:
+async def test_wrong_password_reports_the_broker_message() -> None:
     message = "Authentication failed: Invalid username or password"
     assert await refusal(stub(verdict(58, message))) == message
 
@@ -76,7 +76,7 @@ async def test_wrong_password() -> None:
         ("x", ["Schlüssel", "SchlÃ¼ssel"]),
     ],
 )
-async def test_letters_beyond_ascii_are_tried_as_java_reads_them_too(
+async def test_non_ascii_password_is_also_tried_as_java_decodes_it(
     known: str, tried: list[str], tmp_path: Path
 ) -> None:
     file = tmp_path / "client.properties"
@@ -95,11 +95,11 @@ async def test_letters_beyond_ascii_are_tried_as_java_reads_them_too(
             refused = pytest.raises(AuthenticationError, match=r"escape each one as \\uXXXX")
             with refused if known == "x" else nullcontext():
                 (await connector.open(node.address, timeout_s=5)).abort()
-    # The second time what was accepted is sent at once; what was refused is tried once more, not twice.
+    # The second connection sends the accepted password first. A rejected password is retried only once.
     assert sent == [*tried, known if known != "x" else "Schlüssel"]
 
 
-async def test_connections_at_once_find_the_right_reading_with_one_refusal(tmp_path: Path) -> None:
+async def test_concurrent_connections_find_the_password_encoding_with_one_rejection(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
     refused: list[bytes] = []
@@ -118,7 +118,7 @@ async def test_connections_at_once_find_the_right_reading_with_one_refusal(tmp_p
     assert len(refused) == 1
 
 
-async def test_a_refusal_cannot_steer_the_terminal() -> None:
+async def test_control_characters_in_a_rejection_message_are_escaped() -> None:
     assert await refusal(stub(verdict(58, "no\x1b[2J"))) == "no?[2J"
 
 
@@ -129,35 +129,35 @@ async def test_a_rejected_password_with_stray_whitespace_is_pointed_out() -> Non
             await opener.open(node.address, timeout_s=5)
 
 
-async def test_a_refusal_without_a_message() -> None:
+async def test_rejection_without_a_message_gets_a_default_reason() -> None:
     assert await refusal(stub(verdict(58))) == "authentication failed"
 
 
-async def test_a_mechanism_that_is_not_offered() -> None:
+async def test_disabled_mechanism_error_lists_the_enabled_mechanisms() -> None:
     node = stub(verdict(), handshake=offers("SCRAM-SHA-256", "SCRAM-SHA-512", error=33))
     assert (
         await refusal(node) == "PLAIN is not enabled on this listener (enabled: SCRAM-SHA-256, SCRAM-SHA-512)"
     )
 
 
-async def test_a_listener_without_login() -> None:
+async def test_sasl_on_a_listener_without_sasl_names_security_protocol() -> None:
     expected = "this listener does not use SASL, but security.protocol is SASL_PLAINTEXT"
     assert await refusal(stub(verdict(), handshake=offers(error=34))) == expected
 
 
-async def test_a_node_that_knows_no_login() -> None:
+async def test_sasl_on_a_node_without_the_sasl_apis_names_security_protocol() -> None:
     node = stub(verdict())
     node.versions = {3: (0, 13)}
     assert await refusal(node) == "this node does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
-async def test_closed_during_the_login() -> None:
+async def test_close_during_authentication_fails_at_the_sasl_step() -> None:
     node = stub(verdict())
     node.closes_at = AUTHENTICATE
     assert await refusal(node) == "the connection was closed during authentication"
 
 
-async def test_closed_right_after_the_login(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_close_right_after_authentication_is_a_lost_connection(monkeypatch: pytest.MonkeyPatch) -> None:
     async def log_in(transport: AIOKafkaConnection) -> None:
         transport.close()
 
@@ -170,7 +170,7 @@ async def test_closed_right_after_the_login(monkeypatch: pytest.MonkeyPatch) -> 
             await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True))
 
 
-async def test_silent_during_the_login() -> None:
+async def test_silence_during_authentication_times_out_at_the_sasl_step() -> None:
     node = stub(lambda request: None)
     async with running(node):
         with pytest.raises(ConnectError) as caught:
@@ -178,7 +178,7 @@ async def test_silent_during_the_login() -> None:
     assert (caught.value.step, caught.value.reason) == (ConnectStep.SASL, "no response within 1 s")
 
 
-async def test_an_answer_that_makes_no_sense() -> None:
+async def test_malformed_scram_response_fails_authentication() -> None:
     scram = PLAIN.replace("=PLAIN", "=SCRAM-SHA-256").replace("plain.PlainLogin", "scram.ScramLogin")
     node = stub(verdict(data=b"hello"), handshake=offers("SCRAM-SHA-256"))
     assert await refusal(node, scram) == "malformed authentication response"
@@ -191,7 +191,9 @@ def endpoint() -> Iterator[type[TokenEndpoint]]:
 
 
 @pytest.mark.parametrize("lifetime", [b"3600", b'"3599"'])
-async def test_oauth(endpoint: type[TokenEndpoint], lifetime: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_oauth_token_is_fetched_once_and_sent_with_extensions(
+    endpoint: type[TokenEndpoint], lifetime: bytes, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     endpoint.answer = (200, b'{"access_token": "t1", "expires_in": %s}' % lifetime)
     node = stub(verdict())
@@ -203,7 +205,7 @@ async def test_oauth(endpoint: type[TokenEndpoint], lifetime: bytes, monkeypatch
     assert node.asked[-1].tail.endswith(b"n,,\x01auth=Bearer t1\x01logicalCluster=lkc-1\x01\x01")
 
 
-async def test_a_token_that_comes_too_late_for_one_is_there_for_the_next(
+async def test_token_that_arrives_after_a_timeout_serves_the_next_connection(
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
@@ -223,10 +225,12 @@ async def test_a_token_that_comes_too_late_for_one_is_there_for_the_next(
     assert len(endpoint.asked) == 1
 
 
-async def test_a_refused_token_is_a_refusal(
+async def test_rejected_oauth_token_is_reported_with_the_broker_status(
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """RFC 7628, 3.2.3: the refusal is a challenge first, and an error only after the client's answer to that."""
+    """RFC 7628, 3.2.3: a rejection is first a challenge, and an error only after the client
+    responds to it.
+    """
     monkeypatch.setenv("no_proxy", "127.0.0.1")
 
     def authenticate(request: Asked) -> bytes:
@@ -250,7 +254,7 @@ async def test_a_refused_token_is_a_refusal(
         ((200, b"{}"), "the response has no access_token"),
     ],
 )
-async def test_no_token(
+async def test_bad_token_endpoint_response_is_explained(
     endpoint: type[TokenEndpoint], answer: tuple[int, bytes], reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
@@ -259,14 +263,14 @@ async def test_no_token(
     assert await refusal(stub(verdict()), oauth(url)) == f"cannot get a token from {url}: {reason}"
 
 
-async def test_a_token_from_a_file_as_notepad_saves_it(tmp_path: Path) -> None:
+async def test_token_file_with_a_byte_order_mark_and_crlf_is_accepted(tmp_path: Path) -> None:
     (tmp_path / "token").write_bytes("t1\r\n".encode("utf-8-sig"))
     async with running(node := stub(verdict())):
         (await login(node, oauth((tmp_path / "token").as_uri()))).abort()
     assert b"auth=Bearer t1\x01" in node.asked[-1].tail
 
 
-async def test_no_token_endpoint() -> None:
+async def test_missing_token_file_is_explained() -> None:
     reason = await refusal(stub(verdict()), oauth("file:///no/such/file"))
     assert (
         reason
@@ -275,7 +279,7 @@ async def test_no_token_endpoint() -> None:
     )
 
 
-async def test_a_clients_secret_does_not_follow_to_another_address(
+async def test_client_secret_is_not_sent_to_a_redirect_target(
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")

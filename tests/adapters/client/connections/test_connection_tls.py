@@ -36,7 +36,7 @@ async def failure(address: Address, properties: str, timeout_s: float = 5) -> Co
     return caught.value
 
 
-async def test_trusted() -> None:
+async def test_tls_connects_to_a_server_with_a_trusted_certificate() -> None:
     stub = Stub(tls=server(), answers={METADATA: b"\0answer"})
     async with running(stub):
         connection = await connector(TRUST).open(stub.address, timeout_s=5)
@@ -45,7 +45,7 @@ async def test_trusted() -> None:
         await connection.wait_closed()
 
 
-async def test_a_certificate_that_is_trusted_without_its_authority() -> None:
+async def test_server_certificate_can_be_trusted_without_its_ca() -> None:
     stub = Stub(tls=server())
     async with running(stub):
         trust = f"ssl.truststore.location={CERTIFICATES / 'server.pem'}\n"
@@ -53,14 +53,14 @@ async def test_a_certificate_that_is_trusted_without_its_authority() -> None:
         connection.abort()
 
 
-async def test_not_trusted() -> None:
+async def test_untrusted_server_certificate_is_rejected() -> None:
     stub = Stub(tls=server())
     async with running(stub):
         error = await failure(stub.address, "")
     assert error.reason.startswith("the server's certificate was rejected: ")
 
 
-async def test_another_name() -> None:
+async def test_hostname_mismatch_is_rejected_unless_verification_is_disabled() -> None:
     stub = Stub(tls=server("elsewhere.pem"))
     async with running(stub):
         error = await failure(stub.address, TRUST)
@@ -70,7 +70,7 @@ async def test_another_name() -> None:
         connection.abort()
 
 
-async def test_a_name_with_the_dot_of_name_servers(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_hostname_with_a_trailing_dot_matches_the_certificate(monkeypatch: pytest.MonkeyPatch) -> None:
     stub = Stub(tls=server())
     async with running(stub):
         found = [(socket.AF_INET, ("127.0.0.1", stub.address.port))]
@@ -80,7 +80,7 @@ async def test_a_name_with_the_dot_of_name_servers(monkeypatch: pytest.MonkeyPat
 
 
 @pytest.mark.parametrize("file", ["client.pem", "client-encrypted.pem"])
-async def test_client_certificate(file: str) -> None:
+async def test_plain_or_encrypted_client_certificate_is_accepted(file: str) -> None:
     stub = Stub(tls=server(wants_client=True))
     identity = f"ssl.keystore.location={CERTIFICATES / file}\nssl.key.password=secret\n"
     async with running(stub):
@@ -92,7 +92,7 @@ async def test_client_certificate(file: str) -> None:
     ("by_now", "shown"),
     [("elsewhere.pem", "elsewhere"), ("client.pem", "client"), ("authority.pem", "client")],
 )
-async def test_a_client_certificate_that_is_renewed_in_its_file(
+async def test_renewed_client_certificate_is_reloaded_from_its_file(
     by_now: str, shown: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(CertificateValidity, "is_nearly_over", lambda self, now: True)
@@ -108,7 +108,7 @@ async def test_a_client_certificate_that_is_renewed_in_its_file(
         connection.abort()
 
 
-async def test_client_certificate_missing() -> None:
+async def test_missing_client_certificate_error_names_the_keystore_setting() -> None:
     stub = Stub(tls=server(wants_client=True))
     async with running(stub):
         error = await failure(stub.address, TRUST)
@@ -116,19 +116,19 @@ async def test_client_certificate_missing() -> None:
     assert "(ssl.keystore.location)" in error.reason
 
 
-async def test_tls_spoken_to_a_plaintext_port() -> None:
+async def test_tls_to_a_plaintext_port_names_security_protocol() -> None:
     async with speaking(lambda reader, writer: writer.write(b"\0\0\0\2no")) as address:
         error = await failure(address, TRUST)
     assert error.reason == "the port does not use TLS, but security.protocol is SSL"
 
 
-async def test_tls_spoken_to_a_port_that_closes() -> None:
+async def test_close_during_the_tls_handshake_suggests_a_plaintext_port() -> None:
     async with speaking(lambda reader, writer: None) as address:
         error = await failure(address, TRUST)
     assert error.reason == "the connection was closed during the handshake; perhaps the port does not use TLS"
 
 
-async def test_tls_spoken_to_a_port_that_is_silent() -> None:
+async def test_tls_handshake_with_a_silent_port_times_out() -> None:
     stub = Stub(is_hung=True)
     async with speaking(lambda reader, writer: reader.read()) as address:
         error = await failure(address, TRUST, timeout_s=1)
@@ -136,7 +136,7 @@ async def test_tls_spoken_to_a_port_that_is_silent() -> None:
     assert stub.asked == []
 
 
-async def test_plaintext_spoken_to_a_tls_port() -> None:
+async def test_plaintext_to_a_tls_port_mentions_tls() -> None:
     stub = Stub(tls=server())
     async with running(stub):
         with pytest.raises(ConnectError) as caught:
@@ -144,7 +144,7 @@ async def test_plaintext_spoken_to_a_tls_port() -> None:
     assert "TLS" in str(caught.value)
 
 
-async def test_cut_while_waiting() -> None:
+async def test_tls_connection_closed_during_a_request_is_a_lost_connection() -> None:
     stub = Stub(tls=server(), closes_at=METADATA)
     async with running(stub):
         connection = await connector(TRUST).open(stub.address, timeout_s=5)
@@ -167,7 +167,7 @@ async def test_cut_while_waiting() -> None:
         ),
     ],
 )
-def test_stores_that_cannot_be_used(properties: str, reason: str) -> None:
+def test_unusable_keystore_or_truststore_is_a_config_error(properties: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason) as caught:
         connector(properties)
     assert "wrong" not in str(caught.value)

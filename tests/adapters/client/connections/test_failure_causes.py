@@ -63,7 +63,7 @@ async def test_a_proxy_that_is_down_says_nothing_about_the_broker() -> None:
     assert (error.is_refused, error.kind.is_authentication, is_node_responding(error)) == (False, False, None)
 
 
-async def test_a_refusal_that_the_proxy_reports_is_the_brokers() -> None:
+async def test_refusal_reported_by_the_proxy_is_attributed_to_the_broker() -> None:
     async def refuse(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(3)
         writer.write(b"\x05\x00")

@@ -1,4 +1,4 @@
-"""Frames come out whole, however the bytes were cut on their way."""
+"""Frames are reassembled however the byte stream is split."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ BODIES = (b"\0\0\0\x07first", b"\0\0\0\x08" + bytes(range(256)) * 3, b"\0\0\0\x0
 
 
 class Reception:
-    """An intake that takes frames of up to a thousand bytes, or more."""
+    """A frame reader that accepts frames of up to `most` bytes."""
 
     def __init__(self, most: int = 1_000) -> None:
         self.reader = asyncio.StreamReader()
@@ -23,7 +23,7 @@ class Reception:
         )
 
     def receive(self, data: bytes, piece: int) -> None:
-        """As a transport does, in pieces of at most so many bytes."""
+        """Deliver the data as a transport does, in pieces of at most `piece` bytes."""
         while data:
             room = self.intake.get_buffer(-1)
             count = min(piece, len(room), len(data))
@@ -36,7 +36,7 @@ def framed(*bodies: bytes) -> bytes:
 
 
 @pytest.mark.parametrize("piece", [1, 2, 3, 5, 64, 771, 5_000])
-async def test_frames_in_pieces(piece: int) -> None:
+async def test_frames_are_reassembled_from_pieces_of_any_size(piece: int) -> None:
     reception = Reception()
     reception.receive(framed(*BODIES), piece)
     assert [frame.peek(4) for frame in reception.frames] == [body[:4] for body in BODIES]
@@ -48,7 +48,7 @@ async def test_frames_in_pieces(piece: int) -> None:
 
 
 @pytest.mark.parametrize("piece", [1_000, 65_536, 1 << 20])
-async def test_large_frames_are_received_into_memory_that_was_given_back(piece: int) -> None:
+async def test_large_frames_reuse_recycled_buffers(piece: int) -> None:
     bodies = [
         bytes([number]) * size for number, size in enumerate((300_000, 299_990, 300_005, 70_000, 400_000))
     ]
@@ -62,7 +62,7 @@ async def test_large_frames_are_received_into_memory_that_was_given_back(piece: 
     assert taken[0] == taken[1] == taken[2]
 
 
-async def test_frames_behind_a_large_one() -> None:
+async def test_frames_after_a_large_frame_are_intact() -> None:
     bodies = [b"a" * 200_000, b"b" * 50, b"c" * 100_000, b"d" * 65_532, b"e" * 7]
     reception = Reception(most=1 << 20)
     reception.receive(framed(*bodies), 1 << 20)
@@ -78,7 +78,7 @@ async def test_bytes_that_begin_no_frame_go_to_the_reader(piece: int) -> None:
     assert await reception.reader.read() == b"HTTP/1.1 400 Bad Request"
 
 
-async def test_the_end() -> None:
+async def test_lost_connection_discards_a_partial_frame_and_signals_eof() -> None:
     reception = Reception()
     reception.receive(framed(BODIES[1])[:-1], 50)
     reception.intake.connection_lost(None)

@@ -1,4 +1,4 @@
-"""A large answer wakes the program less often, and its end always does."""
+"""A large response causes few wake-ups, and its last bytes always cause one."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Reception:
 
     @asynccontextmanager
     async def connected(self) -> AsyncIterator[socket.socket]:
-        """The other end."""
+        """Yield the sending socket."""
         reception = self
 
         class Counting(FrameReader):
@@ -44,7 +44,7 @@ class Reception:
             await closed
 
 
-async def test_an_answer_in_small_packets_comes_in_few_pieces() -> None:
+async def test_response_in_small_packets_causes_few_wake_ups() -> None:
     reception = Reception()
     async with reception.connected() as theirs:
 
@@ -62,7 +62,7 @@ async def test_an_answer_in_small_packets_comes_in_few_pieces() -> None:
     assert reception.pieces < 100
 
 
-async def test_a_connection_that_ends_within_an_answer() -> None:
+async def test_close_in_the_middle_of_a_response_is_detected() -> None:
     reception = Reception()
     async with reception.connected() as theirs:
         theirs.sendall(FRAME[:100_000])

@@ -1,4 +1,6 @@
-"""Links over stubs: lanes, retries, back-off, advertised names, and closing in no time."""
+"""The broker pool against stubs: lanes, retries, backoff, advertised addresses and prompt
+closing.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +49,7 @@ async def quorum(pool: BrokerPool, stub: Stub, timeout_s: float = 5) -> bytes:
     return await link.request(DESCRIBE_QUORUM, 0, b"", is_flexible=True)
 
 
-async def test_a_link_to_an_address_and_to_a_broker() -> None:
+async def test_links_by_address_and_by_broker_id_share_a_connection() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
@@ -60,7 +62,7 @@ async def test_a_link_to_an_address_and_to_a_broker() -> None:
         assert pool.known() == {1: stub.address}
 
 
-async def test_a_broker_that_was_never_learned() -> None:
+async def test_link_to_an_unknown_broker_fails_with_an_unknown_address() -> None:
     async with pool_of() as pool:
         with pytest.raises(ConnectError, match="broker 7: name: its address is unknown"):
             await ask(pool.link(7, Lane.READ, timeout_s=5))
@@ -68,7 +70,7 @@ async def test_a_broker_that_was_never_learned() -> None:
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
 
 
-async def test_a_request_that_the_node_does_not_know_is_not_sent() -> None:
+async def test_unsupported_request_is_not_sent() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
@@ -91,7 +93,7 @@ async def test_lanes_do_not_wait_for_each_other() -> None:
         slow.cancel()
 
 
-async def test_a_time_out_closes_its_lane_only() -> None:
+async def test_timeout_closes_only_its_own_lane() -> None:
     stub = answering()
     stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
@@ -106,7 +108,7 @@ async def test_a_time_out_closes_its_lane_only() -> None:
         assert stub.connections == 3
 
 
-async def test_a_late_answer_is_not_taken_for_the_next() -> None:
+async def test_late_response_is_not_matched_to_the_next_request() -> None:
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
@@ -120,7 +122,7 @@ async def test_a_late_answer_is_not_taken_for_the_next() -> None:
         assert [request.connection for request in stub.asked if request.api_key == METADATA] == [1, 2]
 
 
-async def test_a_busy_lane_says_so_and_the_request_on_it_goes_on() -> None:
+async def test_busy_lane_is_reported_and_its_request_continues() -> None:
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOR_EVER_S)))
@@ -182,8 +184,8 @@ async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(mon
         assert await first == b"fresh"
 
 
-async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> None:
-    """Each question keeps one of its request handlers, until it has answered or given up."""
+async def test_unanswered_bulk_request_is_not_sent_again() -> None:
+    """Each request occupies one of the broker's request handlers until it completes or fails."""
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         links = [
@@ -206,7 +208,7 @@ async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> No
 
 @pytest.mark.parametrize("lane", [Lane.READ, Lane.BULK, Lane.FORWARD])
 async def test_a_closed_connection_is_opened_again(lane: Lane) -> None:
-    """As with a login that expired, or a broker that closes what was idle."""
+    """This happens when a SASL session expires or the broker closes an idle connection."""
     stub = answering()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, lane, timeout_s=5)
@@ -216,7 +218,7 @@ async def test_a_closed_connection_is_opened_again(lane: Lane) -> None:
         assert stub.connections == 2
 
 
-async def test_closed_instead_of_an_answer_reads_are_sent_once_more() -> None:
+async def test_read_is_retried_once_if_the_connection_closes() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
@@ -239,7 +241,9 @@ async def test_changes_are_never_sent_twice(lane: Lane) -> None:
         assert stub.keys() == [CREATE_TOPICS] * 2
 
 
-async def test_backing_off_refuses_at_once_with_the_last_error(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_request_during_backoff_fails_at_once_with_the_last_error(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(backoff, "INITIAL_BACKOFF_S", backoff.MAX_BACKOFF_S)
     stub = Stub(is_hung=True)
     async with pool_of(stub) as pool:
@@ -256,7 +260,7 @@ async def test_backing_off_refuses_at_once_with_the_last_error(monkeypatch: pyte
         assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
 
 
-async def test_a_broker_that_is_back_is_tried_without_waiting() -> None:
+async def test_re_registered_broker_is_tried_without_backoff() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
@@ -279,7 +283,7 @@ async def test_closing_the_pool_closes_a_connection_that_no_lane_holds_yet() -> 
         assert not connection.is_open
 
 
-async def test_a_broker_that_moved() -> None:
+async def test_link_follows_a_broker_to_its_new_address() -> None:
     old, new = answering(b"old"), answering(b"new")
     async with running(new), pool_of() as pool, running(old):
         pool.learn({1: old.address})
@@ -299,7 +303,7 @@ async def test_a_broker_that_is_no_longer_registered_is_still_reached() -> None:
         assert pool.known() == {}
 
 
-async def test_an_advertised_name_that_does_not_resolve() -> None:
+async def test_unresolvable_advertised_address_names_the_broker() -> None:
     bootstrap = answering()
     async with pool_of(bootstrap) as pool:
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
@@ -327,7 +331,7 @@ async def test_the_advice_maps_to_the_bootstrap_address_only_for_a_single_broker
     assert f'set addresses = {{ "{gone.address}" = "{reachable}" }} in a profile' in with_advice(caught.value)
 
 
-async def test_an_advertised_name_that_cannot_be_reached() -> None:
+async def test_unreachable_advertised_address_names_the_broker() -> None:
     bootstrap, gone = answering(), answering()
     await gone.start()
     await gone.stop()
@@ -422,7 +426,7 @@ async def test_close_waits_for_no_hung_peer_and_ends_what_waits() -> None:
             await ask(pool.link(silent.address, Lane.READ, timeout_s=5))
 
 
-async def test_cancelled_at_any_moment_nothing_is_left_open() -> None:
+async def test_cancellation_at_any_point_leaves_no_connection_open() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         for steps in range(60):
@@ -435,7 +439,7 @@ async def test_cancelled_at_any_moment_nothing_is_left_open() -> None:
         assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
 
 
-async def test_the_certificate_of_a_broker_that_is_gone_is_forgotten() -> None:
+async def test_certificate_of_a_removed_broker_is_dropped() -> None:
     bootstrap, old, new = (Address(f"broker{number}", 9092) for number in range(3))
     pool = BrokerPool([bootstrap])
     pool.learn({1: old, 2: new})

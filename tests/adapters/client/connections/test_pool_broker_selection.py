@@ -1,4 +1,6 @@
-"""Any broker that answers: staying with it, leaving it, and starting over from the bootstrap addresses."""
+"""Choosing any broker: staying with it, failing over, and falling back to the bootstrap
+addresses.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +42,7 @@ def brokers(count: int) -> list[Stub]:
 
 
 async def ask(link: AnyLink, api_key: int = METADATA) -> int:
-    """The number of the broker that answered."""
+    """Send a request and return the number of the broker that responded."""
     return int(await link.request(api_key, 5, b"", is_flexible=False))
 
 
@@ -48,7 +50,7 @@ def learn(pool: BrokerPool, stubs: Sequence[Stub]) -> None:
     pool.learn({number: stub.address for number, stub in enumerate(stubs)})
 
 
-async def test_stays_with_the_one_that_answers() -> None:
+async def test_bootstrap_link_stays_with_the_broker_that_responds() -> None:
     stubs = brokers(5)
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -72,7 +74,7 @@ async def test_an_avoided_broker_is_used_only_if_no_other_connects() -> None:
         assert await ask(link) == 0
 
 
-async def test_a_dead_one_is_replaced_without_an_error() -> None:
+async def test_dead_broker_is_replaced_without_an_error() -> None:
     stubs = brokers(3)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -84,7 +86,7 @@ async def test_a_dead_one_is_replaced_without_an_error() -> None:
         assert link.address == stubs[second].address
 
 
-async def test_a_version_that_only_the_broker_before_knew_is_to_be_agreed_on_again() -> None:
+async def test_version_is_renegotiated_after_failover_to_an_older_broker() -> None:
     new, old = brokers(2)
     old.versions = {METADATA: (0, 4)}
     async with running(new, old), pool_of(new.address) as pool:
@@ -97,7 +99,7 @@ async def test_a_version_that_only_the_broker_before_knew_is_to_be_agreed_on_aga
         assert (await link.versions())[METADATA] == (0, 4)
 
 
-async def test_a_hung_one_costs_one_time_out_and_is_left() -> None:
+async def test_hung_broker_costs_one_timeout_and_is_then_avoided() -> None:
     stubs = brokers(3)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -109,7 +111,7 @@ async def test_a_hung_one_costs_one_time_out_and_is_left() -> None:
         assert await ask(link) != first
 
 
-async def test_one_black_hole_does_not_eat_the_time() -> None:
+async def test_hung_bootstrap_addresses_do_not_use_up_the_timeout() -> None:
     stubs = brokers(3)
     stubs[0].is_hung = stubs[1].is_hung = True
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
@@ -117,13 +119,13 @@ async def test_one_black_hole_does_not_eat_the_time() -> None:
             assert await ask(pool.bootstrap_link(Lane.READ, timeout_s=3600)) == 2
 
 
-async def test_a_name_that_does_not_resolve_is_passed_over() -> None:
+async def test_unresolvable_bootstrap_address_is_skipped() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(NAMELESS, stubs[0].address) as pool:
         assert await ask(pool.bootstrap_link(Lane.READ, timeout_s=5)) == 0
 
 
-async def test_all_brokers_moved_starts_over_from_the_bootstrap_addresses() -> None:
+async def test_pool_falls_back_to_bootstrap_addresses_if_all_brokers_are_gone() -> None:
     entry, *old = brokers(4)
     async with running(entry), pool_of(entry.address) as pool:
         async with running(*old):
@@ -133,7 +135,7 @@ async def test_all_brokers_moved_starts_over_from_the_bootstrap_addresses() -> N
         assert await ask(link) == 0
 
 
-async def test_other_bootstrap_addresses() -> None:
+async def test_set_bootstrap_applies_to_existing_links() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of() as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -143,7 +145,7 @@ async def test_other_bootstrap_addresses() -> None:
         assert await ask(link) == 0
 
 
-async def test_nobody_reached_names_each_address_and_step_in_one_line() -> None:
+async def test_total_failure_names_each_address_and_step_in_one_line() -> None:
     gone, hung = brokers(2)
     hung.is_hung = True
     await gone.start()
@@ -163,7 +165,7 @@ async def test_nobody_reached_names_each_address_and_step_in_one_line() -> None:
         ]
 
 
-async def test_one_address_speaks_for_itself() -> None:
+async def test_single_bootstrap_address_reports_its_own_error() -> None:
     async with pool_of(NAMELESS) as pool:
         with pytest.raises(ConnectError) as caught:
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
@@ -178,7 +180,7 @@ async def test_many_addresses_are_not_all_listed() -> None:
         assert len(caught.value.failures) == 9
 
 
-async def test_comes_back_when_the_broker_does() -> None:
+async def test_bootstrap_link_recovers_when_the_broker_restarts() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -196,7 +198,7 @@ async def test_comes_back_when_the_broker_does() -> None:
                 await asyncio.sleep(0.01)
 
 
-async def test_a_change_that_broke_is_not_sent_to_another() -> None:
+async def test_change_with_a_lost_response_is_not_resent_to_another_broker() -> None:
     stubs = brokers(2)
     for stub in stubs:
         stub.closes_at = CREATE_TOPICS
@@ -214,7 +216,7 @@ async def test_many_callers_make_one_connection() -> None:
         assert stubs[0].connections == 1
 
 
-async def test_versions_of_whoever_answers() -> None:
+async def test_bootstrap_link_reports_the_versions_of_the_responding_broker() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         assert METADATA in await pool.bootstrap_link(Lane.READ, timeout_s=5).versions()

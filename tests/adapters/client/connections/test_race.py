@@ -1,4 +1,4 @@
-"""The first success wins, the others are put away."""
+"""Racing attempts: the first success wins, and the others are cancelled or discarded."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ async def broken() -> str:
     raise KeyError("broken")
 
 
-async def test_a_silent_one_is_overtaken_and_cancelled() -> None:
+async def test_hung_attempt_is_overtaken_and_cancelled() -> None:
     started = time.monotonic()
     assert await first_success([never, good], OSError, stagger_s=0.05, discard=pytest.fail) == "good"
     assert time.monotonic() - started > 0.04
@@ -40,7 +40,7 @@ async def test_a_failure_starts_the_next_at_once() -> None:
         assert await first_success([bad, good], OSError, stagger_s=60, discard=pytest.fail) == "good"
 
 
-async def test_all_failed() -> None:
+async def test_race_raises_an_exception_group_if_all_attempts_fail() -> None:
     with pytest.raises(ExceptionGroup) as caught:
         await first_success([bad, bad], OSError, stagger_s=60, discard=pytest.fail)
     assert [str(error) for error in caught.value.exceptions] == ["bad", "bad"]
@@ -68,9 +68,9 @@ async def test_a_second_success_is_discarded() -> None:
     assert (won, discarded) == ("one", ["two"])
 
 
-async def test_cancelling_the_race_cancels_everybody() -> None:
+async def test_cancelling_the_race_cancels_all_attempts() -> None:
     race = asyncio.ensure_future(first_success([never, never], OSError, stagger_s=0, discard=pytest.fail))
-    while len(asyncio.all_tasks()) < 4:  # noqa: ASYNC110 - nothing else tells
+    while len(asyncio.all_tasks()) < 4:  # noqa: ASYNC110 - there is no event to wait for
         await asyncio.sleep(0)
     race.cancel()
     with pytest.raises(asyncio.CancelledError):

@@ -1,4 +1,4 @@
-"""Headers of requests and answers, and the ApiVersions answer."""
+"""Request and response headers, and the ApiVersions response."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.adapters.common.errors import ProtocolError
 from tests.adapters.client.connections.stub import versions_body
 
 
-def test_header_of_a_version_that_is_not_flexible() -> None:
+def test_non_flexible_request_header_has_no_tagged_fields() -> None:
     header = RawRequest(3, 8, b"body", is_flexible=False).build_request_header(7, "ktui").encode()
     assert header == bytes.fromhex("0003 0008 00000007 0004") + b"ktui"
 
@@ -30,12 +30,14 @@ def test_header_of_a_flexible_version_ends_with_no_tags() -> None:
     ],
     ids=["v0", "v1", "v1 with tags", "ApiVersions is always v0"],
 )
-def test_response_headers(api_key: int, is_flexible: bool, header: bytes) -> None:
+def test_response_header_is_parsed_in_every_header_version(
+    api_key: int, is_flexible: bool, header: bytes
+) -> None:
     request = RawRequest(api_key, 3, b"", is_flexible=is_flexible)
     assert request.parse_response_header(header + b"\1the body") == (7, len(header))
 
 
-def test_versions() -> None:
+def test_decode_versions_returns_a_range_per_api() -> None:
     assert decode_versions(versions_body({3: (0, 13), 18: (0, 4)})) == {
         3: VersionRange(0, 13),
         18: VersionRange(0, 4),
@@ -53,7 +55,7 @@ def test_versions() -> None:
         b"\0\0\x7f\xff\xff\xff",
     ],
 )
-def test_versions_that_are_not(body: bytes) -> None:
+def test_malformed_api_versions_response_is_a_protocol_error(body: bytes) -> None:
     with pytest.raises(ProtocolError, match="ApiVersions"):
         decode_versions(body)
 

@@ -1,4 +1,4 @@
-"""Unpacking against the codecs themselves, and bytes that were made to become too many."""
+"""Decompression, checked against the codec libraries and against decompression bombs."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def some(chance: random.Random, size: int) -> bytes:
 
 
 @pytest.mark.parametrize("codec", PACK)
-def test_the_bound_is_never_below_the_size(codec: int) -> None:
+def test_decompressed_size_bound_is_never_below_the_actual_size(codec: int) -> None:
     chance = random.Random(codec)
     for size in SIZES * 2:
         data = some(chance, size)
@@ -68,7 +68,9 @@ def test_damaged_bytes_stay_within_the_bound(codec: int) -> None:
 
 
 @pytest.mark.parametrize("codec", PACK)
-def test_a_bomb_takes_no_more_memory_than_there_is(codec: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_decompression_bomb_is_rejected_within_the_memory_limit(
+    codec: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
     packed = PACK[codec](bytes(50 << 20))
     tracemalloc.start()
@@ -81,7 +83,7 @@ def test_a_bomb_takes_no_more_memory_than_there_is(codec: int, monkeypatch: pyte
         decompress(codec, memoryview(PACK[codec](bytes((1 << 20) + 1))))
 
 
-def test_where_the_outline_leaves_it_open(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_data_within_the_limit_is_decompressed_despite_a_loose_bound(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
     data = random.Random(1).randbytes(3_000) * 300
     for codec in (1, 3, 4):
@@ -92,12 +94,14 @@ def test_where_the_outline_leaves_it_open(monkeypatch: pytest.MonkeyPatch) -> No
             decompress(codec, memoryview(packed[:-100]))
 
 
-def test_gzip_of_several_members_is_read_whole_where_it_is_small() -> None:
+def test_small_multi_member_gzip_is_fully_decompressed() -> None:
     assert decompress(1, memoryview(gzip.compress(b"a") + gzip.compress(b"b"))) == b"ab"
 
 
 @pytest.mark.parametrize("magic", [1, 2])
-def test_a_batch_that_is_a_bomb(magic: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_batch_above_the_decompression_limit_is_skipped_with_an_error(
+    magic: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     records = [Made(7, 5, b"k", bytes(8 << 20), [])]
     for codec in (1, 2, 3, 4) if magic > 1 else (1, 2, 3):
         data = batch(records, codec=codec) if magic > 1 else legacy(records, magic=magic, codec=codec)

@@ -19,7 +19,7 @@ from ktui.adapters.client.protocol.error_codes import (
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 
-def test_the_list_is_that_of_kio_and_of_kafka_4_4() -> None:
+def test_error_codes_match_kio_and_kafka_4_4() -> None:
     newer = {
         "GROUP_DELETION_FAILED": 134,
         "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED": 135,
@@ -32,7 +32,7 @@ def test_the_list_is_that_of_kio_and_of_kafka_4_4() -> None:
     }
 
 
-def test_codes_of_the_future_have_a_name_too() -> None:
+def test_unknown_error_code_gets_a_name_and_a_description() -> None:
     assert (error_code_name(999), describe_error_code(999), is_retriable(999)) == (
         "ERROR_999",
         "error 999",
@@ -40,11 +40,11 @@ def test_codes_of_the_future_have_a_name_too() -> None:
     )
 
 
-def test_every_code_has_words() -> None:
+def test_every_error_code_has_a_readable_description() -> None:
     assert all(describe_error_code(code) and "_" not in describe_error_code(code) for code in ErrorCode)
 
 
-def test_refusals_say_why() -> None:
+def test_request_error_keeps_the_broker_message_and_code() -> None:
     error = error_for_code(36, "Topic 'a' already exists.")
     assert (str(error), error.code, error.name) == ("Topic 'a' already exists.", 36, "TOPIC_ALREADY_EXISTS")
     assert not error.is_retriable
@@ -52,20 +52,20 @@ def test_refusals_say_why() -> None:
     assert not isinstance(error, AuthorizationError)
 
 
-def test_missing_rights_name_the_right() -> None:
+def test_authorization_error_names_the_missing_permission() -> None:
     error = error_for_code(31, "Cluster authorization failed.", needs="Describe on Cluster")
     assert isinstance(error, AuthorizationError)
     assert str(error) == "needs Describe on Cluster"
     assert str(error_for_code(29)) == "not authorized for this operation on the topic"
 
 
-def test_no_error_raises_nothing() -> None:
+def test_raise_for_code_raises_only_for_a_nonzero_code() -> None:
     raise_for_code(0)
     with pytest.raises(RequestError, match="not the controller"):
         raise_for_code(41)
 
 
-def test_operations() -> None:
+def test_authorized_operations_bitmask_is_decoded() -> None:
     assert decode_authorized_operations(OPERATIONS_OMITTED) is None
     assert decode_authorized_operations(0) == frozenset()
     assert decode_authorized_operations(1 << 3 | 1 << 15) == {

@@ -1,4 +1,4 @@
-"""Every version of what is polled, against kio's writers and readers."""
+"""Every version of the polled messages, compared with kio's writers and readers."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ NULLABLE = {
 """The fields in which null differs from an empty value."""
 
 
-def made_up(cls: Any, rng: random.Random) -> Any:
+def random_entity(cls: Any, rng: random.Random) -> Any:
     """An entity with a value in every field."""
     return cls(**{field.name: _value(field, field.type, rng) for field in fields(cls)})
 
@@ -39,7 +39,7 @@ def _value(field: Any, kind: Any, rng: random.Random) -> Any:
         if get_origin(part) is tuple:
             return tuple(_value(field, get_args(part)[0], rng) for _ in range(rng.randrange(4)))
         if is_dataclass(part):
-            return made_up(part, rng)
+            return random_entity(part, rng)
     match field.metadata["kafka_type"]:
         case "string":
             return rng.choice(["", "päss", "x" * 200])
@@ -60,7 +60,7 @@ def _value(field: Any, kind: Any, rng: random.Random) -> Any:
 
 
 def plain(entity: Any) -> Any:
-    """As mappings, tuples and simple values."""
+    """Convert an entity to mappings, tuples and scalars."""
     if is_dataclass(entity):
         return {field.name: plain(getattr(entity, field.name)) for field in fields(entity)}
     if isinstance(entity, tuple):
@@ -78,7 +78,7 @@ def written(entity: Any) -> bytes:
     return stream.getvalue()
 
 
-def test_all_versions_that_kio_knows_are_there() -> None:
+def test_polled_messages_cover_all_versions_that_kio_knows() -> None:
     for key, message in MESSAGES_BY_API_KEY.items():
         assert list(message.versions) == sorted(schema_name_map[api_key_map[key]])
 
@@ -92,17 +92,17 @@ def test_requests_are_written_as_kio_writes_them(key: int, version: int) -> None
         else MESSAGES_BY_API_KEY[key].flexible_from > version
     )
     for _ in range(20):
-        entity = made_up(request, rng)
+        entity = random_entity(request, rng)
         values = plain(entity)
         assert isinstance(values, Mapping)
         assert MESSAGES_BY_API_KEY[key].encode(version, values) == written(entity)
 
 
 @pytest.mark.parametrize(("key", "version"), ANSWERS)
-def test_answers_are_read_as_kio_reads_them(key: int, version: int) -> None:
+def test_responses_are_decoded_as_kio_decodes_them(key: int, version: int) -> None:
     response, rng = load_response_schema(key, version), random.Random(version)
     for _ in range(20):
-        data = written(made_up(response, rng))
+        data = written(random_entity(response, rng))
         answer = MESSAGES_BY_API_KEY[key].decode(version, data)
         assert plain(answer) == plain(entity_reader(response)(data, 0)[0])
         assert answer.__version__ == version

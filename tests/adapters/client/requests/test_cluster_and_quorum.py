@@ -23,7 +23,7 @@ KEYS = [{"api_key": 3, "min_version": 0, "max_version": 12}]
 
 
 @pytest.mark.parametrize("version", [3, 4])
-async def test_versions_and_features(version: int) -> None:
+async def test_api_versions_returns_ranges_and_features(version: int) -> None:
     link = scripted(
         18,
         version,
@@ -49,7 +49,7 @@ async def test_finalized_features_mean_nothing_without_an_epoch() -> None:
     assert (response.finalized_features, response.finalized_epoch) == ({}, None)
 
 
-async def test_old_nodes_tell_versions_only() -> None:
+async def test_api_versions_before_v3_returns_no_features() -> None:
     response = await api_versions(scripted(18, 2, {"api_keys": KEYS}))
     assert (response.ranges, response.finalized_features) == ({3: VersionRange(0, 12)}, {})
 
@@ -60,7 +60,7 @@ BROKERS = [
 ]
 
 
-async def test_fenced_brokers_are_told_where_the_broker_can() -> None:
+async def test_describe_cluster_v2_reports_fenced_brokers() -> None:
     described = [BROKERS[0], BROKERS[1] | {"is_fenced": True}]
     response = await describe_cluster(scripted(60, 2, {"cluster_id": "c", "brokers": described}))
     assert response.brokers == (
@@ -71,7 +71,7 @@ async def test_fenced_brokers_are_told_where_the_broker_can() -> None:
 
 
 @pytest.mark.parametrize("version", [0, 1])
-async def test_older_brokers_do_not_tell_of_fenced_ones(version: int) -> None:
+async def test_describe_cluster_before_v2_does_not_report_fenced_brokers(version: int) -> None:
     permissions = {"cluster_authorized_operations": 1 << 8}
     link = scripted(60, version, {"cluster_id": "c", "brokers": BROKERS, **permissions})
     response = await describe_cluster(link, include_operations=True)
@@ -80,7 +80,7 @@ async def test_older_brokers_do_not_tell_of_fenced_ones(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [1, 2])
-async def test_a_controller_tells_its_cluster_to_who_may_alter_it(version: int) -> None:
+async def test_controller_cluster_id_is_none_if_denied_or_unsupported(version: int) -> None:
     response = {"cluster_id": "c", "brokers": [], "endpoint_type": 2}
     assert await read_controller_cluster_id(scripted(60, version, response)) == "c"
     refused = response | {"cluster_id": "", "error_code": 31}
@@ -88,7 +88,7 @@ async def test_a_controller_tells_its_cluster_to_who_may_alter_it(version: int) 
     assert await read_controller_cluster_id(ScriptedLink({3: VersionRange(0, 9)}, [])) is None
 
 
-async def test_brokers_before_2_8_tell_by_metadata() -> None:
+async def test_describe_cluster_falls_back_to_metadata_before_kafka_2_8() -> None:
     link = ScriptedLink({3: VersionRange(0, 9)}, [answer(9, [])])
     response = await describe_cluster(link)
     assert response.brokers == (DescribedBroker(1, "one", 9092, None), DescribedBroker(2, "two", 9092, "r2"))
@@ -96,7 +96,7 @@ async def test_brokers_before_2_8_tell_by_metadata() -> None:
     assert link.sent[0].read().topics == ()
 
 
-def quorum_answer(version: int, **partition: Any) -> dict[str, Any]:
+def quorum_response(version: int, **partition: Any) -> dict[str, Any]:
     leader = {"replica_id": 101, "log_end_offset": 50}
     follower = {"replica_id": 102, "log_end_offset": 47}
     lost = {"replica_id": 103, "log_end_offset": -1}
@@ -120,8 +120,8 @@ def quorum_answer(version: int, **partition: Any) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-async def test_the_quorum(version: int) -> None:
-    link = scripted(55, version, quorum_answer(version))
+async def test_describe_quorum_returns_the_leader_voters_and_observers(version: int) -> None:
+    link = scripted(55, version, quorum_response(version))
     response = await describe_quorum(link)
     quorum = response.quorum
     assert (quorum.leader_id, quorum.leader_epoch, quorum.high_watermark) == (101, 9, 48)
@@ -142,21 +142,21 @@ async def test_the_quorum(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [0, 2])
-async def test_another_node_leads(version: int) -> None:
+async def test_describe_quorum_on_a_follower_names_the_leader(version: int) -> None:
     with pytest.raises(NotQuorumLeaderError) as caught:
-        await describe_quorum(scripted(55, version, quorum_answer(version, error_code=6, leader_id=102)))
+        await describe_quorum(scripted(55, version, quorum_response(version, error_code=6, leader_id=102)))
     assert (caught.value.leader_id, caught.value.leader_epoch, caught.value.is_retriable) == (102, 9, True)
 
 
-async def test_nobody_leads() -> None:
+async def test_describe_quorum_without_a_leader_raises_not_quorum_leader() -> None:
     with pytest.raises(NotQuorumLeaderError) as caught:
-        await describe_quorum(scripted(55, 1, quorum_answer(1, leader_id=-1)))
+        await describe_quorum(scripted(55, 1, quorum_response(1, leader_id=-1)))
     assert caught.value.leader_id is None
     with pytest.raises(NotQuorumLeaderError):
         await describe_quorum(scripted(55, 1, {"error_code": 41}))
 
 
-async def test_the_right_that_is_missing_is_named() -> None:
+async def test_describe_quorum_errors_name_the_permission_or_the_cause() -> None:
     with pytest.raises(AuthorizationError, match="needs Describe on Cluster"):
         await describe_quorum(
             scripted(55, 2, {"error_code": 31, "error_message": "Cluster authorization failed."})
@@ -168,7 +168,7 @@ async def test_the_right_that_is_missing_is_named() -> None:
 
 
 async def test_quorum_replicas_have_their_directory_id_and_last_fetch() -> None:
-    answer = quorum_answer(2)
+    answer = quorum_response(2)
     (observer,) = answer["topics"][0]["partitions"][0]["observers"]
     observer["replica_directory_id"] = UUID(int=255)
 

@@ -25,7 +25,7 @@ def of_topic(name: str, *configs: dict[str, Any], error: int = 0) -> dict[str, A
     return {"resource_type": 2, "resource_name": name, "configs": configs, "error_code": error}
 
 
-async def test_many_topics_come_in_batches_with_their_refusals() -> None:
+async def test_topic_configs_are_described_in_batches_with_per_topic_errors() -> None:
     answers = [
         {"results": [of_topic("a", MIN_ISR), of_topic("b", error=29)]},
         {"results": [of_topic("c", error=3)]},
@@ -44,7 +44,7 @@ async def test_many_topics_come_in_batches_with_their_refusals() -> None:
     assert link.sent[0].read().resources[0].configuration_keys == ("min.insync.replicas",)
 
 
-async def test_everything_of_one_topic() -> None:
+async def test_all_configs_of_a_topic_include_documentation_and_flags() -> None:
     documented = MIN_ISR | {"documentation": "How many."}
     link = scripted(32, 3, {"results": [of_topic("a", documented, PASSWORD)]})
     configs = await describe_topic_configs_all(link, "a", include_documentation=True)
@@ -55,7 +55,7 @@ async def test_everything_of_one_topic() -> None:
     assert (request.resources[0].configuration_keys, request.include_documentation) == (None, True)
 
 
-async def test_brokers_before_2_6_tell_no_types() -> None:
+async def test_config_types_are_unknown_before_kafka_2_6() -> None:
     old = {"name": "k", "value": "v", "config_source": 5}
     configs = await describe_topic_configs_all(scripted(32, 2, {"results": [of_topic("a", old)]}), "a")
     assert (configs["k"].type, configs["k"].documentation, configs["k"].source) == (
@@ -65,7 +65,7 @@ async def test_brokers_before_2_6_tell_no_types() -> None:
     )
 
 
-async def test_sources_of_the_future() -> None:
+async def test_unrecognized_config_source_and_type_are_unknown() -> None:
     configs = await describe_topic_configs_all(
         scripted(32, 4, {"results": [of_topic("a", MIN_ISR | {"config_source": 99, "config_type": 99})]}), "a"
     )
@@ -80,7 +80,7 @@ async def test_a_refusal_of_one_topic_is_raised() -> None:
         await describe_topic_configs_all(scripted(32, 4, {"results": []}), "a")
 
 
-async def test_a_broker() -> None:
+async def test_describe_broker_configs_sends_the_broker_resource_and_raises_errors() -> None:
     link = scripted(32, 4, {"results": [{"resource_type": 4, "resource_name": "7", "configs": [PASSWORD]}]})
     assert set(await describe_broker_configs(link, 7, keys=["p"])) == {"p"}
     resource = link.sent[0].read().resources[0]

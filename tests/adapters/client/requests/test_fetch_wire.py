@@ -26,7 +26,7 @@ ID = uuid.UUID(int=7)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_request_as_kio_reads_it(version: int) -> None:
+def test_fetch_request_is_readable_by_kio(version: int) -> None:
     asks = [PartitionFetch(3, 1 << 40, 1 << 20, 9, 8), PartitionFetch(11, 0, 5)]
     body = encode(
         version,
@@ -89,7 +89,7 @@ def parts(chance: random.Random, version: int) -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_answers_as_kio_writes_them(version: int) -> None:
+def test_fetch_response_written_by_kio_is_decoded(version: int) -> None:
     chance = random.Random(version)
     for _ in range(60):
         wanted = parts(chance, version)
@@ -111,7 +111,7 @@ def test_answers_as_kio_writes_them(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [4, 11, 12, 16])
-def test_malformed_answers_are_bad_answers(version: int) -> None:
+def test_corrupted_fetch_response_is_rejected_or_stays_in_bounds(version: int) -> None:
     chance = random.Random(version)
     for _ in range(300):
         data = bytearray(answered(version, parts(chance, version)))
@@ -127,7 +127,7 @@ def test_malformed_answers_are_bad_answers(version: int) -> None:
         assert all(0 <= part.start <= part.end <= len(data) for part in fetched.parts)
 
 
-def test_versions() -> None:
+def test_fetch_version_depends_on_the_broker_range_and_the_topic_id() -> None:
     assert version_for(VersionRange(0, 11), has_topic_id=True) == 11
     assert version_for(VersionRange(4, 18), has_topic_id=True) == 16
     assert version_for(VersionRange(4, 18), has_topic_id=False) == 12

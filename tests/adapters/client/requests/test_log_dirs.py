@@ -31,7 +31,7 @@ def decoded(data: bytes, version: int) -> LogDirs:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_sizes_by_topic_and_partition(version: int) -> None:
+async def test_replica_sizes_are_returned_by_topic_and_partition(version: int) -> None:
     answer = {
         "results": [
             directory("/a", {"t": [replica(0, 10), replica(2, 2**40)], "u": [replica(0, 7)]}),
@@ -50,7 +50,7 @@ async def test_sizes_by_topic_and_partition(version: int) -> None:
     assert link.sent[0].read().topics is None
 
 
-async def test_volumes_are_told_from_version_4_on() -> None:
+async def test_volume_sizes_are_reported_from_version_4() -> None:
     volumes = directory("/a", {}, total_bytes=100, usable_bytes=40)
     (usage,) = (await describe_log_dirs(scripted(35, 4, {"results": [volumes]}))).directories
     assert (usage.total_bytes, usage.usable_bytes, usage.is_cordoned) == (100, 40, False)
@@ -67,12 +67,12 @@ async def test_volumes_are_told_from_version_4_on() -> None:
 @pytest.mark.parametrize(
     ("version", "answer"), [(2, {"results": []}), (3, {"error_code": 31}), (5, {"error_code": 31})]
 )
-async def test_a_missing_right(version: int, answer: dict[str, Any]) -> None:
+async def test_denied_describe_log_dirs_names_the_permission(version: int, answer: dict[str, Any]) -> None:
     with pytest.raises(AuthorizationError, match="needs Describe on Cluster"):
         await describe_log_dirs(scripted(35, version, answer))
 
 
-def test_a_replica_with_tagged_fields() -> None:
+def test_replica_with_tagged_fields_is_decoded() -> None:
     data = response(35, 2, {"results": [directory("/a", {"t": [replica(0, 10), replica(1, 20)]})]})
     plain = (10).to_bytes(8, "big") + bytes(8) + b"\0" + b"\0"
     assert plain in data
@@ -81,7 +81,7 @@ def test_a_replica_with_tagged_fields() -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_broken_answers_are_refused_or_read_as_kio_reads_them(version: int) -> None:
+def test_corrupted_log_dirs_response_is_rejected_or_matches_kio(version: int) -> None:
     rng = random.Random(version)
     topics = {f"t{n}": [replica(i, rng.randrange(2**33)) for i in range(n)] for n in range(6)}
     data = response(35, version, {"results": [directory("/a", topics), directory("/b", {})]})

@@ -1,4 +1,4 @@
-"""What is asked of controllers, and what they answer, in every version, as kio reads and writes it."""
+"""Metadata log requests to controllers and their responses, in every version, compared with kio."""
 
 from __future__ import annotations
 
@@ -35,14 +35,14 @@ async def sliced(link: ScriptedLink) -> SnapshotSlice:
     return await fetch_snapshot(link, SnapshotId(500, 4), 90, leader_epoch=4, cluster_id="a-cluster")
 
 
-def log_answer(**more: Any) -> dict[str, Any]:
+def log_response(**more: Any) -> dict[str, Any]:
     partition = {"high_watermark": 80, "log_start_offset": 7, "records": RECORDS, **more}
     return {"responses": [{"partitions": [partition]}]}
 
 
 @pytest.mark.parametrize("version", FETCH.versions)
-async def test_the_log(version: int) -> None:
-    link = scripted(ApiKey.FETCH, version, log_answer())
+async def test_fetch_log_returns_records_and_offsets(version: int) -> None:
+    link = scripted(ApiKey.FETCH, version, log_response())
     log = await fetched(link)
     assert (log.records, log.high_watermark, log.log_start) == (RECORDS, 80, 7)
     assert (log.snapshot, log.diverging, log.leader.id) == (None, None, None)
@@ -61,21 +61,21 @@ async def test_the_log(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", FETCH.versions)
-async def test_where_to_read_on(version: int) -> None:
+async def test_fetch_log_returns_the_snapshot_diverging_epoch_and_leader(version: int) -> None:
     fields = {
         "current_leader": {"leader_id": 101, "leader_epoch": 5},
         "snapshot_id": {"end_offset": 500, "epoch": 4},
         "diverging_epoch": {"end_offset": 20, "epoch": 2},
         "records": None,
     }
-    log = await fetched(scripted(ApiKey.FETCH, version, log_answer(**fields)), cluster_id=None)
+    log = await fetched(scripted(ApiKey.FETCH, version, log_response(**fields)), cluster_id=None)
     assert (log.snapshot, log.diverging) == (SnapshotId(500, 4), SnapshotId(20, 2))
     assert log.leader == Leader(101, 5, {})
     assert not log.records
 
 
 @pytest.mark.parametrize("version", FETCH_SNAPSHOT.versions)
-async def test_a_snapshot(version: int) -> None:
+async def test_fetch_snapshot_returns_the_requested_slice(version: int) -> None:
     part = {
         "size": 20_000, "position": 90, "unaligned_records": RECORDS, "snapshot_id": {"end_offset": 500, "epoch": 4},
         "current_leader": {"leader_id": 101, "leader_epoch": 5},
@@ -93,17 +93,17 @@ async def test_a_snapshot(version: int) -> None:
     assert (partition.snapshot_id.end_offset, partition.snapshot_id.epoch) == (500, 4)
 
 
-async def test_another_one_leads() -> None:
+async def test_fetch_log_from_a_former_leader_names_the_new_leader() -> None:
     moved = {"error_code": 74, "current_leader": {"leader_id": 102, "leader_epoch": 9}}
     with pytest.raises(LeaderMovedError) as raised:
-        await fetched(scripted(ApiKey.FETCH, 17, log_answer(**moved)))
+        await fetched(scripted(ApiKey.FETCH, 17, log_response(**moved)))
     assert raised.value.leader == Leader(102, 9, {})
 
 
-async def test_older_controllers_and_broken_answers() -> None:
+async def test_fetch_log_rejects_old_controllers_and_truncated_responses() -> None:
     with pytest.raises(NotSupportedError, match="Fetch"):
-        await fetched(scripted(ApiKey.FETCH, 12, log_answer()))
-    link = scripted(ApiKey.FETCH, 17, log_answer())
+        await fetched(scripted(ApiKey.FETCH, 12, log_response()))
+    link = scripted(ApiKey.FETCH, 17, log_response())
     link.answers = [link.answers[0][:100]]
     with pytest.raises(ProtocolError, match="Fetch"):
         await fetched(link)

@@ -53,7 +53,7 @@ def number(text: str | None) -> int | None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_all_that_kio_reads_is_told(version: int) -> None:
+async def test_topic_settings_are_decoded_as_kio_decodes_them(version: int) -> None:
     rng = random.Random(version)
     topics = set_at_random(rng, 300)
     link = scripted(32, version, {"results": topics})
@@ -74,7 +74,7 @@ async def test_all_that_kio_reads_is_told(version: int) -> None:
             assert results.settings[one.resource_name] == expected
 
 
-async def test_refusals_say_why() -> None:
+async def test_per_topic_errors_are_returned_with_their_reason() -> None:
     results = await fetch_topic_settings(
         scripted(32, 4, {"results": [of_topic("secret", error=29), of_topic("gone", error=3)]}),
         ["secret"],
@@ -85,13 +85,13 @@ async def test_refusals_say_why() -> None:
     assert isinstance(results.refusals["gone"], RequestError)
 
 
-async def test_a_server_that_does_not_know_the_question() -> None:
+async def test_topic_settings_are_not_supported_without_describe_configs() -> None:
     with pytest.raises(NotSupportedError):
         await fetch_topic_settings(scripted(3, 1), ["a"], TOPIC_NAMES)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_a_broken_answer_is_none(version: int) -> None:
+def test_truncated_describe_configs_response_is_a_protocol_error(version: int) -> None:
     data = response(32, version, {"results": [of_topic(name, "1", "2", "3", "delete") for name in "abc"]})
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
@@ -99,7 +99,7 @@ def test_a_broken_answer_is_none(version: int) -> None:
     assert decode_response(version, data + b"\0") == decode_response(version, data)
 
 
-def test_topics_that_are_set_alike_cost_next_to_nothing() -> None:
+def test_identically_configured_topics_are_cheap_to_decode() -> None:
     topics = [of_topic(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
     data = response(32, LATEST, {"results": topics})
     assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_A_TOPIC * len(topics)

@@ -70,7 +70,7 @@ async def test_a_dry_run_has_no_id() -> None:
     assert link.sent[0].read().validate_only is True
 
 
-async def test_numbers_left_to_the_cluster_need_a_cluster_that_chooses() -> None:
+async def test_default_partition_count_is_not_supported_before_create_topics_v4() -> None:
     with pytest.raises(NotSupportedError):
         await create_topics(scripted(19, 3), [NewTopic("a")], validate_only=False, timeout_s=1)
     link = scripted(19, 3, {"topics": [{"name": "a"}]})
@@ -78,7 +78,7 @@ async def test_numbers_left_to_the_cluster_need_a_cluster_that_chooses() -> None
     assert (results["a"].code, results["a"].partitions) == (0, None)
 
 
-async def test_deletion_by_id_and_by_name() -> None:
+async def test_topics_are_deleted_by_id_and_by_name() -> None:
     other = uuid.UUID(int=6)
     results = [
         {"name": "b", "error_code": 73, "error_message": "Topic deletion is disabled."},
@@ -106,14 +106,14 @@ async def test_old_servers_delete_by_name_only() -> None:
         await delete_topics(scripted(20, 5), [TopicToDelete("a", ID.bytes)], timeout_s=1)
 
 
-async def test_an_answer_about_other_topics_is_none() -> None:
+async def test_delete_response_for_other_topics_is_a_protocol_error() -> None:
     with pytest.raises(ProtocolError):
         await delete_topics(
             scripted(20, 6, {"responses": [{"name": "b"}]}), [TopicToDelete("a")], timeout_s=1
         )
 
 
-async def test_eligible_leaders_page_by_page() -> None:
+async def test_eligible_leader_replicas_are_read_across_pages() -> None:
     first = {
         "name": "t",
         "topic_id": ID,
@@ -160,7 +160,7 @@ async def test_several_topics_are_described_across_pages() -> None:
         await describe_partitions_by_topic(scripted(75, 0, first, first), ["t"])
 
 
-async def test_a_topic_that_is_not_there_or_may_not_be_seen() -> None:
+async def test_describing_a_missing_or_unauthorized_topic_raises() -> None:
     with pytest.raises(RequestError, match="no such topic"):
         await describe_topic_partitions(scripted(75, 0, {"topics": [{"name": "t", "error_code": 3}]}), "t")
     with pytest.raises(AuthorizationError, match="needs Describe on topic t"):
@@ -170,7 +170,7 @@ async def test_a_topic_that_is_not_there_or_may_not_be_seen() -> None:
 
 
 @pytest.mark.parametrize("version", [1, 2, 5, 6, 11])
-async def test_offsets(version: int) -> None:
+async def test_list_offsets_returns_an_offset_or_an_error_per_partition(version: int) -> None:
     response_partitions = [{"partition_index": 0, "offset": 42}, {"partition_index": 1, "error_code": 6}]
     link = scripted(2, version, {"topics": [{"name": "t", "partitions": response_partitions}]})
     results = await list_offsets(link, {"t": [0, 1]}, OffsetSpec.EARLIEST)
@@ -183,7 +183,7 @@ async def test_offsets(version: int) -> None:
     assert [(p.partition_index, p.timestamp) for p in sent.topics[0].partitions] == [(0, -2), (1, -2)]
 
 
-async def test_reassignments() -> None:
+async def test_list_reassignments_returns_adding_and_removing_replicas() -> None:
     part = {"partition_index": 3, "replicas": (1, 2, 3), "adding_replicas": (3,), "removing_replicas": (1,)}
     link = scripted(46, 0, {"topics": [{"name": "t", "partitions": [part]}]})
     assert await list_reassignments(link) == {"t": {3: Reassignment((3,), (1,), (1, 2, 3))}}

@@ -1,4 +1,4 @@
-"""Who has written to a partition, and the transactions that one coordinator keeps."""
+"""The active producers of a partition, and the transactions of a coordinator."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.adapters.client.connections.scripted_link import scripted
 AT = datetime(2026, 1, 31, 12, tzinfo=UTC)
 
 
-async def test_producers_of_two_partitions() -> None:
+async def test_describe_producers_returns_producers_or_an_error_per_partition() -> None:
     fields = {
         "producer_id": 7,
         "producer_epoch": 2,
@@ -45,7 +45,7 @@ async def test_producers_of_two_partitions() -> None:
     assert "Read on topic orders" in str(refused)
 
 
-async def test_transactions_of_producers() -> None:
+async def test_transactions_are_listed_by_producer_id_and_described() -> None:
     link = scripted(66, 1, {"transaction_states": [{"transactional_id": "billing", "producer_id": 7}]})
     assert await transactional_ids(link, {7}) == ("billing",)
     assert link.sent[0].read().producer_id_filters == (7,)
@@ -86,6 +86,6 @@ async def test_errors_of_a_coordinator_are_raised() -> None:
         await describe_transactions(scripted(65, 0, {"transaction_states": [denied]}), ["billing"])
 
 
-async def test_brokers_that_are_too_old() -> None:
+async def test_describe_producers_is_not_supported_on_old_brokers() -> None:
     with pytest.raises(NotSupportedError):
         await describe_producers(scripted(1, 4), {"orders": [0]})

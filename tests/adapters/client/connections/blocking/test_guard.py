@@ -282,7 +282,7 @@ async def test_an_address_that_is_not_advertised_counts_against_every_broker() -
             await describe(link_to(pool, 2))
 
 
-async def test_another_brokers_view_is_no_evidence_for_an_unknown_broker() -> None:
+async def test_another_brokers_view_is_no_evidence_for_an_unidentified_broker() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         async with pool_for(cluster) as other:
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
@@ -339,7 +339,7 @@ async def test_a_cluster_that_is_reached_only_through_an_alias_is_still_read() -
         await pool.close()
 
 
-async def test_with_zookeepers_address_nothing_is_sent_unless_it_responds() -> None:
+async def test_nothing_is_sent_unless_the_configured_zookeeper_confirms_the_broker() -> None:
     async def is_down() -> Registrations:
         raise NoResponseError("connection refused")
 

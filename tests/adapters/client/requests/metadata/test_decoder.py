@@ -1,4 +1,4 @@
-"""The decoder against kio on the same bytes, and what it tells from one answer to the next."""
+"""The Metadata decoder, compared with kio, and the changes that it reports between responses."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def rows(state: TopicState) -> list[Partition]:
 
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("seed", range(4))
-def test_reads_what_kio_reads(version: int, seed: int) -> None:
+def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:
     data = answer(version, random_topics(random.Random(seed), 60))
     result, oracle = whole(MetadataDecoder(), data, version), read_by_kio(version, data)
     by_name = {state.name: state for state in result.changed}
@@ -54,7 +54,7 @@ def test_reads_what_kio_reads(version: int, seed: int) -> None:
 
 
 @pytest.mark.parametrize("version", [1, 8, 12])
-def test_more_replicas_than_fit_in_a_byte(version: int) -> None:
+def test_replica_list_with_a_multi_byte_length_is_decoded(version: int) -> None:
     many = tuple(range(200))
     result = whole(
         MetadataDecoder(), answer(version, [T("t", (P(0, replicas=many, isr=many), P(1)))]), version
@@ -66,14 +66,14 @@ def test_more_replicas_than_fit_in_a_byte(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_the_same_answer_again_changes_nothing(version: int) -> None:
+def test_identical_response_reports_no_changes(version: int) -> None:
     decoder, data = MetadataDecoder(), answer(version, random_topics(random.Random(5), 50))
     assert len(whole(decoder, data, version).changed) == 50
     again = whole(decoder, data, version)
     assert (again.changed, again.removed, again.topic_count) == ([], [], 50)
 
 
-def test_only_what_changed_is_told() -> None:
+def test_only_changed_topics_are_reported() -> None:
     decoder = MetadataDecoder()
     topics = [topic(name, 3) for name in "abcdefgh"]
     whole(decoder, answer(LATEST, topics))
@@ -84,7 +84,7 @@ def test_only_what_changed_is_told() -> None:
     assert result.removed == []
 
 
-def test_order_does_not_matter() -> None:
+def test_reordered_topics_are_not_reported_as_changed() -> None:
     decoder, topics = MetadataDecoder(), [topic(f"t{n}", 3) for n in range(50)]
     whole(decoder, answer(LATEST, topics))
     random.Random(3).shuffle(topics)
@@ -94,7 +94,7 @@ def test_order_does_not_matter() -> None:
 
 @pytest.mark.thorough_except("0", "1", "2", "3")
 @pytest.mark.parametrize("seed", range(20))
-def test_any_sequence_of_answers_adds_up(seed: int) -> None:
+def test_incremental_changes_add_up_to_a_fresh_decode(seed: int) -> None:
     rng, decoder = random.Random(seed), MetadataDecoder()
     cluster = {one.name: one for one in random_topics(rng, 30)}
     known: dict[str, list[Partition]] = {}
@@ -126,7 +126,7 @@ def test_a_partition_without_a_leader_is_offline_and_one_without_a_listener_is_u
     assert result.partition_errors == {72: 1, 9: 1}
 
 
-def test_errors_stand_until_the_topic_changes() -> None:
+def test_errors_persist_until_the_topic_changes() -> None:
     decoder = MetadataDecoder()
     ill = answer(LATEST, [topic("a", 2), T("b", error=29), T("c", (P(0, leader=-1, error=72),))])
     for _ in range(2):
@@ -158,12 +158,12 @@ def test_impossible_partitions_are_refused(indexes: tuple[int, ...]) -> None:
         whole(MetadataDecoder(), answer(LATEST, [T("t", tuple(P(index) for index in indexes))]))
 
 
-def test_a_topic_that_is_told_twice_is_refused() -> None:
+def test_duplicate_topic_in_a_response_is_a_protocol_error() -> None:
     with pytest.raises(ProtocolError, match="twice"):
         whole(MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("a", 2)]))
 
 
-def test_a_broken_answer_leaves_all_as_it_was() -> None:
+def test_truncated_response_leaves_the_cache_unchanged() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     whole(decoder, good)
     other = answer(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
@@ -178,7 +178,7 @@ def test_trailing_bytes_are_ignored() -> None:
     assert whole(decoder, good + b"\xff\xff").changed == []
 
 
-def test_an_error_of_the_whole_answer_leaves_all_as_it_was() -> None:
+def test_top_level_error_leaves_the_cache_unchanged() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
     whole(decoder, good)
     with pytest.raises(RequestError, match="bootstrap") as caught:
@@ -188,14 +188,14 @@ def test_an_error_of_the_whole_answer_leaves_all_as_it_was() -> None:
     assert (result.changed, result.removed) == ([], [])
 
 
-def test_forgetting_tells_all_topics_again() -> None:
+def test_clear_cache_reports_all_topics_again() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
     whole(decoder, data)
     decoder.clear_cache()
     assert len(whole(decoder, data).changed) == 1
 
 
-def test_named_topics_leave_the_whole_alone() -> None:
+def test_decoding_named_topics_leaves_the_cache_unchanged() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     whole(decoder, data)
     part = RawMetadata(LATEST, answer(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
@@ -206,7 +206,7 @@ def test_named_topics_leave_the_whole_alone() -> None:
     assert (again.changed, again.removed) == ([], [])
 
 
-def test_authorised_operations_are_told_where_asked_for() -> None:
+def test_authorized_operations_are_decoded_where_present() -> None:
     bits = 1 << 3 | 1 << 8
     result = named(answer(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
     assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
@@ -229,18 +229,20 @@ def test_a_topic_of_many_partitions_is_read_in_steps() -> None:
     assert sorted(len(rows(state)) for state in result.changed) == [5000, 30_000]
 
 
-def test_no_controller_is_told_as_none() -> None:
+def test_missing_controller_is_decoded_as_none() -> None:
     assert whole(MetadataDecoder(), answer(LATEST, [], controller=-1)).header.controller_id is None
 
 
 def without_a_broker(partitions: int) -> T:
-    """A topic of which broker 3 had replicas, and is down."""
+    """Return a topic with replicas on broker 3, which is down."""
     sets = [((1, 2, 3), (1, 2), (3,)), ((1, 2, 4), (1, 2, 4), ())]
     return T("orders", tuple(P(i, 1, 5, *sets[i % 2]) for i in range(partitions)))
 
 
-def test_a_broker_that_is_down_makes_no_answer_dear() -> None:
-    """Its topics have ISRs of different sizes: to read them partition by partition takes four times as long."""
+def test_down_broker_does_not_make_decoding_much_more_expensive() -> None:
+    """The ISRs then differ in size, and decoding partition by partition takes four times as
+    long.
+    """
     calm = [replace(topic("orders", 40), name=f"topic-{number}") for number in range(200)]
     worst = [replace(without_a_broker(40), name=f"topic-{number}") for number in range(200)]
     calls = []
@@ -253,7 +255,7 @@ def test_a_broker_that_is_down_makes_no_answer_dear() -> None:
     assert calls[1] < 1.5 * calls[0]
 
 
-def test_topics_are_heard_of_while_the_rest_is_read() -> None:
+def test_topics_are_delivered_in_parts_during_decoding() -> None:
     topics, parts = random_topics(random.Random(5), 2_000), []
     steps = MetadataDecoder().decode_all(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
     result = run_steps_sync(steps)

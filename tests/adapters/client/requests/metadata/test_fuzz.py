@@ -1,4 +1,4 @@
-"""Broken answers: ProtocolError, or exactly what kio reads from the same bytes; never anything else."""
+"""Corrupted responses raise ProtocolError or decode exactly as in kio."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ def decoded(version: int, data: bytes) -> WholeMetadata | None:
 def by_kio(version: int, data: bytes) -> Any:
     try:
         return read_by_kio(version, data)
-    except Exception:  # noqa: BLE001 - whatever kio raises, it does not take the bytes for an answer
+    except Exception:  # noqa: BLE001 - any exception means that kio rejects the bytes
         return None
 
 
 @pytest.mark.thorough_except("4", "12")
 @pytest.mark.parametrize("version", [1, 4, 5, 7, 8, 9, 10, 12, 13])
-def test_broken_bytes_never_make_a_wrong_row(version: int) -> None:
+def test_corrupted_metadata_never_yields_a_wrong_partition(version: int) -> None:
     rng = random.Random(version)
     read = 0
     for _ in range(ANSWERS):
@@ -61,7 +61,7 @@ def test_broken_bytes_never_make_a_wrong_row(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [1, 8, 12, 13])
-def test_a_cut_off_answer_is_never_taken(version: int) -> None:
+def test_truncated_metadata_response_is_always_rejected(version: int) -> None:
     data = answer(version, random_topics(random.Random(7), 3))
     for end in range(len(data)):
         assert decoded(version, data[:end]) is None

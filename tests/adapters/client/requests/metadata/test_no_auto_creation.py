@@ -28,7 +28,9 @@ def imports() -> tuple[tuple[Path, str], ...]:
 
 
 def _imports() -> Iterator[tuple[Path, str]]:
-    """Every module that is imported in the adapters; the sandbox fills clusters of its own, with producers."""
+    """Yield every import in the adapters, except in the sandbox, which produces to its own
+    clusters.
+    """
     for file in sorted(ADAPTERS.rglob("*.py")):
         if "sandbox" in file.relative_to(ADAPTERS).parts:
             continue
@@ -56,7 +58,7 @@ def test_automatic_creation_is_off(version: int, topics: tuple[str, ...] | None)
 
 
 def read_request(version: int, body: bytes):  # type: ignore[no-untyped-def]
-    """The request as kio, which is written by others, reads it."""
+    """Decode the request with kio, an independent implementation."""
     schema = importlib.import_module(f"kio.schema.metadata.v{version}.request")
     request, size = entity_reader(schema.MetadataRequest)(memoryview(body), 0)
     assert size == len(body)
@@ -64,7 +66,7 @@ def read_request(version: int, body: bytes):  # type: ignore[no-untyped-def]
 
 
 def test_aiokafkas_clients_are_not_used() -> None:
-    """They refresh metadata of the topics they were told of, with automatic creation on."""
+    """They refresh the metadata of their topics with automatic creation enabled."""
     used = {(file, module) for file, module in imports() if module.split(".")[0] == "aiokafka"}
     assert used
     strange = [(file.name, module) for file, module in used if not module.startswith(WITHOUT_CLIENTS)]
@@ -76,5 +78,5 @@ def test_metadata_requests_are_made_in_one_place() -> None:
     assert strange == []
 
 
-def test_the_scan_sees_something() -> None:
+def test_import_scan_finds_a_known_import() -> None:
     assert any(file.name == "aiokafka_imports.py" and module == "aiokafka.conn" for file, module in imports())

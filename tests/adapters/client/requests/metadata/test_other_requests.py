@@ -1,4 +1,4 @@
-"""Requests as kio reads them, and what is never sent."""
+"""Metadata requests as decoded by kio, and requests that are never sent."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def read(version: int, data: bytes) -> Any:
 
 
 @pytest.mark.parametrize("version", range(1, 14))
-def test_all_and_none(version: int) -> None:
+def test_metadata_request_encodes_all_topics_and_no_topics(version: int) -> None:
     everything, nothing = (read(version, encode_metadata(version, topics)) for topics in (None, []))
     assert (everything.topics, nothing.topics) == (None, ())
     assert not getattr(everything, "allow_auto_topic_creation", False)
@@ -36,7 +36,7 @@ def test_named_topics_are_never_created(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", range(8, 14))
-def test_operations_are_asked_for(version: int) -> None:
+def test_metadata_request_can_include_authorized_operations(version: int) -> None:
     request = read(version, encode_metadata(version, ["a"], include_operations=True))
     assert request.include_topic_authorized_operations is True
 
@@ -57,11 +57,11 @@ async def test_the_highest_common_version_is_used(offered: tuple[int, int], used
 
 
 @pytest.mark.parametrize("ranges", [{3: VersionRange(14, 15)}, {3: VersionRange(0, 0)}])
-async def test_no_common_version(ranges: dict[int, VersionRange]) -> None:
+async def test_metadata_without_a_common_version_is_not_supported(ranges: dict[int, VersionRange]) -> None:
     with pytest.raises(NotSupportedError):
         await fetch_metadata(ScriptedLink(ranges, []), None)
 
 
-async def test_a_controller_answers_no_metadata_requests() -> None:
+async def test_metadata_request_to_a_controller_is_refused() -> None:
     with pytest.raises(RequestError, match="controller, not a broker"):
         await fetch_metadata(ScriptedLink({}, []), None)

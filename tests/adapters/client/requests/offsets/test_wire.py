@@ -1,4 +1,6 @@
-"""Requests and answers of ListOffsets against kio, which knows the protocol from Kafka's own description of it."""
+"""ListOffsets requests and responses, compared with kio, which is generated from Kafka's
+message specs.
+"""
 
 from __future__ import annotations
 
@@ -41,12 +43,12 @@ def decoded(version: int, data: bytes) -> DecodedOffsets | None:
 def by_kio(version: int, data: bytes) -> Any:
     try:
         return read_by_kio(version, data)
-    except Exception:  # noqa: BLE001 - whatever kio raises, it does not take the bytes for an answer
+    except Exception:  # noqa: BLE001 - any exception means that kio rejects the bytes
         return None
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_requests_are_what_kio_reads(version: int) -> None:
+def test_list_offsets_request_is_readable_by_kio(version: int) -> None:
     entries = [("orders", (0, 2, 5)), ("ä" * 70, range(200)), ("none", ())]
     request, size = entity_reader(load_request_schema(LIST_OFFSETS, version))(encode(version, entries), 0)
     assert size == len(encode(version, entries))
@@ -61,7 +63,7 @@ def test_requests_are_what_kio_reads(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_answers_are_read_as_kio_reads_them(version: int) -> None:
+def test_list_offsets_response_is_decoded_as_kio_decodes_it(version: int) -> None:
     rng = random.Random(version)
     for count in (0, 1, 2, 9, 150):
         topics = random_topics(rng, count)
@@ -73,7 +75,7 @@ def test_answers_are_read_as_kio_reads_them(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_broken_bytes_are_refused_or_read_as_kio_does(version: int) -> None:
+def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int) -> None:
     rng = random.Random(100 + version)
     read = 0
     for _ in range(4):
@@ -88,13 +90,13 @@ def test_broken_bytes_are_refused_or_read_as_kio_does(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [1, 3, 5, 6, 11])
-def test_a_cut_off_answer_is_never_taken(version: int) -> None:
+def test_truncated_list_offsets_response_is_always_rejected(version: int) -> None:
     data = answer(version, random_topics(random.Random(7), 3))
     assert all(decoded(version, data[:end]) is None for end in range(len(data)))
     assert as_rows(decoded(version, data + b"\0").answer) == as_rows(decoded(version, data).answer)
 
 
-def test_tagged_fields_are_passed_over() -> None:
+def test_tagged_fields_are_skipped() -> None:
     plain = answer(9, [("a", [Row(0, 5), Row(1, 6)])])
     first_entry_ends = plain.index(b"a") + 2 + offsets_format(9).width
     tagged = plain[: first_entry_ends - 1] + b"\x01\x00\x02hi" + plain[first_entry_ends:]
@@ -105,7 +107,7 @@ def test_tagged_fields_are_passed_over() -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_answers_that_differ_in_their_offsets_share_their_rows(version: int) -> None:
+def test_responses_that_differ_only_in_offsets_share_their_rows(version: int) -> None:
     rng, answers = random.Random(version), RepeatedResponses(version)
     topics = random_topics(rng, 12)
     rows = []
@@ -132,7 +134,7 @@ CHANGES: list[tuple[str, Topics]] = [
 
 
 @pytest.mark.parametrize(("what", "other"), CHANGES)
-def test_an_answer_that_differs_in_more_is_read_from_the_start(what: str, other: Topics) -> None:
+def test_response_that_differs_beyond_offsets_is_fully_decoded(what: str, other: Topics) -> None:
     answers = RepeatedResponses(9)
     usual = answer(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
     for _ in range(3):
@@ -143,7 +145,7 @@ def test_an_answer_that_differs_in_more_is_read_from_the_start(what: str, other:
     assert as_rows(run_steps_sync(answers.decode(usual))) == as_rows(first)
 
 
-def test_the_highest_version_that_both_know() -> None:
+def test_list_offsets_uses_the_highest_common_version() -> None:
     assert version_for(VersionRange(0, 9)) == 9
     assert version_for(VersionRange(1, 40)) == 11
     assert version_for(VersionRange(0, 1)) == 1
