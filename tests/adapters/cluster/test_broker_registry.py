@@ -1,4 +1,4 @@
-"""Since when a broker is as it is."""
+"""The time at which a broker entered its current state."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from ktui.adapters.cluster.model import BrokerState
 from tests.adapters.cluster.clusters import broker
 
 
-def test_nobody_knows_since_when_a_broker_is_fenced_that_was_so_at_the_first_look():
-    """It is called missing until it has answered itself."""
+def test_state_start_is_unknown_for_a_broker_already_fenced_at_the_first_poll():
+    """The broker counts as missing until it responds itself."""
     roll, events = BrokerRegistry(), []
     for now, state in enumerate(
         (BrokerState.MISSING, BrokerState.FENCED, BrokerState.UP, BrokerState.FENCED)
@@ -20,7 +20,7 @@ def test_nobody_knows_since_when_a_broker_is_fenced_that_was_so_at_the_first_loo
     assert events == [None, None, 2, 3]
 
 
-def test_the_metadata_log_knows_since_when_one_is_away_that_was_so_at_the_first_look():
+def test_metadata_log_supplies_the_start_of_an_outage_that_predates_the_first_poll():
     roll, gone = BrokerRegistry(), broker(3, BrokerState.MISSING)
     assert [seen.since for seen in roll.update([gone], {}, 100.0)] == [None], "the log is not read yet"
     assert [seen.since for seen in roll.update([replace(gone, since=42.0)], {}, 101.0)] == [42.0]

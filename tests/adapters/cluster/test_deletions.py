@@ -21,27 +21,27 @@ def cluster(*up: int, **more: object) -> ClusterSnapshot:
     return replace(ClusterSnapshot(brokers=brokers, brokers_loaded=True), **more)  # type: ignore[arg-type]
 
 
-def test_holders_of_replicas_that_are_not_up_hold_it_up() -> None:
+def test_down_brokers_with_replicas_block_a_deletion() -> None:
     assert not find_deletion_blockers(MARKED, cluster(1, 2, 3))
     assert find_deletion_blockers(MARKED, cluster(1, 4)) == DeletionBlockers(brokers=(2, 3))
 
 
-def test_moving_partitions_and_a_missing_controller_too() -> None:
+def test_reassignments_and_a_missing_controller_block_a_deletion() -> None:
     moving = replace(MARKED, moving=(1,))
     assert find_deletion_blockers(moving, cluster(1, 2, 3)) == DeletionBlockers(moving=(1,))
     assert find_deletion_blockers(MARKED, cluster(1, 2, 3, has_no_controller=True)).has_no_controller
 
 
-def test_its_partitions_are_no_problem_of_the_cluster() -> None:
+def test_partitions_of_a_topic_being_deleted_count_as_healthy() -> None:
     offline = replace(MARKED, table=build_table([Partition(0, -1, 0, (1, 2), (), (), 0)]))
     assert offline.health is ALL_HEALTHY
     assert replace(offline, is_deleting=False).health.offline == 1
 
 
-def test_brokers_that_are_not_known_are_not_blamed() -> None:
+def test_no_broker_blocks_a_deletion_while_brokers_are_unknown() -> None:
     assert not find_deletion_blockers(MARKED, ClusterSnapshot())
 
 
-def test_marked_topics_are_found_without_a_look_at_the_others() -> None:
+def test_topic_map_lists_only_the_topics_being_deleted() -> None:
     topics = TopicMap.of([MARKED, replace(MARKED, name="a", is_deleting=False)])
     assert topics.deleting == (topics.get("orders"),)

@@ -19,13 +19,13 @@ def test_a_topic_is_as_large_as_its_leaders_replicas() -> None:
     assert store.follow(topics).by_topic == {"a": 100, "b": 0}
 
 
-def test_a_size_that_is_not_known_is_absent_and_not_zero() -> None:
+def test_unknown_topic_size_is_absent_rather_than_zero() -> None:
     store, topics = SizeStore(), TopicMap.of([topic("a", 2)])
     store.take(observed(1, a=100))
     assert store.follow(topics).by_topic == {}
 
 
-def test_the_same_answer_gives_the_same_object() -> None:
+def test_unchanged_sizes_return_the_same_object() -> None:
     store, topics = SizeStore(), TopicMap.of([topic("a")])
     store.take(observed(1, a=100))
     first = store.follow(topics)
@@ -35,14 +35,14 @@ def test_the_same_answer_gives_the_same_object() -> None:
     assert store.follow(topics).revision == first.revision + 1
 
 
-def test_topics_that_come_after_the_sizes_get_theirs() -> None:
+def test_topics_loaded_after_the_sizes_get_their_size() -> None:
     store = SizeStore()
     store.take(observed(1, a=100))
     assert store.follow(TopicMap()).by_topic == {}
     assert store.follow(TopicMap.of([topic("a")])).by_topic == {"a": 100}
 
 
-def test_a_topic_that_comes_or_goes_leaves_the_sums_of_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_adding_or_removing_a_topic_does_not_recompute_other_sizes(monkeypatch: pytest.MonkeyPatch) -> None:
     store, topics = SizeStore(), TopicMap.of([topic("a"), topic("b")])
     store.take(observed(1, a=100, b=7, c=5))
     store.follow(topics)

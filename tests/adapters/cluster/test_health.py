@@ -32,7 +32,7 @@ from tests.adapters.cluster.clusters import partition, table
         (1, (1, 2), (1,), 3, PartitionClass.UNDER_MIN_ISR),
     ],
 )
-def test_each_partition_has_one_class_the_worst(
+def test_partition_gets_the_worst_applicable_class(
     leader: int,
     replicas: tuple[int, ...],
     isr: tuple[int, ...],
@@ -42,7 +42,7 @@ def test_each_partition_has_one_class_the_worst(
     assert classify_partition(partition(0, leader, replicas=replicas, isr=isr), min_isr) is expected
 
 
-def test_a_healthy_topic_shares_the_one_object() -> None:
+def test_healthy_topic_returns_the_shared_all_healthy_object() -> None:
     assert compute_health(table(100), 2) is ALL_HEALTHY
 
 
@@ -83,7 +83,7 @@ def test_partitions_that_are_not_loaded_are_no_problem_and_are_counted() -> None
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_the_short_way_counts_as_the_rows_do(seed: int) -> None:
+def test_fast_health_counts_match_per_partition_classification(seed: int) -> None:
     chance = random.Random(seed)
     sets = [(1, 2, 3), (2, 3, 1), (3,), (2, 1)]
     rows = []

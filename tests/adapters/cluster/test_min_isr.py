@@ -33,12 +33,14 @@ ONE_REPLICA = build_table([partition(0, replicas=(1,), isr=(1,))])
         ("3.7", False), ("3.7-3.8", False), ("4.4", False), ("newer than 4.4", False), (None, False),
     ],
 )  # fmt: skip
-def test_releases(release: str | None, expected: bool) -> None:
+def test_min_isr_is_strict_only_before_kafka_3_7(release: str | None, expected: bool) -> None:
     assert has_strict_min_isr(release) is expected
 
 
 def cluster(*releases: str) -> TimelineReducer:
-    """One topic with one replica, of which the brokers ask for two; releases are learned last."""
+    """Return a reducer with a single-replica topic and min.insync.replicas=2. Broker versions
+    arrive last.
+    """
     reducer = TimelineReducer()
     brokers = range(1, 1 + len(releases))
     elected = ControllerChanged(stamp(), Controller(101, 1, "quorum"))
@@ -59,20 +61,20 @@ def test_a_topic_that_refuses_every_write_is_a_problem(releases: tuple[str, ...]
     assert dict(snapshot.problem_since) == {}, "it was so before its brokers' release was known"
 
 
-def test_brokers_from_3_7_on_ask_for_no_more_than_there_are() -> None:
+def test_min_isr_is_capped_at_the_replication_factor_from_kafka_3_7() -> None:
     snapshot = cluster("3.7", "3.7", "3.7").snapshot
     assert snapshot.topics.health.troubled == 0
     assert not list(unhealthy_partitions(snapshot))
 
 
-def test_it_is_well_again_once_the_last_old_broker_was_upgraded() -> None:
+def test_topic_is_healthy_once_the_last_old_broker_is_upgraded() -> None:
     reducer = cluster("3.9", "3.6", "3.9")
     assert reducer.snapshot.topics.health.under_min_isr == 1
     after = reducer.apply([VersionsInferred(stamp(200), {2: "3.9"})])
     assert after.topics.health.troubled == 0
 
 
-def test_topics_told_later_are_judged_alike() -> None:
+def test_strict_min_isr_applies_to_later_topic_changes() -> None:
     reducer = cluster("3.6", "3.6", "3.6")
     reducer.apply([SettingsChanged(stamp(), {"b": TopicSettings(min_isr=4)})])
     assert reducer.snapshot.topics.health.under_min_isr == 2
@@ -82,6 +84,6 @@ def test_topics_told_later_are_judged_alike() -> None:
     assert again.topics.health.under_min_isr == 1
 
 
-def test_the_exit_code_says_that_nothing_can_be_written() -> None:
+def test_exit_code_is_unhealthy_if_strict_min_isr_blocks_writes() -> None:
     assert health_exit_code(cluster("3.6", "3.6", "3.6").snapshot) is ExitCode.UNHEALTHY
     assert health_exit_code(cluster("3.7", "3.7", "3.7").snapshot) is ExitCode.DONE

@@ -9,7 +9,7 @@ from ktui.adapters.cluster import partitions as p
 from tests.adapters.cluster.clusters import partition, table
 
 
-def test_a_table_gives_back_what_went_in_whatever_the_order() -> None:
+def test_partition_table_round_trips_rows_in_any_order() -> None:
     rows = [partition(i, i % 4, replicas=(i, i + 1), isr=(i,), epoch=i * 2) for i in range(50)]
     shuffled = rows[:]
     random.Random(1).shuffle(shuffled)
@@ -18,7 +18,7 @@ def test_a_table_gives_back_what_went_in_whatever_the_order() -> None:
     assert list(p.partitions(packed)) == rows
 
 
-def test_an_index_that_was_not_told_is_not_loaded() -> None:
+def test_omitted_partition_index_is_not_loaded() -> None:
     packed = p.build_table([partition(2)])
     assert [row.is_loaded for row in p.partitions(packed)] == [False, False, True]
 
@@ -30,7 +30,7 @@ def test_an_empty_table_has_no_partitions() -> None:
         p.partition_at(b"", 0)
 
 
-def test_patching_replaces_rows_and_grows() -> None:
+def test_with_partitions_replaces_rows_and_grows_the_table() -> None:
     packed = p.with_partitions(table(2), [partition(1, 3, isr=(3,)), partition(3, 2)])
     assert [row.leader for row in p.partitions(packed)] == [1, 3, p.NOT_LOADED, 2]
     assert p.partition_at(packed, 1).isr == (3,)
@@ -41,8 +41,8 @@ def test_columns_are_views_of_int32() -> None:
 
 
 @pytest.mark.parametrize("times", [1, 100])
-def test_leaders_with_the_partitions_that_they_lead(times: int) -> None:
-    """Of small topics and of large ones."""
+def test_partitions_are_grouped_by_leader(times: int) -> None:
+    """Covers both small and large topics."""
     packed = p.build_table(
         partition(index, leader) for index, leader in enumerate((2, 1, p.NO_LEADER, 2) * times)
     )
@@ -64,7 +64,7 @@ def test_rows_that_differ_are_marked(rows: int) -> None:
     assert p.difference_mask(rows, (one, one)) == bytes(rows)
 
 
-def test_what_changed_in_many_tables_is_what_changed_in_each() -> None:
+def test_changed_rows_batch_matches_changed_rows_for_each_pair() -> None:
     choose = random.Random(3)
 
     def some(epoch: int) -> bytes:

@@ -34,7 +34,9 @@ def test_only_a_missing_old_replica_is_a_fault(isr: tuple[int, ...], min_isr: in
 
 
 @pytest.mark.parametrize(("isr", "factor"), [((1, 2), 2), ((1,), None)])
-def test_the_factor_of_a_topic_that_moves_entirely(isr: tuple[int, ...], factor: int | None) -> None:
+def test_factor_of_a_fully_reassigning_topic_is_inferred_or_unknown(
+    isr: tuple[int, ...], factor: int | None
+) -> None:
     assert topic("clicks", [partition(0, (1, 3, 2), isr=isr)], moving=(0,)).replication_factor == factor
 
 

@@ -19,7 +19,7 @@ from ktui.adapters.cluster.redaction import is_sensitive, redact_value
         ("user", "producer_byte_rate", False),
     ],
 )
-def test_what_may_be_shown(resource_type: str, name: str, is_secret: bool) -> None:
+def test_only_sensitive_config_values_are_redacted(resource_type: str, name: str, is_secret: bool) -> None:
     assert is_sensitive(resource_type, name) is is_secret
     assert redact_value(resource_type, name, "v") == (SENSITIVE if is_secret else "v")
     assert redact_value(resource_type, name, None) is None

@@ -1,4 +1,4 @@
-"""The metadata log beside polling: who tells what."""
+"""The metadata log alongside polling: which source takes precedence."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def names(snapshot: ClusterSnapshot) -> list[str]:
 
 
 def both(*names_: str) -> TimelineReducer:
-    """Polling told first, the log afterwards."""
+    """Return a reducer that received polled topics first and the log's topics afterwards."""
     reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("polled")], is_complete=True)])
     reducer.apply([TopicsReplaced(stamp(source=LOG), [state(name) for name in names_], is_complete=True)])
@@ -35,12 +35,12 @@ def lost(reason: str | None = "no controller answers") -> SourceState:
     return SourceState(stamp(source=LOG), "metadata log", "controllers", reason, blocks=True)
 
 
-def test_the_log_owns_the_topics() -> None:
+def test_metadata_log_topics_take_precedence_over_polled_topics() -> None:
     assert names(both("logged").snapshot) == ["logged"]
 
 
-def test_a_stale_log_is_shown_until_brokers_have_been_asked_for_everything() -> None:
-    """What they said before the log was there is not what they say now."""
+def test_stale_metadata_log_is_shown_until_a_complete_poll_arrives() -> None:
+    """A poll from before the log became available is out of date."""
     reducer = both("logged")
     assert names(reducer.apply([lost()])) == ["logged"]
     fresh = TopicsReplaced(stamp(), [state("fresh")], is_complete=True)
@@ -49,8 +49,8 @@ def test_a_stale_log_is_shown_until_brokers_have_been_asked_for_everything() -> 
     assert names(reducer.apply([lost(None), back])) == ["logged"]
 
 
-def test_a_log_that_is_read_again_in_vain_leaves_what_brokers_said() -> None:
-    """They tell only what changed."""
+def test_polled_topics_survive_a_failed_reload_of_the_metadata_log() -> None:
+    """Polls report only what changed."""
     reducer = TimelineReducer()
     reducer.apply([lost(), TopicsReplaced(stamp(), [state("polled")], is_complete=True)])
     reducer.apply([TopicsReplaced(stamp(source=LOG), [state("logged")], is_complete=True)])
@@ -59,7 +59,7 @@ def test_a_log_that_is_read_again_in_vain_leaves_what_brokers_said() -> None:
     assert names(TimelineReducer.from_checkpoint(reducer.checkpoint()).apply([nothing_new])) == ["polled"]
 
 
-def test_reassignments_that_were_polled_do_not_touch_what_the_log_says() -> None:
+def test_polled_reassignments_do_not_override_the_metadata_log() -> None:
     reducer = TimelineReducer()
     moving = replace(state("a", table(3)), moving=(1,))
     reducer.apply([TopicsReplaced(stamp(source=LOG), [moving], is_complete=True)])
@@ -67,7 +67,7 @@ def test_reassignments_that_were_polled_do_not_touch_what_the_log_says() -> None
     assert snapshot.topics.get("a").moving == (1,)  # type: ignore[union-attr]
 
 
-def test_brokers_are_the_logs_with_the_address_and_the_silence_that_asking_tells() -> None:
+def test_brokers_come_from_the_log_with_polled_addresses_and_liveness() -> None:
     reducer = TimelineReducer()
     inside = [
         replace(broker(node), host="inside", port=1, rack="r", state=state_)
@@ -99,7 +99,7 @@ def test_brokers_are_the_logs_with_the_address_and_the_silence_that_asking_tells
     assert {b.rack for b in snapshot.brokers} == {"r"}
 
 
-def test_an_older_election_does_not_come_back() -> None:
+def test_controller_from_an_older_epoch_is_ignored() -> None:
     reducer = TimelineReducer()
     for source, node, epoch in ((LOG, 101, 7), (SourceName.POLL, 102, 6)):
         reducer.apply([ControllerChanged(stamp(source=source), Controller(node, epoch, "quorum"))])

@@ -1,4 +1,4 @@
-"""Numbers of replica sets, one by one and as columns."""
+"""Interned replica set numbers, individually and as columns."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ TWINS = lookup_replicas(intern_replicas((300, 300 + 256)))
 SETS = [(), (7,), (1, 2, 3), (3, 2, 1), (1025, 1), (1, 2, 3, 4), (70_000, 1), (-1,)]
 
 
-def test_a_set_has_one_number_and_a_number_one_set() -> None:
+def test_replica_sets_and_their_numbers_correspond_one_to_one() -> None:
     numbers = [intern_replicas(each) for each in SETS]
     assert len(set(numbers)) == len(SETS)
     assert [intern_replicas(list(each)) for each in SETS] == numbers
@@ -51,7 +51,7 @@ def test_preferred_leaders_come_as_a_column(sets: list[tuple[int, ...]]) -> None
     )
 
 
-def test_a_column_is_made_of_equal_rows() -> None:
+def test_intern_replica_column_matches_interning_each_row() -> None:
     sets = [tuple(random.Random(row).sample(range(900, 1_000), 3)) for row in range(500)]
     rows = b"".join(struct.pack(">5x3i2x", *each) for each in sets)
     numbers = intern_replica_column(rows, 5, 19, 3)
@@ -59,12 +59,12 @@ def test_a_column_is_made_of_equal_rows() -> None:
 
 
 @pytest.mark.parametrize("sets", [[(1, 2, 3, 4)], [(2,), (2 + 256,)], [(70_000,)], [(-7,)]])
-def test_what_no_byte_can_tell_is_left_to_be_looked_up(sets: list[tuple[int, ...]]) -> None:
+def test_intern_replica_column_returns_none_for_sets_it_cannot_pack(sets: list[tuple[int, ...]]) -> None:
     rows = b"".join(struct.pack(f">{len(each)}i", *each) for each in sets)
     assert intern_replica_column(rows, 0, 4 * len(sets[0]), len(sets[0])) is None
 
 
-def test_there_may_be_more_brokers_than_a_byte_can_tell() -> None:
+def test_interning_supports_more_than_256_brokers() -> None:
     many = [(broker, broker + 1) for broker in range(2_000, 2_600)]
     numbers = [intern_replicas(each) for each in many]
     assert len(set(numbers)) == len(many)
@@ -75,14 +75,14 @@ def test_there_may_be_more_brokers_than_a_byte_can_tell() -> None:
     )
 
 
-def test_a_set_of_one_broker_is_not_overlooked() -> None:
+def test_may_have_single_replica_detects_every_single_replica_set() -> None:
     several = [intern_replicas(each) for each in SETS if 2 <= len(each) <= 3 and max(each) < 1_000]
     assert not may_have_single_replica(memoryview(array("i", several)))
     for one in ((7,), (70_000,), (-1,)):
         assert may_have_single_replica(memoryview(array("i", [*several, intern_replicas(one)])))
 
 
-def test_threads_that_meet_a_set_at_once_give_it_one_number() -> None:
+def test_concurrent_threads_intern_a_set_under_one_number() -> None:
     met = [(each, each + 1, each + 2, each + 3) for each in range(200_000, 202_000)]
     interval = sys.getswitchinterval()
     sys.setswitchinterval(1e-6)
@@ -95,14 +95,14 @@ def test_threads_that_meet_a_set_at_once_give_it_one_number() -> None:
     assert [lookup_replicas(number) for number in results[0]] == met
 
 
-def test_sets_with_some_brokers_are_marked_and_larger_ones_always() -> None:
+def test_membership_mask_marks_matching_sets_and_all_large_sets() -> None:
     column = array("i", map(intern_replicas, SETS)).tobytes()
     marks = membership_mask(column, {1, 9})
     assert [bool(mark) for mark in marks] == [len(each) > 3 or 1 in each or 70_000 in each for each in SETS]
 
 
-def test_a_column_is_right_whatever_another_thread_adds_meanwhile() -> None:
-    """It has its turn between any two lines."""
+def test_replica_column_is_correct_during_concurrent_interning() -> None:
+    """A trace function simulates another thread running between any two lines."""
     rows, number = struct.pack(">i", TWINS[0]) * 9, intern_replicas(TWINS[:1])
     turns = random.Random(1)
 

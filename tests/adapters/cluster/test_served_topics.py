@@ -1,4 +1,4 @@
-"""Who is gone leads nothing and has no copy in sync, whatever the last metadata says."""
+"""A down broker leads no partition and has no in-sync replica, whatever the last metadata says."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from tests.adapters.cluster.clusters import partition, topic
 
 
-def test_a_broker_that_is_gone_is_left_out():
+def test_down_broker_is_removed_from_leaders_and_isrs():
     reported = TopicMap.of([topic("orders", 2), topic("elsewhere", isr=(2, 3))])
     served = ServedTopics().follow(reported, {1})
     row = partition_at(served.get("orders").table, 1)
@@ -21,14 +21,14 @@ def test_a_broker_that_is_gone_is_left_out():
     assert served.health.offline == 3
 
 
-def test_where_nobody_is_left_the_last_in_sync_stay_and_everything_is_offline():
+def test_partitions_are_offline_and_keep_their_last_isr_if_all_brokers_are_down():
     reported = TopicMap.of([topic("orders", 4, isr=(1, 2))])
     served = ServedTopics().follow(reported, {1, 2, 3})
     assert served.health.offline == 4
     assert partition_at(served.get("orders").table, 0).isr == (1, 2)
 
 
-def test_an_unknown_leader_is_none_where_nobody_is_left_who_could_lead():
+def test_unknown_leader_becomes_no_leader_if_the_whole_isr_is_down():
     rows = [partition(index, NOT_LOADED, isr=isr) for index, isr in enumerate([(1,), (1, 2), ()])]
     reported = TopicMap.of([replace(topic("orders"), table=build_table(rows))])
     served = ServedTopics().follow(reported, {1}).get("orders").table
@@ -36,7 +36,7 @@ def test_an_unknown_leader_is_none_where_nobody_is_left_who_could_lead():
     assert leaders == [NO_LEADER, NOT_LOADED, NOT_LOADED]
 
 
-def test_what_is_not_concerned_is_the_same_object():
+def test_unaffected_topic_map_is_returned_as_the_same_object():
     reported = TopicMap.of([topic("orders", isr=(1, 2))])
     served = ServedTopics()
     assert served.follow(reported, ()) is reported
@@ -47,7 +47,7 @@ def test_what_is_not_concerned_is_the_same_object():
     assert served.follow(reported, ()) is reported
 
 
-def test_only_topics_that_changed_are_looked_at_again():
+def test_only_changed_topic_chunks_are_recomputed():
     reported = TopicMap.of([topic(f"topic-{number:04}") for number in range(600)])
     served = ServedTopics()
     first = served.follow(reported, {1})
@@ -56,14 +56,14 @@ def test_only_topics_that_changed_are_looked_at_again():
 
 
 @pytest.mark.parametrize("gone", [{1}, {1, 2}, {2, 9}])
-def test_what_lies_on_each_broker_is_known_without_counting(gone: set[int]) -> None:
+def test_broker_shares_are_derived_without_recounting(gone: set[int]) -> None:
     reported = TopicMap.of([topic("orders", 3), topic("elsewhere", isr=(2, 3))])
     served = ServedTopics().follow(reported, gone)
     assert served.has_shares
     assert served.shares == TopicMap(served.chunks).shares
 
 
-def test_it_is_counted_where_somebody_who_is_gone_has_the_last_copy() -> None:
+def test_broker_shares_are_correct_if_a_down_broker_has_the_last_replica() -> None:
     reported = TopicMap.of([topic("orders", 3), topic("alone", isr=(1,))])
     served = ServedTopics().follow(reported, {1})
     assert served.shares[1] == BrokerShare(leaders=0, replicas=4, in_sync=1)

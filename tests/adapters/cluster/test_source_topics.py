@@ -12,7 +12,7 @@ from ktui.adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSetti
 from tests.adapters.cluster.clusters import partition, stamp, state
 
 
-def test_offline_replicas_alone_make_another_topic_with_the_same_health() -> None:
+def test_offline_replica_change_updates_the_topic_and_reuses_its_health() -> None:
     rows = [partition(0), partition(1, isr=(1, 2))]
     view = SourceTopics()
     view.take(TopicsReplaced(stamp(), [state("a", build_table(rows))]), {}, {})
@@ -31,8 +31,10 @@ def test_offline_replicas_alone_make_another_topic_with_the_same_health() -> Non
 
 
 @pytest.mark.parametrize("seed", range(2))
-def test_what_is_counted_on_is_what_counting_anew_gives(seed: int) -> None:
-    """Tables change at random; health, shares and places are those of topics that were made from nothing."""
+def test_incremental_counts_match_a_full_recount(seed: int) -> None:
+    """After random changes, health, shares and row positions equal those of freshly built
+    topics.
+    """
     rng = random.Random(seed)
     names = [f"topic-{number:04}" for number in range(CHUNK_SIZE + 40)]
     states = {name: random_state(rng, name, rng.choice((1, 3, 70))) for name in names}
@@ -60,12 +62,12 @@ def test_what_is_counted_on_is_what_counting_anew_gives(seed: int) -> None:
             if rows is not None:
                 assert old is not None
                 assert new is not None
-                assert [row[0] for row in unpack_changed_rows(rows)] == plainly_differing(
+                assert [row[0] for row in unpack_changed_rows(rows)] == differing_indexes(
                     old.table, new.table
                 )
 
 
-def plainly_differing(one: bytes, other: bytes) -> list[int]:
+def differing_indexes(one: bytes, other: bytes) -> list[int]:
     both = zip(partitions(one), partitions(other), strict=True)
     return [was.index for was, now in both if (was.leader, was.isr) != (now.leader, now.isr)]
 
@@ -80,7 +82,7 @@ def random_partition(rng: random.Random, index: int) -> Partition:
 
 
 def changed_state(rng: random.Random, held: TopicState) -> TopicState:
-    """Mostly other leaders and ISRs, now and then other replicas, or more partitions."""
+    """Change leaders and ISRs, and occasionally the replicas or the partition count."""
     rows = list(partitions(held.table))
     for index in rng.sample(range(len(rows)), rng.randint(0, min(len(rows), 5))):
         old = rows[index]

@@ -6,7 +6,7 @@ from ktui.adapters.cluster.topic_names import is_internal_name, topic_collision_
 
 
 @pytest.mark.parametrize("name", ["a", "orders", "a.b_c-D9", "...", "._.", "x" * 249, "__mine"])
-def test_legal_names(name: str) -> None:
+def test_legal_topic_names_are_accepted(name: str) -> None:
     assert topic_name_error(name) is None
 
 
@@ -41,7 +41,7 @@ def test_collision_is_found_in_both_directions() -> None:
 @pytest.mark.parametrize(
     ("name", "others"), [("a.b", ["a.b"]), ("a-b", ["a_b"]), ("ab", ["a_b"]), ("a.b", [])]
 )
-def test_no_collision(name: str, others: list[str]) -> None:
+def test_unrelated_or_identical_topic_names_do_not_collide(name: str, others: list[str]) -> None:
     assert topic_collision_error(name, others) is None
 
 

@@ -13,7 +13,7 @@ def many(count: int, partitions: int = 3) -> TopicMap:
     return TopicMap.of(topic(f"t{i:06}", partitions) for i in range(count))
 
 
-def test_rows_count_through_topics_and_partitions_without_a_list_of_rows() -> None:
+def test_row_numbers_map_to_topics_and_partitions_and_back() -> None:
     topics = TopicMap.of(topic(f"t{i:04}", i % 5) for i in range(1000))
     rows = [(t.name, index) for t in topics for index in range(t.partition_count)]
     assert topics.partition_count == len(rows)

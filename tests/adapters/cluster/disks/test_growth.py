@@ -1,4 +1,4 @@
-"""When a disk is full if it goes on to grow as it does."""
+"""Forecasting when a disk will be full at its current growth rate."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ GIB = 1024**3
 
 
 def full_in(free_at: Callable[[float], float], seconds: float, every_s: float = 30.0) -> float | None:
-    """What is known after so long of a disk that was looked at all the time."""
+    """Return the forecast after polling the disk for this many seconds."""
     growth, at, forecast = DiskGrowth(), 0.0, None
     while at <= seconds:
         (forecast,) = growth.forecast(1, [LogDirUsage("/a", None, 1_000 * GIB, int(free_at(at) * GIB))], at)
@@ -23,7 +23,7 @@ def full_in(free_at: Callable[[float], float], seconds: float, every_s: float = 
     return forecast.full_in_s
 
 
-def test_a_disk_that_fills_up_steadily() -> None:
+def test_steady_growth_predicts_when_the_disk_is_full() -> None:
     assert full_in(lambda at: 500 - 50 * at / HOUR, HOUR) == 9 * HOUR
 
 
@@ -38,15 +38,17 @@ def test_a_disk_that_fills_up_steadily() -> None:
     ],
     ids=["still", "slowly", "up and down", "at one stroke", "emptied"],
 )
-def test_what_is_not_full_within_a_day(free_at: Callable[[float], float]) -> None:
+def test_no_forecast_unless_steady_growth_fills_the_disk_within_a_day(
+    free_at: Callable[[float], float],
+) -> None:
     assert full_in(free_at, HOUR) is None
 
 
-def test_some_minutes_say_nothing() -> None:
+def test_ten_minutes_of_samples_give_no_forecast() -> None:
     assert full_in(lambda at: 500 - 50 * at / HOUR, 600) is None
 
 
-def test_little_is_remembered_and_a_clock_that_is_set_back_begins_anew() -> None:
+def test_samples_are_bounded_and_reset_when_the_clock_goes_back() -> None:
     growth = DiskGrowth()
     for at in range(0, 100_000, 30):
         growth.forecast(1, [LogDirUsage("/a", None, 100, 50)], at)

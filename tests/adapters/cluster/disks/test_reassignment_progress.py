@@ -1,4 +1,4 @@
-"""Moves whose new copies do not grow."""
+"""Reassignments whose new replicas do not grow."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ MOVED = build_table([partition(0), partition(1, replicas=(1, 2, 4), isr=(1, 2))]
 
 
 class Moves:
-    """A reducer that is told every minute what brokers have."""
+    """A reducer that receives the brokers' replica sizes every minute."""
 
     def __init__(self) -> None:
         self.reducer = TimelineReducer()
@@ -43,7 +43,7 @@ class Moves:
         return [problem for problem in found if problem.kind is ProblemKind.MOVE_STUCK]
 
 
-def test_a_copy_that_does_not_grow_for_ten_minutes_is_stuck_and_says_since_when() -> None:
+def test_replica_that_does_not_grow_for_ten_minutes_is_reported_as_stuck() -> None:
     moves = Moves()
     assert moves.go_on(300, grows=1) == []
     grew_at = moves.at
@@ -55,20 +55,20 @@ def test_a_copy_that_does_not_grow_for_ten_minutes_is_stuck_and_says_since_when(
     assert moves.go_on(60, grows=1) == []
 
 
-def test_of_a_broker_that_tells_nothing_nothing_is_known() -> None:
+def test_reassignment_to_a_silent_broker_is_not_reported_as_stuck() -> None:
     moves = Moves()
     moves.go_on(60)
     assert moves.go_on(STALLED_AFTER_S + MAX_REPORT_AGE_S + 120, silent=4) == []
 
 
-def test_a_move_that_is_over_is_not_stuck() -> None:
+def test_finished_reassignment_is_not_stuck() -> None:
     moves = Moves()
     assert moves.go_on(STALLED_AFTER_S + 120)
     moves.reducer.apply([MovingChanged(stamp(moves.at), {})])
     assert moves.go_on(0) == []
 
 
-def test_who_was_asked_for_disks_only_says_nothing_of_copies() -> None:
+def test_log_dirs_without_replica_sizes_do_not_indicate_a_stuck_reassignment() -> None:
     moves = Moves()
     for _ in range(15):
         moves.at += 60

@@ -1,4 +1,4 @@
-"""What is wrong with brokers, partitions and disks, by snapshots of small clusters."""
+"""Problems of brokers, partitions and disks, detected in snapshots of small clusters."""
 
 from __future__ import annotations
 
@@ -35,26 +35,26 @@ def snapshot(*topics: Topic, missing: Sequence[int] = ()) -> ClusterSnapshot:
     )
 
 
-def only_copy_on(number: int, name: str = "audit", *, leader: int = -1) -> Topic:
+def only_replica_on(number: int, name: str = "audit", *, leader: int = -1) -> Topic:
     alone = partition(0, leader, replicas=(number,), isr=(number,))
     return Topic(name, None, False, build_table([alone]), TopicSettings(min_isr=1))
 
 
-def look(of: ClusterSnapshot):
+def detect(of: ClusterSnapshot):
     return ProblemDetector().check(of, now=100.0)
 
 
-def test_a_missing_broker_is_one_problem_with_all_that_it_does():
+def test_missing_broker_is_one_problem_with_its_total_impact():
     seen = snapshot(
         topic("orders", 6, isr=(1, 2)),
         topic("clicks", 9, isr=(1, 2), min_isr=1),
         topic("stock", 2, isr=(1,), min_isr=1),
         topic("bills", 3, isr=(1,), min_isr=2),
-        only_copy_on(3),
+        only_replica_on(3),
         topic("well", 4),
         missing=[3],
     )
-    (problem,) = look(seen).counted_problems
+    (problem,) = detect(seen).counted_problems
     assert (problem.key, problem.severity, problem.since) == ("broker-missing:3", Severity.RED, 50.0)
     assert problem.effect == ProblemImpact(
         offline=1,
@@ -67,23 +67,23 @@ def test_a_missing_broker_is_one_problem_with_all_that_it_does():
     )
 
 
-def test_the_topic_that_a_broker_stops_is_named_where_it_is_the_only_one():
+def test_missing_broker_names_the_blocked_topic_only_if_there_is_exactly_one():
     refusing = topic("bills", 3, isr=(1,), min_isr=2)
-    assert look(snapshot(refusing, missing=[3])).worst.effect.topic == "bills"
-    assert look(snapshot(refusing, topic("cash", isr=(1,)), missing=[3])).worst.effect.topic is None
-    assert look(snapshot(topic("orders", isr=(1, 2)), missing=[3])).worst.effect.topic is None
+    assert detect(snapshot(refusing, missing=[3])).worst.effect.topic == "bills"
+    assert detect(snapshot(refusing, topic("cash", isr=(1,)), missing=[3])).worst.effect.topic is None
+    assert detect(snapshot(topic("orders", isr=(1, 2)), missing=[3])).worst.effect.topic is None
 
 
-def test_a_missing_broker_that_stops_nobody_is_amber():
-    assert look(snapshot(topic("orders", isr=(1, 2)), missing=[3])).worst.severity is Severity.AMBER
+def test_missing_broker_that_blocks_no_clients_is_a_warning():
+    assert detect(snapshot(topic("orders", isr=(1, 2)), missing=[3])).worst.severity is Severity.AMBER
 
 
-def test_what_no_broker_explains_is_told_by_topic():
+def test_problems_without_a_broker_cause_are_reported_per_topic():
     seen = snapshot(
-        topic("orders", 3, isr=(1, 3), min_isr=3), topic("late", isr=(1, 2), min_isr=1), only_copy_on(2)
+        topic("orders", 3, isr=(1, 3), min_isr=3), topic("late", isr=(1, 2), min_isr=1), only_replica_on(2)
     )
     problems = [
-        (problem.kind, problem.about.topic, problem.severity) for problem in look(seen).counted_problems
+        (problem.kind, problem.about.topic, problem.severity) for problem in detect(seen).counted_problems
     ]
     assert problems == [
         (ProblemKind.UNDER_MIN_ISR, "orders", Severity.RED),
@@ -92,16 +92,16 @@ def test_what_no_broker_explains_is_told_by_topic():
     ]
 
 
-def test_many_topics_have_one_row_together():
+def test_topics_beyond_the_limit_share_one_problem():
     seen = snapshot(*(topic(f"topic-{number:03}", 2, isr=(1, 2), min_isr=1) for number in range(70)))
-    cause, *problems = look(seen).problems
+    cause, *problems = detect(seen).problems
     assert (cause.key, len(problems)) == ("broker-catching-up:3", 51)
     assert sum(problem.effect.lack_a_copy for problem in problems) == 140
 
 
-def test_of_many_topics_the_worst_are_named():
+def test_worst_topics_are_listed_individually_when_many_are_affected():
     late = (topic(f"topic-{number:03}", isr=(1, 2), min_isr=1) for number in range(70))
-    seen = look(snapshot(*late, topic("worse", isr=(1,)), only_copy_on(2, "worst")))
+    seen = detect(snapshot(*late, topic("worse", isr=(1,)), only_replica_on(2, "worst")))
     assert [problem.key for problem in seen.problems][:3] == [
         "partitions-offline:worst",
         "broker-catching-up:3",
@@ -110,25 +110,25 @@ def test_of_many_topics_the_worst_are_named():
     assert seen.by_key["under-replicated:*"].effect.lack_a_copy == 22
 
 
-def test_a_planned_move_lacks_nothing():
+def test_reassigning_partition_is_not_under_replicated():
     moving = replace(topic("orders", 2, isr=(1, 2), min_isr=1), moving=(0, 1))
-    assert look(snapshot(moving)).problems == ()
+    assert detect(snapshot(moving)).problems == ()
 
 
-def test_what_refuses_writes_while_it_is_moved_is_red():
+def test_reassigning_partition_under_min_isr_is_critical():
     moving = replace(topic("orders", 2, isr=(1,), min_isr=2), moving=(0, 1))
-    worst = look(snapshot(moving)).worst
+    worst = detect(snapshot(moving)).worst
     assert (worst.key, worst.effect.refuse_writes) == ("under-min-isr:orders", 2)
 
 
-def test_disks():
+def test_full_filling_and_failed_disks_get_the_right_severity():
     brokers = {
         1: (LogDirUsage("/a", None, 100, 20), LogDirUsage("/e", None, 100, 60, full_in_s=7_200.0)),
         2: (LogDirUsage("/b", None, 100, 10), LogDirUsage("/c", None, 100, 3)),
         3: (LogDirUsage("/d", "KafkaStorageException", None, None),),
     }
     seen = replace(snapshot(topic("well")), sizes=DiskSizes(1, {}, brokers))
-    problems = {problem.key: (problem.severity, problem.effect.used) for problem in look(seen).problems}
+    problems = {problem.key: (problem.severity, problem.effect.used) for problem in detect(seen).problems}
     assert problems == {
         "disk-full:1:/e": (Severity.AMBER, 0.4),
         "disk-full:2:/b": (Severity.AMBER, 0.9),
@@ -137,10 +137,10 @@ def test_disks():
     }
 
 
-def test_a_lost_disk_is_the_cause_of_what_lay_there():
+def test_failed_log_directory_explains_the_problems_of_its_replicas():
     lost = {3: (LogDirUsage("/a", None, 100, 60), LogDirUsage("/d", "KafkaStorageException", None, None))}
-    seen = snapshot(only_copy_on(3), topic("orders", 2, isr=(1, 2)), topic("late", isr=(1, 3)))
-    view = look(replace(seen, sizes=DiskSizes(1, {}, lost)))
+    seen = snapshot(only_replica_on(3), topic("orders", 2, isr=(1, 2)), topic("late", isr=(1, 3)))
+    view = detect(replace(seen, sizes=DiskSizes(1, {}, lost)))
     assert [problem.key for problem in view.counted_problems] == [
         "log-directory-failed:3:/d",
         "under-replicated:late",
@@ -151,15 +151,15 @@ def test_a_lost_disk_is_the_cause_of_what_lay_there():
     assert causes == {"audit": view.worst.key, "orders": view.worst.key, "late": None}
 
 
-def test_a_cluster_without_any_broker_is_not_well():
-    """As ZooKeeper tells it, where no broker was ever named."""
-    view = look(ClusterSnapshot(is_loaded=True, brokers_loaded=True))
+def test_cluster_without_brokers_is_unreachable():
+    """ZooKeeper reports this state when no broker was ever registered."""
+    view = detect(ClusterSnapshot(is_loaded=True, brokers_loaded=True))
     assert [(problem.key, problem.severity) for problem in view.counted_problems] == [
         ("cluster-unreachable", Severity.RED)
     ]
 
 
-def test_what_cannot_be_judged_is_not_known():
+def test_min_isr_is_unknown_only_where_the_unreadable_config_matters():
     silence = ReadFailure(MIN_ISR, "topics", "not permitted", since=42.0)
     whole, short = (
         replace(snapshot(topic("orders", isr=isr, min_isr=None)), faults=(silence,))
@@ -168,7 +168,7 @@ def test_what_cannot_be_judged_is_not_known():
 
     def is_unknown(state: ClusterSnapshot, version: str | None) -> bool:
         brokers = tuple(replace(one, version=version) for one in state.brokers)
-        return MIN_ISR in look(replace(state, brokers=brokers)).not_known
+        return MIN_ISR in detect(replace(state, brokers=brokers)).not_known
 
     assert not is_unknown(whole, "3.7")
     assert is_unknown(short, "3.7")
@@ -176,25 +176,25 @@ def test_what_cannot_be_judged_is_not_known():
     assert all(is_unknown(whole, version) for version in ("3.6", KAFKA_COMPATIBLE, None))
 
 
-def test_a_broker_that_does_not_answer_is_not_known_whatever_others_say():
+def test_unresponsive_broker_is_unknown_even_if_metadata_lists_it_as_up():
     def silent(*numbers: int) -> ClusterSnapshot:
         faults = (ReadFailure(VERSIONS, f"broker {number}", "no answer", since=42.0) for number in numbers)
         return replace(snapshot(topic("orders"), missing=[3]), faults=tuple(faults))
 
-    assert {"broker 1", "broker 2"} & {*look(silent(2, 3)).not_known} == {"broker 2"}
+    assert {"broker 1", "broker 2"} & {*detect(silent(2, 3)).not_known} == {"broker 2"}
 
 
-def test_the_disk_of_a_broker_that_is_no_longer_registered_is_forgotten():
+def test_disk_of_an_unregistered_broker_is_ignored():
     sizes = DiskSizes(1, {}, {9: (LogDirUsage("/a", None, 100, 3),)})
-    assert look(replace(snapshot(topic("well")), sizes=sizes)).problems == ()
+    assert detect(replace(snapshot(topic("well")), sizes=sizes)).problems == ()
 
 
-def test_a_silent_cluster_explains_its_brokers():
+def test_unreachable_cluster_explains_its_missing_brokers():
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = replace(snapshot(topic("orders", 3), missing=[1, 2, 3]), faults=(silence,), sources=("poll",))
-    view = look(seen)
+    view = detect(seen)
     assert [problem.key for problem in view.counted_problems] == ["cluster-unreachable"]
     assert (view.worst.since, view.worst.reason) == (42.0, "connection refused")
     assert len(view.problems) == 4
-    never_heard = look(replace(seen, sources=())).worst
+    never_heard = detect(replace(seen, sources=())).worst
     assert never_heard.is_at_least, "it may have been silent for long"

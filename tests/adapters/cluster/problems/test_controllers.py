@@ -1,4 +1,4 @@
-"""What is wrong with controllers and ZooKeeper, by snapshots that were made up."""
+"""Problems of controllers and ZooKeeper, detected in hand-built snapshots."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from tests.adapters.cluster.clusters import broker
 
 
-def asked(controller: int, since: float | None = None, *, answers: bool | None = False) -> ControllerProbe:
+def controller_probe(
+    controller: int, since: float | None = None, *, answers: bool | None = False
+) -> ControllerProbe:
     reason = None if answers else "connection refused"
     return ControllerProbe(controller, f"c:{controller}", answers, since, reason)
 
@@ -47,25 +49,29 @@ def led(*behind: int, voters: Sequence[int] = (101, 102, 103)) -> Quorum:
     return Quorum(voters[0], 7, 90, tuple(QuorumReplica(each, 9, 0, age) for each, age in ages.items()), ())
 
 
-def look(of: ClusterSnapshot) -> ProblemsSnapshot:
+def detect(of: ClusterSnapshot) -> ProblemsSnapshot:
     return ProblemDetector().check(of, now=1_000.0)
 
 
 @pytest.mark.parametrize("answers", [True, False])
-def test_without_any_broker_only_controllers_can_say_that_there_is_none(answers: bool) -> None:
+def test_no_controller_is_reported_without_brokers_only_if_a_controller_responds(answers: bool) -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = ClusterSnapshot(
         mode=Mode.KRAFT,
         has_no_controller=True,
-        controllers=(asked(101, answers=answers),),
+        controllers=(controller_probe(101, answers=answers),),
         faults=(silence,),
     )
     wrong = [problem.key for problem in ProblemDetector().check(seen, now=100.0).counted_problems]
     assert wrong == ["cluster-unreachable", *(["no-controller"] if answers else [])]
 
 
-def test_a_lost_majority_is_one_red_problem_that_names_who_is_missing_since_the_second_went():
-    view = look(leaderless(asked(101, 524.0), asked(102, 500.0), asked(103, answers=True)))
+def test_lost_majority_is_one_critical_problem_since_the_second_voter_failed():
+    view = detect(
+        leaderless(
+            controller_probe(101, 524.0), controller_probe(102, 500.0), controller_probe(103, answers=True)
+        )
+    )
     (worst,) = view.counted_problems
     assert (worst.key, worst.severity, worst.since) == ("no-controller", Severity.RED, 524.0)
     assert (worst.about, worst.next) == (ProblemSubject(controllers=(101, 102)), SuggestedAction.START)
@@ -76,8 +82,10 @@ def test_a_lost_majority_is_one_red_problem_that_names_who_is_missing_since_the_
     ]
 
 
-def test_an_election_that_takes_long_needs_nobody_to_be_started():
-    (problem,) = look(leaderless(*(asked(each, answers=True) for each in (101, 102, 103)))).problems
+def test_slow_election_with_all_voters_up_suggests_waiting():
+    (problem,) = detect(
+        leaderless(*(controller_probe(each, answers=True) for each in (101, 102, 103)))
+    ).problems
     assert (problem.about.controllers, problem.next, problem.effect.may_fail) == (
         (),
         SuggestedAction.WAIT,
@@ -85,13 +93,15 @@ def test_an_election_that_takes_long_needs_nobody_to_be_started():
     )
 
 
-def test_controllers_that_cannot_be_reached_from_here_are_not_counted_as_lacking():
-    (problem,) = look(leaderless(*(asked(each, answers=None) for each in (101, 102, 103)))).problems
+def test_controllers_unreachable_from_this_host_are_not_counted_as_down():
+    (problem,) = detect(
+        leaderless(*(controller_probe(each, answers=None) for each in (101, 102, 103)))
+    ).problems
     assert (problem.next, problem.effect.may_fail) == (SuggestedAction.LOOK, None)
 
 
-def test_before_anybody_was_asked_nobody_is_blamed():
-    (problem,) = look(leaderless()).problems
+def test_no_controller_is_blamed_before_any_probe():
+    (problem,) = detect(leaderless()).problems
     assert (problem.about, problem.next, problem.effect) == (
         ProblemSubject(),
         SuggestedAction.LOOK,
@@ -99,16 +109,16 @@ def test_before_anybody_was_asked_nobody_is_blamed():
     )
 
 
-def test_that_there_is_no_controller_is_known():
-    assert "controller" not in look(leaderless()).not_known
-    assert "controller" in look(snapshot()).not_known
+def test_confirmed_absence_of_a_controller_is_not_unknown():
+    assert "controller" not in detect(leaderless()).not_known
+    assert "controller" in detect(snapshot()).not_known
 
 
 @pytest.mark.parametrize(("voters", "may_fail"), [((101, 102, 103), 0), ((101, 102, 103, 104, 105), 1)])
-def test_a_silent_voter_is_amber_and_says_how_many_more_may_fail(voters: Sequence[int], may_fail: int):
-    probes = (asked(101, answers=True), asked(102, 910.0))
+def test_silent_voter_is_a_warning_with_the_remaining_fault_tolerance(voters: Sequence[int], may_fail: int):
+    probes = (controller_probe(101, answers=True), controller_probe(102, 910.0))
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, voters=voters))
-    (problem,) = look(seen).problems
+    (problem,) = detect(seen).problems
     assert (problem.key, problem.severity) == ("controller-missing:102", Severity.AMBER)
     assert (problem.since, problem.reason, problem.next) == (
         910.0,
@@ -120,21 +130,27 @@ def test_a_silent_voter_is_amber_and_says_how_many_more_may_fail(voters: Sequenc
 
 @pytest.mark.parametrize(("responds", "may_fail"), [(False, -1), (True, 0)])
 def test_a_lost_majority_is_reported_before_the_leader_resigns(responds: bool, may_fail: int):
-    probes = (asked(101, answers=True), asked(102, 910.0), asked(103, 990.0, answers=responds))
+    probes = (
+        controller_probe(101, answers=True),
+        controller_probe(102, 910.0),
+        controller_probe(103, 990.0, answers=responds),
+    )
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, 103))
-    assert [problem.effect.may_fail for problem in look(seen).problems] == [may_fail, may_fail]
+    assert [problem.effect.may_fail for problem in detect(seen).problems] == [may_fail, may_fail]
 
 
-def test_a_voter_that_answers_and_lacks_the_log_is_looked_at_not_started():
-    probes = (asked(101, answers=True), asked(102, answers=True))
+def test_responsive_but_lagging_voter_suggests_a_check_rather_than_a_start():
+    probes = (controller_probe(101, answers=True), controller_probe(102, answers=True))
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102))
-    (problem,) = look(seen).problems
+    (problem,) = detect(seen).problems
     assert (problem.key, problem.next) == ("controller-missing:102", SuggestedAction.LOOK)
 
 
-def test_a_healthy_quorum_is_believed_whatever_was_said_before():
-    seen = snapshot(asked(101), asked(102), controller=Controller(101, 7, "quorum"), quorum=led())
-    assert look(seen).is_healthy
+def test_healthy_quorum_overrides_earlier_failed_probes():
+    seen = snapshot(
+        controller_probe(101), controller_probe(102), controller=Controller(101, 7, "quorum"), quorum=led()
+    )
+    assert detect(seen).is_healthy
 
 
 def test_a_node_that_is_broker_and_controller_is_one_problem():
@@ -142,19 +158,19 @@ def test_a_node_that_is_broker_and_controller_is_one_problem():
         replace(broker(each), state=BrokerState.MISSING if each == 2 else BrokerState.UP)
         for each in (1, 2, 3)
     )
-    probes = (asked(1, answers=True), asked(2, 910.0))
+    probes = (controller_probe(1, answers=True), controller_probe(2, 910.0))
     controller = Controller(1, 7, "quorum")
-    view = look(snapshot(*probes, brokers=brokers, controller=controller, quorum=led(2, voters=(1, 2, 3))))
+    view = detect(snapshot(*probes, brokers=brokers, controller=controller, quorum=led(2, voters=(1, 2, 3))))
     assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
     assert view.by_key["controller-missing:2"].explained_by == "broker-missing:2"
 
 
-def test_a_silent_zookeeper_is_red_and_explains_that_there_is_no_controller():
+def test_unreachable_zookeeper_is_critical_and_explains_the_missing_controller():
     silence = ReadFailure(
         *NO_ZOOKEEPER, "ZooKeeper does not answer; its data is stale", since=42.0, blocks=True
     )
     seen = leaderless(mode=Mode.ZOOKEEPER, faults=(silence,), sources=("poll", "zookeeper"))
-    view = look(seen)
+    view = detect(seen)
     (worst,) = view.counted_problems
     assert (worst.kind, worst.severity, worst.since) == (
         ProblemKind.ZOOKEEPER_UNREACHABLE,
@@ -165,21 +181,21 @@ def test_a_silent_zookeeper_is_red_and_explains_that_there_is_no_controller():
     assert view.by_key["no-controller"].explained_by == worst.key
 
 
-def test_a_zookeeper_that_never_answered_is_gone_since_nobody_knows():
+def test_outage_start_is_unknown_if_zookeeper_never_responded():
     silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
-    worst = look(ClusterSnapshot(faults=(silence,))).worst
+    worst = detect(ClusterSnapshot(faults=(silence,))).worst
     assert worst is not None
     assert (worst.kind, worst.is_at_least) == (ProblemKind.ZOOKEEPER_UNREACHABLE, True)
 
 
-def test_a_zookeeper_without_a_broker_is_a_cluster_that_does_not_answer():
+def test_zookeeper_without_brokers_means_an_unreachable_cluster():
     seen = leaderless(mode=Mode.ZOOKEEPER, brokers=(), sources=("zookeeper",))
-    view = look(seen)
+    view = detect(seen)
     assert [problem.kind for problem in view.counted_problems] == [ProblemKind.CLUSTER_UNREACHABLE]
     assert view.by_key["no-controller"].explained_by == "cluster-unreachable"
 
 
-def test_after_a_migration_nobody_needs_zookeeper():
+def test_unreachable_zookeeper_is_no_problem_after_migration_to_kraft():
     silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
     seen = snapshot(controller=Controller(101, 7, "quorum"), quorum=led(), faults=(silence,))
-    assert look(seen).problems == ()
+    assert detect(seen).problems == ()

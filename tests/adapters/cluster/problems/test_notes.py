@@ -1,4 +1,4 @@
-"""What is worth knowing and colours nothing."""
+"""Notes: informational problems that do not affect the health status."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ def notes(snapshot: ClusterSnapshot) -> tuple[Problem, ...]:
     return found
 
 
-def test_a_healthy_cluster_has_none() -> None:
+def test_healthy_cluster_has_no_notes() -> None:
     assert notes(small()) == ()
 
 
-def test_a_topic_with_one_copy_is_told_where_there_are_other_brokers() -> None:
+def test_single_replica_topic_is_a_note_only_in_a_multi_broker_cluster() -> None:
     alone = topic("audit", [partition(0, (2,))])
     (note,) = notes(kraft([alone, topic("orders")]))
     assert (note.key, problem_title(note), note.next) == (
@@ -35,13 +35,13 @@ def test_a_topic_with_one_copy_is_told_where_there_are_other_brokers() -> None:
     assert notes(kraft([alone], brokers=(broker(2),))) == ()
 
 
-def test_the_first_fifty_topics_are_named_and_the_others_are_one() -> None:
+def test_first_fifty_single_replica_topics_are_named_and_the_rest_are_grouped() -> None:
     reported = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
     assert [problem.about.topic for problem in reported[:50]] == [f"t{number:03}" for number in range(50)]
     assert [problem_title(problem) for problem in reported[50:]] == ["550 more topics have only one replica"]
 
 
-def test_brokers_of_several_releases() -> None:
+def test_mixed_broker_versions_are_a_note() -> None:
     brokers = (broker(1), broker(2, version="4.3"), broker(3), broker(4, BrokerState.MISSING, version="3.9"))
     reported = notes(kraft([topic("a")], brokers=brokers))
     assert [problem.reason for problem in reported if problem.kind is ProblemKind.VERSIONS_DIFFER] == [
@@ -50,7 +50,7 @@ def test_brokers_of_several_releases() -> None:
 
 
 @pytest.mark.parametrize("state", [BrokerState.MISSING, BrokerState.FENCED])
-def test_a_broker_that_was_emptied_is_missed_by_nobody(state: BrokerState) -> None:
+def test_down_broker_without_replicas_is_only_a_note(state: BrokerState) -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, state))
     (note,) = notes(kraft([topic("a")], brokers=brokers))
     assert (note.about.broker, note.next, shell_step(note)) == (
@@ -62,13 +62,13 @@ def test_a_broker_that_was_emptied_is_missed_by_nobody(state: BrokerState) -> No
     assert notes(kraft([topic("a")], brokers=brokers, faults=(hidden,))) == (), "it may hold what is not seen"
 
 
-def test_zookeeper_forgets_a_broker_by_itself() -> None:
+def test_empty_down_broker_needs_no_unregistering_in_zookeeper_mode() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     (note,) = notes(zookeeper([topic("a")], brokers=brokers))
     assert (note.about.broker, note.next) == (4, SuggestedAction.START)
 
 
-def test_a_deletion_that_waits_for_a_broker_is_explained_by_it() -> None:
+def test_pending_deletion_names_the_broker_or_reassignment_that_blocks_it() -> None:
     doomed = topic("old", is_deleting=True)
     assert notes(kraft([doomed])) == ()
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
@@ -78,7 +78,7 @@ def test_a_deletion_that_waits_for_a_broker_is_explained_by_it() -> None:
     assert moving.reason == "a reassignment is in progress"
 
 
-def test_leaders_that_are_elsewhere_can_be_given_back_once_all_brokers_are_there() -> None:
+def test_preferred_leader_election_is_suggested_only_if_all_brokers_are_up() -> None:
     rows = [partition(0, (1, 2, 3), leader=2), partition(1, (2, 3, 1))]
     (away,) = notes(kraft([topic("a", rows)]))
     assert (away.next, problem_title(away)) == (SuggestedAction.ELECT, "1 non-preferred leader")

@@ -1,4 +1,4 @@
-"""Of a large cluster nothing is counted twice."""
+"""Replica deficits in a large cluster are counted incrementally."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.tui.builders import NOW, large, quorum, without_broker_2
 
 @pytest.fixture
 def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
-    """Topics of each count."""
+    """Record the number of topics in each counting call."""
     calls, original = list[int](), replica_deficits._count_topic_deficits
 
     def count(topics: object) -> replica_deficits.DeficitCounts:
@@ -32,7 +32,7 @@ def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     return calls
 
 
-def test_what_did_not_change_is_not_counted_again(counted: list[int]) -> None:
+def test_unchanged_topics_are_not_recounted(counted: list[int]) -> None:
     seen, watch = without_broker_2(large(1_000, 2)), ProblemDetector()
     watch.check(seen, now=NOW)
     before = Counter(counted)
@@ -41,7 +41,7 @@ def test_what_did_not_change_is_not_counted_again(counted: list[int]) -> None:
     assert sum((Counter(counted) - before).values()) == 1
 
 
-def test_nothing_is_judged_again_while_only_the_log_of_the_controllers_grows(
+def test_checks_are_not_rerun_if_only_the_quorum_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     judged: list[ClusterSnapshot] = []
@@ -60,8 +60,8 @@ def test_nothing_is_judged_again_while_only_the_log_of_the_controllers_grows(
     assert len(judged) == 2
 
 
-def test_a_count_that_failed_is_no_count(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Nor is one that another thread has begun."""
+def test_failed_deficit_count_is_not_cached(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Neither is a count that another thread has only started."""
     topics, original = without_broker_2(large(1_000, 2)).topics, replica_deficits.count_chunk_deficits
     left = iter(range(len(topics.chunks) - 1))
 

@@ -1,4 +1,4 @@
-"""Certificates that end, and throttles that were left behind: what sources warned of, as problems."""
+"""Expiring certificates and leftover throttles: source warnings reported as problems."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ def problems(*faults: ReadFailure) -> tuple[Problem, ...]:
     return ProblemDetector().check(snapshot, now=NOW).problems
 
 
-def ending(where: str, days: float, *, is_urgent: bool = False) -> ReadFailure:
+def expiring(where: str, days: float, *, is_urgent: bool = False) -> ReadFailure:
     return ReadFailure(CERTIFICATE, where, "expires", NOW, until=NOW + days * DAY, is_urgent=is_urgent)
 
 
 def test_a_certificate_that_many_brokers_show_is_one_problem() -> None:
     soon, later = problems(
-        ending("one:9093", 20), ending("two:9093", 20), ending("of this client", 3, is_urgent=True)
+        expiring("one:9093", 20), expiring("two:9093", 20), expiring("of this client", 3, is_urgent=True)
     )
     assert (soon.severity, problem_title(soon), describe_effect(soon.effect)) == (
         Severity.RED,
@@ -33,13 +33,13 @@ def test_a_certificate_that_many_brokers_show_is_one_problem() -> None:
     assert problem_title(later) == "certificate expiry: one:9093 and 1 more"
 
 
-def test_the_problem_stays_the_same_while_brokers_are_given_new_certificates_one_by_one() -> None:
+def test_certificate_problem_keeps_its_key_during_a_rolling_renewal() -> None:
     places = ("one:9093", "two:9093", "three:9093")
-    keys = {problems(*(ending(place, 20) for place in places[gone:]))[0].key for gone in range(3)}
+    keys = {problems(*(expiring(place, 20) for place in places[gone:]))[0].key for gone in range(3)}
     assert len(keys) == 1
 
 
-def test_throttles_of_all_brokers_are_taken_off_together() -> None:
+def test_leftover_throttles_on_all_brokers_are_one_problem() -> None:
     (left,) = problems(*(ReadFailure(THROTTLE, f"broker {number}", "slow", NOW) for number in (1, 2)))
     assert (left.key, left.severity) == ("throttle-left", Severity.AMBER)
     assert problem_title(left) == "leftover throttle on 2 brokers"
