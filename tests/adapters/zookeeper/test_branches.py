@@ -1,4 +1,4 @@
-"""What a source tells of configuration, access rules and features, by trees and without."""
+"""Config, ACL and feature events from the ZooKeeper source, with and without tree watches."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from tests.adapters.zookeeper.watched import Watched
 
 
 def config(tree: Tree, path: str, values: Mapping[str, str], number: int) -> None:
-    """As brokers write it: the node, then the announcement."""
+    """Write the config znode and then its change notification, as brokers do."""
     tree.put(f"/config/{path}", {"version": 1, "config": dict(values)})
     tree.put(f"/config/changes/config_change_{number:010}", {"version": 2, "entity_path": path})
 
 
-def rules(tree: Tree, path: str, *principals: str, number: int) -> None:
+def write_acls(tree: Tree, path: str, *principals: str, number: int) -> None:
     acls = [
         {"principal": name, "permissionType": "Allow", "operation": "DescribeConfigs", "host": "*"}
         for name in principals
@@ -40,11 +40,11 @@ def rules(tree: Tree, path: str, *principals: str, number: int) -> None:
 
 @pytest.fixture
 async def settled(tree: Tree, start: Callable[..., Watched]) -> Watched:
-    """A source that has read all branches; what was there is not told."""
+    """Return a source that has read all branches, with the initial events discarded."""
     config(tree, "topics/orders", {"retention.ms": "5", "min.insync.replicas": "2"}, 4)
     config(tree, "users/ann", {"SCRAM-SHA-256": "salt=c2FsdA==,stored_key=a,server_key=b,iterations=4096"}, 5)
-    rules(tree, "/kafka-acl/Topic/orders", "User:ann", number=1)
-    rules(tree, "/kafka-acl-extended/prefixed/Group/g-", "User:ann", number=1)
+    write_acls(tree, "/kafka-acl/Topic/orders", "User:ann", number=1)
+    write_acls(tree, "/kafka-acl-extended/prefixed/Group/g-", "User:ann", number=1)
     levels = {"a.version": {"max_version_level": 1}, "b.version": {"max_version_level": 1}}
     tree.put("/feature", {"version": 2, "status": 1, "features": levels})
     watched = start()
@@ -55,13 +55,13 @@ async def settled(tree: Tree, start: Callable[..., Watched]) -> Watched:
             if kind is ConfigsChanged:
                 config(tree, "topics/mark", {"a": str(tree.zxid)}, tree.zxid)
             else:
-                rules(tree, path, f"User:{tree.zxid}", number=tree.zxid)
+                write_acls(tree, path, f"User:{tree.zxid}", number=tree.zxid)
             await watched.rounds(1)
     watched.events.clear()
     return watched
 
 
-async def test_what_was_set_and_taken_off_is_told(settled: Watched) -> None:
+async def test_set_and_removed_configs_are_reported(settled: Watched) -> None:
     config(settled.tree, "topics/orders", {"retention.ms": "6", "cleanup.policy": "compact"}, 9_006)
     await settled.until(lambda: settled.of(ConfigsChanged))
     (event,) = settled.of(ConfigsChanged)
@@ -71,15 +71,15 @@ async def test_what_was_set_and_taken_off_is_told(settled: Watched) -> None:
     assert (event.stamp.happened_at, event.stamp.position) == (node.written_at, node.mzxid)
 
 
-async def test_a_user_whose_clients_alone_have_quotas_is_no_fault(settled: Watched) -> None:
-    """Kafka makes the user's own node without data then."""
+async def test_user_with_only_client_quotas_is_not_a_read_failure(settled: Watched) -> None:
+    """In this case Kafka creates the user's znode without data."""
     config(settled.tree, "users/bob/clients/app", {"producer_byte_rate": "1024"}, 9_006)
     config(settled.tree, "topics/orders", {"retention.ms": "7"}, 9_007)
     await settled.until(lambda: any(event.resource_name == "orders" for event in settled.of(ConfigsChanged)))
     assert settled.faults == {}
 
 
-async def test_secrets_are_told_as_changed_and_not_shown(settled: Watched) -> None:
+async def test_changed_secrets_are_reported_without_their_values(settled: Watched) -> None:
     scram = {"SCRAM-SHA-256": "salt=b3RoZXI=,stored_key=c,server_key=d,iterations=4096"}
     config(settled.tree, "users/ann", scram, 9_007)
     keys = {
@@ -98,9 +98,9 @@ async def test_secrets_are_told_as_changed_and_not_shown(settled: Watched) -> No
     assert "hunter2" not in str(settled.events)
 
 
-async def test_rules_come_and_go(settled: Watched) -> None:
-    rules(settled.tree, "/kafka-acl/Topic/orders", "User:bob", number=9_009)
-    rules(settled.tree, "/kafka-acl-extended/prefixed/Group/g-", "User:ann", "User:eve", number=9_010)
+async def test_added_and_removed_acls_are_reported(settled: Watched) -> None:
+    write_acls(settled.tree, "/kafka-acl/Topic/orders", "User:bob", number=9_009)
+    write_acls(settled.tree, "/kafka-acl-extended/prefixed/Group/g-", "User:ann", "User:eve", number=9_010)
     await settled.until(lambda: len(settled.of(AclsChanged)) == 2)
     literal, prefixed = settled.of(AclsChanged)
     assert list(literal.added) == ["User:bob ALLOW DESCRIBE_CONFIGS on TOPIC LITERAL orders from *"]
@@ -113,7 +113,7 @@ async def test_rules_come_and_go(settled: Watched) -> None:
     assert list(settled.of(AclsChanged)[-1].removed) == list(literal.added)
 
 
-async def test_what_changed_while_there_was_no_connection_is_told_afterwards(settled: Watched) -> None:
+async def test_config_changes_while_disconnected_are_reported_after_reconnecting(settled: Watched) -> None:
     settled.session.become(SessionState.SUSPENDED)
     config(settled.tree, "topics/orders", {"retention.ms": "7", "min.insync.replicas": "2"}, 9_012)
     settled.tree.delete("/config/users/ann")
@@ -126,7 +126,7 @@ async def test_what_changed_while_there_was_no_connection_is_told_afterwards(set
     assert features.levels == {"a.version": 2, "b.version": 0}
 
 
-async def test_hidden_folders_and_unreadable_nodes_have_their_words(
+async def test_hidden_and_unreadable_znodes_are_reported_with_their_path(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.put("/config/users/ann", {})
@@ -141,7 +141,7 @@ async def test_hidden_folders_and_unreadable_nodes_have_their_words(
     await watched.until(lambda: "/config/topics/orders" in watched.faults.get("configuration", ""))
 
 
-async def test_brokers_are_told_before_the_leaders_that_moved(settled: Watched) -> None:
+async def test_broker_changes_are_reported_before_the_resulting_leader_changes(settled: Watched) -> None:
     settled.tree.delay_s = 0.02
     settled.tree.delete("/brokers/ids/1")
     settled.tree.state("orders", 0, 2, [2, 3], epoch=1)
@@ -162,7 +162,7 @@ async def test_brokers_are_told_before_the_leaders_that_moved(settled: Watched) 
         ("/config/ips/10.0.0.1", ("ip", "10.0.0.1")),
     ],
 )
-def test_names_of_resources(path: str, resource: tuple[str, str]) -> None:
+def test_config_path_maps_to_a_resource_type_and_name(path: str, resource: tuple[str, str]) -> None:
     (event,) = ConfigBranch().update(path, ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
     assert isinstance(event, ConfigsChanged)
     assert (event.resource_type, event.resource_name) == resource
@@ -171,12 +171,12 @@ def test_names_of_resources(path: str, resource: tuple[str, str]) -> None:
 @pytest.mark.parametrize(
     "path", ["/config", "/config/topics", "/config/changes/x", "/config/other/x", "/configx/a/b"]
 )
-def test_paths_that_are_no_settings(path: str) -> None:
+def test_non_config_paths_are_ignored(path: str) -> None:
     assert not ConfigBranch().covers(path)
     assert ConfigBranch().update(path, ZNode(b"{}")) == []
 
 
-def test_settings_of_a_deleted_topic_go_without_a_word() -> None:
+def test_configs_of_a_deleted_topic_are_dropped_without_an_event() -> None:
     branch = ConfigBranch()
     branch.update("/config/topics/a", ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
     assert branch.update("/config/topics/a", ZNode(b"", error=NO_NODE)) == []
@@ -184,7 +184,7 @@ def test_settings_of_a_deleted_topic_go_without_a_word() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"[]", b'{"acls":{}}', b'{"acls":[1]}'])
-def test_unreadable_rules_leave_those_that_were_held(data: bytes) -> None:
+def test_unreadable_acl_znode_keeps_the_previous_acls(data: bytes) -> None:
     branch, path = AclBranch(), "/kafka-acl/Topic/a"
     branch.update(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 0, 1, 1))
     with pytest.raises(UnreadableNodeError):

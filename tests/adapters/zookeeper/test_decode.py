@@ -17,7 +17,7 @@ from ktui.adapters.zookeeper.decode import (
 )
 
 
-def test_cluster_id() -> None:
+def test_cluster_id_znode_is_parsed() -> None:
     assert parse_cluster_id(b'{"version":"1","id":"st1C5ysiS-iZI1dMWpEtBg"}') == "st1C5ysiS-iZI1dMWpEtBg"
 
 
@@ -30,16 +30,16 @@ def test_cluster_id() -> None:
         (b'{"brokerid":"4","some_new_key":{}}', ControllerNode(4)),
     ],
 )
-def test_controller(data: bytes, expected: ControllerNode) -> None:
+def test_controller_znode_is_parsed_in_every_version(data: bytes, expected: ControllerNode) -> None:
     assert parse_controller(data) == expected
     assert parse_controller(data).is_kraft == (expected.kraft_epoch >= 0)
 
 
-def test_controller_epoch() -> None:
+def test_controller_epoch_znode_is_parsed() -> None:
     assert parse_controller_epoch(b"17") == 17
 
 
-def test_features_and_migration() -> None:
+def test_feature_and_migration_znodes_are_parsed() -> None:
     enabled = b'{"features":{"group.version":{"max_version_level":1}},"version":2,"status":1}'
     assert parse_feature_node(enabled) == FeatureNode(True, {"group.version": 1})
     assert parse_feature_node(b'{"features":{},"version":1,"status":0}') == FeatureNode(False, {})
@@ -67,12 +67,12 @@ def test_broken_json_is_an_unreadable_node(data: bytes) -> None:
 
 
 @pytest.mark.parametrize("data", [b"x", b"", b"\xff\xfe"])
-def test_an_epoch_that_is_no_number(data: bytes) -> None:
+def test_non_numeric_controller_epoch_is_unreadable(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError):
         parse_controller_epoch(data)
 
 
-def test_wrong_kinds_of_values_are_unreadable() -> None:
+def test_znode_values_of_the_wrong_type_are_unreadable() -> None:
     for data in (b'{"brokerid":null}', b'{"brokerid":true}', b'{"brokerid":"x"}'):
         with pytest.raises(UnreadableNodeError, match="brokerid"):
             parse_controller(data)

@@ -6,7 +6,7 @@ from ktui.adapters.zookeeper import interned
 from ktui.adapters.zookeeper.interned import Interned
 
 
-def test_each_value_is_made_once_and_not_kept_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_interned_values_are_built_once_and_the_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(interned, "MAX_ENTRIES", 3)
     made: list[int] = []
     doubled = Interned[int, int](lambda number: made.append(number) or 2 * number)  # type: ignore[func-returns-value]

@@ -53,7 +53,7 @@ V5 = (
         (V5, (AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 27882),), "r1"),
     ],
 )
-def test_every_version_of_a_registration(
+def test_broker_registration_is_parsed_in_every_version(
     data: bytes, endpoints: tuple[AdvertisedEndpoint, ...], rack: str | None
 ) -> None:
     node = parse_broker_registration(1, data, 33)
@@ -69,13 +69,13 @@ def test_the_listener_of_the_clients_protocol_is_shown() -> None:
     )
 
 
-def test_without_a_fitting_listener_one_is_shown_but_none_is_connected_to() -> None:
+def test_broker_without_a_matching_listener_is_shown_but_has_no_address() -> None:
     node = parse_broker_registration(7, V3, 1)
     assert node.address("SASL_SSL") is None
     assert node.as_broker("SASL_SSL").port == 9092
 
 
-def test_of_several_fitting_listeners_the_one_named_like_the_protocol() -> None:
+def test_listener_named_after_the_protocol_is_preferred() -> None:
     inner = AdvertisedEndpoint("INTERNAL", "PLAINTEXT", "inner", 1)
     plain = AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", "plain", 2)
     assert BrokerNode(1, (inner, plain), None, None, 1).endpoint("PLAINTEXT") == plain
@@ -92,6 +92,6 @@ def test_endpoints_that_cannot_be_connected_to_are_left_out() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"{]", b"7", b'{"timestamp":"soon","endpoints":[]}'])
-def test_an_unreadable_registration_names_itself(data: bytes) -> None:
+def test_unreadable_registration_error_names_the_znode(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError, match="/brokers/ids/5"):
         parse_broker_registration(5, data, 1)

@@ -10,14 +10,14 @@ from tests.adapters.zookeeper.tree import Tree
 from tests.support.patience import PATIENCE_S
 
 
-async def test_everything_is_told_once_more_when_something_was_lost(tree: Tree) -> None:
+async def test_report_all_emits_every_topic_again(tree: Tree) -> None:
     events: list[ClusterEvent] = []
     source = ZooKeeperSource(ENSEMBLE, open_session=tree.open_session)
     source.pace(0.02)
 
     async def told_of_all() -> None:
         async with asyncio.timeout(PATIENCE_S):
-            while not {"orders", "__consumer_offsets"} <= {  # noqa: ASYNC110 - the source goes on beside it
+            while not {"orders", "__consumer_offsets"} <= {  # noqa: ASYNC110 - the source runs concurrently
                 state.name for event in events if isinstance(event, TopicsReplaced) for state in event.topics
             }:
                 await asyncio.sleep(0.01)

@@ -31,12 +31,12 @@ NEVER = 1e9
 
 
 def controllers(watched: Watched) -> list[tuple[int, int | None, str | None] | None]:
-    """Id, epoch and endpoint of all that were told."""
+    """Return the ID, epoch and endpoint of each reported controller."""
     reported = [event.controller for event in watched.of(ControllerChanged)]
     return [named and (named.id, named.epoch, named.endpoint) for named in reported]
 
 
-async def test_everything_is_told_once(watched: Watched) -> None:
+async def test_initial_read_reports_the_whole_cluster_once(watched: Watched) -> None:
     assert [(event.cluster_id, event.mode) for event in watched.of(ClusterIdentified)] == [
         ("st1C5ysiS-iZI1dMWpEtBg", Mode.ZOOKEEPER)
     ]
@@ -61,13 +61,13 @@ async def test_everything_is_told_once(watched: Watched) -> None:
     assert {event.stamp.source for event in watched.events} == {SourceName.ZOOKEEPER}
 
 
-async def test_rounds_without_a_change_tell_nothing(watched: Watched) -> None:
+async def test_polls_without_changes_emit_no_events(watched: Watched) -> None:
     before = len(watched.events)
     await watched.rounds(5)
     assert len(watched.events) == before
 
 
-async def test_a_changed_state_is_told_with_its_topic_only(watched: Watched) -> None:
+async def test_partition_state_change_reports_only_its_topic(watched: Watched) -> None:
     before = len(watched.events)
     watched.tree.state("orders", 1, 3, [3, 1], epoch=1)
     await watched.until(lambda: len(watched.events) > before)
@@ -78,12 +78,12 @@ async def test_a_changed_state_is_told_with_its_topic_only(watched: Watched) -> 
     assert watched.rows("orders")[1] == Partition(1, 3, 1, (2, 3, 1), (3, 1), (), 1)
 
 
-async def test_a_lost_leader(watched: Watched) -> None:
+async def test_partition_that_loses_its_leader_is_reported_as_leaderless(watched: Watched) -> None:
     watched.tree.state("orders", 0, -1, [1], epoch=1)
     await watched.until(lambda: watched.rows("orders")[0].leader == NO_LEADER)
 
 
-async def test_a_new_topic_is_told_before_and_after_its_states_exist(watched: Watched) -> None:
+async def test_new_topic_is_reported_before_and_after_its_partition_states_exist(watched: Watched) -> None:
     watched.tree.put("/brokers/topics/fresh", {"partitions": {"0": [2]}})
     await watched.until(lambda: [row.leader for row in watched.rows("fresh")] == [NOT_LOADED])
     watched.tree.state("fresh", 0, 2, [2])
@@ -112,7 +112,7 @@ async def test_pending_deletions_are_known_exactly_or_not_at_all(watched: Watche
     assert await watched.source.pending_deletions() is None
 
 
-async def test_partitions_added_and_moved(watched: Watched) -> None:
+async def test_added_and_reassigning_partitions_are_reported(watched: Watched) -> None:
     partitions = {"0": [1, 2, 3], "1": [2, 3, 1], "2": [3]}
     watched.tree.put("/brokers/topics/orders", {"partitions": partitions, "adding_replicas": {"1": [1]}})
     watched.tree.state("orders", 2, 3, [3])
@@ -120,7 +120,7 @@ async def test_partitions_added_and_moved(watched: Watched) -> None:
     assert watched.topics["orders"].moving == (1,)
 
 
-async def test_an_unreadable_topic_stays_as_it_was_and_heals(watched: Watched) -> None:
+async def test_unreadable_topic_keeps_its_last_state_until_it_is_readable(watched: Watched) -> None:
     good = watched.tree.nodes["/brokers/topics/orders"].data
     watched.tree.put("/brokers/topics/orders", b"rubbish")
     await watched.until(lambda: "orders" in watched.faults.get("topic nodes", ""))
@@ -129,7 +129,7 @@ async def test_an_unreadable_topic_stays_as_it_was_and_heals(watched: Watched) -
     await watched.until(lambda: not watched.faults)
 
 
-async def test_a_topic_unreadable_from_the_beginning_is_no_missing_topic(
+async def test_initially_unreadable_topic_is_a_read_failure_rather_than_absent(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.put("/brokers/topics/broken", b"\xff")
@@ -140,7 +140,9 @@ async def test_a_topic_unreadable_from_the_beginning_is_no_missing_topic(
     await watched.until(lambda: "broken" in watched.topics and not watched.faults)
 
 
-async def test_hidden_parts_are_faults_of_their_own(tree: Tree, start: Callable[..., Watched]) -> None:
+async def test_each_hidden_znode_is_a_separate_read_failure(
+    tree: Tree, start: Callable[..., Watched]
+) -> None:
     tree.hidden |= {"/brokers/topics", "/controller"}
     watched = start()
     await watched.until(
@@ -153,7 +155,7 @@ async def test_hidden_parts_are_faults_of_their_own(tree: Tree, start: Callable[
     await watched.until(lambda: "controller" not in watched.faults and watched.of(ControllerChanged))
 
 
-async def test_a_folder_without_a_cluster_says_where_one_is(
+async def test_root_without_a_cluster_suggests_the_right_chroot(
     start: Callable[..., Watched], tree: Tree
 ) -> None:
     tree.nodes.clear()
@@ -183,7 +185,7 @@ async def test_a_broker_that_bounced_unseen_is_noticed_by_its_new_epoch(watched:
     await watched.until(lambda: len(watched.of(BrokersChanged)) > event_count)
 
 
-async def test_an_unreadable_broker_stays_as_it_was(watched: Watched) -> None:
+async def test_unreadable_broker_keeps_its_last_registration(watched: Watched) -> None:
     watched.tree.put("/brokers/ids/2", b"{")
     watched.tree.broker(4)
     await watched.until(
@@ -192,7 +194,9 @@ async def test_an_unreadable_broker_stays_as_it_was(watched: Watched) -> None:
     assert watched.of(BrokersChanged)[-1].brokers[1].host == "b2"
 
 
-async def test_the_endpoint_for_the_clients_protocol(tree: Tree, start: Callable[..., Watched]) -> None:
+async def test_broker_endpoint_matches_the_client_security_protocol(
+    tree: Tree, start: Callable[..., Watched]
+) -> None:
     endpoints = ["PLAINTEXT://inner:1", "SSL://outer:2"]
     tree.broker(
         1, endpoints=endpoints, listener_security_protocol_map={"PLAINTEXT": "PLAINTEXT", "SSL": "SSL"}
@@ -203,7 +207,7 @@ async def test_the_endpoint_for_the_clients_protocol(tree: Tree, start: Callable
     assert controllers(watched)[0] == (1, 7, "outer:2")
 
 
-async def test_the_controller_moves_and_is_absent_for_a_while(watched: Watched) -> None:
+async def test_absent_and_newly_elected_controllers_are_reported(watched: Watched) -> None:
     watched.tree.delete("/controller")
     await watched.until(lambda: watched.of(ControllerChanged)[-1].controller is None)
     assert "/controller" in (watched.of(ControllerChanged)[-1].reason or "")
@@ -233,7 +237,7 @@ async def test_an_advancing_migration_means_migrating(watched: Watched) -> None:
     request_count = watched.session.asked["/migration"]
     watched.tree.put("/migration", {"kraft_metadata_offset": 5, "kraft_controller_id": 3000})
     async with asyncio.timeout(PATIENCE_S):
-        while watched.session.asked["/migration"] < request_count + 2:  # noqa: ASYNC110 - a counter of the double
+        while watched.session.asked["/migration"] < request_count + 2:  # noqa: ASYNC110 - polls the fake's counter
             await asyncio.sleep(0.005)
     assert watched.of(ClusterIdentified)[-1].mode is Mode.ZOOKEEPER
     watched.tree.put("/migration", {"kraft_metadata_offset": 6, "kraft_controller_id": 3000})
@@ -258,7 +262,7 @@ async def test_a_broken_connection_makes_the_values_stale_and_not_empty(watched:
     assert watched.of(Gap) == []
 
 
-async def test_after_a_lost_session_everything_is_read_again_and_the_gap_is_told(watched: Watched) -> None:
+async def test_lost_session_triggers_a_full_reload_and_reports_a_gap(watched: Watched) -> None:
     watched.session.become(SessionState.SUSPENDED)
     watched.session.become(SessionState.LOST)
     watched.tree.delete("/brokers/topics/orders")
@@ -278,7 +282,7 @@ async def test_after_a_lost_session_everything_is_read_again_and_the_gap_is_told
     ("states", "words"),
     [((), "ZooKeeper is responding again"), ((SessionState.LOST,), "the ZooKeeper session expired")],
 )
-async def test_what_is_stale_until_it_is_read_again_says_why(
+async def test_stale_state_after_reconnecting_is_reported_with_its_reason(
     watched: Watched, states: Sequence[SessionState], words: str
 ) -> None:
     for state in (SessionState.SUSPENDED, *states, SessionState.CONNECTED):
@@ -288,7 +292,7 @@ async def test_what_is_stale_until_it_is_read_again_says_why(
     assert f"{words}; the cluster metadata is stale until it has been reloaded" in reasons
 
 
-async def test_watches_are_set_again_after_a_break_however_short(watched: Watched) -> None:
+async def test_watches_are_restored_after_even_a_brief_disconnect(watched: Watched) -> None:
     watched.source.pace(NEVER)
     await watched.rounds(1)
     watched.session.become(SessionState.SUSPENDED)
@@ -298,14 +302,14 @@ async def test_watches_are_set_again_after_a_break_however_short(watched: Watche
     await watched.until(lambda: "other" in watched.topics)
 
 
-async def test_a_server_that_hangs_makes_the_values_stale_until_it_answers(watched: Watched) -> None:
+async def test_hung_server_makes_the_values_stale_until_it_responds(watched: Watched) -> None:
     watched.tree.flows.clear()
     await watched.until(lambda: "stale" in watched.faults.get("connection", ""))
     watched.tree.flows.set()
     await watched.until(lambda: not watched.faults)
 
 
-async def test_what_went_wrong_before_the_first_connection_is_said(
+async def test_errors_before_the_first_connection_are_reported(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.is_up = False
@@ -326,7 +330,7 @@ async def test_a_session_that_ended_is_replaced(watched: Watched) -> None:
 
 
 @pytest.mark.thorough_except("polled")
-async def test_topics_on_screen_are_read_in_the_pauses_of_a_long_round(
+async def test_visible_topics_are_refreshed_during_a_long_full_read(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     for number in range(40):
@@ -351,8 +355,8 @@ async def test_refresh_reads_everything_now(watched: Watched) -> None:
     await watched.until(lambda: watched.rows("orders")[0].leader == 2)
 
 
-async def test_partitions_added_while_there_was_no_connection(watched: Watched) -> None:
-    """The watch is set again before everything is read, and may tell of them meanwhile."""
+async def test_partitions_added_while_disconnected_are_reported(watched: Watched) -> None:
+    """The watch is restored before the full reload, and may report the new partitions during it."""
     watched.session.become(SessionState.SUSPENDED)
     assignment = {"0": [1, 2, 3], "1": [2, 3, 1], "2": [3, 1, 2]}
     node = {"version": 3, "topic_id": "jSuOy-zLvEZ0bhX6BSJRZA", "partitions": assignment}
@@ -378,15 +382,15 @@ async def test_a_change_while_everything_is_read_again_is_read_afterwards(
     await watched.until(lambda: watched.rows("t0")[0].leader == -1)
 
 
-async def test_a_broken_topic_node_that_was_taken_away_is_no_fault(watched: Watched) -> None:
+async def test_deleting_an_unreadable_topic_znode_clears_its_failure(watched: Watched) -> None:
     watched.tree.put("/brokers/topics/oops")
     await watched.until(lambda: "topic nodes" in watched.faults)
     watched.tree.delete("/brokers/topics/oops")
     await watched.until(lambda: not watched.faults)
 
 
-async def test_a_cluster_that_was_made_anew_at_the_same_address(watched: Watched) -> None:
-    """Its transactions are numbered from the start."""
+async def test_cluster_recreated_at_the_same_address_is_reloaded(watched: Watched) -> None:
+    """The new cluster's zxids start from zero."""
     tree = watched.tree
     watched.session.become(SessionState.SUSPENDED)
     tree.nodes.clear()

@@ -1,4 +1,6 @@
-"""The source on a server that tells of every change: what is asked, how often, and what comes of it."""
+"""The ZooKeeper source with tree watches: which requests it sends, how often, and which events
+result.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +31,7 @@ async def tree() -> Tree:
 
 @pytest.fixture
 async def big(tree: Tree, start: Callable[..., Watched], monkeypatch: pytest.MonkeyPatch) -> Watched:
-    """2,000 partitions, told; nothing is read again by itself for the length of the test."""
+    """Return a source with 2,000 partitions loaded and periodic full reads disabled."""
     monkeypatch.setattr("ktui.adapters.zookeeper.members_follower.FULL_READ_INTERVAL_S", 1_000)
     for number in range(TOPICS):
         tree.topic(f"t{number:03}", [(1, 2, 3)] * ROWS)
@@ -40,7 +42,7 @@ async def big(tree: Tree, start: Callable[..., Watched], monkeypatch: pytest.Mon
 
 
 async def settled(watched: Watched) -> None:
-    """Until nothing is asked any more."""
+    """Wait until the source sends no more requests."""
     before = -1
     while before != watched.session.asked.total():
         before = watched.session.asked.total()
@@ -51,7 +53,7 @@ def leaders(watched: Watched) -> Collection[int]:
     return [row.leader for topic in watched.topics.values() for row in partitions(topic.table)]
 
 
-async def test_one_watch_on_each_tree_and_no_question_while_nothing_changes(big: Watched) -> None:
+async def test_each_tree_has_one_watch_and_an_idle_source_sends_no_requests(big: Watched) -> None:
     request_counts = big.session.asked
     assert {request_counts[f"tree {path}"] for path in TREES} == {1}
     before = request_counts.total()
@@ -59,7 +61,7 @@ async def test_one_watch_on_each_tree_and_no_question_while_nothing_changes(big:
     assert request_counts.total() == before
 
 
-async def test_one_change_is_one_question_and_one_event(big: Watched) -> None:
+async def test_one_change_causes_one_request_and_one_event(big: Watched) -> None:
     request_count, event_count = big.session.asked["many"], len(big.events)
     big.tree.state("t007", 3, 2, [2, 3], epoch=1)
     await big.until(lambda: len(big.events) > event_count)
@@ -71,7 +73,7 @@ async def test_one_change_is_one_question_and_one_event(big: Watched) -> None:
     assert event.stamp.happened_at == (WRITTEN_AT_MS + big.tree.zxid) / 1000
 
 
-async def test_a_storm_is_read_in_bulk_and_nothing_is_lost_or_told_twice(big: Watched) -> None:
+async def test_burst_of_changes_is_read_in_bulk_without_loss_or_duplicates(big: Watched) -> None:
     request_count, event_count = big.session.asked["many"], len(big.events)
     big.session.most_open = 0
     for row in range(ROWS):
@@ -89,7 +91,7 @@ async def test_a_storm_is_read_in_bulk_and_nothing_is_lost_or_told_twice(big: Wa
     assert all(row.version == 1 for topic in big.topics.values() for row in partitions(topic.table))
 
 
-async def test_topics_of_one_answer_are_told_in_the_order_in_which_they_were_written(big: Watched) -> None:
+async def test_topics_in_one_response_are_reported_in_write_order(big: Watched) -> None:
     event_count = len(big.events)
     for name in ("t050", "t001", "t099"):
         big.tree.state(name, 0, 3, [3], epoch=1)
@@ -101,7 +103,7 @@ async def test_topics_of_one_answer_are_told_in_the_order_in_which_they_were_wri
     assert len(set(positions)) == 3
 
 
-async def test_created_grown_and_deleted_topics(big: Watched) -> None:
+async def test_created_expanded_and_deleted_topics_are_tracked(big: Watched) -> None:
     big.tree.topic("fresh", [(1,), (2,)])
     await big.until(lambda: [row.leader for row in big.rows("fresh")] == [1, 2])
     big.tree.put("/brokers/topics/fresh", {"partitions": {"0": [1], "1": [2], "2": [3]}})
@@ -114,7 +116,7 @@ async def test_created_grown_and_deleted_topics(big: Watched) -> None:
     assert big.session.asked["/brokers/topics"] == request_count
 
 
-async def test_a_topic_made_anew_within_a_moment_is_the_new_one(big: Watched) -> None:
+async def test_quickly_recreated_topic_replaces_the_old_topic(big: Watched) -> None:
     big.tree.state("t000", 0, 2, [2], epoch=9)
     await big.until(lambda: big.rows("t000")[0].leader_epoch == 9)
     big.tree.delete("/brokers/topics/t000")
@@ -124,7 +126,7 @@ async def test_a_topic_made_anew_within_a_moment_is_the_new_one(big: Watched) ->
     assert big.topics["t000"].id is not None
 
 
-async def test_a_storm_across_a_reconnect_ends_in_the_truth(big: Watched) -> None:
+async def test_burst_of_changes_across_a_reconnect_converges(big: Watched) -> None:
     session = big.session
     for number in range(TOPICS):
         big.tree.state(f"t{number:03}", 5, 2, [2, 3], epoch=1)
@@ -139,7 +141,7 @@ async def test_a_storm_across_a_reconnect_ends_in_the_truth(big: Watched) -> Non
     assert session.asked["tree /brokers/topics"] == 2
 
 
-async def test_without_a_tree_watch_states_are_read_again_and_again(
+async def test_partition_states_are_polled_without_tree_watches(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.has_tree_watches = False

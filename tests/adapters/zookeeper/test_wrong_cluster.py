@@ -7,7 +7,9 @@ from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 
 
-async def test_another_cluster_is_a_fault_of_all_that_is_told(start: Callable[..., Watched]) -> None:
+async def test_cluster_id_mismatch_is_reported_as_a_failure_of_all_values(
+    start: Callable[..., Watched],
+) -> None:
     watched = start(expected_cluster_id="another")
     await watched.until(lambda: "values" in watched.faults)
     assert watched.faults["values"].startswith(
@@ -24,7 +26,7 @@ async def test_nothing_is_read_from_another_cluster(start: Callable[..., Watched
     assert await watched.source.pending_deletions() is None
 
 
-async def test_a_zookeeper_that_hides_its_cluster_id_is_believed(
+async def test_zookeeper_that_hides_its_cluster_id_is_trusted(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.hidden.add("/cluster/id")

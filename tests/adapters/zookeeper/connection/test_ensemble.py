@@ -18,7 +18,7 @@ ZK1 = Address("zk1", 2181)
         ("zk1:2181/", Ensemble((Address("zk1", 2181),))),
     ],
 )
-def test_an_ensemble_as_zookeeper_connect_writes_it(text: str, expected: Ensemble) -> None:
+def test_zookeeper_connect_string_round_trips(text: str, expected: Ensemble) -> None:
     assert parse_ensemble(text, "-z") == expected
     assert parse_ensemble(str(expected), "-z") == expected
 
@@ -35,12 +35,12 @@ def test_an_ensemble_as_zookeeper_connect_writes_it(text: str, expected: Ensembl
         ("zk1:1/../b", "not a valid ZooKeeper path"),
     ],
 )
-def test_what_is_wrong_is_said(text: str, says: str) -> None:
+def test_invalid_connect_string_error_explains_the_problem(text: str, says: str) -> None:
     with pytest.raises(ConfigError, match=says):
         parse_ensemble(text, "--zookeeper")
 
 
-def test_paths_stand_below_the_chroot() -> None:
+def test_paths_are_prefixed_with_the_chroot() -> None:
     assert Ensemble((), "/kafka").path("/brokers/ids") == "/kafka/brokers/ids"
     assert Ensemble((), "/kafka").path("/") == "/kafka"
     assert Ensemble(()).path("/") == "/"

@@ -36,12 +36,14 @@ from ktui.adapters.zookeeper.connection.errors import translate_zookeeper_error
         (RuntimeError("xids do not match"), ProtocolError),
     ],
 )
-def test_each_kind_of_error(error: Exception, expected: type[AdapterError]) -> None:
+def test_kazoo_errors_are_translated_to_adapter_errors(
+    error: Exception, expected: type[AdapterError]
+) -> None:
     ours = translate_zookeeper_error(error, "/brokers/ids", is_zookeepers=isinstance(error, KazooException))
     assert type(ours) is expected
     assert "\n" not in str(ours)
 
 
-def test_every_code_of_zookeeper_has_a_sentence() -> None:
+def test_every_zookeeper_error_code_has_a_message() -> None:
     for error in EXCEPTIONS.values():
         assert str(translate_zookeeper_error(error(), "/a", is_zookeepers=True))

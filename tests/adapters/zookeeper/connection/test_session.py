@@ -68,7 +68,7 @@ async def connected(session: KazooSession) -> KazooSession:
     return session
 
 
-async def test_reading(server: FakeServer, opened: Opened) -> None:
+async def test_session_reads_znodes_and_their_children(server: FakeServer, opened: Opened) -> None:
     session = await connected(opened())
     node = await session.get("/controller_epoch")
     assert node is not None
@@ -82,7 +82,7 @@ async def test_reading(server: FakeServer, opened: Opened) -> None:
     assert session.failure is None
 
 
-async def test_acls_are_refusals(server: FakeServer, opened: Opened) -> None:
+async def test_znode_hidden_by_an_acl_is_an_authorization_error(server: FakeServer, opened: Opened) -> None:
     server.tree.hidden.add("/config/brokers")
     session = await connected(opened())
     with pytest.raises(AuthorizationError, match="/config/brokers is hidden by a ZooKeeper ACL"):
@@ -101,7 +101,7 @@ async def test_acls_are_refusals(server: FakeServer, opened: Opened) -> None:
         ("3.9.2", False, False),
     ],
 )
-async def test_many_nodes_are_read_the_way_the_server_knows(
+async def test_read_many_uses_multi_read_only_if_the_server_supports_it(
     server: FakeServer, opened: Opened, version: str | None, has_multi_read: bool, is_used: bool
 ) -> None:
     server.version, server.has_multi_read = version, has_multi_read
@@ -121,7 +121,7 @@ async def test_many_nodes_are_read_the_way_the_server_knows(
     )
 
 
-async def test_a_watch_fires_once_and_tells_the_path(
+async def test_watch_fires_once_and_reports_the_path(
     server: FakeServer, opened: Opened, changes: list[str]
 ) -> None:
     session = await connected(opened())
@@ -136,7 +136,7 @@ async def test_a_watch_fires_once_and_tells_the_path(
     await until(lambda: sorted(changes[1:]) == ["/brokers/ids", "/migration"])
 
 
-async def test_a_tree_watch_tells_of_every_change_below_and_stays(
+async def test_tree_watch_is_persistent_and_reports_every_descendant_change(
     server: FakeServer, opened: Opened, changes: list[str]
 ) -> None:
     server.tree.put("/kafka/brokers/topics")
@@ -177,7 +177,9 @@ async def test_an_older_server_has_no_tree_watch(server: FakeServer, opened: Ope
                 await asyncio.sleep(0.01)  # the server that said 3.9.2 ended the session
 
 
-async def test_below_a_chroot(server: FakeServer, opened: Opened, changes: list[str]) -> None:
+async def test_reads_and_watches_are_relative_to_the_chroot(
+    server: FakeServer, opened: Opened, changes: list[str]
+) -> None:
     server.tree.put("/kafka/controller_epoch", "5")
     session = await connected(opened(Ensemble(server.ensemble.addresses, "/kafka")))
     node = await session.get("/controller_epoch", watch=True)
@@ -188,17 +190,15 @@ async def test_below_a_chroot(server: FakeServer, opened: Opened, changes: list[
     await until(lambda: changes == ["/controller_epoch"])
 
 
-async def test_a_root_that_may_not_be_read_is_there(server: FakeServer, opened: Opened) -> None:
-    """Servers since 3.8.4 look at the rights before they say whether a node exists."""
+async def test_unreadable_root_znode_is_treated_as_existing(server: FakeServer, opened: Opened) -> None:
+    """Since 3.8.4, servers check permissions before they report whether a znode exists."""
     server.tree.hidden.add("/")
     session = await connected(opened())
     assert await session.get("/controller") is not None
 
 
-async def test_a_server_that_was_made_anew_is_given_another_session(
-    server: FakeServer, opened: Opened
-) -> None:
-    """It closes without a word on whoever has seen more than it has."""
+async def test_session_is_replaced_if_the_server_was_recreated(server: FakeServer, opened: Opened) -> None:
+    """The server silently closes the connection of a client that has seen a later zxid."""
     for number in range(50):
         server.tree.put("/config/changes", str(number))
     session = await connected(opened(config=ZkConfig(session_timeout_s=0.5)))
@@ -211,9 +211,7 @@ async def test_a_server_that_was_made_anew_is_given_another_session(
     await connected(session)
 
 
-async def test_a_chroot_that_does_not_exist_is_said_and_waited_for(
-    server: FakeServer, opened: Opened
-) -> None:
+async def test_missing_chroot_is_reported_and_waited_for(server: FakeServer, opened: Opened) -> None:
     session = opened(Ensemble(server.ensemble.addresses, "/kafka"))
     await until(lambda: session.failure)
     assert "the chroot /kafka does not exist" in str(session.failure)
@@ -229,7 +227,7 @@ async def test_digest_credentials_are_sent(server: FakeServer, opened: Opened) -
     assert b"ann:secret" in server.auth[0]
 
 
-async def test_a_broken_connection_fails_what_waits_and_comes_back(
+async def test_lost_connection_fails_pending_requests_and_reconnects(
     server: FakeServer, opened: Opened
 ) -> None:
     session = await connected(opened())
@@ -276,13 +274,13 @@ def refused_port() -> int:
         ("no-such-host.invalid", ConnectStep.NAME, "does not resolve"),
     ],
 )
-async def test_a_look_says_which_step_failed(host: str, step: ConnectStep, says: str) -> None:
+async def test_cluster_lookup_reports_the_step_that_failed(host: str, step: ConnectStep, says: str) -> None:
     with pytest.raises(ConnectError, match=says) as caught:
         await look_up_cluster(Ensemble((Address(host, refused_port()),)), timeout_s=20)
     assert caught.value.step is step
 
 
-async def test_a_look_says_that_a_server_is_silent(server: FakeServer) -> None:
+async def test_cluster_lookup_reports_a_silent_server(server: FakeServer) -> None:
     server.is_silent = True
     with pytest.raises(ConnectError, match="connected, but got no response"):
         await look_up_cluster(server.ensemble, timeout_s=1)
@@ -304,7 +302,7 @@ async def test_one_live_server_of_several_is_enough(server: FakeServer) -> None:
     assert (found.cluster_id, len(found.brokers)) == ("st1C5ysiS-iZI1dMWpEtBg", 3)
 
 
-async def test_a_look_finds_the_cluster_and_its_brokers(server: FakeServer) -> None:
+async def test_cluster_lookup_finds_the_brokers_or_explains_why_not(server: FakeServer) -> None:
     server.tree.put("/brokers/ids/2", "{")
     found = await look_up_cluster(server.ensemble)
     assert found.brokers == (Address("b1", 9092), Address("b3", 9092))
@@ -320,10 +318,12 @@ async def test_a_look_finds_the_cluster_and_its_brokers(server: FakeServer) -> N
 
 
 @pytest.mark.parametrize("host", [None, "127.0.0.1", "no-such-host.invalid"])
-async def test_closing_waits_for_nobody(
+async def test_session_close_does_not_wait_for_the_client_to_stop(
     server: FakeServer, opened: Opened, host: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """With a connection, and before there is one: the good-bye lasts until the test ends."""
+    """Covers closing before and after connecting. Stopping the client blocks until the test
+    ends.
+    """
     session = opened(None if host is None else Ensemble((Address(host, refused_port()),)))
     await until(lambda: session.failure or session.state is SessionState.CONNECTED)
     is_heard, end = threading.Event(), session._stop_client
@@ -340,7 +340,7 @@ async def test_closing_waits_for_nobody(
 
 
 @pytest.mark.parametrize("is_silent", [True, False])
-async def test_closing_leaves_nothing_that_holds_the_exit(
+async def test_session_close_leaves_only_daemon_threads(
     server: FakeServer, opened: Opened, is_silent: bool
 ) -> None:
     session = await connected(opened())
@@ -350,7 +350,7 @@ async def test_closing_leaves_nothing_that_holds_the_exit(
 
 
 @pytest.mark.parametrize("write", [Create("/a", b"", [], 0), Delete("/a", 0), SetData("/a", b"", 0)])
-async def test_nothing_can_be_written(server: FakeServer, opened: Opened, write: object) -> None:
+async def test_session_refuses_write_requests(server: FakeServer, opened: Opened, write: object) -> None:
     session = await connected(opened())
     with pytest.raises(AssertionError, match="is not a read-only request"):
         session._send_request(write)
@@ -363,7 +363,7 @@ async def test_nothing_can_be_written(server: FakeServer, opened: Opened, write:
     assert isinstance(session, ZNodeReader)
 
 
-def test_no_call_of_kazoo_that_writes_is_written_anywhere() -> None:
+def test_source_code_calls_no_kazoo_write_method() -> None:
     folder = Path(session_module.__file__).parent
     text = "".join(path.read_text(encoding="utf-8") for path in folder.glob("*.py"))
     calls = ("create", "set", "delete", "ensure_path", "transaction", "set_acls", "reconfig", "create2")

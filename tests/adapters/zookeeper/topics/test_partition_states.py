@@ -22,14 +22,14 @@ BEFORE = b"what was read already"
 
 
 def written(leader: int, epoch: int, isr: Sequence[int]) -> bytes:
-    """As brokers write it."""
+    """Return a partition state as brokers write it."""
     brokers = ",".join(map(str, isr)).encode()
     return b'{"controller_epoch":3,"leader":%d,"version":1,"leader_epoch":%d,"isr":[%s]}' % (
         leader, epoch, brokers,
     )  # fmt: skip
 
 
-def some_nodes(chance: random.Random, number: int) -> list[ZNode]:
+def random_nodes(chance: random.Random, number: int) -> list[ZNode]:
     return [
         ZNode(
             written(chance.randint(-1, 2_000), chance.randint(0, 10**6), chance.sample(range(99), row % 5)),
@@ -50,8 +50,8 @@ def one_by_one(answer: bytes) -> list[object]:
     return columns(partition_states._decode_individually(answer, len(BEFORE)))
 
 
-def test_many_states_are_cut_into_columns_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    answer = BEFORE + multi_read_response(some_nodes(random.Random(4), 500))
+def test_partition_states_are_decoded_into_columns_in_bulk(monkeypatch: pytest.MonkeyPatch) -> None:
+    answer = BEFORE + multi_read_response(random_nodes(random.Random(4), 500))
     expected = one_by_one(answer)
     monkeypatch.setattr(
         partition_states, "_decode_individually", lambda *answer: pytest.fail("read one at a time")
@@ -59,10 +59,10 @@ def test_many_states_are_cut_into_columns_at_once(monkeypatch: pytest.MonkeyPatc
     assert columns(decode_partition_states(answer, len(BEFORE))) == expected
 
 
-def test_whatever_is_in_the_nodes_the_columns_are_those_of_reading_them_one_by_one() -> None:
+def test_bulk_decoding_matches_individual_decoding_on_corrupted_data() -> None:
     chance = random.Random(7)
     for _ in range(3_000):
-        nodes = some_nodes(chance, 4)
+        nodes = random_nodes(chance, 4)
         text = bytearray(nodes[2].data)
         for _ in range(chance.randint(1, 2)):
             at = chance.randrange(len(text))
@@ -74,7 +74,7 @@ def test_whatever_is_in_the_nodes_the_columns_are_those_of_reading_them_one_by_o
         assert columns(decode_partition_states(answer, len(BEFORE))) == one_by_one(answer)
 
 
-def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
+def test_missing_and_unreadable_states_keep_their_positions() -> None:
     nodes = [ZNode(written(2, 5, [2, 1]), 7, 1, 9, mtime=4), NO_NODE, NO_AUTH, ZNode(b"{", 1, 1, 9)]
     states = decode_partition_states(multi_read_response(nodes), 0)
     assert list(states.leaders) == [2, NOT_LOADED, NOT_LOADED, NOT_LOADED]
@@ -87,13 +87,13 @@ def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
     assert list(states.part(0, 1).written) == [9]
 
 
-def test_an_answer_without_states() -> None:
+def test_empty_response_has_no_states_and_a_truncated_response_is_an_error() -> None:
     assert columns(decode_partition_states(multi_read_response([]), 0)) == [[], [], [], [], [], [], {}]
     with pytest.raises(ProtocolError):
-        decode_partition_states(multi_read_response(some_nodes(random.Random(1), 3))[:90], 0)
+        decode_partition_states(multi_read_response(random_nodes(random.Random(1), 3))[:90], 0)
 
 
-def test_a_state() -> None:
+def test_partition_state_is_parsed_into_leader_epoch_and_isr() -> None:
     leader, epoch, in_sync = parse_partition_state(written(2, 5, [2, 1, 3]))
     assert (leader, epoch, lookup_replicas(in_sync)) == (2, 5, (2, 1, 3))
     assert parse_partition_state(b'{"leader":-1,"leader_epoch":6,"isr":[],"leader_recovery_state":1}') == (
@@ -116,6 +116,6 @@ def test_a_state() -> None:
         b'{"leader":1,"leader_epoch":-7,"isr":[]}',
     ],
 )
-def test_an_unreadable_state(data: bytes) -> None:
+def test_malformed_partition_state_is_unreadable(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError):
         parse_partition_state(data)

@@ -9,7 +9,7 @@ from tests.adapters.zookeeper.tree import FakeSession, Tree
 
 
 class Noting(FakeSession):
-    """Answers at once, and notes what was asked."""
+    """A session that responds immediately and records the requested paths."""
 
     def __init__(self) -> None:
         super().__init__(Tree(), Ensemble(()), lambda state: None, lambda path: None)
@@ -20,20 +20,20 @@ class Noting(FakeSession):
         return b""
 
 
-def question(name: str) -> NodesRequest:
+def request_for(name: str) -> NodesRequest:
     return NodesRequest((TopicSpan(KnownTopic(name), ()),))
 
 
-async def test_a_question_is_sent_before_the_answers_that_are_here_are_taken() -> None:
+async def test_pipeline_sends_the_next_request_before_draining_ready_responses() -> None:
     session = Noting()
     pipe = ReadPipeline(session)
     for number in range(MAX_IN_FLIGHT):
-        await pipe.send(question(str(number)))
+        await pipe.send(request_for(str(number)))
     assert pipe.is_full
     for number in range(MAX_IN_FLIGHT, 3 * MAX_IN_FLIGHT):
         request, _ = await pipe.receive()
         assert request.spans[0].record.name == str(number - MAX_IN_FLIGHT)
-        await pipe.send(question(str(number)))
+        await pipe.send(request_for(str(number)))
         assert session.paths[-1] == f"/brokers/topics/{number}"
     await pipe.close()
     assert len(pipe) == 0

@@ -21,7 +21,7 @@ def replicas(data: bytes) -> list[tuple[int, ...]]:
     return [lookup_replicas(number) for number in parse_topic_node("orders", data).replicas]
 
 
-def test_every_version_of_a_topic() -> None:
+def test_topic_znode_is_parsed_in_every_version() -> None:
     assert replicas(V1) == [(1, 2), (2, 3)]
     assert parse_topic_node("orders", V1).id is None
     assert replicas(V2) == [(1, 2), (2, 3, 1), (3, 1)]
@@ -53,6 +53,6 @@ def test_partitions_that_are_missing_below_the_highest_have_no_replicas() -> Non
         b'{"partitions":{"0":[1]},"adding_replicas":{"x":[1]}}',
     ],
 )
-def test_an_unreadable_topic_names_itself(data: bytes) -> None:
+def test_unreadable_topic_error_names_the_znode(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError, match="/brokers/topics/orders"):
         parse_topic_node("orders", data)

@@ -35,7 +35,7 @@ def only(questions: Sequence[NodesRequest]) -> NodesRequest:
 
 @pytest.fixture
 def store() -> TopicStore:
-    """One topic, orders, of two partitions, read."""
+    """Return a store that has read one topic, orders, with two partitions."""
     store = TopicStore()
     store.add("orders", topic([[1, 2], [2, 1]]))
     take(store, [topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
@@ -70,9 +70,7 @@ def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
     assert (outcome.changed[0].moving, outcome.changed[0].is_internal) == ((), False)
 
 
-def test_an_answer_that_did_not_change_is_not_decoded(
-    store: TopicStore, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_unchanged_response_is_not_decoded(store: TopicStore, monkeypatch: pytest.MonkeyPatch) -> None:
     question = only(list(store.all_requests()))
     monkeypatch.setattr(
         "ktui.adapters.zookeeper.topics.topic_store.decode_partition_states",
@@ -82,7 +80,7 @@ def test_an_answer_that_did_not_change_is_not_decoded(
     assert store.apply_response(question, answer) == ReadOutcome()
 
 
-def test_only_what_changed_is_told(store: TopicStore) -> None:
+def test_only_changed_topics_are_reported(store: TopicStore) -> None:
     store.add("single", topic([[3]], czxid=2))
     nodes = [topic([[1, 2], [2, 1]]), topic([[3]], czxid=2)]
     first = take(store, [*nodes, state(1, [1, 2]), state(2, [2, 1]), state(3, [3])])
@@ -93,7 +91,7 @@ def test_only_what_changed_is_told(store: TopicStore) -> None:
     assert partition_at(outcome.changed[0].table, 0).isr == (1, 2)
 
 
-def test_a_topic_that_grows_is_asked_again_for_the_new_partitions(store: TopicStore) -> None:
+def test_expanded_topic_is_read_again_for_its_new_partitions(store: TopicStore) -> None:
     grown = topic([[1, 2], [2, 1], [1, 3]], version=1)
     outcome = take(store, [grown, state(1, [1, 2]), state(2, [2, 1])])
     assert [row.is_loaded for row in rows(outcome.changed[0])] == [True, True, False]
@@ -103,13 +101,13 @@ def test_a_topic_that_grows_is_asked_again_for_the_new_partitions(store: TopicSt
     assert outcome.unsettled == set()
 
 
-def test_a_topic_that_was_deleted_and_made_again_begins_anew(store: TopicStore) -> None:
+def test_recreated_topic_discards_its_old_state(store: TopicStore) -> None:
     again = topic([[3]], version=0, czxid=50)
     outcome = take(store, [again, state(3, [3]), NO_NODE])
     assert rows(outcome.changed[0]) == [Partition(0, 3, 0, (3,), (3,), (), 0)]
 
 
-def test_an_older_state_never_wins(store: TopicStore) -> None:
+def test_older_partition_state_never_replaces_a_newer_state(store: TopicStore) -> None:
     orders = topic([[1, 2], [2, 1]])
     newer = state(2, [2], epoch=4, version=7)._replace(mzxid=40)
     assert rows(take(store, [orders, newer, state(2, [2, 1])]).changed[0])[0].version == 7
@@ -119,14 +117,14 @@ def test_an_older_state_never_wins(store: TopicStore) -> None:
     assert rows(take(store, [orders, made_again, state(2, [2, 1])]).changed[0])[0].leader == 1
 
 
-def test_an_older_topic_never_wins(store: TopicStore) -> None:
+def test_older_topic_znode_never_replaces_a_newer_znode(store: TopicStore) -> None:
     again = topic([[3], [3]], version=0, czxid=50)
     take(store, [again, state(3, [3]), state(3, [3])])
     older = [topic([[1, 2], [2, 1]], version=9, czxid=1), state(1, [1], 9, 9), state(1, [1], 9, 9)]
     assert take(store, older).changed == []
 
 
-def test_single_partitions_are_asked_with_their_topic(store: TopicStore) -> None:
+def test_partition_request_includes_the_topic_znode(store: TopicStore) -> None:
     (question,) = store.requests_for_partitions({"orders": {1}, "unknown": {0}})
     assert question.paths() == ["/brokers/topics/orders", "/brokers/topics/orders/partitions/1/state"]
     outcome = store.apply_response(
@@ -135,7 +133,7 @@ def test_single_partitions_are_asked_with_their_topic(store: TopicStore) -> None
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
-def test_what_was_not_asked_of_a_topic_that_grew_is_named(store: TopicStore) -> None:
+def test_unrequested_partitions_of_an_expanded_topic_are_reported_as_missing(store: TopicStore) -> None:
     (question,) = store.requests_for_partitions({"orders": {0}})
     grown = topic([[1], [2], [3]], version=1)
     outcome = store.apply_response(question, multi_read_response([grown, state(1, [1])]))
@@ -187,13 +185,13 @@ def test_a_topic_that_was_never_readable_is_a_fault_and_not_a_topic() -> None:
     assert list(store.unreadable) == ["orders"]
 
 
-def test_a_topic_that_vanished_asks_for_a_new_list(store: TopicStore) -> None:
+def test_topic_without_a_znode_is_reported_as_vanished(store: TopicStore) -> None:
     outcome = take(store, [NO_NODE, NO_NODE, NO_NODE])
     assert outcome.vanished == ["orders"]
     assert outcome.changed == []
 
 
-def test_lists_are_compared_and_topics_removed(store: TopicStore) -> None:
+def test_topic_lists_are_compared_and_removed_topics_ignore_late_responses(store: TopicStore) -> None:
     store.add("single", topic([[3]]))
     assert store.compare(["single", "b", "a"]) == ({"a", "b"}, {"orders"})
     late = only(list(store.all_requests()))
@@ -212,7 +210,7 @@ def test_exactly_the_listed_topics_are_being_deleted(store: TopicStore) -> None:
     assert [(t.name, t.is_deleting) for t in store.mark_deleting([])] == [("orders", False)]
 
 
-def test_questions_are_bounded_and_cover_everything() -> None:
+def test_requests_are_bounded_and_cover_every_znode() -> None:
     store = TopicStore()
     for number in range(300):
         store.add(f"t{number}", topic([[1]] * 20))
@@ -224,7 +222,7 @@ def test_questions_are_bounded_and_cover_everything() -> None:
     assert wide == [range(2_000), range(2_000, 4_000), range(4_000, 5_000)]
 
 
-def test_a_wide_topic_is_put_together_from_several_answers() -> None:
+def test_large_topic_is_assembled_from_several_responses() -> None:
     store = TopicStore()
     node = topic([[1, 2]] * (NODES_PER_REQUEST + 500))
     store.add("wide", node)
@@ -238,7 +236,7 @@ def test_a_wide_topic_is_put_together_from_several_answers() -> None:
     assert leaders == [1] * NODES_PER_REQUEST + [2] * 500
 
 
-def test_side_questions_are_bounded_by_nodes() -> None:
+def test_requests_for_topics_respect_the_znode_limit() -> None:
     store = TopicStore()
     for number in range(100):
         store.add(f"t{number}", topic([[1]] * 99))
@@ -247,12 +245,12 @@ def test_side_questions_are_bounded_by_nodes() -> None:
     assert list(store.requests_for_topics(["unknown"], 1_000)) == []
 
 
-def test_an_answer_that_does_not_fit_is_a_bad_answer(store: TopicStore) -> None:
+def test_response_with_the_wrong_znode_count_is_a_protocol_error(store: TopicStore) -> None:
     with pytest.raises(ProtocolError):
         take(store, [topic([[1, 2], [2, 1]]), state(1, [1])])
 
 
-def test_a_question_that_is_under_way_is_not_asked_again() -> None:
+def test_in_flight_request_is_not_sent_again() -> None:
     store = TopicStore()
     store.add("orders", topic([[1, 2]]))
     assert len(list(store.due_requests())) == 1
