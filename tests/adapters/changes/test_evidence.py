@@ -16,7 +16,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 LOST = "The connection was lost."
 
 
-async def end(lost: str | None, *reported: int | None) -> ChangeOutcome:
+async def outcome_after(lost: str | None, *reported: int | None) -> ChangeOutcome:
     """Return the outcome of a change to 5 while the server reports these values in turn. None
     is a failed read.
     """
@@ -36,15 +36,17 @@ async def end(lost: str | None, *reported: int | None) -> ChangeOutcome:
 
 
 async def test_change_is_done_once_the_requested_value_is_observed() -> None:
-    assert await end(None, 1, None, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.")
-    assert await end(LOST, None, 1, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.", notes=(LOST,))
+    assert await outcome_after(None, 1, None, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.")
+    assert await outcome_after(LOST, None, 1, 5) == ChangeOutcome(
+        OutcomeState.DONE, "It is 5.", notes=(LOST,)
+    )
 
 
 @pytest.mark.parametrize("told", [1, None])
 async def test_other_value_or_failed_read_is_no_proof(told: int | None) -> None:
-    assert await end(None, told) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
+    assert await outcome_after(None, told) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
     with pytest.raises(UnknownOutcomeError, match=r"The connection was lost\. Is it\?"):
-        await end(LOST, told)
+        await outcome_after(LOST, told)
 
 
 @pytest.mark.parametrize("is_seen", [True, False])
@@ -64,10 +66,10 @@ def test_notes_are_included_in_an_unknown_outcome() -> None:
 async def test_poll_until_returns_the_last_result_on_timeout() -> None:
     seen: list[int] = []
 
-    async def look() -> int:
+    async def read_next() -> int:
         seen.append(len(seen))
         await asyncio.sleep(0)
         return seen[-1]
 
-    assert await WaitPolicy(10.0, 0.0).poll_until(look, lambda number: number == 3) == 3
-    assert await WaitPolicy(0.0, 0.0).poll_until(look, lambda number: False) == 4
+    assert await WaitPolicy(10.0, 0.0).poll_until(read_next, lambda number: number == 3) == 3
+    assert await WaitPolicy(0.0, 0.0).poll_until(read_next, lambda number: False) == 4

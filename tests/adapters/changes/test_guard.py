@@ -18,22 +18,22 @@ from ktui.adapters.common.errors import GuardError
 ORDERS = ChangeSubject.topics("orders")
 
 
-def asked(
+def guarded_change(
     subject: ChangeSubject = ORDERS, cluster_id: str | None = "a", *, is_internal: bool = False
 ) -> GuardedChange:
     topics = subject.names if subject.kind is SubjectKind.TOPIC else ()
     return GuardedChange(subject, "deleted", cluster_id, True, is_internal, topics)
 
 
-def names(guard: ChangeGuard, question: GuardedChange) -> list[GuardName]:
-    return [refusal.guard for refusal in guard.refusals(question)]
+def refusing_guards(guard: ChangeGuard, change: GuardedChange) -> list[GuardName]:
+    return [refusal.guard for refusal in guard.refusals(change)]
 
 
 def test_guard_allows_a_change_that_matches_no_restriction() -> None:
     assert (
-        names(
+        refusing_guards(
             ChangeGuard.from_config(ConnectionConfig(expect_cluster_id="a", protected_topics=("pay*",))),
-            asked(),
+            guarded_change(),
         )
         == []
     )
@@ -41,7 +41,9 @@ def test_guard_allows_a_change_that_matches_no_restriction() -> None:
 
 @pytest.mark.parametrize("cluster_id", [None, "b"])
 def test_unknown_or_unexpected_cluster_id_is_refused(cluster_id: str | None) -> None:
-    assert names(ChangeGuard(expect_cluster_id="a"), asked(cluster_id=cluster_id)) == [GuardName.CLUSTER]
+    assert refusing_guards(ChangeGuard(expect_cluster_id="a"), guarded_change(cluster_id=cluster_id)) == [
+        GuardName.CLUSTER
+    ]
 
 
 def test_check_same_cluster_rejects_a_different_cluster_id() -> None:
@@ -52,15 +54,20 @@ def test_check_same_cluster_rejects_a_different_cluster_id() -> None:
 
 @pytest.mark.parametrize("name", ["__consumer_offsets", "__transaction_state", "__cluster_metadata"])
 def test_kafka_internal_topics_are_guarded_by_name(name: str) -> None:
-    assert names(ChangeGuard(), asked(ChangeSubject.topics("orders", name))) == [GuardName.INTERNAL]
+    assert refusing_guards(ChangeGuard(), guarded_change(ChangeSubject.topics("orders", name))) == [
+        GuardName.INTERNAL
+    ]
     assert (
-        names(ChangeGuard(), dataclasses.replace(asked(ChangeSubject.topics(name)), spares_internal=False))
+        refusing_guards(
+            ChangeGuard(),
+            dataclasses.replace(guarded_change(ChangeSubject.topics(name)), spares_internal=False),
+        )
         == []
     )
 
 
 def test_topic_flagged_internal_by_the_broker_is_guarded() -> None:
-    assert names(ChangeGuard(), asked(is_internal=True)) == [GuardName.INTERNAL]
+    assert refusing_guards(ChangeGuard(), guarded_change(is_internal=True)) == [GuardName.INTERNAL]
 
 
 @pytest.mark.parametrize("typed", [None, "", "order", "Orders", "orders ", "orders\n"])
@@ -86,13 +93,15 @@ def test_each_confirmation_kind_requires_its_own_input() -> None:
 
 @pytest.mark.parametrize("pattern", ["[o]rders", "orders.*", "rder", "(orders|x)", "order"])
 def test_protected_patterns_support_only_star_and_question_mark(pattern: str) -> None:
-    assert names(ChangeGuard(protected_topics=(pattern,)), asked()) == []
-    assert names(ChangeGuard(protected_topics=("order?",)), asked()) == [GuardName.PROTECTED]
+    assert refusing_guards(ChangeGuard(protected_topics=(pattern,)), guarded_change()) == []
+    assert refusing_guards(ChangeGuard(protected_topics=("order?",)), guarded_change()) == [
+        GuardName.PROTECTED
+    ]
 
 
 def test_protected_patterns_apply_only_to_topics() -> None:
     guard = ChangeGuard(protected_topics=("*",))
-    assert names(guard, asked(ChangeSubject(SubjectKind.GROUP, ("orders",)))) == []
+    assert refusing_guards(guard, guarded_change(ChangeSubject(SubjectKind.GROUP, ("orders",)))) == []
 
 
 def test_read_only_flag_of_a_guard_is_immutable() -> None:

@@ -37,13 +37,13 @@ TOUCHING_TOPICS = pytest.mark.parametrize(
     [o for o in OPERATIONS if o.topics(EXAMPLES[o.name].change)],
     ids=lambda operation: operation.name,
 )
-WITH_RIGHTS = pytest.mark.parametrize(
+WITH_PERMISSIONS = pytest.mark.parametrize(
     "operation",
     [o for o in OPERATIONS if o.documented_changes[0].rights],
     ids=lambda operation: operation.name,
 )
-WITHOUT_RIGHTS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)
-"""What Kafka's access rules know nothing of."""
+WITHOUT_PERMISSIONS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)
+"""The subject kinds that Kafka's ACLs do not cover."""
 
 
 class Gate:
@@ -108,7 +108,7 @@ async def test_a_plan_is_complete_and_sends_nothing(gate: Gate) -> None:
     assert all((plan.request, plan.receiver, plan.undo))
     assert plan.command.startswith("ktui ")
     assert plan.subject.names or plan.subject.kind is SubjectKind.CLUSTER
-    assert gate.operation.required_permissions(plan.change) or plan.subject.kind in WITHOUT_RIGHTS
+    assert gate.operation.required_permissions(plan.change) or plan.subject.kind in WITHOUT_PERMISSIONS
     json.dumps(gate.operation.parameters(plan, plan.change))
     assert gate.admin.sent == []
     assert phases(gate.paths) == []
@@ -184,11 +184,11 @@ async def test_internal_topic_is_refused_by_operations_that_guard_it(gate: Gate)
         await gate.refused(operator, plan, GuardName.INTERNAL)
 
 
-@WITH_RIGHTS
+@WITH_PERMISSIONS
 async def test_operation_is_refused_if_a_permission_is_known_to_be_missing(gate: Gate) -> None:
     for need in gate.operation.required_permissions((await gate.plan()).change):
-        for right in need.any_of:
-            gate.admin.granted[right.kind, right.name] = frozenset()
+        for permission in need.any_of:
+            gate.admin.granted[permission.kind, permission.name] = frozenset()
     operator = gate.operator()
     plan = await gate.plan(operator)
     assert {refusal.guard for refusal in plan.refusals} == {GuardName.PERMISSION}
@@ -198,8 +198,8 @@ async def test_operation_is_refused_if_a_permission_is_known_to_be_missing(gate:
 @EVERY
 async def test_any_one_of_the_alternative_permissions_is_enough(gate: Gate) -> None:
     for need in gate.operation.required_permissions((await gate.plan()).change):
-        for right in need.any_of[1:]:
-            gate.admin.granted[right.kind, right.name] = frozenset()
+        for permission in need.any_of[1:]:
+            gate.admin.granted[permission.kind, permission.name] = frozenset()
         first = need.any_of[0]
         known = gate.admin.granted.get((first.kind, first.name), frozenset())
         gate.admin.granted[first.kind, first.name] = known | {first.operation}

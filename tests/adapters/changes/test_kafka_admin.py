@@ -62,12 +62,12 @@ class FakePool:
 
 
 @dataclass
-class FakeAnswers:
+class FakeResponses:
     """The responses of the patched request functions, and a record of where each request went."""
 
     mode: Mode = Mode.KRAFT
     controllers: list[int | None] = field(default_factory=lambda: [1])
-    """One after the other; the last one stays."""
+    """The controller IDs to report in turn. The last ID repeats."""
     codes: list[int] = field(default_factory=lambda: [0])
     sent: list[tuple[Where, bool | None]] = field(default_factory=list)
     pool: FakePool = field(default_factory=FakePool)
@@ -82,8 +82,8 @@ class FakeAnswers:
 
 
 @pytest.fixture
-def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
-    made = FakeAnswers()
+def context(monkeypatch: pytest.MonkeyPatch) -> FakeResponses:
+    made = FakeResponses()
 
     async def create(
         link: Any, topics: Sequence[NewTopic], *, validate_only: bool, timeout_s: float
@@ -117,7 +117,7 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
     return made
 
 
-async def test_kraft_changes_go_to_any_broker(context: FakeAnswers) -> None:
+async def test_kraft_changes_go_to_any_broker(context: FakeResponses) -> None:
     admin = BrokerAdmin(context.pool)
     answer = await admin.create(CreateTopic("a", 2, 3), validate_only=False, timeout_s=1)
     assert (answer.code, answer.partitions, answer.replication_factor, answer.throttled_s) == (0, 2, 3, 1.5)
@@ -128,7 +128,7 @@ async def test_kraft_changes_go_to_any_broker(context: FakeAnswers) -> None:
     ).receiver == "any broker, which forwards the request to the active controller"
 
 
-async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(context: FakeAnswers) -> None:
+async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(context: FakeResponses) -> None:
     context.controllers, context.codes = [2], [41, 0]
     answer = await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
     assert answer.code == 0
@@ -137,14 +137,14 @@ async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(co
 
 @pytest.mark.parametrize(("code", "is_marked"), [(36, True), (0, False), (44, False), (29, None), (89, None)])
 async def test_dry_run_detects_whether_a_topic_is_marked_for_deletion(
-    context: FakeAnswers, code: int, is_marked: bool | None
+    context: FakeResponses, code: int, is_marked: bool | None
 ) -> None:
     context.mode, context.codes = Mode.ZOOKEEPER, [code]
     assert await BrokerAdmin(context.pool).is_marked_for_deletion("a") is is_marked
     assert [is_dry for _, is_dry in context.sent] == [True]
 
 
-async def test_deletion_marker_is_read_from_zookeeper_when_available(context: FakeAnswers) -> None:
+async def test_deletion_marker_is_read_from_zookeeper_when_available(context: FakeResponses) -> None:
     async def pending() -> Collection[str]:
         return {"a"}
 
@@ -154,7 +154,9 @@ async def test_deletion_marker_is_read_from_zookeeper_when_available(context: Fa
     assert context.sent == []
 
 
-async def test_deletion_marker_check_falls_back_to_a_dry_run_without_zookeeper(context: FakeAnswers) -> None:
+async def test_deletion_marker_check_falls_back_to_a_dry_run_without_zookeeper(
+    context: FakeResponses,
+) -> None:
     async def pending() -> None:
         return None
 
@@ -164,14 +166,14 @@ async def test_deletion_marker_check_falls_back_to_a_dry_run_without_zookeeper(c
 
 
 @pytest.mark.parametrize("name", ["", "a b", "\udc80", "x" * 250])
-async def test_invalid_topic_name_is_not_sent_to_the_broker(context: FakeAnswers, name: str) -> None:
+async def test_invalid_topic_name_is_not_sent_to_the_broker(context: FakeResponses, name: str) -> None:
     assert await BrokerAdmin(context.pool).topic(name) is None
 
 
 async def test_describe_on_brokers_omits_unresponsive_brokers(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    topic = seen(1)
+    topic = topic_with_leaders(1)
 
     async def topic_at(
         self: KafkaClient, name: str, *, broker: int, timeout_s: float
@@ -185,7 +187,7 @@ async def test_describe_on_brokers_omits_unresponsive_brokers(
 
 
 async def test_describe_on_brokers_queries_the_controller_first(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     queried: list[Any] = []
 
@@ -204,7 +206,7 @@ async def test_describe_on_brokers_queries_the_controller_first(
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, None])
 async def test_group_permissions_are_read_from_the_coordinator(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch, kind: GroupType | None
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch, kind: GroupType | None
 ) -> None:
     async def groups_of(link: Any, broker: int) -> tuple[GroupListing, ...]:
         return (GroupListing("billing", broker, kind, "consumer", "Empty"),) if broker == 2 else ()
@@ -224,7 +226,7 @@ async def test_group_permissions_are_read_from_the_coordinator(
 
 @pytest.mark.parametrize("told", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
 async def test_empty_cluster_permissions_are_treated_as_unknown(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch, told: frozenset[AclOperation]
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch, told: frozenset[AclOperation]
 ) -> None:
     """Kafka returns 0 to a principal without Describe on the cluster, even if it has
     AlterConfigs.
@@ -238,7 +240,7 @@ async def test_empty_cluster_permissions_are_treated_as_unknown(
 
 
 async def test_describe_on_brokers_propagates_an_authorization_error(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def topic_at(
         self: KafkaClient, name: str, *, broker: int, timeout_s: float
@@ -255,7 +257,7 @@ def value(name: str, text: str | None, source: ConfigSource = ConfigSource.DEFAU
 
 
 async def test_topic_defaults_come_from_the_first_responsive_broker(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         if broker_id == 1:
@@ -272,7 +274,7 @@ async def test_topic_defaults_come_from_the_first_responsive_broker(
 
 
 async def test_topic_defaults_are_unknown_without_permission(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
@@ -282,7 +284,7 @@ async def test_topic_defaults_are_unknown_without_permission(
 
 
 async def test_only_topic_level_configs_count_as_overrides(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(client: KafkaClient, name: str) -> Mapping[str, ConfigValue]:
         return {"a": value("a", "1", ConfigSource.TOPIC), "b": value("b", "2", ConfigSource.STATIC)}
@@ -291,13 +293,13 @@ async def test_only_topic_level_configs_count_as_overrides(
     assert await BrokerAdmin(context.pool).overrides("orders") == {"a": "1"}
 
 
-def seen(*leaders: int) -> TopicDescription:
+def topic_with_leaders(*leaders: int) -> TopicDescription:
     rows = tuple(Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate(leaders))
     return TopicDescription("orders", None, False, rows)
 
 
 async def test_topic_size_is_the_sum_over_the_leaders_or_unknown(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = {1: {"orders": {0: 10, 1: 99}}, 2: {"orders": {1: 5}}}
 
@@ -306,7 +308,9 @@ async def test_topic_size_is_the_sum_over_the_leaders_or_unknown(
 
     monkeypatch.setattr(kafka_admin, "describe_log_dirs", log_dirs)
     admin = BrokerAdmin(context.pool)
-    assert await admin.bytes_on_disk(seen(1, 2)) == 15
-    assert await admin.bytes_on_disk(seen(2, 2)) is None
-    assert await admin.bytes_on_disk(seen(1, -1)) is None
-    assert await BrokerAdmin(context.pool, known_size=lambda name: 7).bytes_on_disk(seen(1)) == 7
+    assert await admin.bytes_on_disk(topic_with_leaders(1, 2)) == 15
+    assert await admin.bytes_on_disk(topic_with_leaders(2, 2)) is None
+    assert await admin.bytes_on_disk(topic_with_leaders(1, -1)) is None
+    assert (
+        await BrokerAdmin(context.pool, known_size=lambda name: 7).bytes_on_disk(topic_with_leaders(1)) == 7
+    )

@@ -57,7 +57,7 @@ REQUESTS = {
     "cancel-reassignment": ApiKey.ALTER_PARTITION_REASSIGNMENTS,
     "unregister-broker": ApiKey.UNREGISTER_BROKER,
 }
-"""By kind of change: the request that carries it."""
+"""The API that each operation uses."""
 EVERY = pytest.mark.parametrize("name", REQUESTS)
 
 

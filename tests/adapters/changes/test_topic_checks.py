@@ -31,7 +31,7 @@ class Brokers(FakeAdmin):
         return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
 
 
-async def look(*descriptions: Sequence[TopicDescription | None]) -> int:
+async def run_check(*descriptions: Sequence[TopicDescription | None]) -> int:
     """Run the check and return how often it queried the brokers."""
     brokers = Brokers(*descriptions)
     await check_topic_unchanged(brokers, "orders", FIRST_ID, BRIEF)
@@ -39,32 +39,32 @@ async def look(*descriptions: Sequence[TopicDescription | None]) -> int:
 
 
 async def test_check_passes_at_once_if_all_brokers_report_the_same_topic_id() -> None:
-    assert await look([OLD, OLD, OLD]) == 1
+    assert await run_check([OLD, OLD, OLD]) == 1
 
 
 async def test_one_stale_broker_does_not_hide_a_recreated_topic() -> None:
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
-        await look([OLD, NEW, NEW])
+        await run_check([OLD, NEW, NEW])
 
 
 async def test_check_fails_if_all_brokers_report_another_topic_id() -> None:
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
-        await look([NEW, NEW])
+        await run_check([NEW, NEW])
 
 
 async def test_check_waits_for_a_broker_with_stale_metadata() -> None:
-    assert await look([OLD, None], [OLD, OLD]) == 2
-    assert await look([OLD, NEW], [OLD, OLD]) == 2
+    assert await run_check([OLD, None], [OLD, OLD]) == 2
+    assert await run_check([OLD, NEW], [OLD, OLD]) == 2
 
 
 async def test_check_fails_if_the_brokers_never_agree() -> None:
     with pytest.raises(RequestError, match="Only some brokers report topic orders"):
-        await look([OLD, None])
+        await run_check([OLD, None])
 
 
 async def test_check_fails_if_the_topic_was_deleted() -> None:
     with pytest.raises(RequestError, match="Topic orders does not exist"):
-        await look([None, None])
+        await run_check([None, None])
 
 
 async def test_check_is_skipped_without_describe_permission() -> None:

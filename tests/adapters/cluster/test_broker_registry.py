@@ -11,16 +11,16 @@ from tests.adapters.cluster.clusters import broker
 
 def test_state_start_is_unknown_for_a_broker_already_fenced_at_the_first_poll():
     """The broker counts as missing until it responds itself."""
-    roll, events = BrokerRegistry(), []
+    registry, events = BrokerRegistry(), []
     for now, state in enumerate(
         (BrokerState.MISSING, BrokerState.FENCED, BrokerState.UP, BrokerState.FENCED)
     ):
-        (seen,) = roll.update([broker(3, state)], {}, now)
+        (seen,) = registry.update([broker(3, state)], {}, now)
         events.append(seen.since)
     assert events == [None, None, 2, 3]
 
 
 def test_metadata_log_supplies_the_start_of_an_outage_that_predates_the_first_poll():
-    roll, gone = BrokerRegistry(), broker(3, BrokerState.MISSING)
-    assert [seen.since for seen in roll.update([gone], {}, 100.0)] == [None], "the log is not read yet"
-    assert [seen.since for seen in roll.update([replace(gone, since=42.0)], {}, 101.0)] == [42.0]
+    registry, gone = BrokerRegistry(), broker(3, BrokerState.MISSING)
+    assert [seen.since for seen in registry.update([gone], {}, 100.0)] == [None], "the log is not read yet"
+    assert [seen.since for seen in registry.update([replace(gone, since=42.0)], {}, 101.0)] == [42.0]

@@ -5,15 +5,15 @@ import pytest
 from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.cluster.histories import history, picture
 
-REMEMBERED = {
+CHECKPOINTED = {
     "snapshot", "_sources", "_settings", "_moving", "_adding",
     "_controllers", "_last_controller", "_is_strict", "_modes",
     "_brokers", "_sizes", "_problems", "_candidates",
 }  # fmt: skip
-BEGUN_AGAIN = {"timeline", "_observer"}
-"""What happened before is not remembered."""
-FOLLOWS = {"_served"}
-"""From the rest."""
+RESET_ON_RESTORE = {"timeline", "_observer"}
+"""Past events are not part of a checkpoint."""
+DERIVED = {"_served"}
+"""Derived from the other fields."""
 
 
 def test_reducer_restored_from_a_checkpoint_has_an_empty_timeline() -> None:
@@ -42,7 +42,7 @@ def test_every_reducer_field_is_accounted_for_in_checkpoints() -> None:
     """Add a new field to `TimelineReducer.checkpoint` and `TimelineReducer.from_checkpoint`,
     then to this list.
     """
-    assert set(vars(TimelineReducer())) == REMEMBERED | BEGUN_AGAIN | FOLLOWS
+    assert set(vars(TimelineReducer())) == CHECKPOINTED | RESET_ON_RESTORE | DERIVED
 
 
 def test_empty_reducer_round_trips_through_a_checkpoint() -> None:

@@ -23,7 +23,7 @@ def names(snapshot: ClusterSnapshot) -> list[str]:
     return [topic.name for topic in snapshot.topics]
 
 
-def both(*names_: str) -> TimelineReducer:
+def polled_then_logged(*names_: str) -> TimelineReducer:
     """Return a reducer that received polled topics first and the log's topics afterwards."""
     reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("polled")], is_complete=True)])
@@ -36,12 +36,12 @@ def lost(reason: str | None = "no controller answers") -> SourceState:
 
 
 def test_metadata_log_topics_take_precedence_over_polled_topics() -> None:
-    assert names(both("logged").snapshot) == ["logged"]
+    assert names(polled_then_logged("logged").snapshot) == ["logged"]
 
 
 def test_stale_metadata_log_is_shown_until_a_complete_poll_arrives() -> None:
     """A poll from before the log became available is out of date."""
-    reducer = both("logged")
+    reducer = polled_then_logged("logged")
     assert names(reducer.apply([lost()])) == ["logged"]
     fresh = TopicsReplaced(stamp(), [state("fresh")], is_complete=True)
     assert names(reducer.apply([fresh])) == ["fresh"]

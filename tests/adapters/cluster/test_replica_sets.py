@@ -27,7 +27,7 @@ from ktui.adapters.cluster.replica_sets import (
 )
 
 TWINS = lookup_replicas(intern_replicas((300, 300 + 256)))
-"""Their ids end in the same byte; met before the numbers of brokers run out."""
+"""Two broker IDs with the same low byte, interned before the broker numbers run out."""
 SETS = [(), (7,), (1, 2, 3), (3, 2, 1), (1025, 1), (1, 2, 3, 4), (70_000, 1), (-1,)]
 
 

@@ -15,7 +15,7 @@ async def test_report_all_emits_every_topic_again(tree: Tree) -> None:
     source = ZooKeeperSource(ENSEMBLE, open_session=tree.open_session)
     source.pace(0.02)
 
-    async def told_of_all() -> None:
+    async def wait_for_all_topics() -> None:
         async with asyncio.timeout(PATIENCE_S):
             while not {"orders", "__consumer_offsets"} <= {  # noqa: ASYNC110 - the source runs concurrently
                 state.name for event in events if isinstance(event, TopicsReplaced) for state in event.topics
@@ -24,10 +24,10 @@ async def test_report_all_emits_every_topic_again(tree: Tree) -> None:
 
     task = asyncio.create_task(supervise(source, events.extend, pause_s=0.01))
     try:
-        await told_of_all()
+        await wait_for_all_topics()
         events.clear()
         source.report_all()
-        await told_of_all()
+        await wait_for_all_topics()
     finally:
         task.cancel()
         await asyncio.gather(task, return_exceptions=True)

@@ -22,7 +22,7 @@ from tests.adapters.zookeeper.tree import Tree
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 AUTHORITY = CERTIFICATES / "authority.pem"
 NEXT_PING_S = 50
-"""Less than the client lets pass without a word in a session of five minutes: who waits for bytes waits for that."""
+"""Shorter than the ping interval of a five-minute session, which a stalled read would wait for."""
 
 
 def config(*, trusts: bool = True, identity: str | None = None) -> ZkConfig:

@@ -27,7 +27,7 @@ from tests.adapters.zookeeper.watched import Watched
 from tests.support.patience import PATIENCE_S
 
 NEVER = 1e9
-"""A pace at which nothing is due in the time that a machine runs."""
+"""A poll interval so long that no poll is ever due."""
 
 
 def controllers(watched: Watched) -> list[tuple[int, int | None, str | None] | None]:

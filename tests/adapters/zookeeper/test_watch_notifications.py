@@ -19,7 +19,7 @@ from tests.adapters.zookeeper.watched import Watched
 TREES = ("/brokers/topics", "/config", "/kafka-acl", "/kafka-acl-extended", "/feature")
 TOPICS, ROWS = 100, 20
 SMALL_PARTS = 6
-"""Questions under way at once for what is small, besides those of the pipe."""
+"""The in-flight requests for small znodes, in addition to the pipeline's requests."""
 
 
 @pytest.fixture

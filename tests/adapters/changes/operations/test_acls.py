@@ -35,7 +35,7 @@ CREATE = OPERATIONS_BY_NAME["create-acls"]
 DENY_ALL = AclEntry("User:*", "Group", "g", "prefixed", "All", "Deny", "10.0.0.1")
 
 
-def asked(words: str) -> tuple[AclEntry, ...]:
+def acls_from_options(words: str) -> tuple[AclEntry, ...]:
     """Return the ACLs that the CLI builds from these options."""
     given = create.make_context("create", shlex.split(words)).params
     change = CREATE.build_change(parse_field_values(CREATE, given))
@@ -126,26 +126,28 @@ async def test_undo_command_recreates_the_acl_on_the_same_resource(
     assert plan.undo == f"ktui acl create {words}"
     assert plan.command == f"ktui acl delete {words} --confirm User:a"
     assert plan.kafka_command == f"kafka-acls.sh --bootstrap-server HOST:PORT --remove {words}"
-    assert asked(words) == (rule,)
+    assert acls_from_options(words) == (rule,)
 
 
 @pytest.mark.parametrize("verb", ["allow", "deny"])
 async def test_every_principal_gets_an_acl_for_every_host(stage: Stage, verb: str) -> None:
     principals, hosts = ("User:ann", "User:CN=bob,O=shop"), ("10.0.0.1", "10.0.0.2")
     whom = [f"--{verb}-principal {one}" for one in principals] + [f"--{verb}-host {one}" for one in hosts]
-    entries = asked(f"{' '.join(whom)} {whom[0]} --operation Read --topic orders")
+    entries = acls_from_options(f"{' '.join(whom)} {whom[0]} --operation Read --topic orders")
     assert [(entry.principal, entry.host) for entry in entries] == [*product(principals, hosts)]
     plan = await stage.plan(CreateAcls(entries))
-    assert asked(plan.command.removeprefix("ktui acl create ")) == entries
+    assert acls_from_options(plan.command.removeprefix("ktui acl create ")) == entries
     assert all(option in " ".join(CREATE.kafka_command_args(CreateAcls(entries))) for option in whom)
     for undo, principal in zip(plan.undo.split("; "), principals, strict=True):
-        undone = asked(undo.removeprefix("ktui acl delete ").removesuffix(f" --confirm {principal}"))
+        undone = acls_from_options(
+            undo.removeprefix("ktui acl delete ").removesuffix(f" --confirm {principal}")
+        )
         assert undone == tuple(entry for entry in entries if entry.principal == principal)
 
 
 def test_commands_for_acls_that_differ_by_principal_name_no_other_acl() -> None:
     entries = [READ, WRITE, replace(READ, principal="User:bob"), replace(READ, host="10.0.0.1")]
-    named = [entry for words in acl_command_args(entries) for entry in asked(shlex.join(words))]
+    named = [entry for words in acl_command_args(entries) for entry in acls_from_options(shlex.join(words))]
     assert sorted(named) == sorted(entries)
 
 
@@ -177,13 +179,15 @@ async def test_consumer_and_producer_roles_expand_to_the_same_acls_as_kafka_acls
 ) -> None:
     """`AclCommand.getResourceFilterToAcls`."""
     words = f"--allow-principal User:app {options}"
-    entries = asked(words)
+    entries = acls_from_options(words)
     assert sorted(entry.text for entry in entries) == sorted(f"Allow User:app {rule}" for rule in rules)
     plan = await stage.plan(CreateAcls(entries))
     assert len(plan.warnings) <= 1
     (undone,) = plan.undo.split("; ")
-    assert {*asked(undone.removeprefix("ktui acl delete ").removesuffix(" --confirm User:app"))} == {*entries}
-    assert {*asked(plan.command.removeprefix("ktui acl create "))} == {*entries}
+    assert {
+        *acls_from_options(undone.removeprefix("ktui acl delete ").removesuffix(" --confirm User:app"))
+    } == {*entries}
+    assert {*acls_from_options(plan.command.removeprefix("ktui acl create "))} == {*entries}
 
 
 @pytest.mark.parametrize(
@@ -206,13 +210,14 @@ async def test_consumer_and_producer_roles_expand_to_the_same_acls_as_kafka_acls
 )
 def test_invalid_acl_option_combinations_are_rejected(options: str, why: str) -> None:
     with pytest.raises(ConfigError, match=why):
-        asked(f"--allow-principal User:app {options}")
+        acls_from_options(f"--allow-principal User:app {options}")
 
 
 def test_each_resource_and_operation_pair_becomes_one_acl() -> None:
     words = "--deny-principal User:b --operation read --operation DESCRIBE --topic a --topic b --group g"
     text = " ".join(
-        entry.text.removeprefix("Deny User:b ") for entry in asked(f"{words} --deny-host 10.0.0.1")
+        entry.text.removeprefix("Deny User:b ")
+        for entry in acls_from_options(f"{words} --deny-host 10.0.0.1")
     )
     of_each = (
         f"{operation} on {thing} from 10.0.0.1"
@@ -226,7 +231,7 @@ async def test_deleting_a_role_tolerates_a_shared_acl_that_is_already_gone(stage
     """Removing the producer role leaves a consumer without Describe, which Read implies."""
     words = "--allow-principal User:alice --consumer --topic orders --group billing"
     stage.groups.rules = [READ, replace(READ, kind="Group", name="billing")]
-    plan = await stage.plan(DeleteAcls(asked(words)))
+    plan = await stage.plan(DeleteAcls(acls_from_options(words)))
     assert len(plan.facts) == 2
     assert plan.warnings[0] == "This ACL does not exist: Allow User:alice Describe on Topic orders."
     assert plan.command == f"ktui acl delete {words} --confirm User:alice"

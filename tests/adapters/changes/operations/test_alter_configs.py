@@ -20,7 +20,7 @@ DAY = {"retention.ms": "86400000"}
 
 
 @pytest.fixture
-def little(admin: FakeAdmin) -> InMemoryCluster:
+def cluster(admin: FakeAdmin) -> InMemoryCluster:
     for name in NAMES:
         admin.put(name, ((1, 2),))
     return InMemoryCluster(
@@ -28,12 +28,12 @@ def little(admin: FakeAdmin) -> InMemoryCluster:
     )
 
 
-def retentions(little: InMemoryCluster) -> list[str | None]:
-    return [little.topics.get(name, {}).get("retention.ms") for name in NAMES]
+def retentions(cluster: InMemoryCluster) -> list[str | None]:
+    return [cluster.topics.get(name, {}).get("retention.ms") for name in NAMES]
 
 
 async def test_bulk_config_change_sends_one_request_and_has_an_undo_per_topic(
-    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
+    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     assert plan.facts == (
@@ -55,28 +55,28 @@ async def test_bulk_config_change_sends_one_request_and_has_an_undo_per_topic(
         "Changed 3 topics: retention.ms=1d.",
     )
     assert len(admin.link.changes) == 1
-    assert retentions(little) == ["86400000"] * 3
+    assert retentions(cluster) == ["86400000"] * 3
 
 
 async def test_bulk_config_change_is_incomplete_if_one_topic_is_refused(
-    operator_of: Make, little: InMemoryCluster
+    operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
-    little.refusing = {"payments": 29}
+    cluster.refusing = {"payments": 29}
     outcome = await operator_of().apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.sentence == "Changed 2 of 3 topics: retention.ms=1d."
     assert outcome.notes == (
         "Not authorized: payments was not changed. Requires AlterConfigs on topic payments.",
     )
-    assert retentions(little) == ["86400000", "1000", "86400000"]
+    assert retentions(cluster) == ["86400000", "1000", "86400000"]
 
 
 async def test_bulk_config_change_fails_if_all_topics_are_refused(
-    operator_of: Make, little: InMemoryCluster
+    operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
-    little.refusing = dict.fromkeys(NAMES, 29)
+    cluster.refusing = dict.fromkeys(NAMES, 29)
     with pytest.raises(
         AuthorizationError,
         match=r"^Not authorized: orders was not changed\. .*\. The other topics were not changed either\.$",
@@ -85,23 +85,23 @@ async def test_bulk_config_change_fails_if_all_topics_are_refused(
 
 
 async def test_each_topic_is_verified_after_a_lost_response(
-    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
+    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
-    little.refusing = {"payments": 29}
+    cluster.refusing = {"payments": 29}
     with pytest.raises(UnknownOutcomeError) as caught:
         await operator_of().apply(plan, typed="yes")
     assert str(caught.value).endswith("Changed 2 of 3 topics: retention.ms=1d.")
     assert "The outcome for payments is unknown" in str(caught.value)
-    little.refusing = {}
+    cluster.refusing = {}
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, len(outcome.notes)) == (True, 1)
 
 
 async def test_unconfirmed_bulk_config_change_is_not_reported_as_unchanged(
-    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
+    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     admin.takes_effect = False
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -114,27 +114,27 @@ async def test_unconfirmed_bulk_config_change_is_not_reported_as_unchanged(
     assert "Changed" not in str(caught.value)
 
 
-async def test_timed_out_config_validation_is_an_error(operator_of: Make, little: InMemoryCluster) -> None:
-    little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
+async def test_timed_out_config_validation_is_an_error(operator_of: Make, cluster: InMemoryCluster) -> None:
+    cluster.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
     with pytest.raises(RequestError, match="orders was not changed: the request timed out on the cluster"):
         await operator_of().validate(build_config_change(OWNERS, DAY))
 
 
 async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
-    admin: FakeAdmin, operator_of: Make, little: InMemoryCluster
+    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     admin.put("refunds", ((1, 2),), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await operator_of().apply(plan, typed="yes")
-    assert retentions(little) == ["1000", "1000", None]
+    assert retentions(cluster) == ["1000", "1000", None]
 
 
 def test_single_owner_builds_a_single_alter_config() -> None:
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
-async def test_invalid_bulk_config_changes_are_rejected(operator_of: Make, little: InMemoryCluster) -> None:
+async def test_invalid_bulk_config_changes_are_rejected(operator_of: Make, cluster: InMemoryCluster) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)
     for wrong in (
         (orders,),

@@ -20,14 +20,14 @@ REMAIN = "3 partitions remain on broker 2, in 1 topic that you are not authorize
 
 
 @pytest.fixture
-def little(admin: FakeAdmin) -> InMemoryCluster:
+def cluster(admin: FakeAdmin) -> InMemoryCluster:
     admin.put("orders", ((1, 2),))
     admin.put("others", ((1, 3),))
     return InMemoryCluster(admin, hidden={"secret": 3})
 
 
 async def test_hidden_replicas_are_reported_in_the_plan_and_the_outcome(
-    little: InMemoryCluster, operator_of: Make
+    cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(OFF_2)
@@ -38,18 +38,18 @@ async def test_hidden_replicas_are_reported_in_the_plan_and_the_outcome(
 
 
 async def test_drain_with_only_hidden_replicas_is_an_authorization_error(
-    little: InMemoryCluster, operator_of: Make
+    cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     operator, nothing = operator_of(), Reassign({}, drained=2)
     with pytest.raises(AuthorizationError, match=REMAIN):
         await operator.plan(nothing)
-    little.hidden = {}
+    cluster.hidden = {}
     with pytest.raises(NothingToDoError, match="all replicas are already in place"):
         await operator.plan(nothing)
 
 
 async def test_drain_warns_if_the_broker_cannot_be_checked(
-    little: InMemoryCluster, admin: FakeAdmin, operator_of: Make
+    cluster: InMemoryCluster, admin: FakeAdmin, operator_of: Make
 ) -> None:
     """A drained broker is often down and cannot be inspected. That is a warning, not a failure."""
     operator = operator_of()
@@ -67,7 +67,7 @@ async def test_drain_warns_if_the_broker_cannot_be_checked(
 
 
 async def test_finished_reassignments_are_reported_if_the_final_check_fails(
-    little: InMemoryCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+    cluster: InMemoryCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def silence() -> ClusterInfo:
         raise NoResponseError("one:9092 did not answer")
@@ -80,9 +80,9 @@ async def test_finished_reassignments_are_reported_if_the_final_check_fails(
 
 
 async def test_drain_is_done_if_the_broker_has_no_hidden_replicas(
-    little: InMemoryCluster, operator_of: Make
+    cluster: InMemoryCluster, operator_of: Make
 ) -> None:
-    little.hidden, little.gone = {}, {"deleted": 2}
+    cluster.hidden, cluster.gone = {}, {"deleted": 2}
     operator = operator_of()
     outcome = await operator.apply(await operator.plan(OFF_2), typed="yes")
     assert (outcome.is_done, outcome.notes) == (True, ())
@@ -90,9 +90,9 @@ async def test_drain_is_done_if_the_broker_has_no_hidden_replicas(
 
 @pytest.mark.parametrize("waits", [True, False])
 async def test_a_repeated_drain_fails_only_if_it_was_to_leave_the_broker_empty(
-    little: InMemoryCluster, operator_of: Make, waits: bool
+    cluster: InMemoryCluster, operator_of: Make, waits: bool
 ) -> None:
-    operator, little.hidden = operator_of(), {}
+    operator, cluster.hidden = operator_of(), {}
     operator.snapshot = lambda: kraft([topic("orders", [partition(0, (1, 3, 2), (1, 2))], moving=(0,))])
     with pytest.raises(RequestError, match=r"orders-0.*already being moved") as raised:
         await operator.plan(Reassign({}, waits=waits, drained=2))

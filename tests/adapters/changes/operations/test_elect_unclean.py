@@ -198,11 +198,11 @@ async def test_a_replica_in_a_failed_log_directory_is_no_candidate(
 @pytest.mark.parametrize(
     "event",
     [
-        lambda admin, little: admin.brokers.pop(2),
-        lambda admin, little: admin.brokers.update({DOWN: "nine:9092"}),
-        lambda admin, little: admin.dead.add(2),
-        lambda admin, little: admin.put("orders", ((DOWN, 2, 1), (2, 3))),
-        lambda admin, little: setattr(little, "end", 0),
+        lambda admin, cluster: admin.brokers.pop(2),
+        lambda admin, cluster: admin.brokers.update({DOWN: "nine:9092"}),
+        lambda admin, cluster: admin.dead.add(2),
+        lambda admin, cluster: admin.put("orders", ((DOWN, 2, 1), (2, 3))),
+        lambda admin, cluster: setattr(cluster, "end", 0),
     ],
     ids=["winner-stops", "in-sync-broker-returns", "winner-is-unreadable", "has-a-leader", "log-is-wiped"],
 )
@@ -212,9 +212,9 @@ async def test_nothing_is_sent_once_the_plan_is_outdated(
     paths: ChangePaths,
     event: Callable[[FakeAdmin, InMemoryCluster], object],
 ) -> None:
-    little = with_offline_orders(admin)
+    cluster = with_offline_orders(admin)
     plan = await operator_of().plan(SEEN)
-    event(admin, little)
+    event(admin, cluster)
     with pytest.raises(GuardError, match="The plan is out of date"):
         await operator_of().apply(plan, typed="orders")
     assert admin.link.changes == []
@@ -227,11 +227,11 @@ async def test_nothing_is_sent_once_the_plan_is_outdated(
 async def test_a_broker_that_returns_during_the_election_is_reported(
     admin: FakeAdmin, operator_of: Executors, end: int, loss: str
 ) -> None:
-    little = with_offline_orders(admin)
+    cluster = with_offline_orders(admin)
     plan = await operator_of().plan(SEEN)
 
     def come_back() -> None:
-        admin.brokers[DOWN], little.end = "nine:9092", end
+        admin.brokers[DOWN], cluster.end = "nine:9092", end
 
     admin.on_change = come_back
     outcome = await operator_of().apply(plan, typed="orders")

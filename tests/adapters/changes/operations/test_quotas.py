@@ -45,7 +45,7 @@ def operator(operator_of: Callable[..., ChangeExecutor], quotas: InMemoryQuotas)
     return operator_of()
 
 
-def given(plan: ChangePlan) -> Change:
+def change_from_command(plan: ChangePlan) -> Change:
     """Return the change that the plan's command line parses to."""
     _, _, *words = operation_for(plan.change).command_args(plan.change)
     command = ChangeCommand("x", plan.operation, "")
@@ -101,7 +101,7 @@ async def test_quota_plan_explains_which_clients_are_affected(
 ) -> None:
     plan = await operator.plan(SetQuota(entity, {PRODUCER: 1e6}))
     assert told in " ".join((*plan.facts, *plan.warnings))
-    assert given(plan) == SetQuota(entity, {PRODUCER: 1e6})
+    assert change_from_command(plan) == SetQuota(entity, {PRODUCER: 1e6})
 
 
 async def test_quota_plan_warns_about_precedence_throttling_and_mistaken_names(
@@ -141,7 +141,7 @@ async def test_delete_quota_removes_the_selected_keys_or_all_keys(
     plan = await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
     assert plan.facts == ("consumer rate   1 MB/s → none",)
     assert plan.command == "ktui quota delete --user alice --limit consumer-rate --confirm alice"
-    assert given(plan) == DeleteQuota(OF_ALICE, keys=(CONSUMER,))
+    assert change_from_command(plan) == DeleteQuota(OF_ALICE, keys=(CONSUMER,))
     await operator.apply(plan, typed="alice")
     assert quotas.quotas[ALICE] == {PRODUCER: 5e6, REQUESTS: 12.5}
     plan = await operator.plan(DeleteQuota(OF_ALICE))

@@ -45,7 +45,7 @@ async def run(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def begun(
+async def start_reassignments(
     operator: ChangeExecutor, cluster: SlowCluster, *changes: Reassign
 ) -> list[asyncio.Task[ChangeOutcome]]:
     """Start the reassignments one after the other, because simultaneous starts would race."""
@@ -91,7 +91,7 @@ async def test_finished_reassignment_keeps_the_throttle_of_a_running_reassignmen
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
-    long, short = await begun(operator, cluster, *moves)
+    long, short = await start_reassignments(operator, cluster, *moves)
     cluster.arrive(*OTHERS)
     (note,) = (await short).notes
     assert "remains on broker 1, 2, 3, where other reassignments are in progress" in note
@@ -111,7 +111,7 @@ async def test_reassignment_wait_survives_a_brief_controller_outage(
         request_seen.set()
         raise NoResponseError("broker 1: no answer")
 
-    (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
+    (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     await request_seen.wait()
     await asyncio.sleep(0.4)  # longer than the executor's wait policy
@@ -121,7 +121,7 @@ async def test_reassignment_wait_survives_a_brief_controller_outage(
     assert (await task).is_done
 
     monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
-    (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
+    (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(
         UnknownOutcomeError, match=r"stopped reporting its reassignments.*throttle stays in place"
@@ -137,7 +137,7 @@ async def test_unknown_outcome_of_an_unthrottled_reassignment_mentions_no_thrott
         raise NoResponseError("broker 1: no answer")
 
     monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
-    (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
+    (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcomeError, match=r"The reassignments continue on the cluster\.$"):
         await task
@@ -184,15 +184,15 @@ async def test_plan_warns_if_running_reassignments_cannot_be_listed(
 async def test_throttle_is_kept_if_other_reassignments_cannot_be_ruled_out(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
-    (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
+    (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
     topics_named = admin.describe_topics
 
-    async def last_look(names: Any) -> Any:
+    async def final_read(names: Any) -> Any:
         """The reassignment has finished, and only the throttle remains."""
         admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
         return await topics_named(names)
 
-    admin.describe_topics = last_look  # type: ignore[method-assign]
+    admin.describe_topics = final_read  # type: ignore[method-assign]
     cluster.arrive(*ORDERS)
     outcome = await task
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
@@ -238,7 +238,7 @@ async def test_completed_reassignment_is_not_reported_as_cancelled(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
 ) -> None:
     """The response to the cancellation is lost, and afterwards no reassignment is running."""
-    moving = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
+    moving = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
     plan = await operator.plan(CancelReassignment({"orders": (0,)}))
     admin.link.breaks = {ApiKey.ALTER_PARTITION_REASSIGNMENTS}
     if arrives:
@@ -299,7 +299,7 @@ async def test_reassignment_without_effect_is_reported_as_cancelled_or_never_sta
 async def test_topic_deleted_during_a_reassignment_is_not_counted_as_reassigned(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
-    (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
+    (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
     del admin.topics["orders"], cluster.moving[ORDERS]
     outcome = await task
     assert outcome.sentence == "Reassigned 0 partitions."
@@ -309,7 +309,7 @@ async def test_topic_deleted_during_a_reassignment_is_not_counted_as_reassigned(
 async def test_reassignment_outcome_is_unknown_if_assignments_are_unreadable(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
+    (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
 
     async def silent(_names: object) -> Any:
         raise NoResponseError("broker 1: no answer")

@@ -43,7 +43,7 @@ def operator(operator_of: Make) -> ChangeExecutor:
     return operator_of()
 
 
-async def do(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
+async def plan_and_apply(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
     plan = await operator.plan(change)
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
@@ -113,9 +113,9 @@ async def test_each_scram_mechanism_is_sent_in_a_separate_request(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     """KRaft rejects two alterations for the same user in one request."""
-    await do(operator, replace(BOB, mechanisms=BOTH))
+    await plan_and_apply(operator, replace(BOB, mechanisms=BOTH))
     assert users.users["bob"] == dict.fromkeys(BOTH, (4096, NEW))
-    outcome = await do(operator, DeleteUser("bob"))
+    outcome = await plan_and_apply(operator, DeleteUser("bob"))
     assert outcome.sentence == "Deleted user bob."
     assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
 
@@ -124,17 +124,17 @@ async def test_set_user_is_incomplete_if_one_mechanism_is_refused(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     users.refused = "SCRAM-SHA-512"
-    outcome = await do(operator, replace(BOB, mechanisms=BOTH))
+    outcome = await plan_and_apply(operator, replace(BOB, mechanisms=BOTH))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.notes == ("SCRAM-SHA-512: bob was not changed: unacceptable credential.",)
     with pytest.raises(RequestError, match="bob was not changed: unacceptable credential"):
-        await do(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
+        await plan_and_apply(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
 async def test_delete_user_removes_one_mechanism_or_all(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
-    await do(operator, replace(ANN, mechanisms=BOTH))
+    await plan_and_apply(operator, replace(ANN, mechanisms=BOTH))
     plan = await operator.plan(DeleteUser("ann", ("SCRAM-SHA-256",)))
     assert plan.facts == ("SCRAM-SHA-256   8,192 iterations   → deleted",)
     assert plan.undo.endswith("To set a new password, run: ktui user set ann --mechanism SCRAM-SHA-256")
@@ -142,7 +142,7 @@ async def test_delete_user_removes_one_mechanism_or_all(
     assert plan.kafka_command.endswith("--entity-name ann --delete-config SCRAM-SHA-256")
     outcome = await operator.apply(plan, typed="ann")
     assert outcome.sentence == "ann now has only SCRAM-SHA-512 credentials."
-    await do(operator, DeleteUser("ann"))
+    await plan_and_apply(operator, DeleteUser("ann"))
     assert users.users == {}
 
 
@@ -180,7 +180,7 @@ async def test_user_change_is_verified_after_a_lost_response(
     users: InMemoryUsers, operator: ChangeExecutor, change: Change
 ) -> None:
     users.admin.link.breaks = {ALTER}
-    outcome = await do(operator, change)
+    outcome = await plan_and_apply(operator, change)
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
@@ -192,7 +192,7 @@ async def test_password_replacement_is_unknown_after_a_lost_response(
     with pytest.raises(
         UnknownOutcomeError, match=r"whether the password of ann was set\. It is safe to set it again"
     ):
-        await do(operator, ANN)
+        await plan_and_apply(operator, ANN)
 
 
 async def test_refused_mechanism_is_reported_alongside_a_lost_response(
@@ -212,7 +212,7 @@ async def test_refused_mechanism_is_reported_alongside_a_lost_response(
     with pytest.raises(
         UnknownOutcomeError, match=r"is unknown.*SCRAM-SHA-512: ann was not changed: unacceptable"
     ):
-        await do(operator, ANN)
+        await plan_and_apply(operator, ANN)
 
 
 async def test_user_name_is_prefixed_and_quoted_in_the_suggested_acl_command(
@@ -238,7 +238,7 @@ async def test_denied_user_change_names_the_required_permission(
 ) -> None:
     users.errors[ALTER] = (31, None)
     with pytest.raises(AuthorizationError, match="Requires Alter on Cluster"):
-        await do(operator, BOB)
+        await plan_and_apply(operator, BOB)
 
 
 @pytest.mark.parametrize(

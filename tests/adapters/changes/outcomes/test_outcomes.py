@@ -131,10 +131,10 @@ def misreports(one: Run) -> Iterator[str]:
         yield "told as done"
     if one.told not in ("refused", "not sent", "interrupted") and not one.is_judged:
         yield f"told as {one.told} by the operation itself"
-    is_owned_up = (
+    is_disclosed = (
         CLEAR_THROTTLE_COMMAND in one.sentence
     )  # The message says how to remove a leftover throttle.
-    if one.told in ("refused", "not sent") and one.is_touched and not is_owned_up:
+    if one.told in ("refused", "not sent") and one.is_touched and not is_disclosed:
         yield f"told as {one.told}, but changed"
     if one.told in (OutcomeState.INCOMPLETE, OutcomeState.QUEUED) and not one.is_touched:
         yield "told as begun, but nothing was changed"
@@ -207,7 +207,9 @@ def test_outcome_is_accurate_with_many_random_faults(trials: Trials) -> None:
     assert not wrong, "\n".join(wrong)
 
 
-OWNS_UP = re.compile(r"unknown|cannot be|Cannot (check|determine)|[Cc]ould not|not authorized|did not")
+DISCLOSES_A_GAP = re.compile(
+    r"unknown|cannot be|Cannot (check|determine)|[Cc]ould not|not authorized|did not"
+)
 
 
 async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[ChangePlan | None, int]:
@@ -235,7 +237,7 @@ def test_plan_discloses_information_that_could_not_be_read(
         if plan is None or _plan_texts(plan) == _plan_texts(whole):
             continue
         new = [text for text in _plan_texts(plan) if text not in _plan_texts(whole)]
-        if not OWNS_UP.search(" ".join(new)):
+        if not DISCLOSES_A_GAP.search(" ".join(new)):
             lacking = [text for text in _plan_texts(whole) if text not in _plan_texts(plan)]
             wrong.append(f"{kind.name} at {at}: says {new} in place of {lacking}")
     assert not wrong, "\n".join(wrong)

@@ -14,7 +14,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 
 
-def given(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:
+def prepare_orders(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:
     admin.put("orders", ((1, 2, 3),))
     admin.release = release
     InMemoryCluster(admin).topics["orders"] = {"min.insync.replicas": str(min_isr)} if min_isr else {}
@@ -42,7 +42,7 @@ async def test_lower_replication_factor_gets_a_min_isr_warning_without_a_refusal
     replicas: tuple[int, ...],
     expected: str | None,
 ) -> None:
-    given(admin, release, min_isr)
+    prepare_orders(admin, release, min_isr)
     plan = await operator_of().plan(Reassign({("orders", 0): replicas}))
     warning = "".join(text for text in plan.warnings if text.startswith("orders: "))
     assert expected in warning if expected else not warning
@@ -52,7 +52,7 @@ async def test_lower_replication_factor_gets_a_min_isr_warning_without_a_refusal
 async def test_stopping_all_writes_needs_the_override(
     admin: FakeAdmin, operator_of: Callable[..., ChangeExecutor]
 ) -> None:
-    given(admin, "3.6", 2)
+    prepare_orders(admin, "3.6", 2)
     operator, change = operator_of(), Reassign({("orders", 0): (1,)})
     with pytest.raises(GuardError, match="--ignore-min-isr"):
         await operator.apply(await operator.plan(change), typed="yes")

@@ -27,7 +27,7 @@ ORDERS = kraft([topic("orders", [partition(index, (1, 2), (1, 2)) for index in r
 
 
 @pytest.fixture
-def little(admin: FakeAdmin) -> InMemoryCluster:
+def cluster(admin: FakeAdmin) -> InMemoryCluster:
     with_orders(admin)
     return InMemoryCluster(admin)
 
@@ -59,7 +59,7 @@ def test_running_reassignment_counts_as_finished_and_reserves_disk_space() -> No
     assert ReassignmentRequest(from_broker=1).plan_moves(snapshot, running) == {("t", 0): (2, 4)}
 
 
-async def test_future_replica_counts_in_both_log_directories(little: InMemoryCluster) -> None:
+async def test_future_replica_counts_in_both_log_directories(cluster: InMemoryCluster) -> None:
     def directory(path: str, **replica: Any) -> Mapping[str, Any]:
         return {
             "log_dir": path,
@@ -67,46 +67,46 @@ async def test_future_replica_counts_in_both_log_directories(little: InMemoryClu
         }
 
     results = [directory("/a", partition_size=50), directory("/b", partition_size=20, is_future_key=True)]
-    little.admin.link.answer(ApiKey.DESCRIBE_LOG_DIRS, lambda request: {"results": results})
-    layout = await read_layout(little.admin, ORDERS, 5)
+    cluster.admin.link.answer(ApiKey.DESCRIBE_LOG_DIRS, lambda request: {"results": results})
+    layout = await read_layout(cluster.admin, ORDERS, 5)
     first = layout.brokers[0]
     assert (first.stored_bytes, first.arriving_bytes, first.leaving_bytes) == (70, 30, 50)
     assert (layout.partitions[0].size, layout.partitions[0].state) == (50, PartitionState.CHANGING_DIRECTORY)
 
 
-async def test_a_broker_that_does_not_respond_is_unknown(little: InMemoryCluster) -> None:
-    little.admin.dead = {2}
-    layout = await read_layout(little.admin, ORDERS, 5)
+async def test_a_broker_that_does_not_respond_is_unknown(cluster: InMemoryCluster) -> None:
+    cluster.admin.dead = {2}
+    layout = await read_layout(cluster.admin, ORDERS, 5)
     assert [entry.stored_bytes for entry in layout.brokers] == [0, None, 0]
     assert layout.notes[0].startswith("Cannot read the sizes on broker 2: ")
 
 
-async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: InMemoryCluster) -> None:
+async def test_a_drain_is_planned_by_count_without_describe_on_cluster(cluster: InMemoryCluster) -> None:
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
-        little.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
-    plan = await ReassignmentRequest(from_broker=2).plan(little.admin, ORDERS, 5)
+        cluster.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
+    plan = await ReassignmentRequest(from_broker=2).plan(cluster.admin, ORDERS, 5)
     # Broker 1 led both partitions, so the new replica takes over one.
     assert [move.after for move in plan.moves] == [(3, 1), (1, 3)]
     assert "Cannot read the sizes on brokers 1, 2 and 3: this requires Describe on Cluster." in plan.notes
 
 
-async def test_a_request_plans_only_the_selected_partitions(little: InMemoryCluster) -> None:
-    plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(little.admin, ORDERS, 5)
+async def test_a_request_plans_only_the_selected_partitions(cluster: InMemoryCluster) -> None:
+    plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(cluster.admin, ORDERS, 5)
     # Broker 1 leads the other partition too, so the new replica takes over this one.
     assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (3, 1, 2))]
     with pytest.raises(RequestError, match="Topic nobody does not exist"):
-        await ReassignmentRequest(("nobody",), factor=3).plan(little.admin, ORDERS, 5)
+        await ReassignmentRequest(("nobody",), factor=3).plan(cluster.admin, ORDERS, 5)
 
 
-async def test_a_plan_names_the_request_that_got_no_response(little: InMemoryCluster) -> None:
+async def test_a_plan_names_the_request_that_got_no_response(cluster: InMemoryCluster) -> None:
     def time_out(_: Any) -> Mapping[str, Any]:
         raise NoResponseError("no response within 5 s")
 
-    little.admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, time_out)
+    cluster.admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, time_out)
     with pytest.raises(
         NoResponseError, match=r"^Cannot plan the moves\. ListPartitionReassignments failed: no resp"
     ):
-        await read_layout(little.admin, ORDERS, 5)
+        await read_layout(cluster.admin, ORDERS, 5)
 
 
 @pytest.mark.parametrize("how", [("from_broker", 1), ("moves", ("orders:0=1",))])
@@ -118,9 +118,9 @@ def test_the_limit_is_accepted_whoever_chooses_the_brokers(how: tuple[str, objec
 
 
 async def test_the_planners_notes_are_shown_and_its_directories_named_first(
-    little: InMemoryCluster, operator_of: Make
+    cluster: InMemoryCluster, operator_of: Make
 ) -> None:
-    link, operator = little.admin.link, operator_of()
+    link, operator = cluster.admin.link, operator_of()
     link.answer(ApiKey.ALTER_REPLICA_LOG_DIRS, lambda request: {"results": []})
     placement = PlacementPlan((Move(("orders", 0), (1, 2), (1, 3), 5, {3: "/b"}),), (), notes=("A note.",))
     plan = await operator.plan(Reassign({("orders", 0): (1, 3)}, placement=placement))

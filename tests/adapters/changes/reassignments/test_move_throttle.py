@@ -30,12 +30,12 @@ def cluster(admin: FakeAdmin) -> InMemoryCluster:
     return InMemoryCluster(admin, topics={"orders": {}})
 
 
-def of(cluster: InMemoryCluster) -> ReassignmentThrottle:
+def throttle_for(cluster: InMemoryCluster) -> ReassignmentThrottle:
     return ReassignmentThrottle(cluster.admin, NOW, MOVES, 1.0)
 
 
 async def test_throttle_configs_are_set_and_then_fully_removed(cluster: InMemoryCluster) -> None:
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     assert cluster.topics["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
     assert cluster.brokers == {"1": RATES, "2": RATES, "3": RATES}
@@ -57,7 +57,7 @@ async def test_existing_throttled_replica_entries_are_preserved(
     cluster: InMemoryCluster, before: str, during: str, after: str
 ) -> None:
     cluster.topics["orders"] = {LEADER_REPLICAS: before}
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     assert cluster.topics["orders"][LEADER_REPLICAS] == during
     await throttle.remove()
@@ -66,7 +66,7 @@ async def test_existing_throttled_replica_entries_are_preserved(
 
 async def test_previous_throttle_rate_is_restored(cluster: InMemoryCluster) -> None:
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     (note,) = (await throttle.remove()).notes
     assert note.startswith("Broker 1 is back at the previous throttle rate")
@@ -77,7 +77,7 @@ async def test_previous_throttle_with_an_unknown_rate_is_reported_as_removed(
     cluster: InMemoryCluster,
 ) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     (note,) = (await throttle.remove()).notes
     assert note.startswith("Broker 1 is no longer throttled")
@@ -90,7 +90,7 @@ async def test_throttle_of_a_replaced_reassignment_is_removed_with_its_successor
     cluster.moving = {ORDERS: ((3,), (1,))}
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "0:1,0:2"}
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.moving = {}
     (note,) = (await throttle.remove()).notes
@@ -105,7 +105,7 @@ async def test_concurrent_reassignments_leave_no_throttle_whichever_ends_first(
 ) -> None:
     others = ("others", 0)
     moves = {
-        ORDERS: of(cluster),
+        ORDERS: throttle_for(cluster),
         others: ReassignmentThrottle(cluster.admin, {others: (1, 2)}, {others: (2, 3)}, 1.0),
     }
     for throttle in moves.values():
@@ -125,7 +125,7 @@ async def test_previous_rate_is_restored_if_other_reassignments_start_later(
 ) -> None:
     monkeypatch.setattr(move_throttle, "CONCURRENT_START_S", 0.0)
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.moving = {("others", 0): ((3,), (1,))}
     throttle.note_running(await fetch_reassignments(cluster.admin, 1.0))
@@ -137,7 +137,7 @@ async def test_previous_rate_is_restored_if_other_reassignments_start_later(
 async def test_throttle_that_cannot_be_removed_is_reported(
     cluster: InMemoryCluster, admin: FakeAdmin
 ) -> None:
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     alter = admin.link.answers[ApiKey.INCREMENTAL_ALTER_CONFIGS]
 
@@ -157,7 +157,7 @@ async def test_throttle_that_cannot_be_removed_is_reported(
 async def test_a_permanent_rate_outlives_another_reassignment(cluster: InMemoryCluster) -> None:
     cluster.moving, cluster.brokers = {ORDERS: ((3,), (1,))}, {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "*"}
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.moving = {}
     await throttle.remove()
@@ -165,7 +165,7 @@ async def test_a_permanent_rate_outlives_another_reassignment(cluster: InMemoryC
 
 
 async def test_a_rate_that_someone_has_changed_stays(cluster: InMemoryCluster) -> None:
-    throttle = of(cluster)
+    throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.brokers["1"][LEADER_RATE] = "123"
     await throttle.remove()

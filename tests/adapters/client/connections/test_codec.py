@@ -52,14 +52,14 @@ async def test_unsupported_api_or_version_is_detected() -> None:
 async def test_fields_that_a_version_lacks_are_left_out() -> None:
     peer = scripted(60, 0, {"cluster_id": "c"})
     answer = await exchange(
-        peer, ApiKey.DESCRIBE_CLUSTER, {"include_fenced_brokers": True, **_WITHOUT_RIGHTS}
+        peer, ApiKey.DESCRIBE_CLUSTER, {"include_fenced_brokers": True, **_WITHOUT_PERMISSIONS}
     )
     assert answer.cluster_id == "c"
     assert peer.sent[0].is_flexible
     assert not hasattr(peer.sent[0].read(), "include_fenced_brokers")
 
 
-_WITHOUT_RIGHTS = {"include_cluster_authorized_operations": False}
+_WITHOUT_PERMISSIONS = {"include_cluster_authorized_operations": False}
 SAMPLES = [
     (
         18,

@@ -46,7 +46,7 @@ async def opened(stub: Stub) -> Connection:
     return await ConnectionOpener(PLAINTEXT).open(stub.address, timeout_s=5)
 
 
-def says(data: bytes) -> Callable[[asyncio.StreamReader, asyncio.StreamWriter], None]:
+def respond_with(data: bytes) -> Callable[[asyncio.StreamReader, asyncio.StreamWriter], None]:
     return lambda reader, writer: writer.write(data)
 
 
@@ -216,7 +216,7 @@ async def test_connect_timeout_fails_at_the_connect_step() -> None:
 async def test_non_kafka_server_is_identified_from_its_response(
     data: bytes, step: ConnectStep, reason: str | None
 ) -> None:
-    async with speaking(says(data)) as address:
+    async with speaking(respond_with(data)) as address:
         error = await failure(address)
     assert error.step is step
     assert reason is None or error.reason == reason
@@ -229,7 +229,7 @@ async def test_http_server_is_identified_as_not_kafka() -> None:
 
 
 async def test_a_port_that_closes_names_the_likely_causes() -> None:
-    async with speaking(says(b"")) as address:
+    async with speaking(respond_with(b"")) as address:
         error = await failure(address)
     assert "not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
 

@@ -39,9 +39,9 @@ from tests.adapters.client.connections.stub import (
 )
 from tests.support.patience import PATIENCE_S
 
-NAMELESS = Address("broker1.invalid", 9092)
-FOR_EVER_S = 3600
-"""A time-out: what ends although it waits so long waits for something else."""
+UNRESOLVABLE = Address("broker1.invalid", 9092)
+FOREVER_S = 3600
+"""A timeout so long that a call can only end for another reason."""
 
 
 async def quorum(pool: BrokerPool, stub: Stub, timeout_s: float = 5) -> bytes:
@@ -125,7 +125,7 @@ async def test_late_response_is_not_matched_to_the_next_request() -> None:
 async def test_busy_lane_is_reported_and_its_request_continues() -> None:
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
-        first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOR_EVER_S)))
+        first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S)))
         await asked_for(stub, METADATA)
         with pytest.raises(NoResponseError, match="still busy with an earlier request") as caught:
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.05))
@@ -148,7 +148,7 @@ async def test_a_bulk_request_waits_for_one_that_was_just_cancelled() -> None:
 
     stub = Stub(answers={METADATA: cancel_and_respond})
     async with pool_of(stub) as pool:
-        link = pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S)
+        link = pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S)
         reader = asyncio.create_task(read_twice())
         assert await reader == b"fresh"
 
@@ -156,7 +156,7 @@ async def test_a_bulk_request_waits_for_one_that_was_just_cancelled() -> None:
 async def test_a_bulk_request_does_not_wait_for_the_rest_of_an_abandoned_response() -> None:
     stub = Stub(answers={METADATA: bytes(500_000)}, sends_bytes=1_000)
     async with pool_of(stub) as pool, asyncio.timeout(PATIENCE_S):
-        link = pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S)
+        link = pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S)
         first = asyncio.create_task(ask(link))
         await until(lambda: pool.network.node(stub.address).is_receiving)
         first.cancel()
@@ -176,7 +176,7 @@ async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(mon
         first.uncancel()
         return await ask(link)
 
-    monkeypatch.setattr("ktui.adapters.client.connections.lane_connection._BULK_GRACE_S", FOR_EVER_S)
+    monkeypatch.setattr("ktui.adapters.client.connections.lane_connection._BULK_GRACE_S", FOREVER_S)
     stub = Stub(answers={METADATA: cancel_and_respond}, sends_bytes=1_000)
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=1.0)
@@ -251,7 +251,7 @@ async def test_request_during_backoff_fails_at_once_with_the_last_error(
             await ask(pool.link(stub.address, Lane.READ, timeout_s=1))
         before = stub.connections
         with pytest.raises(ConnectError) as second:
-            await ask(pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S))
+            await ask(pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S))
         assert str(second.value) == str(first.value)
         assert stub.connections == before
         stub.is_hung = False
@@ -307,7 +307,7 @@ async def test_unresolvable_advertised_address_names_the_broker() -> None:
     bootstrap = answering()
     async with pool_of(bootstrap) as pool:
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
-        pool.learn({1: NAMELESS})
+        pool.learn({1: UNRESOLVABLE})
         with pytest.raises(AdvertisedAddressError) as caught:
             await ask(pool.link(1, Lane.READ, timeout_s=5))
         assert str(caught.value) == (
@@ -411,10 +411,10 @@ async def test_close_waits_for_no_hung_peer_and_ends_what_waits() -> None:
     hung = Stub(is_hung=True)
     async with pool_of(silent, hung) as pool:
         waiting = [
-            asyncio.ensure_future(ask(pool.link(silent.address, Lane.READ, timeout_s=FOR_EVER_S))),
-            asyncio.ensure_future(ask(pool.link(silent.address, Lane.READ, timeout_s=FOR_EVER_S))),
-            asyncio.ensure_future(ask(pool.link(hung.address, Lane.BULK, timeout_s=FOR_EVER_S))),
-            asyncio.ensure_future(ask(pool.bootstrap_link(Lane.FORWARD, timeout_s=FOR_EVER_S))),
+            asyncio.ensure_future(ask(pool.link(silent.address, Lane.READ, timeout_s=FOREVER_S))),
+            asyncio.ensure_future(ask(pool.link(silent.address, Lane.READ, timeout_s=FOREVER_S))),
+            asyncio.ensure_future(ask(pool.link(hung.address, Lane.BULK, timeout_s=FOREVER_S))),
+            asyncio.ensure_future(ask(pool.bootstrap_link(Lane.FORWARD, timeout_s=FOREVER_S))),
         ]
         await asked_for(silent, METADATA)
         await asked_for(hung, 18)

@@ -23,7 +23,7 @@ from ktui.adapters.common.errors import (
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Stub, running
 from tests.support.patience import PATIENCE_S
 
-NAMELESS = Address("nobody.invalid", 9092)
+UNRESOLVABLE = Address("nobody.invalid", 9092)
 
 
 @contextlib.asynccontextmanager
@@ -41,7 +41,7 @@ def brokers(count: int) -> list[Stub]:
     ]
 
 
-async def ask(link: AnyLink, api_key: int = METADATA) -> int:
+async def send_request(link: AnyLink, api_key: int = METADATA) -> int:
     """Send a request and return the number of the broker that responded."""
     return int(await link.request(api_key, 5, b"", is_flexible=False))
 
@@ -55,9 +55,9 @@ async def test_bootstrap_link_stays_with_the_broker_that_responds() -> None:
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
         assert link.address is None
-        first = await ask(link)
+        first = await send_request(link)
         learn(pool, stubs)
-        assert {await ask(link) for _ in range(20)} == {first}
+        assert {await send_request(link) for _ in range(20)} == {first}
         assert link.address == stubs[first].address
         assert sum(stub.connections for stub in stubs) == 1
 
@@ -66,22 +66,22 @@ async def test_an_avoided_broker_is_used_only_if_no_other_connects() -> None:
     stubs = brokers(2)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
-        assert await ask(link) == 0
+        assert await send_request(link) == 0
         learn(pool, stubs)
         pool.choice.avoid(frozenset({stubs[0].address}))
-        assert await ask(link) == 1
+        assert await send_request(link) == 1
         await stubs[1].stop()
-        assert await ask(link) == 0
+        assert await send_request(link) == 0
 
 
 async def test_dead_broker_is_replaced_without_an_error() -> None:
     stubs = brokers(3)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
-        first = await ask(link)
+        first = await send_request(link)
         learn(pool, stubs)
         await stubs[first].stop()
-        second = await ask(link)
+        second = await send_request(link)
         assert second != first
         assert link.address == stubs[second].address
 
@@ -91,11 +91,11 @@ async def test_version_is_renegotiated_after_failover_to_an_older_broker() -> No
     old.versions = {METADATA: (0, 4)}
     async with running(new, old), pool_of(new.address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
-        assert await ask(link) == 0
+        assert await send_request(link) == 0
         learn(pool, [new, old])
         await new.stop()
         with pytest.raises(NoResponseError, match="supports versions 0 to 4 of API key 3, not 5"):
-            await ask(link)
+            await send_request(link)
         assert (await link.versions())[METADATA] == (0, 4)
 
 
@@ -103,12 +103,12 @@ async def test_hung_broker_costs_one_timeout_and_is_then_avoided() -> None:
     stubs = brokers(3)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
-        first = await ask(link)
+        first = await send_request(link)
         learn(pool, stubs)
         stubs[first].is_hung = True
         with pytest.raises(ConnectionLostError, match="no response within"):
-            await ask(pool.bootstrap_link(Lane.READ, timeout_s=0.3))
-        assert await ask(link) != first
+            await send_request(pool.bootstrap_link(Lane.READ, timeout_s=0.3))
+        assert await send_request(link) != first
 
 
 async def test_hung_bootstrap_addresses_do_not_use_up_the_timeout() -> None:
@@ -116,13 +116,13 @@ async def test_hung_bootstrap_addresses_do_not_use_up_the_timeout() -> None:
     stubs[0].is_hung = stubs[1].is_hung = True
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
         async with asyncio.timeout(PATIENCE_S):
-            assert await ask(pool.bootstrap_link(Lane.READ, timeout_s=3600)) == 2
+            assert await send_request(pool.bootstrap_link(Lane.READ, timeout_s=3600)) == 2
 
 
 async def test_unresolvable_bootstrap_address_is_skipped() -> None:
     stubs = brokers(1)
-    async with running(*stubs), pool_of(NAMELESS, stubs[0].address) as pool:
-        assert await ask(pool.bootstrap_link(Lane.READ, timeout_s=5)) == 0
+    async with running(*stubs), pool_of(UNRESOLVABLE, stubs[0].address) as pool:
+        assert await send_request(pool.bootstrap_link(Lane.READ, timeout_s=5)) == 0
 
 
 async def test_pool_falls_back_to_bootstrap_addresses_if_all_brokers_are_gone() -> None:
@@ -131,8 +131,8 @@ async def test_pool_falls_back_to_bootstrap_addresses_if_all_brokers_are_gone() 
         async with running(*old):
             pool.learn({number: stub.address for number, stub in enumerate(old)})
             link = pool.bootstrap_link(Lane.READ, timeout_s=10)
-            assert await ask(link) in (1, 2, 3)
-        assert await ask(link) == 0
+            assert await send_request(link) in (1, 2, 3)
+        assert await send_request(link) == 0
 
 
 async def test_set_bootstrap_applies_to_existing_links() -> None:
@@ -140,9 +140,9 @@ async def test_set_bootstrap_applies_to_existing_links() -> None:
     async with running(*stubs), pool_of() as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
         with pytest.raises(ConnectError):
-            await ask(link)
+            await send_request(link)
         pool.set_bootstrap([stubs[0].address])
-        assert await ask(link) == 0
+        assert await send_request(link) == 0
 
 
 async def test_total_failure_names_each_address_and_step_in_one_line() -> None:
@@ -150,9 +150,9 @@ async def test_total_failure_names_each_address_and_step_in_one_line() -> None:
     hung.is_hung = True
     await gone.start()
     await gone.stop()
-    async with running(hung), pool_of(NAMELESS, gone.address, hung.address) as pool:
+    async with running(hung), pool_of(UNRESOLVABLE, gone.address, hung.address) as pool:
         with pytest.raises(AllAddressesFailedError) as caught:
-            await ask(pool.bootstrap_link(Lane.READ, timeout_s=1.5))
+            await send_request(pool.bootstrap_link(Lane.READ, timeout_s=1.5))
         message = str(caught.value)
         assert "nobody.invalid:9092: name: does not resolve" in message
         assert f"{gone.address}: connect: connection refused" in message
@@ -166,9 +166,9 @@ async def test_total_failure_names_each_address_and_step_in_one_line() -> None:
 
 
 async def test_single_bootstrap_address_reports_its_own_error() -> None:
-    async with pool_of(NAMELESS) as pool:
+    async with pool_of(UNRESOLVABLE) as pool:
         with pytest.raises(ConnectError) as caught:
-            await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+            await send_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
         assert str(caught.value) == "nobody.invalid:9092: name: does not resolve"
 
 
@@ -176,7 +176,7 @@ async def test_many_addresses_are_not_all_listed() -> None:
     addresses = [Address(f"n{number}.invalid", 9092) for number in range(9)]
     async with pool_of(*addresses) as pool:
         with pytest.raises(AllAddressesFailedError, match=r"; and 5 more$") as caught:
-            await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+            await send_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
         assert len(caught.value.failures) == 9
 
 
@@ -184,16 +184,16 @@ async def test_bootstrap_link_recovers_when_the_broker_restarts() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
-        await ask(link)
+        await send_request(link)
         await stubs[0].stop()
         for _ in range(30):
             with pytest.raises(ConnectError, match="connect: connection refused"):
-                await ask(link)
+                await send_request(link)
         await stubs[0].restart()
         async with asyncio.timeout(PATIENCE_S):
             while True:
                 with contextlib.suppress(ConnectError):
-                    assert await ask(link) == 0
+                    assert await send_request(link) == 0
                     break
                 await asyncio.sleep(0.01)
 
@@ -204,7 +204,7 @@ async def test_change_with_a_lost_response_is_not_resent_to_another_broker() -> 
         stub.closes_at = CREATE_TOPICS
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
         with pytest.raises(ConnectionLostError):
-            await ask(pool.bootstrap_link(Lane.ADMIN, timeout_s=5), CREATE_TOPICS)
+            await send_request(pool.bootstrap_link(Lane.ADMIN, timeout_s=5), CREATE_TOPICS)
         assert sum(stub.keys().count(CREATE_TOPICS) for stub in stubs) == 1
 
 
@@ -212,7 +212,7 @@ async def test_many_callers_make_one_connection() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
-        assert set(await asyncio.gather(*(ask(link) for _ in range(20)))) == {0}
+        assert set(await asyncio.gather(*(send_request(link) for _ in range(20)))) == {0}
         assert stubs[0].connections == 1
 
 
@@ -223,4 +223,4 @@ async def test_bootstrap_link_reports_the_versions_of_the_responding_broker() ->
         stubs[0].is_hung = True
         stubs[0].cut()
         with pytest.raises((ConnectError, NoResponseError)):
-            await ask(pool.bootstrap_link(Lane.READ, timeout_s=0.2))
+            await send_request(pool.bootstrap_link(Lane.READ, timeout_s=0.2))

@@ -24,7 +24,7 @@ from ktui.adapters.client.protocol.compression import (
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from tests.adapters.records.reading.batch_builders import Made, batch, legacy
 
-PACK: Final[dict[int, Callable[[bytes], bytes]]] = {
+COMPRESS: Final[dict[int, Callable[[bytes], bytes]]] = {
     1: lambda data: bytes(cramjam.gzip.compress(data)),
     2: lambda data: bytes(cramjam.snappy.compress_raw(data)),
     3: lambda data: bytes(cramjam.lz4.compress(data)),
@@ -33,30 +33,30 @@ PACK: Final[dict[int, Callable[[bytes], bytes]]] = {
 SIZES: Final = (0, 1, 100, 65_536, 65_537, 131_073, 700_000)
 
 
-def some(chance: random.Random, size: int) -> bytes:
+def random_data(chance: random.Random, size: int) -> bytes:
     return chance.choice([bytes(size), chance.randbytes(size), (b'{"a": 1} ' * (size // 9 + 1))[:size]])
 
 
-@pytest.mark.parametrize("codec", PACK)
+@pytest.mark.parametrize("codec", COMPRESS)
 def test_decompressed_size_bound_is_never_below_the_actual_size(codec: int) -> None:
     chance = random.Random(codec)
     for size in SIZES * 2:
-        data = some(chance, size)
-        packed = PACK[codec](data)
+        data = random_data(chance, size)
+        packed = COMPRESS[codec](data)
         assert max_decompressed_size(codec, memoryview(packed)) >= size
         assert decompress(codec, memoryview(packed)) == data
-    frames = [some(chance, 3_000) for _ in range(3)]
+    frames = [random_data(chance, 3_000) for _ in range(3)]
     if codec in (3, 4):
         skipped = struct.pack("<II", 0x184D2A53, 4) + b"note"
-        packed = skipped + b"".join(map(PACK[codec], frames))
+        packed = skipped + b"".join(map(COMPRESS[codec], frames))
         assert max_decompressed_size(codec, memoryview(packed)) >= len(decompress(codec, memoryview(packed)))
 
 
-@pytest.mark.parametrize("codec", PACK)
+@pytest.mark.parametrize("codec", COMPRESS)
 def test_damaged_bytes_stay_within_the_bound(codec: int) -> None:
     chance = random.Random(100 + codec)
     for _ in range(300):
-        packed = bytearray(PACK[codec](some(chance, chance.choice(SIZES[:5]))))
+        packed = bytearray(COMPRESS[codec](random_data(chance, chance.choice(SIZES[:5]))))
         for _ in range(chance.randint(1, 4)):
             packed[chance.randrange(min(len(packed), chance.choice([12, 1 << 20])))] = chance.randrange(256)
         cut = bytes(packed[: chance.choice([len(packed), chance.randrange(len(packed) + 1)])])
@@ -67,27 +67,27 @@ def test_damaged_bytes_stay_within_the_bound(codec: int) -> None:
         assert len(found) <= max_decompressed_size(codec, memoryview(cut))
 
 
-@pytest.mark.parametrize("codec", PACK)
+@pytest.mark.parametrize("codec", COMPRESS)
 def test_decompression_bomb_is_rejected_within_the_memory_limit(
     codec: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
-    packed = PACK[codec](bytes(50 << 20))
+    packed = COMPRESS[codec](bytes(50 << 20))
     tracemalloc.start()
     with pytest.raises(BatchTooLargeError, match="would decompress to more than 1 MiB"):
         decompress(codec, memoryview(packed))
     assert tracemalloc.get_traced_memory()[1] < 4 << 20
     tracemalloc.stop()
-    assert len(decompress(codec, memoryview(PACK[codec](bytes(1 << 20))))) == 1 << 20
+    assert len(decompress(codec, memoryview(COMPRESS[codec](bytes(1 << 20))))) == 1 << 20
     with pytest.raises(BatchTooLargeError):
-        decompress(codec, memoryview(PACK[codec](bytes((1 << 20) + 1))))
+        decompress(codec, memoryview(COMPRESS[codec](bytes((1 << 20) + 1))))
 
 
 def test_data_within_the_limit_is_decompressed_despite_a_loose_bound(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
     data = random.Random(1).randbytes(3_000) * 300
     for codec in (1, 3, 4):
-        packed = PACK[codec](data)
+        packed = COMPRESS[codec](data)
         monkeypatch.setattr(codecs, "max_decompressed_size", lambda codec, data: 1 << 30)
         assert decompress(codec, memoryview(packed)) == data
         with pytest.raises(ProtocolError, match="cannot be read"):

@@ -19,7 +19,7 @@ from kio.serial import entity_reader, entity_writer
 from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 
 VERSIONS = [(key, version) for key, message in MESSAGES_BY_API_KEY.items() for version in message.versions]
-ANSWERS = [(key, version) for key, version in VERSIONS if MESSAGES_BY_API_KEY[key].answer]
+RESPONSES = [(key, version) for key, version in VERSIONS if MESSAGES_BY_API_KEY[key].answer]
 NULLABLE = {
     "configuration_keys", "value", "documentation", "error_message", "cursor", "next_cursor",
     "eligible_leader_replicas", "last_known_elr",
@@ -98,7 +98,7 @@ def test_requests_are_written_as_kio_writes_them(key: int, version: int) -> None
         assert MESSAGES_BY_API_KEY[key].encode(version, values) == written(entity)
 
 
-@pytest.mark.parametrize(("key", "version"), ANSWERS)
+@pytest.mark.parametrize(("key", "version"), RESPONSES)
 def test_responses_are_decoded_as_kio_decodes_them(key: int, version: int) -> None:
     response, rng = load_response_schema(key, version), random.Random(version)
     for _ in range(20):

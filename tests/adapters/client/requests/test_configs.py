@@ -21,14 +21,14 @@ PASSWORD = {
 }
 
 
-def of_topic(name: str, *configs: dict[str, Any], error: int = 0) -> dict[str, Any]:
+def topic_result(name: str, *configs: dict[str, Any], error: int = 0) -> dict[str, Any]:
     return {"resource_type": 2, "resource_name": name, "configs": configs, "error_code": error}
 
 
 async def test_topic_configs_are_described_in_batches_with_per_topic_errors() -> None:
     answers = [
-        {"results": [of_topic("a", MIN_ISR), of_topic("b", error=29)]},
-        {"results": [of_topic("c", error=3)]},
+        {"results": [topic_result("a", MIN_ISR), topic_result("b", error=29)]},
+        {"results": [topic_result("c", error=3)]},
     ]
     link = scripted(32, 4, *answers)
     results = await describe_topic_configs(link, ["a", "b", "c"], ["min.insync.replicas"], batch=2)
@@ -46,7 +46,7 @@ async def test_topic_configs_are_described_in_batches_with_per_topic_errors() ->
 
 async def test_all_configs_of_a_topic_include_documentation_and_flags() -> None:
     documented = MIN_ISR | {"documentation": "How many."}
-    link = scripted(32, 3, {"results": [of_topic("a", documented, PASSWORD)]})
+    link = scripted(32, 3, {"results": [topic_result("a", documented, PASSWORD)]})
     configs = await describe_topic_configs_all(link, "a", include_documentation=True)
     assert configs["min.insync.replicas"].documentation == "How many."
     assert (configs["p"].value, configs["p"].is_sensitive, configs["p"].is_read_only) == (None, True, True)
@@ -57,7 +57,7 @@ async def test_all_configs_of_a_topic_include_documentation_and_flags() -> None:
 
 async def test_config_types_are_unknown_before_kafka_2_6() -> None:
     old = {"name": "k", "value": "v", "config_source": 5}
-    configs = await describe_topic_configs_all(scripted(32, 2, {"results": [of_topic("a", old)]}), "a")
+    configs = await describe_topic_configs_all(scripted(32, 2, {"results": [topic_result("a", old)]}), "a")
     assert (configs["k"].type, configs["k"].documentation, configs["k"].source) == (
         None,
         None,
@@ -67,7 +67,8 @@ async def test_config_types_are_unknown_before_kafka_2_6() -> None:
 
 async def test_unrecognized_config_source_and_type_are_unknown() -> None:
     configs = await describe_topic_configs_all(
-        scripted(32, 4, {"results": [of_topic("a", MIN_ISR | {"config_source": 99, "config_type": 99})]}), "a"
+        scripted(32, 4, {"results": [topic_result("a", MIN_ISR | {"config_source": 99, "config_type": 99})]}),
+        "a",
     )
     value = configs["min.insync.replicas"]
     assert (value.source, value.type) == (ConfigSource.UNKNOWN, None)
@@ -75,7 +76,7 @@ async def test_unrecognized_config_source_and_type_are_unknown() -> None:
 
 async def test_a_refusal_of_one_topic_is_raised() -> None:
     with pytest.raises(AuthorizationError):
-        await describe_topic_configs_all(scripted(32, 4, {"results": [of_topic("a", error=29)]}), "a")
+        await describe_topic_configs_all(scripted(32, 4, {"results": [topic_result("a", error=29)]}), "a")
     with pytest.raises(ProtocolError):
         await describe_topic_configs_all(scripted(32, 4, {"results": []}), "a")
 

@@ -59,7 +59,7 @@ def test_fetch_request_is_readable_by_kio(version: int) -> None:
         assert [p.last_fetched_epoch for p in topic.partitions] == [8, -1]
 
 
-def answered(version: int, partitions: list[dict[str, Any]]) -> bytes:
+def fetch_response(version: int, partitions: list[dict[str, Any]]) -> bytes:
     topic = {"topic": "orders", "topic_id": ID, "partitions": partitions}
     from datetime import timedelta
 
@@ -93,7 +93,7 @@ def test_fetch_response_written_by_kio_is_decoded(version: int) -> None:
     chance = random.Random(version)
     for _ in range(60):
         wanted = parts(chance, version)
-        data = answered(version, wanted)
+        data = fetch_response(version, wanted)
         fetched = decode(version, data)
         assert (fetched.throttle_ms, fetched.error) == (70, 0)
         assert len(fetched.parts) == len(wanted)
@@ -114,7 +114,7 @@ def test_fetch_response_written_by_kio_is_decoded(version: int) -> None:
 def test_corrupted_fetch_response_is_rejected_or_stays_in_bounds(version: int) -> None:
     chance = random.Random(version)
     for _ in range(300):
-        data = bytearray(answered(version, parts(chance, version)))
+        data = bytearray(fetch_response(version, parts(chance, version)))
         if chance.random() < 0.5:
             del data[chance.randrange(len(data)) :]
         else:

@@ -22,11 +22,11 @@ from tests.support.calls import calls_of
 
 VERSIONS = range(1, 5)
 LATEST = 4
-CALLS_A_TOPIC = 10
-"""Field by field four settings of a topic take a hundred."""
+CALLS_PER_TOPIC = 10
+"""Decoding a topic's four settings field by field takes about 100 calls."""
 
 
-def of_topic(name: str, *values: str | None, error: int = 0) -> dict[str, Any]:
+def topic_result(name: str, *values: str | None, error: int = 0) -> dict[str, Any]:
     configs = [
         {"name": key, "value": value, "config_source": 5, "config_type": 3}
         for key, value in zip(TOPIC_NAMES, values, strict=False)
@@ -34,9 +34,9 @@ def of_topic(name: str, *values: str | None, error: int = 0) -> dict[str, Any]:
     return {"resource_type": 2, "resource_name": name, "configs": configs, "error_code": error}
 
 
-def set_at_random(rng: random.Random, count: int) -> list[dict[str, Any]]:
+def random_topics(rng: random.Random, count: int) -> list[dict[str, Any]]:
     return [
-        of_topic(
+        topic_result(
             f"topic-{number}" + "x" * rng.choice((0, 0, 0, 125, 130)),
             rng.choice(("1", "2", "none")),
             str(rng.choice((1, 604800000, rng.randrange(10**9)))),
@@ -55,7 +55,7 @@ def number(text: str | None) -> int | None:
 @pytest.mark.parametrize("version", VERSIONS)
 async def test_topic_settings_are_decoded_as_kio_decodes_them(version: int) -> None:
     rng = random.Random(version)
-    topics = set_at_random(rng, 300)
+    topics = random_topics(rng, 300)
     link = scripted(32, version, {"results": topics})
     results = await fetch_topic_settings(link, [topic["resource_name"] for topic in topics], TOPIC_NAMES)
     request = link.sent[0].read()
@@ -76,7 +76,7 @@ async def test_topic_settings_are_decoded_as_kio_decodes_them(version: int) -> N
 
 async def test_per_topic_errors_are_returned_with_their_reason() -> None:
     results = await fetch_topic_settings(
-        scripted(32, 4, {"results": [of_topic("secret", error=29), of_topic("gone", error=3)]}),
+        scripted(32, 4, {"results": [topic_result("secret", error=29), topic_result("gone", error=3)]}),
         ["secret"],
         ["k"],
     )
@@ -92,7 +92,7 @@ async def test_topic_settings_are_not_supported_without_describe_configs() -> No
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_truncated_describe_configs_response_is_a_protocol_error(version: int) -> None:
-    data = response(32, version, {"results": [of_topic(name, "1", "2", "3", "delete") for name in "abc"]})
+    data = response(32, version, {"results": [topic_result(name, "1", "2", "3", "delete") for name in "abc"]})
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
             decode_response(version, data[:end])
@@ -100,14 +100,14 @@ def test_truncated_describe_configs_response_is_a_protocol_error(version: int) -
 
 
 def test_identically_configured_topics_are_cheap_to_decode() -> None:
-    topics = [of_topic(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
+    topics = [topic_result(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
     data = response(32, LATEST, {"results": topics})
-    assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_A_TOPIC * len(topics)
+    assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_PER_TOPIC * len(topics)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
 async def test_overrides_are_the_values_set_on_the_topic_itself(version: int) -> None:
-    topics = [of_topic("inherits", "2"), of_topic("sets", "2"), of_topic("denied", error=29)]
+    topics = [topic_result("inherits", "2"), topic_result("sets", "2"), topic_result("denied", error=29)]
     topics[1]["configs"][0]["config_source"] = 1
     link = scripted(32, version, {"results": topics})
     inherits, sets, denied = (

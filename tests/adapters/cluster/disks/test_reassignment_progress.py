@@ -11,7 +11,7 @@ from ktui.adapters.problems.model import Problem, ProblemKind
 from tests.adapters.cluster.clusters import partition, stamp, state
 
 MOVED = build_table([partition(0), partition(1, replicas=(1, 2, 4), isr=(1, 2))])
-"""Partition 1 gets a copy on broker 4."""
+"""Partition 1 gets a replica on broker 4."""
 
 
 class Moves:

@@ -328,11 +328,11 @@ async def test_session_close_does_not_wait_for_the_client_to_stop(
     await until(lambda: session.failure or session.state is SessionState.CONNECTED)
     is_heard, end = threading.Event(), session._stop_client
 
-    def say_good_bye() -> None:
+    def stop_when_released() -> None:
         is_heard.wait()
         end()
 
-    monkeypatch.setattr(session, "_stop_client", say_good_bye)
+    monkeypatch.setattr(session, "_stop_client", stop_when_released)
     async with asyncio.timeout(PATIENCE_S):
         await session.close()
     assert all(thread.daemon for thread in threading.enumerate() if thread.name.startswith("zookeeper"))

@@ -8,7 +8,7 @@ from ktui.adapters.zookeeper.topics.topic_records import KnownTopic, NodesReques
 from tests.adapters.zookeeper.tree import FakeSession, Tree
 
 
-class Noting(FakeSession):
+class RecordingSession(FakeSession):
     """A session that responds immediately and records the requested paths."""
 
     def __init__(self) -> None:
@@ -25,7 +25,7 @@ def request_for(name: str) -> NodesRequest:
 
 
 async def test_pipeline_sends_the_next_request_before_draining_ready_responses() -> None:
-    session = Noting()
+    session = RecordingSession()
     pipe = ReadPipeline(session)
     for number in range(MAX_IN_FLIGHT):
         await pipe.send(request_for(str(number)))

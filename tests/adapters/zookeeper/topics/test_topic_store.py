@@ -53,14 +53,14 @@ def rows(topic: TopicState) -> list[Partition]:
 def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
     store = TopicStore()
     store.add("orders", topic([[1, 2], [2, 1]], topic_id="jSuOy-zLvEZ0bhX6BSJRZA"))
-    question = only(list(store.all_requests()))
-    assert question.paths() == [
+    request = only(list(store.all_requests()))
+    assert request.paths() == [
         "/brokers/topics/orders",
         "/brokers/topics/orders/partitions/0/state",
         "/brokers/topics/orders/partitions/1/state",
     ]
     outcome = store.apply_response(
-        question, multi_read_response([topic([[1, 2], [2, 1]]), state(1, [2, 1], 4, 9), NO_NODE])
+        request, multi_read_response([topic([[1, 2], [2, 1]]), state(1, [2, 1], 4, 9), NO_NODE])
     )
     assert rows(outcome.changed[0]) == [
         Partition(0, 1, 4, (1, 2), (2, 1), (), 9),
@@ -71,13 +71,13 @@ def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
 
 
 def test_unchanged_response_is_not_decoded(store: TopicStore, monkeypatch: pytest.MonkeyPatch) -> None:
-    question = only(list(store.all_requests()))
+    request = only(list(store.all_requests()))
     monkeypatch.setattr(
         "ktui.adapters.zookeeper.topics.topic_store.decode_partition_states",
         lambda *answer: pytest.fail("decoded"),
     )
     answer = multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
-    assert store.apply_response(question, answer) == ReadOutcome()
+    assert store.apply_response(request, answer) == ReadOutcome()
 
 
 def test_only_changed_topics_are_reported(store: TopicStore) -> None:
@@ -125,18 +125,18 @@ def test_older_topic_znode_never_replaces_a_newer_znode(store: TopicStore) -> No
 
 
 def test_partition_request_includes_the_topic_znode(store: TopicStore) -> None:
-    (question,) = store.requests_for_partitions({"orders": {1}, "unknown": {0}})
-    assert question.paths() == ["/brokers/topics/orders", "/brokers/topics/orders/partitions/1/state"]
+    (request,) = store.requests_for_partitions({"orders": {1}, "unknown": {0}})
+    assert request.paths() == ["/brokers/topics/orders", "/brokers/topics/orders/partitions/1/state"]
     outcome = store.apply_response(
-        question, multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1], 1, 1)])
+        request, multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1], 1, 1)])
     )
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
 def test_unrequested_partitions_of_an_expanded_topic_are_reported_as_missing(store: TopicStore) -> None:
-    (question,) = store.requests_for_partitions({"orders": {0}})
+    (request,) = store.requests_for_partitions({"orders": {0}})
     grown = topic([[1], [2], [3]], version=1)
-    outcome = store.apply_response(question, multi_read_response([grown, state(1, [1])]))
+    outcome = store.apply_response(request, multi_read_response([grown, state(1, [1])]))
     assert outcome.missing == {"orders": {1, 2}}
 
 
@@ -216,9 +216,9 @@ def test_requests_are_bounded_and_cover_every_znode() -> None:
         store.add(f"t{number}", topic([[1]] * 20))
     store.add("wide", topic([[1]] * 5_000))
     questions = list(store.all_requests())
-    assert all(len(question.paths()) <= NODES_PER_REQUEST + 1 for question in questions)
-    assert sum(len(question.paths()) for question in questions) == 300 * 21 + 5_001
-    wide = [question.spans[0].rows for question in questions if question.spans[0][0].name == "wide"]
+    assert all(len(request.paths()) <= NODES_PER_REQUEST + 1 for request in questions)
+    assert sum(len(request.paths()) for request in questions) == 300 * 21 + 5_001
+    wide = [request.spans[0].rows for request in questions if request.spans[0][0].name == "wide"]
     assert wide == [range(2_000), range(2_000, 4_000), range(4_000, 5_000)]
 
 
@@ -241,7 +241,7 @@ def test_requests_for_topics_respect_the_znode_limit() -> None:
     for number in range(100):
         store.add(f"t{number}", topic([[1]] * 99))
     requests = list(store.requests_for_topics([f"t{number}" for number in range(100)], 1_050))
-    assert sum(len(question.paths()) for question in requests) == 1_000
+    assert sum(len(request.paths()) for request in requests) == 1_000
     assert list(store.requests_for_topics(["unknown"], 1_000)) == []
 
 

@@ -22,11 +22,11 @@ VERSIONS = range(1, 14)
 LATEST = 13
 
 
-def whole(decoder: MetadataDecoder, data: bytes, version: int = LATEST) -> WholeMetadata:
+def decode_all(decoder: MetadataDecoder, data: bytes, version: int = LATEST) -> WholeMetadata:
     return run_steps_sync(decoder.decode_all(RawMetadata(version, data)))
 
 
-def named(data: bytes, version: int = LATEST) -> NamedMetadata:
+def decode_named(data: bytes, version: int = LATEST) -> NamedMetadata:
     return run_steps_sync(MetadataDecoder().decode_named(RawMetadata(version, data)))
 
 
@@ -38,7 +38,7 @@ def rows(state: TopicState) -> list[Partition]:
 @pytest.mark.parametrize("seed", range(4))
 def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:
     data = answer(version, random_topics(random.Random(seed), 60))
-    result, oracle = whole(MetadataDecoder(), data, version), read_by_kio(version, data)
+    result, oracle = decode_all(MetadataDecoder(), data, version), read_by_kio(version, data)
     by_name = {state.name: state for state in result.changed}
     assert set(by_name) == {one.name for one in oracle.topics}
     for one in oracle.topics:
@@ -56,7 +56,7 @@ def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:
 @pytest.mark.parametrize("version", [1, 8, 12])
 def test_replica_list_with_a_multi_byte_length_is_decoded(version: int) -> None:
     many = tuple(range(200))
-    result = whole(
+    result = decode_all(
         MetadataDecoder(), answer(version, [T("t", (P(0, replicas=many, isr=many), P(1)))]), version
     )
     assert [(row.replicas, row.isr) for row in rows(result.changed[0])] == [
@@ -68,27 +68,27 @@ def test_replica_list_with_a_multi_byte_length_is_decoded(version: int) -> None:
 @pytest.mark.parametrize("version", VERSIONS)
 def test_identical_response_reports_no_changes(version: int) -> None:
     decoder, data = MetadataDecoder(), answer(version, random_topics(random.Random(5), 50))
-    assert len(whole(decoder, data, version).changed) == 50
-    again = whole(decoder, data, version)
+    assert len(decode_all(decoder, data, version).changed) == 50
+    again = decode_all(decoder, data, version)
     assert (again.changed, again.removed, again.topic_count) == ([], [], 50)
 
 
 def test_only_changed_topics_are_reported() -> None:
     decoder = MetadataDecoder()
     topics = [topic(name, 3) for name in "abcdefgh"]
-    whole(decoder, answer(LATEST, topics))
+    decode_all(decoder, answer(LATEST, topics))
     topics[2] = topic("c", 3, leader=2)
     topics[5] = topic("f", 4)
-    result = whole(decoder, answer(LATEST, topics))
+    result = decode_all(decoder, answer(LATEST, topics))
     assert sorted(state.name for state in result.changed) == ["c", "f"]
     assert result.removed == []
 
 
 def test_reordered_topics_are_not_reported_as_changed() -> None:
     decoder, topics = MetadataDecoder(), [topic(f"t{n}", 3) for n in range(50)]
-    whole(decoder, answer(LATEST, topics))
+    decode_all(decoder, answer(LATEST, topics))
     random.Random(3).shuffle(topics)
-    result = whole(decoder, answer(LATEST, topics))
+    result = decode_all(decoder, answer(LATEST, topics))
     assert (result.changed, result.removed) == ([], [])
 
 
@@ -111,17 +111,17 @@ def test_incremental_changes_add_up_to_a_fresh_decode(seed: int) -> None:
             cluster = {one.name: one for one in order}
         if rng.random() < 0.2:
             version = rng.choice((8, 12, 13))
-        result = whole(decoder, answer(version, order), version)
+        result = decode_all(decoder, answer(version, order), version)
         for name in result.removed:
             del known[name]
         known |= {state.name: rows(state) for state in result.changed}
-        fresh = whole(MetadataDecoder(), answer(version, order), version)
+        fresh = decode_all(MetadataDecoder(), answer(version, order), version)
         assert known == {state.name: rows(state) for state in fresh.changed}
 
 
 def test_a_partition_without_a_leader_is_offline_and_one_without_a_listener_is_unknown() -> None:
     parts = (P(0), P(1, leader=-1, error=5), P(2, leader=-1, error=72), P(3, leader=2, error=9))
-    result = whole(MetadataDecoder(), answer(LATEST, [T("t", parts)]))
+    result = decode_all(MetadataDecoder(), answer(LATEST, [T("t", parts)]))
     assert [row.leader for row in rows(result.changed[0])] == [1, NO_LEADER, NOT_LOADED, 2]
     assert result.partition_errors == {72: 1, 9: 1}
 
@@ -130,85 +130,85 @@ def test_errors_persist_until_the_topic_changes() -> None:
     decoder = MetadataDecoder()
     ill = answer(LATEST, [topic("a", 2), T("b", error=29), T("c", (P(0, leader=-1, error=72),))])
     for _ in range(2):
-        result = whole(decoder, ill)
+        result = decode_all(decoder, ill)
         assert (result.topic_errors, result.partition_errors) == ({"b": 29}, {72: 1})
-    result = whole(decoder, answer(LATEST, [topic("a", 2), topic("b", 1), topic("c", 1)]))
+    result = decode_all(decoder, answer(LATEST, [topic("a", 2), topic("b", 1), topic("c", 1)]))
     assert (result.topic_errors, result.partition_errors) == ({}, {})
     assert sorted(state.name for state in result.changed) == ["b", "c"]
-    whole(decoder, ill)
-    result = whole(decoder, answer(LATEST, [topic("a", 2)]))
+    decode_all(decoder, ill)
+    result = decode_all(decoder, answer(LATEST, [topic("a", 2)]))
     assert (result.topic_errors, result.partition_errors, sorted(result.removed)) == ({}, {}, ["b", "c"])
 
 
 def test_a_topic_with_an_error_is_neither_changed_nor_removed() -> None:
     decoder = MetadataDecoder()
-    whole(decoder, answer(LATEST, [topic("a", 2), topic("b", 2)]))
-    result = whole(decoder, answer(LATEST, [topic("a", 2), T("b", error=5)]))
+    decode_all(decoder, answer(LATEST, [topic("a", 2), topic("b", 2)]))
+    result = decode_all(decoder, answer(LATEST, [topic("a", 2), T("b", error=5)]))
     assert (result.changed, result.removed, result.topic_errors) == ([], [], {"b": 5})
 
 
 def test_missing_partitions_are_not_loaded() -> None:
-    result = whole(MetadataDecoder(), answer(LATEST, [T("t", (P(3), P(1)))]))
+    result = decode_all(MetadataDecoder(), answer(LATEST, [T("t", (P(3), P(1)))]))
     assert [row.is_loaded for row in rows(result.changed[0])] == [False, True, False, True]
 
 
 @pytest.mark.parametrize("indexes", [(0, 0), (0, -1), (2_000_000,), (0, 2_000_000)])
 def test_impossible_partitions_are_refused(indexes: tuple[int, ...]) -> None:
     with pytest.raises(ProtocolError):
-        whole(MetadataDecoder(), answer(LATEST, [T("t", tuple(P(index) for index in indexes))]))
+        decode_all(MetadataDecoder(), answer(LATEST, [T("t", tuple(P(index) for index in indexes))]))
 
 
 def test_duplicate_topic_in_a_response_is_a_protocol_error() -> None:
     with pytest.raises(ProtocolError, match="twice"):
-        whole(MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("a", 2)]))
+        decode_all(MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("a", 2)]))
 
 
 def test_truncated_response_leaves_the_cache_unchanged() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
-    whole(decoder, good)
+    decode_all(decoder, good)
     other = answer(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
     with pytest.raises(ProtocolError):
-        whole(decoder, other[:-1])
-    assert whole(decoder, good).changed == []
+        decode_all(decoder, other[:-1])
+    assert decode_all(decoder, good).changed == []
 
 
 def test_trailing_bytes_are_ignored() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
-    assert [state.name for state in whole(decoder, good + b"\0").changed] == ["a", "b"]
-    assert whole(decoder, good + b"\xff\xff").changed == []
+    assert [state.name for state in decode_all(decoder, good + b"\0").changed] == ["a", "b"]
+    assert decode_all(decoder, good + b"\xff\xff").changed == []
 
 
 def test_top_level_error_leaves_the_cache_unchanged() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
-    whole(decoder, good)
+    decode_all(decoder, good)
     with pytest.raises(RequestError, match="bootstrap") as caught:
-        whole(decoder, answer(LATEST, [], error=129))
+        decode_all(decoder, answer(LATEST, [], error=129))
     assert caught.value.name == "REBOOTSTRAP_REQUIRED"
-    result = whole(decoder, good)
+    result = decode_all(decoder, good)
     assert (result.changed, result.removed) == ([], [])
 
 
 def test_clear_cache_reports_all_topics_again() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
-    whole(decoder, data)
+    decode_all(decoder, data)
     decoder.clear_cache()
-    assert len(whole(decoder, data).changed) == 1
+    assert len(decode_all(decoder, data).changed) == 1
 
 
 def test_decoding_named_topics_leaves_the_cache_unchanged() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
-    whole(decoder, data)
+    decode_all(decoder, data)
     part = RawMetadata(LATEST, answer(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
     result = run_steps_sync(decoder.decode_named(part))
     assert [state.name for state in result.topics] == ["a"]
     assert result.topic_errors == {"x": 3}
-    again = whole(decoder, data)
+    again = decode_all(decoder, data)
     assert (again.changed, again.removed) == ([], [])
 
 
 def test_authorized_operations_are_decoded_where_present() -> None:
     bits = 1 << 3 | 1 << 8
-    result = named(answer(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
+    result = decode_named(answer(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
     assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
 
 
@@ -230,10 +230,10 @@ def test_a_topic_of_many_partitions_is_read_in_steps() -> None:
 
 
 def test_missing_controller_is_decoded_as_none() -> None:
-    assert whole(MetadataDecoder(), answer(LATEST, [], controller=-1)).header.controller_id is None
+    assert decode_all(MetadataDecoder(), answer(LATEST, [], controller=-1)).header.controller_id is None
 
 
-def without_a_broker(partitions: int) -> T:
+def topic_with_down_broker(partitions: int) -> T:
     """Return a topic with replicas on broker 3, which is down."""
     sets = [((1, 2, 3), (1, 2), (3,)), ((1, 2, 4), (1, 2, 4), ())]
     return T("orders", tuple(P(i, 1, 5, *sets[i % 2]) for i in range(partitions)))
@@ -244,13 +244,13 @@ def test_down_broker_does_not_make_decoding_much_more_expensive() -> None:
     long.
     """
     calm = [replace(topic("orders", 40), name=f"topic-{number}") for number in range(200)]
-    worst = [replace(without_a_broker(40), name=f"topic-{number}") for number in range(200)]
+    worst = [replace(topic_with_down_broker(40), name=f"topic-{number}") for number in range(200)]
     calls = []
     for topics in (calm, worst):
         data = answer(LATEST, topics)
-        calls.append(calls_of(lambda data=data: whole(MetadataDecoder(), data)))  # type: ignore[misc]
+        calls.append(calls_of(lambda data=data: decode_all(MetadataDecoder(), data)))  # type: ignore[misc]
         expected = read_by_kio(LATEST, data).topics
-        states = {state.name: rows(state) for state in whole(MetadataDecoder(), data).changed}
+        states = {state.name: rows(state) for state in decode_all(MetadataDecoder(), data).changed}
         assert states == {one.name: expected_rows(LATEST, one) for one in expected}
     assert calls[1] < 1.5 * calls[0]
 
@@ -269,5 +269,7 @@ def test_a_last_topic_with_a_shrunken_isr_is_decoded(version: int, follows_offli
     """Partitions as long as the first one would extend past the end of the response."""
     before = [T("a", (P(0), P(1, isr=(1, 2), offline=(3,))))] if follows_offline_replica else []
     data = answer(version, [*before, T("last", (P(0), P(1, isr=(1,))))])
-    last = next(state for state in whole(MetadataDecoder(), data, version).changed if state.name == "last")
+    last = next(
+        state for state in decode_all(MetadataDecoder(), data, version).changed if state.name == "last"
+    )
     assert [row.isr for row in rows(last)] == [(1, 2, 3), (1,)]

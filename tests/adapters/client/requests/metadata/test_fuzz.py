@@ -16,7 +16,7 @@ from tests.adapters.client.requests.metadata.mutations import mutated
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
 from tests.adapters.client.requests.metadata.responses import answer, read_by_kio
 
-ANSWERS = 6
+RESPONSES = 6
 MUTATIONS = 60
 
 
@@ -39,7 +39,7 @@ def by_kio(version: int, data: bytes) -> Any:
 def test_corrupted_metadata_never_yields_a_wrong_partition(version: int) -> None:
     rng = random.Random(version)
     read = 0
-    for _ in range(ANSWERS):
+    for _ in range(RESPONSES):
         data = answer(version, random_topics(rng, rng.choice((1, 3, 5))))
         for _ in range(MUTATIONS):
             broken = mutated(rng, data)
@@ -57,7 +57,7 @@ def test_corrupted_metadata_never_yields_a_wrong_partition(version: int) -> None
             }
             known = {name: [row for row in rows if row.is_loaded] for name, rows in expected.items()}
             assert rows == known
-    assert read > ANSWERS * MUTATIONS // 20
+    assert read > RESPONSES * MUTATIONS // 20
 
 
 @pytest.mark.parametrize("version", [1, 8, 12, 13])
