@@ -68,7 +68,9 @@ async def test_an_offline_partition_does_not_hide_the_other_keys(admin: FakeAdmi
     assert "--partitioner crc32" in (await operator_of().plan(tombstones())).warnings[-1]
 
 
-async def test_only_auto_needs_the_read_permission(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_only_the_auto_partitioner_requires_read_permission(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     fill(admin, crc32)
     admin.link.answer(ApiKey.FETCH, lambda _: {"error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED})
     executor = operator_of()

@@ -87,7 +87,7 @@ def sent_partitions(stage: Stage) -> dict[bytes, int]:
 @pytest.mark.parametrize(
     "inherited", [spring("orders", prefix="kafka_"), spring("orders"), spring("orders")[4:5]]
 )
-def test_an_inherited_header_does_not_choose_the_target(stage: Stage, inherited: Headers) -> None:
+def test_inherited_header_does_not_choose_the_target_topic(stage: Stage, inherited: Headers) -> None:
     stage.little.put(("orders", 0), b"k", b"the order")
     stage.little.put((DLQ, 0), b"k", b"the payment", (*inherited, *spring("payments")))
     with pytest.raises(RequestError, match=r"several source topics \(orders, payments\).*--to"):
@@ -103,7 +103,7 @@ def test_a_record_that_failed_twice_returns_to_the_topic_that_has_its_original(s
     assert stage.seen == [b"v", b"v"]
 
 
-def test_with_to_the_partition_comes_from_the_headers_that_name_that_topic(stage: Stage) -> None:
+def test_explicit_target_takes_its_partition_from_the_headers_that_name_it(stage: Stage) -> None:
     for number, key in enumerate(KEYS[:8]):
         stage.little.put((DLQ, 0), key, b"again", (*spring("payments"), *spring("orders", 1, number)))
     stage.send(to="orders")
@@ -147,7 +147,7 @@ def test_other_topics_do_not_count_as_the_sources_retry_topics(stage: Stage, sec
         stage.plan()
 
 
-def test_to_does_not_let_an_inherited_header_lift_the_dead_letter_topics_mask(stage: Stage) -> None:
+def test_explicit_target_cannot_lift_the_dead_letter_mask_via_an_inherited_header(stage: Stage) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
     stage.little.put((DLQ, 0), b"k", b"v", spring("payments", prefix="kafka_"))
     with pytest.raises(RequestError, match=f"{DLQ} has a mask that payments lacks"):

@@ -42,7 +42,7 @@ async def moves_of(operator_of: Make, change: ResetOffsets) -> list[tuple[int | 
 
 
 @pytest.mark.usefixtures("groups")
-async def test_a_partition_without_lag_is_at_its_end_whatever_its_start_offset(operator_of: Make) -> None:
+async def test_share_partition_without_lag_is_treated_as_at_the_log_end(operator_of: Make) -> None:
     assert await moves_of(operator_of, TO_EARLIEST) == [(10, 0), (4, 0)]
     assert await moves_of(operator_of, ResetOffsets("billing", ResetTarget.SHIFT, -2)) == [(10, 8), (4, 2)]
 

@@ -94,7 +94,7 @@ async def test_a_new_coordinator_epoch_since_the_plan_stops_the_abort(
         await executor.apply(plan, typed="orders")
 
 
-async def test_the_outcome_names_the_next_transaction_that_holds_the_partition(
+async def test_abort_outcome_names_the_next_transaction_that_blocks_the_partition(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.open["orders", 0, 9] = 25
@@ -121,7 +121,7 @@ async def test_a_failed_marker_is_never_sent_again(
     assert len(fake.admin.link.changes) == 1
 
 
-async def test_alter_replaces_cluster_action_on_a_recent_broker(
+async def test_alter_on_cluster_permits_an_abort_on_a_recent_broker(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     assert "Cannot check your permissions" in (await operator_of().plan(ABORT)).warnings[-1]

@@ -372,7 +372,7 @@ async def test_idle_lanes_are_closed() -> None:
         assert stub.connections == 2
 
 
-async def test_a_lane_in_use_is_not_idle() -> None:
+async def test_lane_in_use_is_not_closed_as_idle() -> None:
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub, idle_s=0.02) as pool:
         with pytest.raises(ConnectionLostError, match="no response within"):

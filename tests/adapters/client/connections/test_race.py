@@ -35,7 +35,7 @@ async def test_hung_attempt_is_overtaken_and_cancelled() -> None:
     assert len(asyncio.all_tasks()) == 1
 
 
-async def test_a_failure_starts_the_next_at_once() -> None:
+async def test_failed_attempt_starts_the_next_attempt_at_once() -> None:
     async with asyncio.timeout(PATIENCE_S):
         assert await first_success([bad, good], OSError, stagger_s=60, discard=pytest.fail) == "good"
 

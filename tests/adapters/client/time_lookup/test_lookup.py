@@ -250,7 +250,7 @@ async def test_a_throttled_scan_can_be_retried(cluster: LogCluster) -> None:
     assert isinstance(await find(new_lookup(cluster), 50), ThrottledError)
 
 
-async def test_weak_evidence_is_gathered_once() -> None:
+async def test_inconclusive_time_lookup_evidence_is_cached() -> None:
     cluster = cluster_of("2.8")
     cluster.create("orders")[0].append_at(100)
     lookup = lookup_without_fetches(cluster)

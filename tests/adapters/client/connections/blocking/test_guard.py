@@ -226,7 +226,7 @@ async def test_closing_fails_an_open_request_instead_of_cancelling_it() -> None:
         assert unanswered_brokers(CLUSTER_ID) == [1]
 
 
-async def test_a_deliberate_retry_allows_one_more_request() -> None:
+async def test_allow_retry_permits_one_more_zookeeper_request() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         assert allow_retry(CLUSTER_ID) == "Requests that need ZooKeeper are allowed again on broker 1."
@@ -238,7 +238,7 @@ async def test_a_deliberate_retry_allows_one_more_request() -> None:
 @pytest.mark.parametrize(
     ("controller", "is_migrating", "is_evidence"), [(2, False, True), (-1, False, False), (2, True, False)]
 )
-async def test_only_a_real_election_is_evidence(
+async def test_only_a_real_controller_election_proves_zookeeper_recovery(
     controller: int, is_migrating: bool, is_evidence: bool
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -355,7 +355,7 @@ async def test_nothing_is_sent_unless_the_configured_zookeeper_confirms_the_brok
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
 
 
-async def test_a_registration_that_outlasts_the_session_timeout_is_evidence(
+async def test_registration_that_outlasts_the_session_timeout_proves_recovery(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:

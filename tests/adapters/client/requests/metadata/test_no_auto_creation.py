@@ -43,7 +43,9 @@ def _imports() -> Iterator[tuple[Path, str]]:
 
 @pytest.mark.parametrize("topics", [None, (), ("orders", "payments")], ids=["all", "none", "named"])
 @pytest.mark.parametrize("version", range(LOWEST, HIGHEST + 1))
-def test_automatic_creation_is_off(version: int, topics: tuple[str, ...] | None) -> None:
+def test_metadata_request_disables_automatic_topic_creation(
+    version: int, topics: tuple[str, ...] | None
+) -> None:
     if topics and version < FIRST_WITH_A_SWITCH:
         with pytest.raises(NotSupportedError, match="may create the topic"):
             encode_metadata(version, topics)
