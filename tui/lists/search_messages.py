@@ -58,7 +58,8 @@ def describe_search_progress(view: TailSnapshot) -> str | None:
     part, left = view.progress.part, view.progress.seconds_left
     if view.state is not TailState.READING or part is None or part >= _NEARLY_ALL:
         return None
-    return f"{part:.0%} read" if left is None else f"{part:.0%} read, {age(left)} left"
+    # Before the first fetch, the estimate is only the least time that the rate limit allows, often next to none.
+    return f"{part:.0%} read" if left is None or left < 1 else f"{part:.0%} read, {age(left)} left"
 
 
 def describe_topic_matches(view: TailSnapshot) -> str | None:

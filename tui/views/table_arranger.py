@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from operator import attrgetter
 from typing import Final
 
 from textual.widget import Widget
@@ -10,6 +11,7 @@ from textual.widget import Widget
 from ktui.adapters.common.steps import Steps
 from ktui.tui.cells.row_order import ArrangedRows, RowCriteria, arrange_rows, reapply_order
 from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
@@ -29,12 +31,14 @@ class TableArranger:
         owner: Widget,
         criteria: Callable[[], RowCriteria],
         monotonic: Callable[[], float],
+        no_match: Callable[[NameFilter], str] = attrgetter("no_match_message"),
     ) -> None:
         self.sort: tuple[str, bool] | None = None
         """The key of the sort column and whether the order is descending, or None for the view's own order."""
         self._table = table
         self._criteria = criteria
         self._monotonic = monotonic
+        self._no_match = no_match
         self._model = table.model
         self._requested = self._applied = RowCriteria()
         self._arranged: ArrangedRows | None = None
@@ -74,5 +78,5 @@ class TableArranger:
 
     def _show(self, rows: RowModel) -> None:
         if self._model.count and not rows.count and self._applied.name_filter is not None:
-            self._table.empty_text = self._applied.name_filter.no_match_message
+            self._table.empty_text = self._no_match(self._applied.name_filter)
         self._table.show_arranged(rows)

@@ -169,9 +169,13 @@ class TableScreen(View):
         table = self.active_table
         if table not in self._arrangers:
             self._arrangers[table] = TableArranger(
-                table, self, lambda: self._row_criteria(table), self.state.monotonic
+                table, self, lambda: self._row_criteria(table), self.state.monotonic, self._no_match_message
             )
         return self._arrangers[table]
+
+    def _no_match_message(self, name_filter: NameFilter) -> str:
+        """Return the message for a table whose rows the arranger has all filtered out."""
+        return name_filter.no_match_message
 
     def _row_criteria(self, table: BigTable) -> RowCriteria:
         """Return the sort order and the filter that a table's arranger must apply. A hidden table needs neither."""
@@ -379,5 +383,8 @@ def _without_drawing(cell: Cell) -> str:
     """Return a cell's text without the sparkline or gauge that follows its number."""
     runs = as_line(cell)
     if runs and runs[0].value is not NO_VALUE:
-        runs = (runs[0], *(run for run in runs[1:] if any(map(str.isalnum, run.text))))
+        runs = (
+            runs[0],
+            *(run for run in runs[1:] if any(each.isalnum() or each == "," for each in run.text)),
+        )
     return plain(runs).strip()

@@ -11,7 +11,7 @@ from typing import Final
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
 from ktui.past_rate import PastEstimate, PastRate, of_same_kind
-from ktui.widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_ticks
+from ktui.widgets.charts.chart_axes import _value_axis_labels, time_ticks, to_datetime, value_axis_ticks
 from ktui.widgets.charts.marks import ChartEvent, markers_between, overlay_markers, place_labels
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
@@ -65,7 +65,8 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     rows = height - 1
     highest, outliers = _clip_outliers(data)
     scale = value_axis_ticks(0.0, highest, max(2, rows // ROWS_PER_SCALE_MARK + 1))
-    label_width = max(text_width(data.number(mark)) for mark in scale) + 1
+    scale_labels = dict(zip(scale, _value_axis_labels(scale, data.number), strict=True))
+    label_width = max(map(text_width, scale_labels.values())) + 1
     cells = width - label_width
     if rows < 1 or cells < CELLS_PER_TIME:
         return ()
@@ -74,7 +75,7 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     start = end - cells * cell_s
     columns = _column_means(data, start, cell_s / 2, 2 * cells)
     newest = round(cells * HIGHLIGHTED_FRACTION)
-    labels = {round((1 - mark / scale[-1]) * (rows - 1)): data.number(mark) for mark in scale}
+    labels = {round((1 - mark / scale[-1]) * (rows - 1)): label for mark, label in scale_labels.items()}
     tones = [
         Tone.PAST if cell < cells - newest or isinstance(value, PastRate) else Tone.ACCENT
         for cell, value in enumerate(columns[::2])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
 from datetime import UTC, datetime, timedelta, tzinfo
 from itertools import count, takewhile
 from math import ceil, floor, gcd, log10
@@ -55,6 +56,12 @@ def value_axis_ticks(lowest: float, highest: float, most: int) -> tuple[float, .
     while ceil(high / step) - floor(low / step) > intervals:
         step = _round_step(step * 1.01)
     return tuple(mark * step for mark in range(floor(low / step), ceil(high / step) + 1))
+
+
+def _value_axis_labels(marks: Sequence[float], number: Callable[[float], str]) -> list[str]:
+    """Format tick values with `number`, or with more digits if it would give two ticks the same label."""
+    labels = [number(mark) for mark in marks]
+    return labels if len(set(labels)) == len(labels) else [short_number(mark) for mark in marks]
 
 
 def _round_step(minimum: float) -> float:

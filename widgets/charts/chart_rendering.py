@@ -10,7 +10,13 @@ from typing import Final
 
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
-from ktui.widgets.charts.chart_axes import AxisTick, time_range_labels, time_ticks, value_axis_ticks
+from ktui.widgets.charts.chart_axes import (
+    AxisTick,
+    _value_axis_labels,
+    time_range_labels,
+    time_ticks,
+    value_axis_ticks,
+)
 from ktui.widgets.charts.chart_data import ChartData, Stretch
 from ktui.widgets.charts.marks import (
     MARK,
@@ -231,9 +237,8 @@ def _value_ticks(data: ChartData, shown: Sequence[Sequence[Stretch]], height: in
     """Return labelled y-axis ticks that span all the visible samples."""
     values = [float(value) for stretches in shown for stretch in stretches for _, value in stretch]
     max_ticks = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
-    return [
-        AxisTick(mark, data.number(mark)) for mark in value_axis_ticks(min(values), max(values), max_ticks)
-    ]
+    marks = value_axis_ticks(min(values), max(values), max_ticks)
+    return list(map(AxisTick, marks, _value_axis_labels(marks, data.number)))
 
 
 def _column_aligned_span(start: float, end: float, columns: int) -> tuple[float, float]:

@@ -11,7 +11,12 @@ from ktui.adapters.records.tail_snapshot import (
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import parse_start
 from ktui.tui.cli.records.tail_runner import SearchProgress
-from ktui.tui.lists.search_messages import describe_search_estimate, describe_topic_matches, format_time_delta
+from ktui.tui.lists.search_messages import (
+    describe_search_estimate,
+    describe_search_progress,
+    describe_topic_matches,
+    format_time_delta,
+)
 from ktui.tui.views.tail.search_lines import search_status_lines
 from tests.tui.lists.sample_topics import LONG, SPEC, search, topic
 from tests.tui.scripted_tail import AT_MS
@@ -79,3 +84,9 @@ def test_a_long_search_is_announced_once(
     progress.update(LONG)
     with progress.hidden():
         assert capsys.readouterr().err == f"\r10% read, 54s left, 0 found\r\r{' ' * 27}\r"
+
+
+@pytest.mark.parametrize(("left", "text"), [(0.02, "0% read"), (12.0, "0% read, 12s left")])
+def test_progress_never_claims_that_no_time_is_left(left: float, text: str) -> None:
+    view = replace(search(topic("a", 0)), state=TailState.READING, progress=TailProgress(0, 800, left))
+    assert describe_search_progress(view) == text

@@ -234,3 +234,12 @@ async def test_only_the_rows_that_move_are_drawn(repaints: list[Widget]) -> None
         repaints.clear()
         await ui.move(rates({"payments": (1.0, 2.0)}, revision=2))
         assert not any(widget in hidden.walk_children() for widget in repaints)
+
+
+async def test_busiest_selects_the_busiest_topic_but_going_back_keeps_the_cursor() -> None:
+    async with console(small()) as ui:
+        await ui.move(busy())
+        await ui.press("3", "G", "colon", *"busiest", "enter")
+        assert ui.app.pages.view.current_topic() == "payments"
+        await ui.press("down", "enter", "escape")
+        assert ui.app.pages.view.current_topic() == "orders"

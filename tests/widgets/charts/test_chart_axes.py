@@ -5,7 +5,13 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from ktui.widgets.charts.chart_axes import short_number, time_range_labels, time_ticks, value_axis_ticks
+from ktui.widgets.charts.chart_axes import (
+    _value_axis_labels,
+    short_number,
+    time_range_labels,
+    time_ticks,
+    value_axis_ticks,
+)
 
 NOON = datetime(2026, 3, 28, 12, tzinfo=UTC).timestamp()
 BERLIN = ZoneInfo("Europe/Berlin")
@@ -115,3 +121,10 @@ def test_local_time_is_the_zone_of_the_process() -> None:
     assert time_range_labels(NOON, NOON, None)[2].endswith(str(here.tzname()))
     days = time_ticks(NOON, NOON + 3 * 86_400, 4, zone=None)
     assert [datetime.fromtimestamp(tick.at, UTC).astimezone().hour for tick in days] == [0, 0, 0]
+
+
+@pytest.mark.parametrize(
+    ("marks", "labels"), [((0, 0.01, 0.02), ["0", "0.01", "0.02"]), ((0, 0.5, 1), ["0.0", "0.5", "1.0"])]
+)
+def test_value_labels_get_more_digits_only_if_they_would_repeat(marks, labels):
+    assert _value_axis_labels(marks, "{:.1f}".format) == labels

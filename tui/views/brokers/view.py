@@ -20,9 +20,11 @@ from ktui.tui.cells.rates import RATE, RateRenderer
 from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.latency import slow_brokers_text
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers._placement.panel import PlacementMap
@@ -196,6 +198,24 @@ class BrokersView(DetailedTableView):
             self.show_title()
         else:
             super().set_filter(text)
+
+    def _no_match_message(self, name_filter: NameFilter) -> str:
+        """Point to the map, whose topics a user may have meant to filter."""
+        if not self._map.display:
+            return super()._no_match_message(name_filter)
+        keys = f"esc, {self.state.key('next-tab')} and {self.state.key('filter')}"
+        return f"No broker matches /{safe(name_filter.text)}. To filter the map's topics, press {keys}."
+
+    def clipboard_text(self) -> str | None:
+        """Return the numbers of the map's cell while the map is active, and otherwise the broker's row."""
+        return self._map.cursor_text or super().clipboard_text()
+
+    def _clipboard_name(self) -> str | None:
+        """Return the map's topic while the map is active, and otherwise the broker's address."""
+        if self._map.is_active:
+            return self.current_topic()
+        selected = (each for each in self.state.snapshot.brokers if each.id == self.table.cursor_key)
+        return next((brokers.broker_address(each) for each in selected if each.host), None)
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected broker incrementally."""

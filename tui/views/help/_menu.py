@@ -83,6 +83,8 @@ class ActionMenu(SafeModalScreen[str | None]):
         """Edit the search text. Before a search, `q` and `?` close the page, so `/` begins one explicitly."""
         if event.key == "backspace":
             self._search((self._query or "")[:-1] or None)
+        elif event.key == "ctrl+u":
+            self._search("")
         elif not event.is_printable or event.character is None:
             return
         elif self._query is None and event.character in "q?":
@@ -127,7 +129,7 @@ class ActionMenu(SafeModalScreen[str | None]):
         prompt = (
             TextRun(f"/{safe(self._query or '')}", Tone.ACCENT)
             if is_searching
-            else TextRun("type to search", Tone.MUTED)
+            else TextRun("type / to search", Tone.MUTED)
         )
         self._title.show((StatusSegment(name), StatusSegment((prompt,), grow_right=True)))
         self._panel.show(((TextRun(self._purpose, Tone.MUTED),), (), *self._grid()))

@@ -363,8 +363,15 @@ class TailView(View):
         return (remark,)
 
     def priority_keys(self) -> Mapping[str, str]:
-        """Return the key bar's labels, with `produce` labelled "resend" while a record is selected."""
-        return self.KEYS if self._selected_record() is None else {**self.KEYS, "produce": "resend"}
+        """Return the key bar's labels, with `produce` labelled "resend" while a record is selected, and
+        `pin-tail` labelled "unpin" while the tail is pinned.
+        """
+        keys = dict(self.KEYS)
+        if self._selected_record() is not None:
+            keys["produce"] = "resend"
+        if self._summary is not None and self._summary.is_pinned:
+            keys["pin-tail"] = "unpin"
+        return keys
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the tail's state and the selected record."""

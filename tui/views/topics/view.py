@@ -276,6 +276,12 @@ class TopicsView(DetailedTableView):
             self.sort, self._has_user_sort = (RATE, False), True
         super().show_location(place)
 
+    def _start_over(self) -> None:
+        """Select the first row after `:busiest`, so that the next key applies to the busiest topic."""
+        if self._location is not None and self._location.aspect == BUSIEST:
+            self.table.move_to_index(0)
+            self.table.stay_on_top()
+
     def set_sort(self, column: str, is_descending: bool) -> None:
         """Change the sort order, and clear the activity filter so that all topics are listed."""
         self._activity_filter, self._has_user_sort = None, True
@@ -389,7 +395,15 @@ class TopicsView(DetailedTableView):
         """Return the names of the available commands, including those for the topic under the cursor."""
         offered = super().offered_commands() | {"internal", "problems-only"}
         if self.table.cursor_key is not None:
-            offered |= {"open", "describe", "schema-here", "create-like", "delete", *CHANGES}
+            offered |= {
+                "open",
+                "describe",
+                "schema-here",
+                "create-like",
+                "delete",
+                "delete-records",
+                *CHANGES,
+            }
             offered |= offline_commands(self.state.snapshot, self.current_topic())
         return frozenset(offered)
 

@@ -81,3 +81,15 @@ async def test_the_legend_and_the_palette_are_one_key_further():
         await ui.press("escape", "question_mark", "ctrl+p")
         await ui.until(lambda: isinstance(ui.app.screen, CommandPalette))
         assert len(ui.app.screen_stack) == 2
+
+
+async def test_ctrl_u_clears_the_search_text():
+    async with console(small()) as ui:
+        await ui.press("3", "question_mark", *"zz", "ctrl+u", *"quo")
+        assert ui.app.screen._query == "quo"
+
+
+async def test_a_search_for_purge_finds_the_deletion_of_records():
+    async with console(small()) as ui:
+        await ui.press("3", "question_mark", *"purge")
+        assert [action.command.name for action in ui.app.screen._listed] == ["delete-records"]

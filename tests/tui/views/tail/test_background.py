@@ -128,3 +128,11 @@ async def test_8_returns_to_the_tail_that_the_user_went_back_to(tails):
         await ui.press("escape", "underscore", "2", "8")
         assert ui.app.page_stack.here.subject == "orders"
         assert (tails.count, tails.last.is_stopped) == (3, False)
+
+
+async def test_the_key_bar_offers_to_unpin_a_pinned_tail(tails):
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, numbered(1))
+        assert "_ pin" in ui.lines[-1]
+        await ui.press("underscore")
+        assert "_ unpin" in ui.lines[-1]

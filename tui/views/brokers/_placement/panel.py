@@ -29,7 +29,7 @@ from ktui.widgets.tables._grid import Grid
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.columns import GAP
 from ktui.widgets.tables.table_lines import GUTTER
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone, plain
 from ktui.widgets.text.fitting import cell_width, cut, cut_middle, fit
 
 _SCROLLBAR_WIDTH: Final = 1
@@ -203,6 +203,11 @@ class PlacementMap(Vertical):
             *legend,
             TextRun(" ─", Tone.RULE),
         )
+
+    @property
+    def cursor_text(self) -> str:
+        """Return the name and the exact numbers of the cell under the cursor as plain text."""
+        return plain(self._describe_cursor())
 
     def _describe_cursor(self) -> Line:
         """Return the name and the exact numbers of the cell under the cursor, or nothing if the map is not active."""

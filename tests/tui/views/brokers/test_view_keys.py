@@ -1,0 +1,32 @@
+"""Copying and filtering on the Brokers screen, whose keys apply to the table or to the map."""
+
+from __future__ import annotations
+
+from tests.tui.builders import small
+from tests.tui.harness import console
+
+
+async def test_copying_a_broker_twice_copies_its_address():
+    async with console(small()) as ui:
+        await ui.press("2", "g", "y", "y")
+        broker = small().brokers[0]
+        assert ui.app.clipboard == f"{broker.host}:{broker.port}"
+
+
+async def test_copying_in_the_map_copies_the_cell_and_then_its_topic():
+    async with console(small()) as ui:
+        await ui.press("2")
+        await ui.until(lambda: "all topics" in ui.text)
+        await ui.press("tab", "down", "y")
+        topic = ui.app.pages.view.current_topic()
+        assert ui.app.clipboard.startswith(f"{topic} on broker ")
+        await ui.press("y")
+        assert ui.app.clipboard == topic
+
+
+async def test_a_filter_that_matches_no_broker_points_to_the_map():
+    async with console(small()) as ui:
+        await ui.press("2")
+        await ui.until(lambda: "all topics" in ui.text)
+        await ui.press("slash", *"pay", "enter")
+        await ui.until(lambda: "map's topics, press esc, tab and /" in ui.text)
