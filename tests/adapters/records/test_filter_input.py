@@ -1,4 +1,4 @@
-"""Filters as people type them who know other tools, or copy from a record: understood, or refused with a sentence."""
+"""Filters in the syntax of other tools, or copied from a record, are parsed or rejected with a reason."""
 
 from __future__ import annotations
 
@@ -79,8 +79,8 @@ VALUE = (
         ('"a = b"', "'a = b'"),
     ],
 )
-def test_understood(typed: str, means: str) -> None:
-    """It matches, as what it means does; and the opposite of it does not."""
+def test_alternative_filter_syntax_is_accepted(typed: str, means: str) -> None:
+    """The typed filter and its canonical form match, and the negation does not."""
     one = record(value=VALUE)
     assert parse_filter(typed, NOW).matches(one)
     assert parse_filter(means, NOW).matches(one)
@@ -99,12 +99,12 @@ def test_understood(typed: str, means: str) -> None:
         ('time >= "2023-11-14 13:00"', 1_699_966_800_000),
     ],
 )
-def test_a_date_and_a_time_with_a_blank_between_them(typed: str, at: int) -> None:
+def test_a_date_and_time_may_be_separated_by_a_space(typed: str, at: int) -> None:
     assert parse_filter(typed, NOW).conditions == (InTimeRange(since=at),)
     assert parse_filter(f"{typed} key=c42 and failed", NOW).since == at
 
 
-def test_a_time_without_a_zone_is_of_the_zone_that_is_shown() -> None:
+def test_a_time_without_a_zone_uses_the_display_zone() -> None:
     berlin = timezone(timedelta(hours=1))
     assert parse_filter("time>=2023-11-14 14:00", NOW, berlin).since == 1_699_966_800_000
 
@@ -154,14 +154,14 @@ def test_a_time_without_a_zone_is_of_the_zone_that_is_shown() -> None:
         ("not " * 1_000 + ".a", "nested too deeply"),
     ],
 )
-def test_refused(typed: str, said: str) -> None:
+def test_ambiguous_filters_are_rejected_with_a_short_reason(typed: str, said: str) -> None:
     with pytest.raises(ValueError, match=said) as refused:
         parse_filter(typed, NOW)
     assert len(str(refused.value)) < 200
 
 
 @pytest.mark.parametrize("typed", ["Zürich", "value*=Zürich", '"in Zürich \U0001f600"'])
-def test_letters_beyond_ascii_are_found_however_json_writes_them(typed: str) -> None:
+def test_non_ascii_text_is_found_in_every_json_escaping(typed: str) -> None:
     text = "in Zürich \U0001f600"
     escaped = json.dumps(text)
     for value in (
@@ -191,7 +191,7 @@ def texts_of(condition: Condition) -> list[bytes]:
     return []
 
 
-def test_whatever_is_typed_is_understood_or_refused_and_no_sign_becomes_a_text() -> None:
+def test_random_input_is_parsed_or_rejected_and_operators_never_become_text() -> None:
     chance, understood = random.Random(11), 0
     for _ in range(1_500):
         typed = "".join(chance.choices(PIECES, k=chance.randint(1, 8)))
@@ -232,7 +232,7 @@ def made(chance: random.Random, depth: int) -> tuple[str, bool]:
     return f"({left}{chance.choice([' ', ' and ', ' AND ', '&&'])}{right})", holds and holds_too
 
 
-def test_terms_are_joined_as_they_say() -> None:
+def test_random_boolean_expressions_evaluate_correctly() -> None:
     chance = random.Random(5)
     one = record(key=b"k", value=b'{"n": 5, "s": "x y"}')
     answers = set()
@@ -243,7 +243,7 @@ def test_terms_are_joined_as_they_say() -> None:
     assert answers == {True, False}
 
 
-def test_and_binds_more_than_or_and_a_blank_less() -> None:
+def test_precedence_is_and_then_or_then_space() -> None:
     one = record(value=VALUE)
     assert parse_filter("amount=294 or amount=1 and amount=2", NOW).matches(one)
     assert not parse_filter("amount=294 or amount=1 amount=2", NOW).matches(one)

@@ -8,7 +8,7 @@ def record(offset: int) -> Record:
     return Record("t", 0, offset, -1, TimestampType.NONE, b"key", b"value", (("h", b"v"), ("n", None)))
 
 
-def test_a_window_keeps_its_numbers() -> None:
+def test_a_record_window_keeps_its_sequence_numbers() -> None:
     window = RecordWindow((tuple(map(record, range(3))), (record(3),)), (10, 13))
     assert (window.first, window.end, len(window)) == (10, 14, 4)
     assert [each.offset for each in window] == [0, 1, 2, 3]
@@ -21,7 +21,7 @@ def test_a_window_keeps_its_numbers() -> None:
     assert (RecordWindow().first, RecordWindow().end, len(RecordWindow())) == (0, 0, 0)
 
 
-def test_size_counts_everything() -> None:
+def test_record_size_includes_key_value_headers_and_truncated_bytes() -> None:
     assert record(1).size == 3 + 5 + 1 + 1 + 1
     assert record(1)._replace(value=None, cut=7).size == 3 + 7 + 3
     assert record(1).kept_bytes() > record(1).size

@@ -27,17 +27,17 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         ("2025-11-23T14:00:00.5+01:00", Since(NOW + 500, "2025-11-23 13:00:00.500 UTC")),
     ],
 )
-def test_parse(text: str, start: Start) -> None:
+def test_start_positions_are_parsed(text: str, start: Start) -> None:
     assert parse_start(text, NOW) == start
 
 
 @pytest.mark.parametrize("text", ["", "soon", "-", "+", "-5x", "12", "+-3", "2025-13-01"])
-def test_refused(text: str) -> None:
+def test_invalid_start_positions_are_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="not a valid start position"):
         parse_start(text, NOW)
 
 
-def test_a_time_that_cannot_be_is_refused_with_what_to_type_instead() -> None:
+def test_an_invalid_start_time_suggests_the_valid_format() -> None:
     with pytest.raises(
         ValueError, match="is not a valid start position: use 2026-12-18T00:00:00, or epoch milliseconds"
     ):
@@ -48,7 +48,7 @@ def test_a_time_that_cannot_be_is_refused_with_what_to_type_instead() -> None:
         parse_start("soon", NOW)
 
 
-def test_without_a_zone_it_is_utc_or_the_zone_that_is_shown() -> None:
+def test_a_time_without_a_zone_uses_utc_or_the_display_zone() -> None:
     assert parse_record_time_ms("2025-11-23T13:00:00", NOW) == NOW
     assert parse_record_time_ms("2025-11-23T14:00:00", NOW, AN_HOUR_AHEAD) == NOW
     assert str(parse_start("14:00", NOW, AN_HOUR_AHEAD)) == "2025-11-23 14:00:00 UTC+01:00"
@@ -67,5 +67,5 @@ def test_without_a_zone_it_is_utc_or_the_zone_that_is_shown() -> None:
         ("{12345678-1234-5678-1234-56781234567A}", KeyFormat.UUID, b"12345678-1234-5678-1234-56781234567a"),
     ],
 )
-def test_keys(text: str, form: KeyFormat, key: bytes) -> None:
+def test_keys_are_encoded_in_each_key_format(text: str, form: KeyFormat, key: bytes) -> None:
     assert key_bytes(text, form) == key

@@ -1,4 +1,4 @@
-"""Brokers that a group needs and that are gone, told from the picture of the cluster."""
+"""Unavailable brokers that a group depends on, derived from the cluster snapshot."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ def cluster(*, leader: int) -> ClusterSnapshot:
     return replace(made, brokers=(broker(1), broker(2), gone))
 
 
-def test_partitions_without_a_leader() -> None:
+def test_leaderless_partitions_are_reported_as_broker_issues() -> None:
     keys = {("orders", 0), ("orders", 1), ("orders", 7), ("none", 0)}
     assert list(leaderless_issues(cluster(leader=-1), keys)) == [BrokerIssue(3, GONE, NOW - 9, ("orders", 1))]
     assert list(leaderless_issues(cluster(leader=3), keys)) == []
 
 
-def test_the_partition_that_keeps_the_group_has_no_leader() -> None:
+def test_a_leaderless_offsets_partition_is_a_coordinator_issue() -> None:
     found = coordinator_issue(cluster(leader=-1), "billing", ())
     assert found == BrokerIssue(3, GONE, NOW - 9, (OFFSETS, 0))
 
 
-def test_the_coordinator_does_not_answer() -> None:
+def test_an_unresponsive_coordinator_is_a_coordinator_issue() -> None:
     fault = ReadFailure("list of groups", "broker 3", "no response within 5 s", NOW)
     assert coordinator_issue(cluster(leader=3), "billing", (fault,)) == BrokerIssue(3, fault.reason, NOW - 9)
     assert coordinator_issue(cluster(leader=3), "billing", ()) is None

@@ -1,4 +1,4 @@
-"""A look at one group of a stub: what is asked, and what comes of answers that do not fit together."""
+"""Inspection of one group on a stub broker: its requests, and inconsistent responses."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ READS_ONLY = {*RANGES, METADATA, DESCRIBE_CONFIGS}
 
 
 class Purging(Coordinator):
-    """Its group commits what it has read, and deletes it at once."""
+    """A coordinator whose group commits records and deletes them immediately."""
 
     def _offsets(self, name: str) -> Mapping[str, Any]:
         response = super()._offsets(name)
@@ -38,13 +38,13 @@ class Purging(Coordinator):
 
 
 class Resigning(Coordinator):
-    """It still lists the group, and coordinates it no more."""
+    """A broker that still lists the group but no longer coordinates it."""
 
     def _offsets(self, name: str) -> Mapping[str, Any]:
         return {"group_id": name, "error_code": ErrorCode.NOT_COORDINATOR}
 
 
-async def look(broker: Coordinator) -> GroupFacts:
+async def poll_group(broker: Coordinator) -> GroupFacts:
     async with running(broker):
         brokers = {1: broker.address}
         pool = pool_of(brokers)
@@ -54,19 +54,19 @@ async def look(broker: Coordinator) -> GroupFacts:
             await pool.close()
 
 
-async def test_who_deletes_what_it_has_read_has_lost_nothing(monkeypatch: Any) -> None:
+async def test_a_group_that_purges_consumed_records_has_lost_none(monkeypatch: Any) -> None:
     monkeypatch.setattr(coordinators, "START", COMMITTED + 3)
-    assert [str(one.cause) for one in diagnose_lag(await look(Purging(["g"])))] == ["no-members"]
-    causes = {str(one.cause) for one in diagnose_lag(await look(Coordinator(["g"])))}
+    assert [str(one.cause) for one in diagnose_lag(await poll_group(Purging(["g"])))] == ["no-members"]
+    causes = {str(one.cause) for one in diagnose_lag(await poll_group(Coordinator(["g"])))}
     assert causes == {"no-members", "records-lost"}
 
 
-async def test_a_group_whose_coordinator_has_just_changed_is_looked_at_again() -> None:
-    facts = await look(Resigning(["g"]))
+async def test_a_coordinator_change_makes_the_inspection_inconclusive() -> None:
+    facts = await poll_group(Resigning(["g"]))
     assert (diagnose_lag(facts), is_inconclusive(facts)) == ((), True)
 
 
-async def test_what_was_committed_while_nobody_looked_has_the_time_of_the_log(monkeypatch: Any) -> None:
+async def test_a_commit_between_distant_polls_takes_its_time_from_the_log(monkeypatch: Any) -> None:
     log = [(1_000_000, COMMITTED)]
 
     async def read_past(*_: object, **__: object) -> GroupLog:
@@ -91,9 +91,9 @@ async def test_what_was_committed_while_nobody_looked_has_the_time_of_the_log(mo
     assert facts.parts[0].watched_s < facts.watched_s
 
 
-async def test_nothing_is_committed_joined_or_made() -> None:
+async def test_inspection_sends_only_read_requests() -> None:
     broker = Coordinator(["g"])
-    facts = await look(broker)
+    facts = await poll_group(broker)
     assert max(part.watched_s for part in facts.parts) < PATIENCE_S
     assert set(broker.keys()) <= READS_ONLY
 
@@ -106,5 +106,5 @@ async def test_the_lag_of_a_share_group_is_the_one_that_its_coordinator_reports(
         return {"g": GroupReport(None, {(TOPIC, 0): Committed(COMMITTED, lag)})}
 
     monkeypatch.setattr(inspection, "read_groups", read_groups)
-    (part,) = (await look(Coordinator(["g"]))).parts
+    (part,) = (await poll_group(Coordinator(["g"]))).parts
     assert (part.lag, part.unread is None) == (lag, not lag)

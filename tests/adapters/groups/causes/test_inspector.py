@@ -1,4 +1,4 @@
-"""What is asked again, and what is remembered, while a group is watched."""
+"""What the inspector refreshes and caches while a group is watched."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ class Pool:
 
 @pytest.fixture
 def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
-    """The steady one, which stands still unless it is put forward."""
+    """A monotonic clock that only moves when the test advances it."""
     now = [1_000.0]
     monkeypatch.setattr(time, "monotonic", lambda: now[0])
     return now
 
 
-def answers(monkeypatch: pytest.MonkeyPatch, *result: RetentionLimits | Exception) -> list[Any]:
-    """What the broker says of the retention, time after time."""
+def stub_retention(monkeypatch: pytest.MonkeyPatch, *result: RetentionLimits | Exception) -> list[Any]:
+    """Stub the successive retention responses of the broker."""
     left = list(result)
 
     async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, RetentionLimits | RequestError]:
@@ -55,10 +55,10 @@ def answers(monkeypatch: pytest.MonkeyPatch, *result: RetentionLimits | Exceptio
     return left
 
 
-async def test_a_retention_that_could_not_be_read_is_asked_for_again(
+async def test_unreadable_retention_is_requested_again(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
-    left = answers(
+    left = stub_retention(
         monkeypatch, NoResponseError("no response within 5 s"), RetentionLimits(60.0), RetentionLimits(90.0)
     )
     closer, there = PartitionInspector(Pool(), timeout_s=5), snapshot()  # type: ignore[arg-type]
@@ -76,10 +76,10 @@ async def test_a_retention_that_could_not_be_read_is_asked_for_again(
     assert left == []
 
 
-async def test_partitions_that_the_group_has_no_more_are_forgotten(
+async def test_partitions_that_the_group_no_longer_has_are_dropped(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
-    answers(monkeypatch, RetentionLimits(), RetentionLimits())
+    stub_retention(monkeypatch, RetentionLimits(), RetentionLimits())
     closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
     await closer.inspect(snapshot(), [PART], None)
     assert any(TOPIC in str(value) for value in vars(closer).values())
@@ -105,7 +105,7 @@ async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
     async def read_next(*_: object, **__: object) -> NextRecordResult:
         return NextRecordResult(None)
 
-    answers(monkeypatch, RetentionLimits())
+    stub_retention(monkeypatch, RetentionLimits())
     monkeypatch.setattr(module, "find_oldest_open_transaction", holder_of)
     monkeypatch.setattr(module, "read_next", read_next)
     closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""What the settings of a topic keep."""
+"""Retention limits, from the configs of a topic."""
 
 from __future__ import annotations
 
@@ -26,5 +26,7 @@ SEGMENT = {"segment.bytes": "100"}
         ({}, RetentionLimits()),
     ],
 )
-def test_by_age_and_by_size(settings: Mapping[str, str], told: RetentionLimits) -> None:
+def test_retention_limits_by_age_and_size_are_parsed(
+    settings: Mapping[str, str], told: RetentionLimits
+) -> None:
     assert parse_retention_limits({**SEGMENT, **settings}) == told

@@ -1,4 +1,4 @@
-"""Each rule on made-up groups that have its cause, and on healthy ones that look like it."""
+"""Each rule, on synthetic groups that have its cause and on healthy groups that look similar."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def only(facts: GroupFacts) -> Finding:
 # One record
 
 
-def test_a_member_that_does_not_get_past_a_record() -> None:
+def test_a_member_that_cannot_pass_a_record_is_stuck() -> None:
     stuck = part(1, end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60, b"poison"))
     read_up = part(0, end=20, moves=commits(1, 1, 20, NOW - 47), owner=stuck.owner)
     behind_it = part(2, end=20, committed=0, unread=unread(0, 60), owner=stuck.owner)
@@ -57,13 +57,13 @@ def test_a_member_that_does_not_get_past_a_record() -> None:
     assert found.evidence == StuckRecordEvidence(43, "reader", ((TOPIC, 2),), at_once=1)
 
 
-def test_a_record_that_is_read_again_and_again_while_others_are_read() -> None:
+def test_a_retried_record_is_stuck_while_other_partitions_progress() -> None:
     stuck = part(1, end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60))
     other = part(0, ends=written(1), moves=commits(1, 1.06), owner=stuck.owner)
     assert (only(group(other, stuck)).partition, only(group(other, stuck)).offset) == (1, 7)
 
 
-def test_a_member_that_died_looks_stuck_until_its_session_is_over() -> None:
+def test_a_silent_member_is_stuck_only_after_its_session_timeout() -> None:
     reader = member(session_s=None)
     silent = part(end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60), owner=reader)
     assert diagnose_lag(group(silent)) == ()
@@ -71,14 +71,14 @@ def test_a_member_that_died_looks_stuck_until_its_session_is_over() -> None:
     assert only(replace(group(silent), now=NOW + 8)).cause is LagCause.STUCK_RECORD
 
 
-def test_of_two_partitions_that_were_read_up_the_one_is_stuck_that_got_a_record_first() -> None:
+def test_the_partition_with_the_oldest_unread_record_is_the_stuck_one() -> None:
     last_read = part(0, end=30, moves=commits(1, 1, 20, NOW - 60), unread=unread(20, 40))
     stuck = part(1, end=9, moves=commits(1, 1, 8, NOW - 80), unread=unread(8, 50), owner=last_read.owner)
     found = only(group(last_read, stuck))
     assert (found.partition, found.offset) == (1, 8)
 
 
-def test_a_member_that_gets_not_past_the_first_record_of_all() -> None:
+def test_a_member_can_be_stuck_on_its_first_record() -> None:
     new = part(end=20, unread=unread(0, 60, b"poison"), begins_at=0)
     found = only(group(new))
     assert (found.cause, found.offset, found.key) == (LagCause.STUCK_RECORD, 0, b"poison")
@@ -89,8 +89,8 @@ def test_a_member_that_gets_not_past_the_first_record_of_all() -> None:
     assert diagnose_lag(group(part(end=20))) == ()
 
 
-def test_a_new_group_that_may_commit_seldom() -> None:
-    """One pause gives it time; where none is known, that is said."""
+def test_a_new_group_is_judged_by_its_known_commit_interval() -> None:
+    """One observed interval gives the group time. An unknown interval is reported."""
     twice = commits(240, 1, 240, NOW - 70)
     new = part(end=400, moves=twice, unread=unread(240, 200))
     assert diagnose_lag(group(new)) == ()
@@ -111,7 +111,7 @@ def test_a_member_that_takes_its_partitions_in_turn_is_not_stuck() -> None:
     assert LagCause.STUCK_RECORD not in {one.cause for one in diagnose_lag(group(waits, read))}
 
 
-def test_a_record_that_has_just_come_is_not_one_that_is_left() -> None:
+def test_a_newly_arrived_record_is_not_stuck() -> None:
     idle = part(end=8, moves=commits(1, 1, 7, NOW - 500), unread=unread(7, 1))
     assert diagnose_lag(group(idle)) == ()
     assert not is_inconclusive(group(idle))
@@ -120,14 +120,14 @@ def test_a_record_that_has_just_come_is_not_one_that_is_left() -> None:
 # Transactions
 
 
-def test_an_open_transaction() -> None:
+def test_an_open_transaction_is_diagnosed() -> None:
     held_by = OpenTransaction(2001, 6, NOW - 40, "billing-tx", 60.0)
     found = only(group(part(2, committed=6, end=10, stable=6, transaction=held_by)))
     assert (found.cause, found.partition, found.offset) == (LagCause.OPEN_TRANSACTION, 2, 6)
     assert (found.producer_id, found.since) == (2001, NOW - 40)
 
 
-def test_a_transaction_that_has_just_begun() -> None:
+def test_a_new_transaction_is_inconclusive() -> None:
     facts = group(part(committed=6, end=10, stable=6, transaction=OpenTransaction(2001, 6, NOW - 2)))
     assert diagnose_lag(facts) == ()
     assert is_inconclusive(facts)

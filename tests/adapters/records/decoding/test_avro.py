@@ -1,4 +1,4 @@
-"""Values that fit their logical type, and those that are shown as the type that it stands on."""
+"""Avro logical types: valid values are converted, and invalid ones are shown as the underlying type."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ def fixed(size: int, logical_type: str, **more: object) -> dict[str, object]:
 
 
 def bare(schema: Any) -> Any:
-    """What the logical type stands on, by which any value can be written."""
+    """Return the underlying type, which can encode any value."""
     return {name: part for name, part in schema.items() if name != "logicalType"}
 
 
 def shown(schema: Any, value: object) -> object:
-    """As it is read beside a field that is in order."""
+    """Return the value as it is decoded next to a valid field."""
     before = {"name": "id", "type": "int"}
     record = {"type": "record", "name": "R", "fields": [before, {"name": "x", "type": ["null", schema]}]}
     plain = {**record, "fields": [before, {"name": "x", "type": ["null", bare(schema)]}]}
@@ -75,13 +75,15 @@ def shown(schema: Any, value: object) -> object:
         (logical("string", "of-the-future"), "as it is", "as it is"),
     ],
 )  # fmt: skip
-def test_moments_ids_and_durations(schema: object, value: object, text: object) -> None:
+def test_time_uuid_and_duration_types_are_decoded_or_shown_raw(
+    schema: object, value: object, text: object
+) -> None:
     assert shown(schema, value) == text
 
 
 @pytest.mark.parametrize("payload", [b"\x06abc", b"abc"])
-def test_bytes_alone_as_clients_write_them(payload: bytes) -> None:
-    """Confluent's for Java without their length, others with it."""
+def test_top_level_bytes_are_decoded_with_or_without_a_length(payload: bytes) -> None:
+    """Confluent's Java client omits the length, and other clients write it."""
     assert create_reader(Schema("AVRO", '"bytes"'))(payload) == '"abc"'
 
 
@@ -120,13 +122,13 @@ def test_a_logical_type_that_is_invalid_is_ignored(schema: object) -> None:
     assert shown(schema, b"ab") == "ab"
 
 
-def test_a_decimal_of_a_megabyte_is_bytes() -> None:
+def test_an_oversized_decimal_is_shown_as_bytes() -> None:
     schema = logical("bytes", "decimal", precision=9, scale=2)
     assert shown(schema, b"9" * 1_000_000) == "9" * 1_000_000
     assert shown(logical("bytes", "decimal", precision=1 << 30, scale=1 << 30), b"9") == "9"
 
 
-def test_what_json_or_python_does_not_have_leaves_the_rest_readable() -> None:
+def test_non_finite_floats_and_invalid_utf8_are_decoded() -> None:
     values = [float("nan"), float("inf"), float("-inf"), 0.5]
     assert shown({"type": "array", "items": "double"}, values) == ["NaN", "Infinity", "-Infinity", 0.5]
     read = create_reader(Schema("AVRO", '"string"'))
@@ -173,7 +175,7 @@ def test_a_float_has_the_digits_that_were_written() -> None:
 @pytest.mark.parametrize(
     "items", ["null", {"type": "record", "name": "R", "fields": [{"name": "a", "type": "null"}]}, "R"]
 )
-def test_an_array_without_end_is_not_begun(items: object) -> None:
+def test_an_array_of_zero_length_items_is_rejected(items: object) -> None:
     """Ten bytes would stand for more elements than any memory holds."""
     empty = {"type": "record", "name": "R", "fields": []}
     fields = [

@@ -77,7 +77,7 @@ async def test_masks_apply_to_the_output(profile: Profile) -> None:
         ("import os; input(); os.write(1, b'1\\n2\\n'); input()", "more than one line"),
     ],
 )
-async def test_a_failure_is_named(
+async def test_a_decoder_command_failure_reports_its_reason(
     profile: Profile, script: str, reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if "respond" in reason:

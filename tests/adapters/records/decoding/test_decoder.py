@@ -27,7 +27,7 @@ def stub() -> Iterator[StubRegistry]:
 
 
 class Reader:
-    """A decoder that waits for the registry where a screen would be told later."""
+    """A decoder that waits for the registry, where a screen would be notified later."""
 
     def __init__(self, stub: StubRegistry, masks: Masks | None = None, timeout_s: float = 5.0) -> None:
         self._changed = asyncio.Event()
@@ -43,7 +43,7 @@ class Reader:
         return self.decoder.read(data, "orders", RecordPart.VALUE)
 
 
-async def test_avro_with_logical_types(stub: StubRegistry) -> None:
+async def test_avro_with_logical_types_is_decoded(stub: StubRegistry) -> None:
     stub.add(12, ORDER)
     reading = await Reader(stub).read(framed(12, avro(ORDER, CONTENT)))
     assert (reading.form, reading.schema) == (TextForm.AVRO, "schema 12")
@@ -52,7 +52,7 @@ async def test_avro_with_logical_types(stub: StubRegistry) -> None:
     }  # fmt: skip
 
 
-async def test_avro_that_refers_to_another_schema(stub: StubRegistry) -> None:
+async def test_avro_with_a_schema_reference_is_decoded(stub: StubRegistry) -> None:
     inner = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}
     outer = {"type": "record", "name": "shop.Cart", "fields": [{"name": "first", "type": "shop.Item"}]}
     whole = {**outer, "fields": [{"name": "first", "type": inner}]}
@@ -64,7 +64,7 @@ async def test_avro_that_refers_to_another_schema(stub: StubRegistry) -> None:
     )
 
 
-async def test_json_schema(stub: StubRegistry) -> None:
+async def test_json_schema_payloads_are_decoded_unless_malformed(stub: StubRegistry) -> None:
     stub.add(3, {"type": "object"}, "JSON")
     assert await Reader(stub).read(framed(3, b'{"a": 1}')) == DecodedText(
         '{"a": 1}', TextForm.JSON_SCHEMA, schema="schema 3"
@@ -122,7 +122,7 @@ def add_protobuf(stub: StubRegistry) -> None:
     }
 
 
-async def test_protobuf_with_imports_and_nested_messages(stub: StubRegistry) -> None:
+async def test_protobuf_with_imports_and_nested_messages_is_decoded(stub: StubRegistry) -> None:
     add_protobuf(stub)
     pool = descriptor_pool.DescriptorPool()
     for data in (timestamp_pb2.DESCRIPTOR.serialized_pb, item_descriptor().SerializeToString()):
@@ -144,7 +144,7 @@ async def test_protobuf_with_imports_and_nested_messages(stub: StubRegistry) -> 
     assert (await reader.read(framed(5, b"\x02\x02"))).text == '{"order_id":"0","items":[]}'
 
 
-async def test_protobuf_of_a_registry_that_gives_text_only(stub: StubRegistry) -> None:
+async def test_protobuf_is_decoded_when_the_registry_returns_only_text(stub: StubRegistry) -> None:
     references = [{"name": "shared/item.proto", "subject": "item", "version": 1}]
     stub.add(6, ORDER_TEXT, "PROTOBUF", references)
     item = 'syntax = "proto3"; package shared; message Item { string sku = 1; }'
@@ -155,7 +155,7 @@ async def test_protobuf_of_a_registry_that_gives_text_only(stub: StubRegistry) -
     assert json.loads(read.text) == {"order_id": "7", "items": [{"sku": "x"}], "state": "PAID"}
 
 
-async def test_what_does_not_fit_its_schema_is_shown_as_it_is_with_a_mark(stub: StubRegistry) -> None:
+async def test_a_payload_that_violates_its_schema_is_shown_raw_with_a_note(stub: StubRegistry) -> None:
     stub.add(12, ORDER)
     add_protobuf(stub)
     reader = Reader(stub)
@@ -184,7 +184,9 @@ async def test_what_does_not_fit_its_schema_is_shown_as_it_is_with_a_mark(stub: 
         ("{}", "THRIFT", "schema 4: unsupported schema type THRIFT"),
     ],
 )
-async def test_a_schema_that_cannot_be_used(stub: StubRegistry, schema: object, kind: str, note: str) -> None:
+async def test_an_unusable_schema_is_reported_in_the_note(
+    stub: StubRegistry, schema: object, kind: str, note: str
+) -> None:
     stub.add(4, schema, kind)
     read = await Reader(stub).read(framed(4, b"\x00abc"))
     assert (read.form, read.note[: len(note)]) == (TextForm.TEXT, note)
@@ -206,18 +208,20 @@ async def test_a_schema_that_cannot_be_used(stub: StubRegistry, schema: object, 
         ),
     ],
 )
-async def test_an_answer_that_is_no_schema(stub: StubRegistry, answer: object, note: str) -> None:
+async def test_an_invalid_registry_response_is_reported_in_the_note(
+    stub: StubRegistry, answer: object, note: str
+) -> None:
     stub.answers["/schemas/ids/8"] = answer
     assert await Reader(stub).read(framed(8, b"{}")) == DecodedText("\0\0\0\0\x08{}", TextForm.TEXT, note)
 
 
-async def test_endless_references_end(stub: StubRegistry) -> None:
+async def test_circular_schema_references_stop_at_the_limit(stub: StubRegistry) -> None:
     again = {"schema": "{}", "references": [{"name": "a", "subject": "s", "version": 1}]}
     stub.answers.update({"/schemas/ids/8": again, "/subjects/s/versions/1": again})
     assert "more than 100" in (await Reader(stub).read(framed(8, b"{}"))).note
 
 
-async def test_a_registry_that_is_down_or_hangs_is_a_mark(stub: StubRegistry) -> None:
+async def test_an_unreachable_or_hung_registry_is_reported_in_the_note(stub: StubRegistry) -> None:
     gone = StubRegistry()
     reader = Reader(gone)
     gone._server.server_close()
@@ -227,7 +231,7 @@ async def test_a_registry_that_is_down_or_hangs_is_a_mark(stub: StubRegistry) ->
     assert (await slow.read(framed(1, b"x"))).note.startswith("no response from the registry")
 
 
-async def test_each_schema_is_asked_for_once_until_a_failure_is_old(stub: StubRegistry) -> None:
+async def test_a_schema_is_requested_once_until_its_cached_failure_expires(stub: StubRegistry) -> None:
     now = [0.0]
     changed = asyncio.Event()
     registry = SchemaRegistry(stub.url.replace("//", "//me:p%40ss@"), clock=lambda: now[0])
@@ -248,13 +252,13 @@ async def test_each_schema_is_asked_for_once_until_a_failure_is_old(stub: StubRe
     assert len(stub.asked) == 3
 
 
-def test_addresses_that_cannot_be_used() -> None:
+def test_invalid_registry_urls_are_rejected() -> None:
     for wrong in ("registry:8081", "ftp://registry", "http://", "file:///etc/passwd", "http://[::1"):
         with pytest.raises(ConfigError, match="--schema-registry"):
             SchemaRegistry(wrong)
 
 
-async def test_without_the_extra_it_says_what_is_missing(
+async def test_a_missing_registry_extra_is_named_in_the_note(
     stub: StubRegistry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     stub.add(12, ORDER)
@@ -272,19 +276,19 @@ async def test_fields_are_masked_in_what_was_decoded(stub: StubRegistry) -> None
     read = await reader.read(data)
     assert json.loads(read.text)["customer"] == "***"
     assert json.loads(read.text)["id"] == 7
-    # What could not be decoded may hold the field: nothing of it is shown.
+    # Undecodable data may contain the field, so all of it is masked.
     assert (await reader.read(data[:-1])).text == "***"
     assert (await reader.read(framed(99, b"c42"))).text == "***"
 
 
-def test_without_a_registry_a_zero_byte_means_nothing() -> None:
+def test_the_magic_byte_is_ignored_without_a_registry() -> None:
     assert Decoder().read(b"\0\0\0\0\x01x", "t", RecordPart.VALUE) == DecodedText(
         "\0\0\0\0\x01x", TextForm.TEXT
     )
     assert Decoder().read(None, "t", RecordPart.VALUE).form is TextForm.NULL
 
 
-def test_the_libraries_of_the_extra_are_not_loaded_before_they_are_needed() -> None:
+def test_registry_libraries_are_imported_lazily() -> None:
     for name in ("decoder.py", "schemas.py", "plain.py"):
         text = Path(decoder_module.__file__).with_name(name).read_text()
         assert "import fastavro" not in text

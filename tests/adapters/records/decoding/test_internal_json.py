@@ -1,4 +1,4 @@
-"""Records that Kafka wrote for itself, in each version of their values; the bytes are laid out by hand."""
+"""Kafka's internal records in each value version. The bytes are built by hand."""
 
 from __future__ import annotations
 
@@ -46,14 +46,14 @@ def fields(key: bytes, value: bytes, topic: str = OFFSETS) -> Any:
         ),
     ],
 )
-def test_a_commit_in_each_version(value: bytes, more: dict[str, Any]) -> None:
+def test_offset_commits_are_decoded_in_every_version(value: bytes, more: dict[str, Any]) -> None:
     assert fields(COMMIT_KEY, value) == {"offset": 42, "metadata": "m", "commitTimestamp": 99, **more}
     key = Decoder().read_part(record(COMMIT_KEY, value), RecordPart.KEY)
     assert json.loads(key.text) == {"group": "g", "topic": "t", "partition": 7, "type": "OffsetCommit"}
 
 
 @pytest.mark.parametrize("version", range(4))
-def test_a_generation_with_what_its_member_reads(version: int) -> None:
+def test_group_metadata_is_decoded_with_subscriptions_and_assignments(version: int) -> None:
     subscription = b"\0\0" + struct.pack(">ih1si", 1, 1, b"t", -1)
     assignment = b"\0\0" + struct.pack(">ih1siii", 1, 1, b"t", 1, 7, -1)
     member = b"\0\1m" + (b"\xff\xff" if version >= 3 else b"") + b"\0\1c\0\2/h"
@@ -69,14 +69,14 @@ def test_a_generation_with_what_its_member_reads(version: int) -> None:
     assert one["assignment"] == [{"topic": "t", "partitions": [7]}]
 
 
-def test_a_transaction_says_its_state_in_words() -> None:
+def test_transaction_status_is_decoded_as_a_name() -> None:
     value = struct.pack(">hqhibiqq", 0, 4, 1, 60_000, 1, 0, 98, 97)
     document = fields(b"\0\0\0\2tx", value, TRANSACTIONS)
     assert (document["producerId"], document["transactionStatus"]) == (4, "Ongoing")
 
 
-def test_what_is_no_such_record_stays_as_it_is() -> None:
-    """Other topics, newer kinds, tombstones, and bytes that somebody else put there."""
+def test_unrecognized_internal_records_are_shown_raw() -> None:
+    """Covers other topics, newer record types, tombstones and foreign bytes."""
     chance, decoder = random.Random(7), Decoder()
     assert decoder.read_part(record(COMMIT_KEY, b"x", "mine"), RecordPart.VALUE).text == "x"
     assert decoder.read_part(record(b"\0\x7f\0\1g", b"x"), RecordPart.VALUE).text == "x"
@@ -89,7 +89,7 @@ def test_what_is_no_such_record_stays_as_it_is() -> None:
                 assert decoder.read_part(made, part).text is not None
 
 
-def test_a_mask_holds_for_fields_of_such_records() -> None:
+def test_masks_apply_to_fields_of_internal_records() -> None:
     rule = MaskRule(OFFSETS, "metadata")
     value = struct.pack(">hqh6sq", 0, 42, 6, b"secret", 99)
     reading = Decoder(masks=Masks((rule,))).read_part(record(COMMIT_KEY, value), RecordPart.VALUE)

@@ -30,11 +30,11 @@ from ktui.adapters.records.decoding.plain import decode_prefix, hex_lines, possi
         (b"\x1b]0;x\x07", DecodedText("\x1b]0;x\x07", TextForm.TEXT)),
     ],
 )  # fmt: skip
-def test_the_likeliest_form(data: bytes | None, reading: DecodedText) -> None:
+def test_read_plain_picks_the_most_likely_format(data: bytes | None, reading: DecodedText) -> None:
     assert read_plain(data) == reading
 
 
-def test_every_form_that_bytes_can_have() -> None:
+def test_bytes_can_be_read_in_each_possible_format() -> None:
     assert possible_forms(struct.pack(">d", 1.5))[-2:] == (TextForm.INT64, TextForm.FLOAT64)
     assert read_as(struct.pack(">d", 1.5), TextForm.FLOAT64).text == "1.5"
     assert read_as(struct.pack(">f", 1.5), TextForm.FLOAT32).text == "1.5"
@@ -51,7 +51,7 @@ def test_every_form_that_bytes_can_have() -> None:
             read_as(b"abc", form)
 
 
-def test_the_start_is_never_half_a_character() -> None:
+def test_decode_prefix_never_splits_a_character() -> None:
     for text in ("aé€😀" * 20, "😀" * 50):
         data = text.encode()
         for most in range(1, 60):
@@ -61,14 +61,14 @@ def test_the_start_is_never_half_a_character() -> None:
     assert decode_prefix(b"ab\xc3", 8) == "ab\\xc3"
 
 
-def test_hex_lines_are_those_of_hexdump() -> None:
+def test_hex_lines_match_hexdump() -> None:
     assert hex_lines(bytes(range(0x41, 0x41 + 18))) == [
         "00000000  41 42 43 44 45 46 47 48  49 4a 4b 4c 4d 4e 4f 50  ABCDEFGHIJKLMNOP",
         "00000010  51 52                                             QR",
     ]
 
 
-def test_laid_out_as_python_does_it_but_without_changing_a_character() -> None:
+def test_indent_json_matches_python_and_preserves_literals() -> None:
     chance = random.Random(8)
     for _ in range(2_000):
         content = _content(chance, 0)
@@ -94,7 +94,7 @@ def _content(chance: random.Random, depth: int) -> object:
     return [_content(chance, depth + 1) for _ in range(chance.randrange(4))]
 
 
-def test_only_what_is_worth_it_is_json() -> None:
+def test_is_json_accepts_only_objects_and_arrays_of_limited_size() -> None:
     assert is_json(' {"a": NaN} ')
     for text in ("", "1", '"a"', "{", "[1,]", "x{}", "[" * 100_000):
         assert not is_json(text)

@@ -1,4 +1,4 @@
-"""`.proto` text against descriptors: what is written with the one is read with the other."""
+"""Parsing of `.proto` text into descriptors."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def pool_of(text: str) -> Any:
     return pool
 
 
-def test_every_kind_of_field() -> None:
+def test_parse_proto_supports_every_field_kind() -> None:
     pool = pool_of(EVERYTHING)
     out = pool.FindMessageTypeByName("a.b.Out")
     proto = descriptor_pb2.DescriptorProto()
@@ -83,7 +83,7 @@ def test_every_kind_of_field() -> None:
     assert pool.FindExtensionByName("a.b.Holder.inside").number == 150
 
 
-def test_a_message_is_read_that_was_written_by_it() -> None:
+def test_a_message_round_trips_through_a_parsed_schema() -> None:
     pool = pool_of(EVERYTHING)
     message = message_factory.GetMessageClass(pool.FindMessageTypeByName("a.b.Out"))
     text = """
@@ -95,7 +95,7 @@ def test_a_message_is_read_that_was_written_by_it() -> None:
     assert written.some_map["k"].HasField("e")
 
 
-def test_what_was_left_out_is_told_apart_in_proto3_and_editions() -> None:
+def test_field_presence_is_tracked_in_proto3_and_editions() -> None:
     three = pool_of(
         'syntax = "proto3"; message M { optional int32 a = 1; int32 b = 2; oneof x { int32 c = 3; } }'
     )
@@ -123,13 +123,15 @@ def test_what_was_left_out_is_told_apart_in_proto3_and_editions() -> None:
         ("//" * (1 << 20), "too long"),
     ],
 )
-def test_what_is_no_schema(text: str, said: str, capfd: pytest.CaptureFixture[str]) -> None:
+def test_invalid_proto_text_is_rejected_without_output(
+    text: str, said: str, capfd: pytest.CaptureFixture[str]
+) -> None:
     with pytest.raises(ValueError, match=said):
         parse_proto(text)
     assert capfd.readouterr() == ("", "")
 
 
-def test_damaged_text_is_refused_or_read_and_nothing_else(capfd: pytest.CaptureFixture[str]) -> None:
+def test_corrupt_proto_text_either_parses_or_raises_value_error(capfd: pytest.CaptureFixture[str]) -> None:
     chance = random.Random(4)
     for _ in range(60):
         at = chance.randrange(len(EVERYTHING))
@@ -142,8 +144,8 @@ def test_damaged_text_is_refused_or_read_and_nothing_else(capfd: pytest.CaptureF
     assert capfd.readouterr() == ("", "")
 
 
-def test_a_map_that_is_written_as_a_list_of_entries() -> None:
-    """So Confluent's serializers for Java register it by themselves."""
+def test_an_explicit_map_entry_message_is_decoded_as_a_map() -> None:
+    """Confluent's Java serializers auto-register maps in this form."""
     text = """
       syntax = "proto3";
       message M {
@@ -155,7 +157,7 @@ def test_a_map_that_is_written_as_a_list_of_entries() -> None:
     assert read(b"\0\x0a\x06\x0a\x01a\x12\x01b") == '{"tags":{"a":"b"}}'
 
 
-def test_entries_of_maps_do_not_count_in_the_path_of_a_message() -> None:
+def test_map_entries_do_not_count_in_message_indexes() -> None:
     text = """
       syntax = "proto3";
       message Order { map<string, string> tags = 1; message Line { string sku = 1; } }

@@ -1,4 +1,4 @@
-"""One value that has no JSON leaves the rest of a message readable, and what masks hide hidden."""
+"""A value with no JSON form leaves the rest of the message readable, and masks still apply."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def shown(read: Any, message: Any) -> Any:
     return {name: value for name, value in found.items() if value not in ([], {}, "", "0")}
 
 
-def test_times_that_no_clock_shows(order: Any, read: Any) -> None:
+def test_out_of_range_timestamps_are_shown_as_seconds_and_nanos(order: Any, read: Any) -> None:
     one = order(id=7, until={"seconds": 253_402_300_800}, many=[{"seconds": 0}, {"seconds": 253_402_300_800}])
     one.by_state[True].until.seconds = 253_402_300_800
     one.prices["a"] = 1.1
@@ -76,7 +76,7 @@ def test_times_that_no_clock_shows(order: Any, read: Any) -> None:
     assert found["lasts"] == {"seconds": str(1 << 62), "nanos": 0}
 
 
-def test_what_protobuf_writes_is_written_as_it_does(order: Any, read: Any) -> None:
+def test_json_output_matches_the_protobuf_library(order: Any, read: Any) -> None:
     one = order(id=7, until={"seconds": 5}, card="c", orders=[{"id": 8}])
     one.prices["a"] = 1.1
     one.more["n"] = 1
@@ -90,7 +90,7 @@ def test_what_protobuf_writes_is_written_as_it_does(order: Any, read: Any) -> No
     assert besides == whole
 
 
-def test_numbers_masks_and_types_that_json_does_not_have(order: Any, read: Any) -> None:
+def test_nan_field_masks_and_unknown_any_types_are_decoded(order: Any, read: Any) -> None:
     one = order(id=7, mask={"paths": ["aB", "c"]})
     one.more["n"] = float("nan")
     one.more["l"] = [1, float("-inf"), {"x": float("inf")}]
@@ -106,9 +106,7 @@ def test_numbers_masks_and_types_that_json_does_not_have(order: Any, read: Any) 
     assert (inner["@type"], inner["id"], inner["until"]) == ("type.googleapis.com/Order", "8", FAR)
 
 
-def test_masks_hide_the_field_also_beside_such_values_and_in_what_is_not_decoded(
-    order: Any, read: Any
-) -> None:
+def test_masks_apply_beside_invalid_values_and_to_undecoded_any_fields(order: Any, read: Any) -> None:
     one = order(card="4711", until={"seconds": 253_402_300_800}, orders=[{"card": "4712"}])
     one.inner.packed.type_url, one.inner.packed.value = "x/shop.Gone", order(card="4713").SerializeToString()
     rules = [MaskRule("t", field) for field in (".card", ".orders[].card", ".inner.packed.card", ".until")]

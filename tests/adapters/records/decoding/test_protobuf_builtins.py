@@ -1,4 +1,4 @@
-"""Imports that registries have built in, as their makers publish them."""
+"""The imports that registries have built in match their published definitions."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ktui.adapters.records.encoding.protobuf import create_encoder
 
 
 def published() -> Iterator[Any]:
-    """Of the packages googleapis-common-protos and confluent-kafka."""
+    """Yield the descriptors of googleapis-common-protos and confluent-kafka."""
     for module in pkgutil.iter_modules(google.type.__path__):
         if module.name.endswith("_pb2"):
             yield importlib.import_module(f"google.type.{module.name}").DESCRIPTOR
@@ -30,7 +30,7 @@ def published() -> Iterator[Any]:
 
 
 def described(kind: Any) -> object:
-    """What stands in the bytes and in the JSON of a message."""
+    """Return the properties that determine the bytes and the JSON of a message."""
     fields = [
         (one.name, one.number, one.type, getattr(one, "is_repeated", None), one.json_name, one.containing_oneof is None,
          one.message_type and one.message_type.full_name)
@@ -39,7 +39,7 @@ def described(kind: Any) -> object:
     return kind.full_name, fields, [described(one) for one in kind.nested_types]
 
 
-def test_they_are_as_their_makers_publish_them() -> None:
+def test_builtin_descriptors_match_the_published_ones() -> None:
     pool = descriptor_pool.DescriptorPool()
     for serialized in BUILTIN_DESCRIPTORS.values():
         pool.AddSerializedFile(serialized)
@@ -86,7 +86,7 @@ def test_records_of_kafka_connect_are_read_and_written() -> None:
     assert create_encoder(schema).encode(json.loads(text)) == payload
 
 
-def test_a_plain_value_beside_a_time_that_no_clock_shows() -> None:
+def test_a_wrapper_value_is_decoded_beside_an_out_of_range_timestamp() -> None:
     schema = Schema("PROTOBUF", base64.b64encode(parse_proto(CONNECT).SerializeToString()).decode())
     at = timestamp_pb2.Timestamp(seconds=1 << 50).SerializeToString()
     found = json.loads(create_reader(schema)(b"\0\x22\x03\x0a\x01a\x2a" + bytes((len(at),)) + at))

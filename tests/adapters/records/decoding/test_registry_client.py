@@ -23,14 +23,14 @@ from tests.support.records import record
 
 
 async def read(stub: StubRegistry, data: bytes) -> DecodedText:
-    """As `ktui tail` reads a value."""
+    """Read a value as `ktui tail` does."""
     decoder = Decoder(SchemaRegistry(stub.url))
     await decoder.prepare([record(value=data)])
     return decoder.read(data, "orders", RecordPart.VALUE)
 
 
 @pytest.mark.parametrize("generation", GENERATIONS, ids=lambda generation: generation.name)
-async def test_each_kind_of_schema_of_each_generation(generation: Generation) -> None:
+async def test_every_schema_type_is_decoded_with_every_registry_generation(generation: Generation) -> None:
     with StubRegistry(generation) as stub:
         for number, kind in enumerate(sorted(generation.kinds), 1):
             schema, payload = WRITTEN[kind]
@@ -54,7 +54,7 @@ async def test_a_wrong_path_is_not_a_missing_schema(generation: Generation) -> N
 
 
 @pytest.mark.parametrize("is_strict", [False, True])
-async def test_an_id_that_means_another_schema_in_the_context_of_the_topic(is_strict: bool) -> None:
+async def test_a_schema_id_is_resolved_in_the_context_of_the_topic(is_strict: bool) -> None:
     with StubRegistry() as stub:
         stub.limits_to_subject = is_strict
         stub.add(5, '"int"')
@@ -66,15 +66,15 @@ async def test_an_id_that_means_another_schema_in_the_context_of_the_topic(is_st
             assert decoder.read_part(written, RecordPart.VALUE).text == text
 
 
-async def test_a_subject_that_may_not_be_read_hides_no_schema() -> None:
-    """Its records may have been written by one of another subject."""
+async def test_a_forbidden_subject_falls_back_to_lookup_by_id() -> None:
+    """The records may have been written with a schema of another subject."""
     with StubRegistry() as stub:
         stub.add(5, '"string"')
         stub.answers["/schemas/ids/5?subject=orders-value"] = 403
         assert (await read(stub, framed(5, b"\x04c2"))).text == '"c2"'
 
 
-async def test_while_the_context_of_a_topic_cannot_be_asked_no_other_schema_stands_for_it() -> None:
+async def test_a_failed_context_lookup_does_not_fall_back_to_another_schema() -> None:
     with StubRegistry() as stub:
         stub.add(5, '"int"')
         stub.answers["/schemas/ids/5?subject=orders-value"] = 503
@@ -82,8 +82,8 @@ async def test_while_the_context_of_a_topic_cannot_be_asked_no_other_schema_stan
         assert (reading.is_by_schema, reading.note) == (False, "the registry returned HTTP 503")
 
 
-async def test_records_that_only_begin_as_if_they_had_schemas_are_not_asked_about_one_by_one() -> None:
-    """A format of one's own, or numbers; for another topic the registry is asked all the same."""
+async def test_lookups_of_false_schema_ids_are_limited_per_topic() -> None:
+    """Custom formats and numbers can look like schema IDs. Other topics are still looked up."""
     with StubRegistry() as stub:
         stub.add(7, '"string"')
         decoder = Decoder(SchemaRegistry(stub.url))
@@ -99,7 +99,7 @@ async def test_records_that_only_begin_as_if_they_had_schemas_are_not_asked_abou
         assert decoder.read_part(written, RecordPart.VALUE).text == '"c2"'
 
 
-async def test_a_registry_that_does_not_answer_is_asked_for_one_schema_at_a_time() -> None:
+async def test_an_unresponsive_registry_is_queried_for_one_schema_at_a_time() -> None:
     now = 0.0
     with StubRegistry() as stub:
         url = stub.url
@@ -119,7 +119,7 @@ async def test_a_registry_that_does_not_answer_is_asked_for_one_schema_at_a_time
     assert requested == [1, 2]
 
 
-async def test_records_outlive_the_subjects_that_their_schema_refers_to() -> None:
+async def test_records_are_decoded_after_a_referenced_subject_is_deleted() -> None:
     item = {"type": "record", "name": "Item", "fields": [{"name": "sku", "type": "string"}]}
     outer = {"type": "record", "name": "Cart", "fields": [{"name": "first", "type": "Item"}]}
     with StubRegistry() as stub:
@@ -129,19 +129,19 @@ async def test_records_outlive_the_subjects_that_their_schema_refers_to() -> Non
         assert (await read(stub, framed(1, b"\x02x"))).text == '{"first":{"sku":"x"}}'
 
 
-async def test_json_needs_nothing_that_its_schema_refers_to() -> None:
+async def test_json_is_decoded_without_fetching_schema_references() -> None:
     with StubRegistry() as stub:
         stub.add(1, {"$ref": "gone"}, "JSON", [{"name": "gone", "subject": "gone", "version": 1}])
         assert (await read(stub, framed(1, b'{"a":1}'))).text == '{"a":1}'
 
 
-async def test_no_kind_is_avro() -> None:
+async def test_a_missing_schema_type_defaults_to_avro() -> None:
     with StubRegistry() as stub:
         stub.answers["/schemas/ids/1"] = {"schema": '"string"', "schemaType": None}
         assert (await read(stub, framed(1, b"\x02x"))).text == '"x"'
 
 
-def test_of_several_addresses_the_first_that_answers() -> None:
+def test_the_first_responding_registry_url_is_used() -> None:
     with StubRegistry() as stub:
         with StubRegistry() as gone:
             listed = f"{gone.url.replace('//', '//me:secret@')}, {stub.url}"
@@ -153,8 +153,8 @@ def test_of_several_addresses_the_first_that_answers() -> None:
             client.schema(2)
 
 
-def test_what_was_sent_to_one_server_is_not_sent_to_the_next() -> None:
-    """It may have been carried out. The next question goes to the other one."""
+def test_a_sent_request_is_not_retried_on_the_next_server() -> None:
+    """The request may have taken effect. The next request goes to the other server."""
     with StubRegistry() as first, StubRegistry() as second:
         first.unanswered.add("POST /subjects/a/versions")
         second.add(1, '"string"')
@@ -165,7 +165,7 @@ def test_what_was_sent_to_one_server_is_not_sent_to_the_next() -> None:
         assert (first.asked, second.asked) == (["/subjects/a/versions"], ["/schemas/ids/1"])
 
 
-async def test_avro_with_comments_as_apicurio_keeps_it() -> None:
+async def test_avro_schemas_with_comments_from_apicurio_are_accepted() -> None:
     with StubRegistry() as stub:
         stub.add(1, '{ // it\'s a text\n"type": /* plain */ "string", "doc": "http://shop"}')
         assert (await read(stub, framed(1, b"\x02x"))).text == '"x"'

@@ -1,4 +1,4 @@
-"""Schemas in files, as people and protoc save them."""
+"""Schema files, written by hand or by protoc."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ LINE = b'{"first":{"sku":"a"}}'
 
 
 async def read_again(file: SchemaFile, line: bytes = LINE, before: bytes = b"") -> DecodedText:
-    """What is written by the file, as a tail reads it. `before`: what stands in front of it."""
+    """Encode the line with the file, prefix it with `before`, and decode it as a tail does."""
     record = TextLineParser(encoders=load_file_encoders([file], "orders")).parse_line(line, 1)
     assert record is not None
     assert record.value is not None
@@ -52,7 +52,7 @@ async def read_again(file: SchemaFile, line: bytes = LINE, before: bytes = b"") 
 
 
 @pytest.mark.parametrize("beside", ["Item.avsc", "shop.Item.avsc", "all.AVSC"])
-async def test_avro_with_a_type_of_another_file(tmp_path: Path, beside: str) -> None:
+async def test_an_avro_type_is_resolved_from_a_sibling_file(tmp_path: Path, beside: str) -> None:
     (tmp_path / "order.avsc").write_text(f"/* Ours: https://shop */\n{json.dumps(ORDER)} // the end")
     (tmp_path / beside).write_text(json.dumps(ITEM), "utf-16")
     (tmp_path / "broken.avsc").write_text("{")
@@ -62,7 +62,7 @@ async def test_avro_with_a_type_of_another_file(tmp_path: Path, beside: str) -> 
     assert await read_again(file, before=b"\0\0\0\0\x07") == expected
 
 
-async def test_proto_with_imports_from_the_folder_above(tmp_path: Path) -> None:
+async def test_proto_imports_are_resolved_from_the_parent_directory(tmp_path: Path) -> None:
     for folder in ("shop", "shared"):
         (tmp_path / folder).mkdir()
     (tmp_path / "shop/order.proto").write_text(ORDER_PROTO.replace("\n", "\r\n"), "utf-16", newline="")
@@ -76,7 +76,7 @@ async def test_proto_with_imports_from_the_folder_above(tmp_path: Path) -> None:
     assert (await read_again(SchemaFile("orders", path, "shop.Other"), b'{"a":"b"}')).text == '{"a":"b"}'
 
 
-async def test_a_descriptor_set(tmp_path: Path) -> None:
+async def test_a_descriptor_set_is_usable_only_with_its_imports(tmp_path: Path) -> None:
     item, order = parse_proto(ITEM_PROTO), parse_proto(ORDER_PROTO)
     item.name, order.name = "shared/item.proto", "shop/order.proto"
     file = tmp_path / "shop.desc"
@@ -91,7 +91,7 @@ async def test_a_descriptor_set(tmp_path: Path) -> None:
         read_schema(SchemaFile("orders", str(file)))
 
 
-async def test_a_json_schema_is_for_writing(tmp_path: Path) -> None:
+async def test_a_json_schema_file_validates_produced_records(tmp_path: Path) -> None:
     file = tmp_path / "order.json"
     file.write_text('{"type": "object", "required": ["first"]}')
     assert (await read_again(SchemaFile("orders", str(file)))).form is TextForm.JSON_SCHEMA
@@ -99,7 +99,7 @@ async def test_a_json_schema_is_for_writing(tmp_path: Path) -> None:
         await read_again(SchemaFile("orders", str(file)), b"{}")
 
 
-async def test_a_json_schema_in_several_files(tmp_path: Path) -> None:
+async def test_json_schema_references_are_resolved_across_files(tmp_path: Path) -> None:
     (tmp_path / "parts").mkdir()
     (tmp_path / "order.json").write_text('{"properties": {"first": {"$ref": "parts/item.json#/$defs/Item"}}}')
     (tmp_path / "parts/item.json").write_text(
@@ -127,7 +127,9 @@ async def test_a_json_schema_in_several_files(tmp_path: Path) -> None:
         ("a.desc", "hello", "is not an .avsc, .json or .proto file, or a Protobuf descriptor set"),
     ],
 )  # fmt: skip
-def test_a_file_that_cannot_be_used(tmp_path: Path, name: str, text: str, complaint: str) -> None:
+def test_an_invalid_schema_file_is_reported_with_its_path_and_reason(
+    tmp_path: Path, name: str, text: str, complaint: str
+) -> None:
     (tmp_path / name).write_text(text)
     with pytest.raises(ConfigError) as raised:
         read_schema(SchemaFile("orders", str(tmp_path / name)))
@@ -135,7 +137,7 @@ def test_a_file_that_cannot_be_used(tmp_path: Path, name: str, text: str, compla
     assert complaint in str(raised.value)
 
 
-def test_a_type_in_two_files_that_differ(tmp_path: Path) -> None:
+def test_conflicting_definitions_of_a_type_are_rejected(tmp_path: Path) -> None:
     (tmp_path / "order.avsc").write_text(json.dumps(ORDER))
     (tmp_path / "item-1.avsc").write_text(json.dumps(ITEM))
     (tmp_path / "item-2.avsc").write_text(json.dumps({**ITEM, "fields": []}))
@@ -145,7 +147,7 @@ def test_a_type_in_two_files_that_differ(tmp_path: Path) -> None:
         read_schema(SchemaFile("orders", str(tmp_path / "order.avsc")))
 
 
-async def test_a_tail_goes_on_where_a_file_is_gone(tmp_path: Path) -> None:
+async def test_decoding_continues_when_a_schema_file_is_missing(tmp_path: Path) -> None:
     path = tmp_path / "gone.avsc"
     decoder = Decoder(SchemaRegistry(None, files=[SchemaFile("orders", str(path))]))
     await decoder.prepare([Record("orders", 0, 0, 0, TimestampType.CREATE, None, b"x")])

@@ -1,4 +1,4 @@
-"""Ids of schemas in headers, and at the beginning of the bytes."""
+"""Schema IDs in headers and in payload prefixes."""
 
 from __future__ import annotations
 
@@ -36,13 +36,13 @@ async def read(
     headers: tuple[tuple[str, bytes | None], ...] = (),
     masks: Masks | None = None,
 ) -> DecodedText:
-    """As `ktui tail` reads a value."""
+    """Read a value as `ktui tail` does."""
     decoder = Decoder(SchemaRegistry(stub.url), masks or Masks())
     await decoder.prepare([Record("t", 0, 0, 0, TimestampType.CREATE, None, data, headers)])
     return decoder.read(data, "t", RecordPart.VALUE, headers=headers)
 
 
-def test_where_the_id_of_the_schema_is() -> None:
+def test_the_schema_id_is_detected_in_the_header_or_the_prefix() -> None:
     value = framed(7, b"x")
     assert detect_writer_schema(value, RecordPart.VALUE) == WriterSchema(7, 5)
     for no_message in (b"x", bytes(7) + b"\x07", b"\0\x80\0\0\0x"):
@@ -68,7 +68,7 @@ def test_where_the_id_of_the_schema_is() -> None:
 
 
 @pytest.mark.parametrize("kind", sorted(WRITTEN))
-async def test_a_guid_in_the_headers(stub: StubRegistry, kind: str) -> None:
+async def test_a_schema_guid_in_the_headers_is_used_for_decoding(stub: StubRegistry, kind: str) -> None:
     schema, payload = WRITTEN[kind]
     stub.add(str(GUID), schema, kind)
     header = IN_HEADER + (b"\0" if kind == "PROTOBUF" else b"")
@@ -77,7 +77,7 @@ async def test_a_guid_in_the_headers(stub: StubRegistry, kind: str) -> None:
     assert (reading.text, reading.schema) == ('{"shop":"c2"}', f"schema {GUID}")
 
 
-async def test_content_that_begins_as_an_id_does_is_none_where_the_headers_have_it(
+async def test_a_schema_id_header_overrides_an_apparent_prefix(
     stub: StubRegistry,
 ) -> None:
     schema = {"type": "record", "name": "O", "fields": [{"name": "a", "type": ["null", "string"]},
@@ -90,7 +90,7 @@ async def test_content_that_begins_as_an_id_does_is_none_where_the_headers_have_
     ).text == '{"a":null,"b":"four and more"}'
 
 
-async def test_what_a_schema_in_the_headers_was_used_for_is_masked_whole_until_it_is_decoded(
+async def test_a_value_with_a_schema_header_is_fully_masked_until_decoded(
     stub: StubRegistry,
 ) -> None:
     schema = {"type": "record", "name": "O", "fields": [{"name": "card", "type": "string"}]}
@@ -103,7 +103,7 @@ async def test_what_a_schema_in_the_headers_was_used_for_is_masked_whole_until_i
     assert (await read(stub, looks_like_json, headers, masks)).text == '{"card":"***"}'
 
 
-async def test_keys_and_fields_for_conditions(stub: StubRegistry) -> None:
+async def test_keys_and_values_are_decoded_for_filter_conditions(stub: StubRegistry) -> None:
     stub.add(1, '"string"')
     stub.add(str(GUID), {"type": "record", "name": "K", "fields": [{"name": "id", "type": "int"}]})
     registry, reported = SchemaRegistry(stub.url), list[str]()
@@ -145,7 +145,7 @@ async def test_a_condition_on_fields_sees_the_headers(stub: StubRegistry) -> Non
     assert found == [True, False]
 
 
-def test_without_a_registry_a_header_means_nothing() -> None:
+def test_a_schema_id_header_is_ignored_without_a_registry() -> None:
     headers = (("__value_schema_id", IN_HEADER),)
     assert Decoder().read(b"x", "t", RecordPart.VALUE, headers=headers) == DecodedText("x", TextForm.TEXT)
     assert not Decoder().has_schema(b"x", RecordPart.VALUE, headers)

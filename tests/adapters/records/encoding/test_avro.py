@@ -1,4 +1,4 @@
-"""Avro is read again by ktui's decoder, as it was written, and by fastavro."""
+"""Encoded Avro round-trips through ktui's decoder and fastavro."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def logical(kind: str, called: str, **more: object) -> dict[str, object]:
 
 
 def written(schema: object, text: str, *references: ReferencedSchema) -> str:
-    """The JSON as it is read again."""
+    """Encode the JSON and return it decoded again."""
     made = Schema("AVRO", json.dumps(schema), references)
     return create_reader(made)(create_encoder(made).encode(parse_json(text)))
 
@@ -60,7 +60,7 @@ CONTENT = {
 }  # fmt: skip
 
 
-def test_what_a_tail_shows_is_written_again() -> None:
+def test_decoded_avro_round_trips_through_the_encoder() -> None:
     assert json.loads(written(WHOLE, json.dumps(CONTENT))) == CONTENT
 
 
@@ -84,7 +84,7 @@ def test_what_a_tail_shows_is_written_again() -> None:
         ([logical("int", "date"), "string"], '"2026-01-02"', '"2026-01-02"'),
     ],
 )  # fmt: skip
-def test_what_people_write_otherwise(kind: object, text: str, again: str) -> None:
+def test_alternative_json_notations_are_accepted(kind: object, text: str, again: str) -> None:
     item = Schema(
         "AVRO",
         json.dumps({"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}),
@@ -103,7 +103,7 @@ def test_the_natural_branch_of_a_union_is_written() -> None:
     assert branches == [0, 3, 4, 5, 1]
 
 
-def test_defaults_stand_for_what_is_missing() -> None:
+def test_defaults_fill_in_missing_fields() -> None:
     schema = record(id="int")
     schema["fields"] += [
         {"name": "currency", "type": "string", "default": "EUR"},
@@ -155,14 +155,16 @@ MILLIS = logical("long", "timestamp-millis")
          'a: ambiguous union value, could be shop.Item or shop.Part; write {"shop.Item": …} to select the first'),
     ],
 )  # fmt: skip
-def test_what_does_not_fit_is_told_with_its_place(fields: dict[str, Any], text: str, complaint: str) -> None:
+def test_an_avro_mismatch_is_reported_with_its_field_path(
+    fields: dict[str, Any], text: str, complaint: str
+) -> None:
     with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(Schema("AVRO", json.dumps(record(**fields)))).encode(parse_json(text))
     assert str(raised.value).startswith(complaint)
 
 
-def test_bytes_as_the_whole_are_written_as_they_are() -> None:
-    """Confluent's client for Java reads a length as a part of them."""
+def test_top_level_bytes_are_written_without_a_length() -> None:
+    """Confluent's Java client would read a length as part of the data."""
     encode = create_encoder(Schema("AVRO", '"bytes"')).encode
     assert [encode("ab"), encode({"base64": "/w=="})] == [b"ab", b"\xff"]
 
@@ -176,7 +178,7 @@ def test_bytes_as_the_whole_are_written_as_they_are() -> None:
         ("0.00", b"\x02\0\x04"),
     ],
 )
-def test_a_big_decimal_has_its_scale_behind_its_digits(number: str, data: bytes) -> None:
+def test_a_big_decimal_is_encoded_with_its_scale_after_its_digits(number: str, data: bytes) -> None:
     schema = Schema("AVRO", json.dumps(record(sum=logical("bytes", "big-decimal"))))
     encoded = create_encoder(schema).encode({"sum": number})
     assert encoded == bytes([2 * len(data)]) + data

@@ -1,4 +1,4 @@
-"""Schemas that are named in headers: ktui and Confluent's newer serializers read what the other wrote."""
+"""Schema IDs in headers: ktui and Confluent's newer serializers read each other's records."""
 
 from __future__ import annotations
 
@@ -48,7 +48,9 @@ def context(headers: Any) -> SerializationContext:
     return SerializationContext("orders", MessageField.VALUE, headers)
 
 
-def test_what_ktui_writes(stub: StubRegistry, client: SchemaRegistryClient) -> None:
+def test_confluent_reads_the_schema_id_header_that_ktui_writes(
+    stub: StubRegistry, client: SchemaRegistryClient
+) -> None:
     encoders = fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)
     record = TextLineParser(headers=(("a", b"1"),), encoders=encoders).parse_line(
         b'{"name": "long enough"}', 1
@@ -58,7 +60,9 @@ def test_what_ktui_writes(stub: StubRegistry, client: SchemaRegistryClient) -> N
     assert read(record.value, context([*record.headers])) == {"name": "long enough"}
 
 
-async def test_what_the_others_write(stub: StubRegistry, client: SchemaRegistryClient) -> None:
+async def test_ktui_reads_the_schema_id_header_that_confluent_writes(
+    stub: StubRegistry, client: SchemaRegistryClient
+) -> None:
     settings = {
         **BY_TOPIC, "auto.register.schemas": False, "use.latest.version": True,
         "schema.id.serializer": header_schema_id_serializer,
@@ -72,7 +76,7 @@ async def test_what_the_others_write(stub: StubRegistry, client: SchemaRegistryC
     assert decoder.read_part(record, RecordPart.VALUE).text == '{"name":"long enough"}'
 
 
-def test_a_registry_without_guids(stub: StubRegistry) -> None:
+def test_ids_in_headers_are_rejected_if_the_registry_has_no_guids(stub: StubRegistry) -> None:
     del stub.answers["/subjects/orders-value/versions/latest"]["guid"]
     with pytest.raises(ConfigError, match="require schema GUIDs, which this registry does not provide"):
         fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)

@@ -23,7 +23,7 @@ def schema(content: object = ORDER) -> Schema:
     return Schema("JSON", json.dumps(content), (ReferencedSchema("item.json", ITEM),))
 
 
-def test_what_fits_is_written_as_json() -> None:
+def test_valid_content_is_encoded_as_compact_json() -> None:
     assert (
         create_encoder(schema()).encode({"id": 7, "items": [{"price": 0.5}]})
         == b'{"id":7,"items":[{"price":0.5}]}'
@@ -42,13 +42,13 @@ def test_what_fits_is_written_as_json() -> None:
         ({"id": 1, "items": [{}, {"price": -1}]}, "items[1].price: -1 is less than the minimum of 0"),
     ],
 )
-def test_what_does_not_fit_is_told_with_its_place(content: object, complaint: str) -> None:
+def test_a_json_schema_mismatch_is_reported_with_its_field_path(content: object, complaint: str) -> None:
     with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(schema()).encode(content)
     assert str(raised.value) == complaint
 
 
-def test_nothing_is_fetched_from_elsewhere() -> None:
+def test_remote_schema_references_are_never_fetched() -> None:
     with StubRegistry() as stub:
         address = f"{stub.url}/item.json"
         fits = create_encoder(
@@ -65,7 +65,7 @@ def test_nothing_is_fetched_from_elsewhere() -> None:
 @pytest.mark.parametrize(
     "draft", ["http://json-schema.org/draft-07/schema#", "https://json-schema.org/draft/2020-12/schema"]
 )
-def test_patterns_as_java_and_javascript_take_them(draft: str) -> None:
+def test_patterns_use_java_and_javascript_regex_syntax(draft: str) -> None:
     content = {
         "$schema": draft, "additionalProperties": False, "patternProperties": {r"^\p{Lu}": {"type": "integer"}},
         "properties": {"name": {"pattern": r"^(?<word>\p{L}+)$"}, "next": {"$ref": "#"}, "odd": {"pattern": "("}},

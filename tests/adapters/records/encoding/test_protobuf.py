@@ -40,7 +40,7 @@ def schema(text: str = TEXT, message: str | None = None) -> Schema:
     )
 
 
-def test_what_a_tail_shows_is_written_again() -> None:
+def test_decoded_protobuf_round_trips_through_the_encoder() -> None:
     content = {
         "order_id": "9223372036854775807", "items": [{"sku": "ü", "price": 0.1}],
         "by_name": {"a": {"sku": "", "price": 0.0}},
@@ -52,7 +52,7 @@ def test_what_a_tail_shows_is_written_again() -> None:
     assert json.loads(create_reader(schema())(path + encode(content))) == content
 
 
-def test_the_path_says_which_message_it_is() -> None:
+def test_message_indexes_identify_the_selected_message() -> None:
     assert create_encoder(schema()).path == b"\0"
     assert create_encoder(schema(message="Item.Note")).path == b"\x04\0\0"
     with pytest.raises(
@@ -81,13 +81,13 @@ def test_the_path_says_which_message_it_is() -> None:
         ('{"card": "a", "cash": true}', 'Message type "shop.Order" should not have multiple'),
     ],
 )  # fmt: skip
-def test_what_does_not_fit_is_told_with_its_place(text: str, complaint: str) -> None:
+def test_a_protobuf_mismatch_is_reported_with_its_field_path(text: str, complaint: str) -> None:
     with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(schema(message="Order")).encode(parse_json(text))
     assert str(raised.value).startswith(complaint)
 
 
-def test_what_proto2_requires() -> None:
+def test_a_missing_proto2_required_field_is_rejected() -> None:
     text = 'syntax = "proto2"; message A { required string b = 1; repeated A c = 2; }'
     with pytest.raises(SchemaMismatchError, match=r"c\[0\]\.b: required field is missing"):
         create_encoder(schema(text)).encode({"b": "x", "c": [{}]})

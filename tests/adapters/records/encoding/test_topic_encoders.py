@@ -1,4 +1,4 @@
-"""Lines to records by the newest schemas of a registry."""
+"""Encoding of input lines with the latest schemas of a registry."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def encoders(stub: StubRegistry) -> TopicEncoders:
     return fetch_latest_encoders(RegistryClient(stub.url, 5), "orders")
 
 
-def test_a_line_is_a_value(stub: StubRegistry) -> None:
+def test_a_text_line_is_encoded_with_the_latest_schemas(stub: StubRegistry) -> None:
     lines = TextLineParser(separator=b":", encoders=encoders(stub))
     assert lines.parse_line(b'c42:{"id": 7}\r', 1) == NewRecord(SEVEN, b"c42")
     assert lines.parse_line(b" ", 2) is None
@@ -46,7 +46,7 @@ def test_a_line_is_a_value(stub: StubRegistry) -> None:
         assert lines.parse_line(key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
 
 
-def test_a_line_may_be_a_whole_record(stub: StubRegistry) -> None:
+def test_a_json_line_is_encoded_as_a_whole_record(stub: StubRegistry) -> None:
     with_keys(stub)
     lines = JsonLineParser(encoders=encoders(stub))
     for value in ({"id": 7}, '{"id": 7}'):
@@ -56,7 +56,7 @@ def test_a_line_may_be_a_whole_record(stub: StubRegistry) -> None:
     assert lines.parse_line(b'{"key": "c42", "value": null}', 1) == NewRecord(None, KEY)
 
 
-def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegistry) -> None:
+def test_a_decoded_export_is_reencoded_with_the_target_topic_schema(stub: StubRegistry) -> None:
     lines = JsonLineParser(encoders=encoders(stub))
     given = {
         "key": "k", "value": {"base64": "AAAAAAkO"}, "decoded": {"value": {"id": 7}},
@@ -85,13 +85,13 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
         ),
     ],
 )
-def test_a_line_that_does_not_fit(stub: StubRegistry, line: bytes, complaint: str) -> None:
+def test_an_invalid_line_is_reported_with_its_number(stub: StubRegistry, line: bytes, complaint: str) -> None:
     with pytest.raises(ConfigError) as raised:
         TextLineParser(encoders=encoders(stub)).parse_line(line, 3)
     assert str(raised.value).startswith(complaint)
 
 
-def test_schemas_that_cannot_be_used(stub: StubRegistry) -> None:
+def test_missing_or_unusable_schemas_are_rejected(stub: StubRegistry) -> None:
     with pytest.raises(RegistryNotFoundError, match="subject payments-value is not in the registry"):
         fetch_latest_encoders(RegistryClient(stub.url, 5), "payments")
     with pytest.raises(
@@ -103,8 +103,8 @@ def test_schemas_that_cannot_be_used(stub: StubRegistry) -> None:
         encoders(stub)
 
 
-def test_rules_for_writing_are_not_passed_over(stub: StubRegistry) -> None:
-    """The registry itself encrypts and checks nothing: whoever writes has to."""
+def test_schemas_with_producer_rules_are_rejected(stub: StubRegistry) -> None:
+    """The registry does not encrypt or validate records: the producer has to."""
     newest = stub.answers["/subjects/orders-value/versions/latest"]
     encrypt = {"name": "pii", "kind": "TRANSFORM", "mode": "WRITEREAD", "type": "ENCRYPT", "tags": ["PII"]}
     newest["ruleSet"] = {"domainRules": [encrypt, {**encrypt, "name": "off", "disabled": True}]}
@@ -125,7 +125,7 @@ def test_rules_for_writing_are_not_passed_over(stub: StubRegistry) -> None:
     assert encoders(stub).encode_value(b'{"id": 7}') == SEVEN
 
 
-def test_subjects_that_are_not_named_after_the_topic(stub: StubRegistry) -> None:
+def test_explicit_subjects_override_the_topic_name_strategy(stub: StubRegistry) -> None:
     with_keys(stub)
     client = RegistryClient(stub.url, 5)
     others = fetch_latest_encoders(client, "copy", key_subject="orders-key", value_subject="orders-value")

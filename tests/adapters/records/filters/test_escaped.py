@@ -1,4 +1,4 @@
-"""Texts are found as the usual libraries write them into JSON."""
+"""Text is found however common libraries escape it in JSON."""
 
 from __future__ import annotations
 
@@ -38,8 +38,8 @@ def test_a_text_is_found_however_json_writes_it(text: str, written: str, codec: 
     assert [record.offset for record in scanned(job(data), Wanted(parse_filter(typed, 0)))[1]] == [1]
 
 
-def test_a_search_before_decoding_looks_for_every_form() -> None:
-    """Also for texts in which no three letters are the same in all forms."""
+def test_needle_sets_cover_every_escaped_form() -> None:
+    """This includes text whose escaped forms have no three characters in common."""
     assert parse_filter("a/b key=k", 0).needle_sets == ((b"a/b", b"\x02k"), (rb"a\/b", b"\x02k"))
     assert parse_filter("c42-eu", 0).needle_sets == ((b"c42-eu",),)
     assert parse_filter("a/b or .sum>5", 0).needle_sets == ()

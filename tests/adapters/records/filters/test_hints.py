@@ -1,4 +1,4 @@
-"""Filters that are understood, but not as people mean them who know other tools."""
+"""Hints for valid filters that use the syntax of other tools."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from ktui.adapters.records.filters.parser import parse_filter
         ("value~/x/ or header.a~/y/", "as ~x"),
     ],
 )
-def test_what_may_have_been_meant(typed: str, advice: str) -> None:
+def test_foreign_filter_syntax_gets_a_hint(typed: str, advice: str) -> None:
     doubt = syntax_hint(parse_filter(typed, 0))
     assert doubt is not None
     assert doubt.endswith(advice)
@@ -33,5 +33,5 @@ def test_what_may_have_been_meant(typed: str, advice: str) -> None:
 @pytest.mark.parametrize(
     "typed", ["", "c42", "http://x/y", "13:00", "status=failed", "key=c42", "key~^/a/b$", "payment late"]
 )
-def test_nothing_to_doubt(typed: str) -> None:
+def test_ordinary_filters_get_no_hint(typed: str) -> None:
     assert syntax_hint(parse_filter(typed, 0)) is None

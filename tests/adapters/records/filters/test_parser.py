@@ -39,7 +39,7 @@ from tests.adapters.records.filters.sample_records import NOW, record
         "'abc-1' \"customer\"",
     ],
 )
-def test_matches(text: str) -> None:
+def test_filter_matches_the_record(text: str) -> None:
     wanted = parse_filter(text, NOW)
     assert wanted.matches(record())
     assert wanted.text == text
@@ -70,11 +70,11 @@ def test_matches(text: str) -> None:
         "key=c42 .amount < 100",
     ],
 )
-def test_does_not_match(text: str) -> None:
+def test_filter_does_not_match_the_record(text: str) -> None:
     assert not parse_filter(text, NOW).matches(record())
 
 
-def test_absent_keys_and_values() -> None:
+def test_filters_handle_null_keys_and_values() -> None:
     bare = record(key=None, value=None, headers=())
     assert parse_filter("key=null tombstone", NOW).matches(bare)
     assert parse_filter("!key*=c", NOW).matches(bare)
@@ -107,12 +107,12 @@ def test_absent_keys_and_values() -> None:
         ("!partition=3", "cannot be negated"),
     ],
 )
-def test_refused_with_a_sentence(text: str, said: str) -> None:
+def test_invalid_filters_are_rejected_with_a_reason(text: str, said: str) -> None:
     with pytest.raises(ValueError, match=said):
         parse_filter(text, NOW)
 
 
-def test_what_a_reader_may_skip() -> None:
+def test_a_filter_exposes_needles_and_bounds_for_skipping() -> None:
     assert parse_filter("key=c42 key~order", NOW).needles == (b"order", b"\x06c42")
     assert parse_filter("!key=c42", NOW).needles == ()
     assert parse_filter("key~(?i)order", NOW).needles == ()

@@ -1,4 +1,4 @@
-"""One id is found in every header that carries it, in whichever way a tracer writes it."""
+"""A trace ID is found in every header format that carries it."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ REQUEST = UUID("8a1c2f0e-0001-4d6b-9c55-0f3a7be2d910")
 
 
 def is_found(typed: str, name: str, value: bytes | None) -> bool:
-    """By the conditions, and then also by the search in bytes that comes before them."""
+    """Evaluate the filter, and check that the preceding byte search agrees."""
     wanted = parse_filter(f"trace:id={typed}", 0)
     holds = wanted.holds(record(headers=(("other", b"x"), (name, value))))
     assert not holds or any(all(needle in (value or b"") for needle in way) for way in wanted.needle_sets)
@@ -39,7 +39,7 @@ def is_found(typed: str, name: str, value: bytes | None) -> bool:
         ("X-Request-ID", f"00-{TRACE}-{SPAN}-01"),
     ],
 )
-def test_a_trace(typed: str, name: str, value: str) -> None:
+def test_a_trace_id_is_found_in_every_header_format(typed: str, name: str, value: str) -> None:
     assert is_found(typed, name, value.encode())
     assert is_found(typed, name, json.dumps(value).encode())
 
@@ -61,7 +61,7 @@ def test_quotes_around_invalid_json_are_part_of_the_id(value: str) -> None:
     "name", ["kafka_correlationId", "correlation-id", "X-Correlation-ID", "X-Request-ID", "ce_id"]
 )
 @pytest.mark.parametrize("value", [REQUEST.bytes, str(REQUEST).encode(), str(REQUEST).upper().encode()])
-def test_a_correlation_id(name: str, value: bytes) -> None:
+def test_a_correlation_id_is_found_as_bytes_or_text(name: str, value: bytes) -> None:
     assert is_found(str(REQUEST), name, value)
 
 
@@ -75,11 +75,11 @@ def test_a_correlation_id(name: str, value: bytes) -> None:
         ("ORDER-1", "correlation-id", b"order-1"),
     ],
 )
-def test_what_only_looks_like_it(typed: str, name: str, value: bytes | None) -> None:
+def test_similar_ids_and_unrelated_headers_do_not_match(typed: str, name: str, value: bytes | None) -> None:
     assert not is_found(typed, name, value)
 
 
-def test_what_a_record_names_is_found_again() -> None:
+def test_an_extracted_trace_id_finds_its_record() -> None:
     headers = (
         ("traceparent", f"00-{'0' * 32}-{SPAN}-01".encode()),
         ("kafka_correlationId", b"\0\xff"),
@@ -90,6 +90,6 @@ def test_what_a_record_names_is_found_again() -> None:
 
 
 @pytest.mark.parametrize("text", ["trace:id~abc", 'trace:id=""', "trace:id=0000"])
-def test_what_is_no_id_is_refused(text: str) -> None:
+def test_invalid_trace_conditions_are_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="trace"):
         parse_filter(text, 0)

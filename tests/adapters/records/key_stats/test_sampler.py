@@ -102,7 +102,7 @@ def test_a_hot_key_gets_its_share_of_the_topic_from_a_small_sample(
         pytest.param(mixed(600, 0.9), 12, None, id="too few records"),
     ],
 )
-def test_the_cause_of_a_skew(
+def test_the_cause_of_skew_is_classified(
     keys: list[bytes], partitions: int, cause: SkewCause | None, cluster: LogCluster, sample: Sample
 ) -> None:
     produce(cluster, keys, partitions)
@@ -116,7 +116,7 @@ def test_the_cause_of_a_skew(
     [([None] * 900, SkewCause.NO_KEYS), (numbered(900), SkewCause.OTHER)],
     ids=["null", "many"],
 )
-def test_a_fixed_partition(
+def test_a_fixed_partition_is_not_blamed_on_a_hot_key(
     keys: list[bytes | None], cause: SkewCause, cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC, 4)[2], keys)
@@ -197,7 +197,7 @@ def test_a_key_in_several_partitions_is_listed_once(cluster: LogCluster, sample:
     assert (key.share, key.count, key.partitions) == (1.0, 40, (1, 0))
 
 
-def test_markers_and_aborted_records_count_for_nothing(cluster: LogCluster, sample: Sample) -> None:
+def test_markers_and_aborted_records_are_not_counted(cluster: LogCluster, sample: Sample) -> None:
     transactional, plain = cluster.create(TOPIC, 2)
     for number in range(20):
         transactional.begin_transaction(b"committed" if number < 5 else b"aborted")
@@ -245,7 +245,7 @@ def test_a_partition_that_was_just_compacted_does_not_rule_out_a_hot_key(
     assert (stats.cause, stats.advice) == (None, None)
 
 
-def test_records_before_a_hanging_transaction_do_not_stand_for_those_behind_it(
+def test_records_before_a_hanging_transaction_are_not_extrapolated(
     cluster: LogCluster, sample: Sample
 ) -> None:
     blocked, other = cluster.create(TOPIC, 2)

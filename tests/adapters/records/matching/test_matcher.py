@@ -123,7 +123,7 @@ async def test_a_true_miss_has_no_hint(text: str) -> None:
     assert (await search(text, [record(0)], AUTO_FORMATS)).view().hints == ()
 
 
-async def test_the_trace_header_of_cloudevents() -> None:
+async def test_the_cloudevents_trace_header_is_searched() -> None:
     header = ("ce_traceparent", f"00-{'ab' * 16}-{'cd' * 8}-01".encode())
     assert offsets(await search(f"trace:id={'ab' * 16}", [record(0), record(1, headers=(header,))])) == [1]
 

@@ -28,7 +28,7 @@ from ktui.adapters.records.partitioning.partitioners import (
         (b"abc", 479470107),
     ],
 )
-def test_murmur2_of_kafkas_own_tests(key: bytes, signed: int) -> None:
+def test_murmur2_matches_the_kafka_test_vectors(key: bytes, signed: int) -> None:
     assert murmur2(key) == signed & 0xFFFFFFFF
 
 
@@ -45,11 +45,11 @@ def test_murmur2_of_kafkas_own_tests(key: bytes, signed: int) -> None:
         (b"105413504", -109398538),
     ],
 )
-def test_murmur2_of_kafkajs_own_tests(key: bytes, signed: int) -> None:
+def test_murmur2_matches_the_kafkajs_test_vectors(key: bytes, signed: int) -> None:
     assert murmur2_kafkajs(key) == signed & 0xFFFFFFFF
 
 
-def test_java_hashes() -> None:
+def test_java_and_fnv1a_hashes_match_known_values() -> None:
     assert java_string_hash(b"hello") == 99162322
     assert java_bytes_hash(b"\x01\xff") == 31 * (31 + 1) - 1
     assert fnv1a(b"") == 0x811C9DC5
@@ -57,7 +57,7 @@ def test_java_hashes() -> None:
 
 
 @pytest.mark.skipif(not hasattr(cimpl, "murmur2"), reason="this wheel does not tell its hashes")
-def test_as_librdkafka() -> None:
+def test_partitioners_match_librdkafka() -> None:
     chance = random.Random(3)
     for _ in range(500):
         key = chance.randbytes(chance.randint(1, 40))
@@ -84,11 +84,11 @@ def test_every_partitioner_is_learned(name: str, count: int) -> None:
     assert (found.samples, found.keys) == (600, 600)
 
 
-def test_of_one_partition_nothing_is_learned() -> None:
+def test_no_partitioner_is_learned_from_a_single_partition() -> None:
     assert PartitionerLearner(1).evidence(b"x").partition is None
 
 
-def test_few_keys_are_no_evidence() -> None:
+def test_too_few_keys_do_not_identify_a_partitioner() -> None:
     learner = PartitionerLearner(12)
     for key in keys(5) * 100:
         learner.observe(partition_for_key("murmur2", key, 12), key)
@@ -99,7 +99,7 @@ def test_few_keys_are_no_evidence() -> None:
     assert learner.samples == 500
 
 
-def test_a_minority_is_seen() -> None:
+def test_a_minority_partitioner_is_detected() -> None:
     learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
         learner.observe(partition_for_key("crc32" if number % 10 == 0 else "murmur2", key, 12), key)
@@ -111,7 +111,7 @@ def test_a_minority_is_seen() -> None:
     assert "several partitioners" in found.why_all
 
 
-def test_an_expanded_topic_is_named() -> None:
+def test_added_partitions_are_detected() -> None:
     learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
         learner.observe(partition_for_key("murmur2", key, 6 if number < 300 else 12), key)
@@ -121,7 +121,7 @@ def test_an_expanded_topic_is_named() -> None:
     assert "an earlier count of 6 partitions, so partitions were added" in found.why_all
 
 
-def test_to_say_why_no_key_is_hashed_for_every_number_of_partitions(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_keys_are_not_rehashed_for_every_partition_count(monkeypatch: pytest.MonkeyPatch) -> None:
     hashed: list[bytes] = []
 
     def counted(key: bytes) -> int:
@@ -138,21 +138,21 @@ def test_to_say_why_no_key_is_hashed_for_every_number_of_partitions(monkeypatch:
     assert len(hashed) <= 2 * 600
 
 
-def test_random_places_fit_nothing() -> None:
+def test_random_placement_matches_no_partitioner() -> None:
     learner, chance = PartitionerLearner(12), random.Random(5)
     for key in keys(600):
         learner.observe(chance.randrange(12), key)
     assert learner.evidence(b"x").why_all == "no known partitioner matches the 600 sampled keys"
 
 
-def test_looking_while_reading_gets_rarer() -> None:
+def test_key_sampling_slows_down_while_reading() -> None:
     learner = PartitionerLearner(12)
     assert [learner.claim_samples(3), learner.claim_samples(100)] == [3, 8]
     taken = sum(learner.claim_samples(100) for _ in range(10_000))
     assert 500 + 1_000_000 / 64 - 20 <= taken <= 500 + 1_000_000 / 64 + 20
 
 
-def test_a_contradiction_while_reading_widens() -> None:
+def test_a_contradicting_key_withdraws_the_predicted_partition() -> None:
     learner = PartitionerLearner(12)
     for key in keys(300):
         learner.observe(partition_for_key("murmur2", key, 12), key)

@@ -1,4 +1,4 @@
-"""What a tail makes of the answers about its topic."""
+"""How a tail handles the metadata of its topic."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.support.clusters.log_cluster import LogCluster
 
-UNASKED: Final[Any] = None
-"""Pool and lookup."""
+UNUSED: Final[Any] = None
+"""Placeholder for the pool and the lookup."""
 
 
 def engine() -> TailEngine:
-    return TailEngine(TailContext(TailSpec("t"), RecordBuffer(1 << 20, None)), UNASKED, UNASKED)
+    return TailEngine(TailContext(TailSpec("t"), RecordBuffer(1 << 20, None)), UNUSED, UNUSED)
 
 
 def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> TopicDescription:
@@ -34,20 +34,20 @@ def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> Topic
     )
 
 
-def test_a_topic_that_was_made_again_is_read_when_the_tail_begins_again() -> None:
+def test_a_recreated_topic_is_read_after_the_tail_restarts() -> None:
     tail = engine()
     tail._apply_metadata(topic(b"A", partitions=2, epoch=5))
     tail._apply_metadata(topic(b"B"))
     assert tail.state.stopped is StopReason.DELETED
     tail.state.reset_positions()
-    tail.reset(UNASKED, UNASKED)
+    tail.reset(UNUSED, UNUSED)
     tail._apply_metadata(topic(b"B"))
     assert tail.state.stopped is None
     assert [(cursor.partition, cursor.leader_epoch) for cursor in tail.state.cursors.values()] == [(0, 0)]
 
 
-def test_a_lower_leader_epoch_is_believed_when_the_higher_one_is_refused_again_and_again() -> None:
-    """Before Kafka 2.8 nothing else tells a topic that was made again."""
+def test_a_lower_leader_epoch_is_accepted_after_repeated_rejections() -> None:
+    """Before Kafka 2.8, nothing else reveals a recreated topic."""
     tail = engine()
     tail._apply_metadata(topic(None, epoch=5))
     cursor = tail.state.cursors[0]
@@ -59,8 +59,8 @@ def test_a_lower_leader_epoch_is_believed_when_the_higher_one_is_refused_again_a
     assert cursor.leader_epoch == 0
 
 
-def test_a_tail_with_an_end_ends_where_the_log_was_cut_before_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    """By an election of a leader that was not in sync."""
+def test_a_bounded_tail_ends_at_the_truncated_log_end(monkeypatch: pytest.MonkeyPatch) -> None:
+    """An unclean leader election truncates the log."""
     tail, times = engine(), iter((0.0, 14.0, 16.0, 16.1))
     monkeypatch.setattr(engine_module, "_loop_time", lambda: next(times))
     tail.state.spec = TailSpec("t", follows=False)
@@ -79,10 +79,10 @@ def test_a_tail_with_an_end_ends_where_the_log_was_cut_before_it(monkeypatch: py
 
 
 @pytest.mark.parametrize(("records_per_response", "count"), [(500, 300), (5, 150)])
-async def test_the_last_records_are_those_next_to_the_end(
+async def test_the_last_records_are_adjacent_to_the_log_end(
     records_per_response: int, count: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Every other offset is a gap; where records are large fewer than were asked for are found."""
+    """Every other offset is a gap. With large records, fewer are returned than requested."""
     cluster = LogCluster()
     (log,) = cluster.create("t")
     for _ in range(1_000):
@@ -97,7 +97,7 @@ async def test_the_last_records_are_those_next_to_the_end(
 @pytest.mark.parametrize(
     ("most", "said"), [(1, "Stopped after 1 matching record."), (2, "Stopped after 2 matching records.")]
 )
-async def test_the_end_by_a_number_of_records_is_told_in_english(most: int, said: str) -> None:
+async def test_the_max_records_message_is_pluralized(most: int, said: str) -> None:
     run = TailContext(TailSpec("t", max_records=most), RecordBuffer(1 << 20, None))
     await run.deliver([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])
     assert (run.matched, run.sentence) == (most, said)

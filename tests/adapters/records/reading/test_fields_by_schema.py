@@ -1,4 +1,4 @@
-"""Conditions on fields of values that a schema of a registry was used for."""
+"""Field conditions on values that are encoded with a registry schema."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def registry() -> Iterator[StubRegistry]:
 
 
 def values() -> list[bytes]:
-    """By schema, plain JSON, and by a schema that nobody knows."""
+    """Return Avro values, a plain JSON value and a value with an unknown schema."""
     made = [framed(7, avro(ORDER, {"customer": f"c{n % 3}", "amount": n})) for n in range(9)]
     return [*made, b'{"customer": "c2", "amount": 99}', framed(8, b"\x04c2\x10")]
 
@@ -49,8 +49,8 @@ def record_set() -> bytes:
     return batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values())])
 
 
-async def given(run: TailContext) -> list[int]:
-    """The offsets that match, as a reader takes the steps."""
+async def matching_offsets(run: TailContext) -> list[int]:
+    """Scan as a reader does and return the matching offsets."""
     from ktui.adapters.client.batches.record_batch import parse_batches
 
     data = record_set()
@@ -62,31 +62,31 @@ async def given(run: TailContext) -> list[int]:
     return [record.offset for record in run.receiver.window()]
 
 
-async def test_fields_are_read_by_the_schema_and_what_cannot_be_is_told(registry: StubRegistry) -> None:
+async def test_fields_are_decoded_by_schema_and_failures_are_reported(registry: StubRegistry) -> None:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     by_schema = ValueJsonDecoder(SchemaRegistry(registry.url), run.note)
     run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).with_decoders(by_schema))
-    assert await given(run) == [2, 5, 8, 9]
+    assert await matching_offsets(run) == [2, 5, 8, 9]
     assert run.view().notes == (
         "Some values could not be decoded, so field conditions do not match them: schema 8 is not in the "
         "registry.",
     )
     run.spec = TailSpec("t", filter=parse_filter(f"!({WANTED})", 0).with_decoders(by_schema))
     run.receiver.restart(None)
-    assert await given(run) == [0, 1, 3, 4, 6, 7, 10]
+    assert await matching_offsets(run) == [0, 1, 3, 4, 6, 7, 10]
 
 
 async def test_without_a_registry_only_plain_json_has_fields() -> None:
     run = TailContext(TailSpec("t", filter=parse_filter(WANTED, 0)), RecordBuffer(1 << 20, None))
-    assert await given(run) == [9]
+    assert await matching_offsets(run) == [9]
 
 
-async def test_records_that_are_kept_are_looked_through_once_the_schema_is_there(
+async def test_buffered_records_are_refiltered_once_the_schema_is_loaded(
     registry: StubRegistry,
 ) -> None:
     registry.pause.clear()
     tail = LiveTail(Unconnected(ConnectionConfig(schema_registry=registry.url)), TailSpec("t"), None)
-    await given(tail._context)
+    await matching_offsets(tail._context)
     tail.want(replace(tail.spec, filter=parse_filter('.customer == "c1"', 0)))
     tail.want(replace(tail.spec, filter=parse_filter(WANTED, 0)))
     await asyncio.sleep(0.01)

@@ -1,4 +1,4 @@
-"""What a tail says when another filter comes into force than the one by which records were kept."""
+"""How a tail handles buffered records when its filter changes."""
 
 from __future__ import annotations
 
@@ -31,7 +31,9 @@ from tests.support.patience import PATIENCE_S
         ("partition=1", "partition=0-3", False),
     ],
 )
-async def test_what_the_last_filter_left_out(before: str, after: str, is_told: bool) -> None:
+async def test_a_wider_filter_reports_records_that_were_not_searched(
+    before: str, after: str, is_told: bool
+) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter(before, 0)), None)
     run = tail._context
     run.count_seen(10 if before else 1)
@@ -45,7 +47,7 @@ async def test_what_the_last_filter_left_out(before: str, after: str, is_told: b
 
 
 @pytest.mark.parametrize(("read", "position"), [(100, 500), (1_000_000, 1_000_500)])
-async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, position: int) -> None:
+async def test_skipped_records_are_reread_unless_there_are_too_many(read: int, position: int) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter("key=c1", 0)), None)
     run = tail._context
     run.cursors[0] = PartitionCursor(0, leader=1, start=500, position=500 + read)
@@ -58,7 +60,7 @@ async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, posi
     assert bool(run.view().notes) is (position != 500)
 
 
-async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() -> None:
+async def test_a_finished_tail_applies_a_new_filter_to_its_buffer() -> None:
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._context.deliver(
@@ -71,7 +73,7 @@ async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() ->
 
 
 @pytest.mark.parametrize("has_ended", [False, True])
-async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
+async def test_a_slow_regex_is_reported_and_keeps_the_buffer(
     has_ended: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(safe_regex, "BACKGROUND_TIMEOUT_S", 0.1)
@@ -82,7 +84,7 @@ async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
         tail._context.finish(StopReason.END, "All records were read.")
     tail.want(replace(tail.spec, filter=parse_filter(r"value~(\w|\w\w)+[!?]", 0)))
     while not (view := await asyncio.wait_for(views.get(), PATIENCE_S)).notes:
-        pass  # It is still being looked at.
+        pass  # The filter is still running.
     assert "is too slow" in view.notes[0]
     assert view.stopped is (StopReason.END if has_ended else StopReason.FAILED)
     assert len(view.window) == 1

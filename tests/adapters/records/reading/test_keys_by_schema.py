@@ -1,4 +1,4 @@
-"""Keys that a schema was used for are found by what people see of them; what cannot be looked at is told."""
+"""Schema-encoded keys are matched by their displayed text, and undecodable keys are reported."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def registry() -> Iterator[StubRegistry]:
 
 
 def batches(codec: int) -> bytes:
-    """One of each kind of key, as different producers write them."""
+    """Return one batch for each key encoding."""
     keys = [
         framed(1, avro("string", "c42")),
         framed(1, avro("string", "c4")),
@@ -58,7 +58,7 @@ def batches(codec: int) -> bytes:
 
 
 async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], tuple[str, ...]]:
-    """Offsets that match, and what is told of them."""
+    """Return the matching offsets and the notes."""
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     run.spec = TailSpec(
         "t",
@@ -75,7 +75,7 @@ async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], 
 
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize("first", [None, b""])
-async def test_keys_with_a_schema_are_found_behind_a_record_without_a_key(
+async def test_schema_keys_are_found_after_a_record_without_a_key(
     first: bytes | None, codec: int, registry: StubRegistry
 ) -> None:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
@@ -110,13 +110,17 @@ async def test_keys_with_a_schema_are_found_behind_a_record_without_a_key(
         ("key:int64=1099511627776", [4]),
     ],
 )
-async def test_with_a_registry(registry: StubRegistry, text: str, offsets: list[int], codec: int) -> None:
+async def test_keys_are_matched_by_their_registry_schema(
+    registry: StubRegistry, text: str, offsets: list[int], codec: int
+) -> None:
     assert (await found(text, registry.url, codec))[0] == offsets
 
 
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize(("text", "offsets"), [("key=c42", [0]), ("key^=c4", [0, 1]), ("!key=c42", [1])])
-async def test_with_a_schema_in_a_file(tmp_path: Path, text: str, offsets: list[int], codec: int) -> None:
+async def test_keys_are_matched_by_a_schema_file(
+    tmp_path: Path, text: str, offsets: list[int], codec: int
+) -> None:
     (tmp_path / "key.avsc").write_text('"string"')
     files = (SchemaFile("t", str(tmp_path / "key.avsc"), part=RecordPart.KEY),)
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
@@ -137,18 +141,18 @@ async def test_with_a_schema_in_a_file(tmp_path: Path, text: str, offsets: list[
     assert [record.offset for record in run.receiver.window()] == offsets
 
 
-async def test_without_a_registry_it_is_told() -> None:
+async def test_schema_keys_without_a_registry_are_reported() -> None:
     assert await found("key=c42", None) == ([3], (KEYS_AS_BYTES,))
 
 
-async def test_values_without_fields_are_told() -> None:
+async def test_values_without_fields_are_reported() -> None:
     assert await found(".id == 1", None) == ([1, 2, 3, 4, 5], (NO_JSON,))
     messages: list[str] = []
     CachingJsonReader(None, messages.append)(framed(7, b"x"))
     assert messages == [NO_REGISTRY]
 
 
-def test_numbers_that_look_like_ids_are_not_asked_for_for_ever() -> None:
+def test_lookups_for_numeric_keys_that_resemble_schema_ids_are_limited() -> None:
     requested: list[bytes | None] = []
     keys = KeyTextReader(lambda key, headers: requested.append(key))
     for number in range(1_000):
@@ -156,7 +160,7 @@ def test_numbers_that_look_like_ids_are_not_asked_for_for_ever() -> None:
     assert len(requested) == 21
 
 
-def test_a_schema_that_a_header_names() -> None:
+def test_a_key_schema_header_marks_the_batch_as_having_schema_keys() -> None:
     named = batch([Made(0, 1, b"c42", b"v", [("__key_schema_id", bytes(5))])])
     plain = batch([Made(0, 1, b"c42", b"v", [("__value_schema_id", bytes(5))])])
     assert [has_schema_keys(data, job(data).batches[0], None) for data in (named, plain)] == [True, False]
@@ -170,7 +174,7 @@ def learned(name: str) -> PartitionerLearner:
     return learner
 
 
-def test_where_a_key_lies_that_a_schema_was_used_for_is_not_known() -> None:
+def test_the_partition_of_a_schema_encoded_key_is_unknown() -> None:
     learner = learned("murmur2")
     key = framed(1, b"\x06c42")
     learner.observe(partition_for_key("murmur2", key, 12), key)
@@ -179,7 +183,7 @@ def test_where_a_key_lies_that_a_schema_was_used_for_is_not_known() -> None:
     assert learner.evidence(key).partition == partition_for_key("murmur2", key, 12)
 
 
-def test_librdkafka_puts_empty_keys_anywhere() -> None:
+def test_the_partition_of_an_empty_key_is_unknown_for_librdkafka() -> None:
     by_librdkafka, by_java = learned("crc32"), learned("murmur2")
     by_librdkafka.observe(7, b"")
     assert by_librdkafka.evidence(b"c42").partition is not None
@@ -187,7 +191,7 @@ def test_librdkafka_puts_empty_keys_anywhere() -> None:
     assert by_java.evidence(b"").partition == partition_for_key("murmur2", b"", 12)
 
 
-def test_a_key_by_a_schema_is_noticed_wherever_it_stands_behind_records_without_one() -> None:
+def test_a_schema_key_is_detected_anywhere_among_null_keys() -> None:
     chance = random.Random(4711)
     for count in range(1, 300):
         at = chance.choice((-1, chance.randrange(1, count + 1)))

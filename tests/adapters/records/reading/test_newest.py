@@ -1,4 +1,4 @@
-"""What a glance at the newest records costs, at sizes that no test cluster has."""
+"""The cost of previewing the newest records, at sizes that no test cluster has."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ktui.adapters.records.reading.newest import MAX_PREVIEW_PARTITIONS, PREVIEW
 from tests.support.clusters.log_cluster import LogCluster
 
 
-async def test_of_many_partitions_few_are_read_and_only_once() -> None:
+async def test_a_preview_reads_few_partitions_and_only_once() -> None:
     cluster = LogCluster()
     for index, log in enumerate(cluster.create("t", 500)[1:], 1):
         log.log_start = 100 * index - 20
@@ -21,7 +21,7 @@ async def test_of_many_partitions_few_are_read_and_only_once() -> None:
     assert len(cluster.fetches) == MAX_PREVIEW_PARTITIONS
 
 
-async def test_of_large_records_the_very_last_are_read() -> None:
+async def test_a_preview_of_large_records_returns_the_newest() -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t")
     for _ in range(100):

@@ -1,4 +1,4 @@
-"""Where partitions begin, by what brokers say of their offsets."""
+"""Start offsets of partitions, from the offsets that brokers report."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.support.clusters.log_cluster import LogCluster
 
 
 class OldTopic:
-    """Its records have no time."""
+    """A topic whose records have no timestamps."""
 
     async def offsets(self, leaders: dict[int, int], at: Any, **_: Any) -> dict[int, Any]:
         return dict.fromkeys(leaders, 7)
@@ -30,7 +30,7 @@ class OldTopic:
         return dict.fromkeys(leaders, error_for_code(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs=""))
 
 
-async def test_a_moment_in_records_without_time_is_refused_at_once() -> None:
+async def test_a_start_time_fails_immediately_if_records_have_no_timestamps() -> None:
     run = TailContext(TailSpec("old", start=Since(1)), RecordBuffer(1 << 20, None))
     run.cursors[0] = PartitionCursor(0, leader=1)
     await assign_start_offsets(run, OldTopic())  # type: ignore[arg-type]
@@ -51,7 +51,7 @@ async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:
     ("times", "who"),
     [({0: None, 1: 5, 2: 900}, "Partition 0:"), ({0: None, 1: None}, "Partitions 0, 1:"), ({0: 5}, None)],
 )
-async def test_it_is_told_where_no_record_has_a_time_to_begin_at(
+async def test_partitions_without_timestamps_are_reported_for_a_start_time(
     times: dict[int, int | None], who: str | None
 ) -> None:
     cluster = LogCluster()
@@ -83,7 +83,7 @@ async def test_a_start_time_before_a_deleted_segment_is_found_or_unknown(
 
 
 @pytest.mark.parametrize(("count", "first"), [(1, 58), (10, 40), (100, 0)])
-async def test_so_many_records_back_where_each_is_a_transaction(count: int, first: int) -> None:
+async def test_last_records_are_counted_without_transaction_markers(count: int, first: int) -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t")
     for _ in range(30):
@@ -96,6 +96,6 @@ async def test_so_many_records_back_where_each_is_a_transaction(count: int, firs
     assert run.cursors[0].position == first
 
 
-def test_what_could_not_be_read_is_not_said_to_be_read() -> None:
+def test_the_completion_message_reports_unreadable_batches() -> None:
     assert completion_message(0) == "All records were read."
     assert completion_message(2) == "Reached the end, but 2 batches could not be read."

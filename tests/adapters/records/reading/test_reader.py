@@ -40,13 +40,13 @@ class DeadLink:
         raise AssertionError("nothing can be sent")
 
 
-def of_one(**given: Any) -> tuple[TailContext, PartitionCursor, BrokerReader]:
+def single_partition_reader(**given: Any) -> tuple[TailContext, PartitionCursor, BrokerReader]:
     run = TailContext(TailSpec("t", EARLIEST), RecordBuffer(1 << 20, None))
     cursor = run.cursors[0] = PartitionCursor(0, leader=1, leader_epoch=4, start=0, position=0, **given)
     return run, cursor, BrokerReader(run, 1, DeadLink())
 
 
-def answer(records: bytes = b"", **given: Any) -> FetchResponse:
+def fetch_response(records: bytes = b"", **given: Any) -> FetchResponse:
     whole: dict[str, Any] = {
         "partition": 0, "error": 0, "high_watermark": 9, "last_stable": 9, "log_start": 0, "aborted": (),
         "preferred": -1, "start": 0, "end": len(records), "diverged_at": -1, **given,
@@ -57,10 +57,10 @@ def answer(records: bytes = b"", **given: Any) -> FetchResponse:
 DATA = batch([Made(n, 1, b"k", b"v", []) for n in range(3)], last=5)
 
 
-async def test_the_position_is_after_the_batch() -> None:
-    run, cursor, reader = of_one()
+async def test_the_position_advances_past_the_batch() -> None:
+    run, cursor, reader = single_partition_reader()
     assert reader._claim_partitions() == [cursor]
-    (job,) = reader._process_response(answer(DATA, high_watermark=12, last_stable=9), [cursor])
+    (job,) = reader._process_response(fetch_response(DATA, high_watermark=12, last_stable=9), [cursor])
     assert (cursor.position, cursor.end, cursor.pending_from, cursor.behind, cursor.held_back) == (
         6,
         9,
@@ -73,13 +73,13 @@ async def test_the_position_is_after_the_batch() -> None:
 
 
 @pytest.mark.parametrize("magic", [0, 2])
-async def test_records_without_a_time_are_told_where_one_is_wanted(magic: int) -> None:
+async def test_a_time_filter_reports_records_without_timestamps(magic: int) -> None:
     untimed = [Made(0, -1, b"k", b"v", [])]
     data = batch(untimed) if magic else legacy(untimed, magic=0)
-    run, cursor, reader = of_one()
+    run, cursor, reader = single_partition_reader()
     run.spec = TailSpec("t", EARLIEST, Filter((InTimeRange(since=5),)))
     reader._claim_partitions()
-    await reader._scan_or_fail(reader._process_response(answer(data), [cursor]), run.generation)
+    await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
     assert (run.seen, len(run.order), run.view().notes) == (1, 0, (NO_TIME,))
 
 
@@ -87,46 +87,44 @@ async def test_records_without_a_time_are_told_where_one_is_wanted(magic: int) -
     "text",
     [r"key~(\w|\w\w)+[!?]", r"value~(\w|\w\w)+[!?]", r"header.h~(\w|\w\w)+[!?]", r".a ~ (\w|\w\w)+[!?]"],
 )
-async def test_an_expression_that_would_never_end_ends_the_tail(
-    text: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_regex_timeout_fails_the_tail(text: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(safe_regex, "BACKGROUND_TIMEOUT_S", 0.1)
     long = b"a" * 60
-    run, cursor, reader = of_one()
+    run, cursor, reader = single_partition_reader()
     run.spec = TailSpec("t", EARLIEST, parse_filter(text, 0))
     reader._claim_partitions()
     data = batch([Made(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
-    await reader._scan_or_fail(reader._process_response(answer(data), [cursor]), run.generation)
+    await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
     assert run.stopped is StopReason.FAILED
     assert "is too slow on a text of" in str(run.sentence)
 
 
-async def test_what_takes_long_in_some_values_is_found_all_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Beside the loop; no record is looked at twice."""
+async def test_slow_regex_matches_are_retried_and_found(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The retry runs off the event loop, and no record is scanned twice."""
     monkeypatch.setattr(safe_regex, "SEARCH_TIMEOUT_S", 1e-6)
     settled: list[int] = []
     settle = RegexTimeoutError.retry_search
     monkeypatch.setattr(
         RegexTimeoutError, "retry_search", lambda slow: (settled.append(len(slow.text)), settle(slow))
     )
-    run, cursor, reader = of_one()
+    run, cursor, reader = single_partition_reader()
     run.spec = TailSpec("t", EARLIEST, parse_filter("value~a+b+!", 0))
     reader._claim_partitions()
     values = [b"a" * 7_000 + end * n for n in range(1, 4) for end in (b"b!", b"c!")]
     data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)])
-    await reader._scan_or_fail(reader._process_response(answer(data), [cursor]), run.generation)
+    await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
     assert (run.stopped, run.seen, len(run.order)) == (None, 6, 3)
     assert 3 <= len(settled) <= 6
 
 
-async def test_a_reader_that_ends_gives_back_what_it_has_not_worked_through(
+async def test_a_cancelled_reader_rewinds_to_unprocessed_records(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    _, cursor, reader = of_one()
+    _, cursor, reader = single_partition_reader()
     is_at_work = asyncio.Event()
 
     async def fetch(*_: object) -> FetchResponse:
-        return answer(DATA)
+        return fetch_response(DATA)
 
     async def over() -> None:
         is_at_work.set()
@@ -142,8 +140,8 @@ async def test_a_reader_that_ends_gives_back_what_it_has_not_worked_through(
     assert (cursor.position, cursor.holder) == (0, None)
 
 
-async def test_an_answer_that_is_not_wanted_any_more_is_not_waited_for() -> None:
-    """Also where the connection takes a moment to end, and whoever gives up says so more than once."""
+async def test_an_abandoned_fetch_is_not_awaited() -> None:
+    """This holds even if the connection is slow to close and the fetch is abandoned repeatedly."""
     request_seen, ended = asyncio.Event(), asyncio.Event()
 
     class Silent(DeadLink):
@@ -155,7 +153,7 @@ async def test_an_answer_that_is_not_wanted_any_more_is_not_waited_for() -> None
                 await ended.wait()
             raise AssertionError("nobody answers")
 
-    _, cursor, reader = of_one()
+    _, cursor, reader = single_partition_reader()
     reader._link = Silent()
     fetching = asyncio.create_task(reader._fetch([cursor]))
     await asyncio.wait_for(request_seen.wait(), PATIENCE_S)
@@ -167,27 +165,27 @@ async def test_an_answer_that_is_not_wanted_any_more_is_not_waited_for() -> None
     assert (reader.asked, cursor.trouble) == ((), None)
 
 
-async def test_what_was_handed_on_is_left_to_the_other() -> None:
-    _, cursor, reader = of_one()
+async def test_a_response_for_a_released_partition_is_ignored() -> None:
+    _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     cursor.leader = 2
     reader._release_partitions()
     assert cursor.holder is None
-    assert reader._process_response(answer(DATA), [cursor]) == []
+    assert reader._process_response(fetch_response(DATA), [cursor]) == []
     assert cursor.position == 0
 
 
-async def test_a_generation_that_is_over_gives_nothing() -> None:
-    run, cursor, reader = of_one()
+async def test_jobs_from_an_old_generation_deliver_nothing() -> None:
+    run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    jobs = reader._process_response(answer(DATA), [cursor])
+    jobs = reader._process_response(fetch_response(DATA), [cursor])
     run.reset_positions()
     await reader._scan_or_fail(jobs, run.generation - 1)
     assert (run.seen, cursor.position) == (0, None)
 
 
-async def test_a_broker_that_does_not_answer() -> None:
-    run, cursor, reader = of_one()
+async def test_an_unreachable_broker_triggers_a_leader_lookup() -> None:
+    run, cursor, reader = single_partition_reader()
     await reader.read()
     assert cursor.trouble == "h:1: connect: connection refused"
     assert (cursor.needs_leader, cursor.holder, cursor.failures) == (True, None, 1)
@@ -203,67 +201,69 @@ async def test_a_broker_that_does_not_answer() -> None:
         (ErrorCode.FENCED_LEADER_EPOCH, False),
     ],
 )
-async def test_refusals_of_a_partition(code: ErrorCode, is_out_of_range: bool) -> None:
-    run, cursor, reader = of_one()
+async def test_partition_errors_trigger_an_offset_reset_or_leader_lookup(
+    code: ErrorCode, is_out_of_range: bool
+) -> None:
+    run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(answer(error=code), [cursor]) == []
+    assert reader._process_response(fetch_response(error=code), [cursor]) == []
     assert (cursor.is_out_of_range, cursor.needs_leader) == (is_out_of_range, not is_out_of_range)
     assert cursor.trouble is not None
     assert run.wake.is_set()
 
 
-async def test_a_missing_right_ends_it() -> None:
-    run, cursor, reader = of_one()
+async def test_a_missing_read_permission_fails_the_tail() -> None:
+    run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    reader._process_response(answer(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), [cursor])
+    reader._process_response(fetch_response(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), [cursor])
     assert (run.stopped, run.sentence) == (StopReason.FAILED, "needs Read on topic t")
     assert isinstance(run.error, AuthorizationError)
 
 
-async def test_a_log_that_was_cut_back() -> None:
-    run, cursor, reader = of_one()
+async def test_log_truncation_rewinds_the_position_and_records_a_gap() -> None:
+    run, cursor, reader = single_partition_reader()
     cursor.position, cursor.last_epoch = 120, 4
     reader._claim_partitions()
-    assert reader._process_response(answer(diverged_at=100), [cursor]) == []
+    assert reader._process_response(fetch_response(diverged_at=100), [cursor]) == []
     assert (cursor.position, cursor.last_epoch) == (100, -1)
     assert "truncated to offset 100" in run.view().notes[0]
     assert [gap.kind for gap in run.view().account.gaps] == ["truncated"]
 
 
-async def test_a_follower_that_is_nearer() -> None:
-    _, cursor, reader = of_one()
+async def test_a_preferred_read_replica_takes_over_the_partition() -> None:
+    _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(answer(preferred=3), [cursor]) == []
+    assert reader._process_response(fetch_response(preferred=3), [cursor]) == []
     reader._release_partitions()
     assert (cursor.preferred, cursor.holder) == (3, None)
     assert reader._claim_partitions() == []
     near = BrokerReader(reader._context, 3, DeadLink())
     assert near._claim_partitions() == [cursor]
-    near._process_response(answer(error=ErrorCode.OFFSET_OUT_OF_RANGE), [cursor])
+    near._process_response(fetch_response(error=ErrorCode.OFFSET_OUT_OF_RANGE), [cursor])
     assert (cursor.preferred, cursor.is_out_of_range) == (None, False)
 
 
-async def test_a_batch_that_does_not_fit_is_asked_for_with_more() -> None:
-    run, cursor, reader = of_one()
+async def test_an_oversized_batch_is_refetched_with_a_larger_limit() -> None:
+    run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(answer(DATA[:-1]), [cursor]) == []
+    assert reader._process_response(fetch_response(DATA[:-1]), [cursor]) == []
     assert cursor.max_bytes == 2 * run.budget.partition_bytes
     (ask,) = reader._partition_fetches([cursor])
     assert (ask.max_bytes, ask.epoch) == (cursor.max_bytes, 4)
 
 
-async def test_a_partition_alone_gets_a_whole_fetch_and_many_no_less_than_their_share() -> None:
-    run, cursor, reader = of_one()
+async def test_fetch_bytes_are_shared_among_partitions_with_a_minimum() -> None:
+    run, cursor, reader = single_partition_reader()
     reader._fetch_bytes = run.budget.fetch_bytes
     (alone,) = reader._partition_fetches([cursor])
     assert alone.max_bytes == run.budget.fetch_bytes
     assert {ask.max_bytes for ask in reader._partition_fetches([cursor] * 9)} == {run.budget.partition_bytes}
 
 
-async def test_malformed_records_are_trouble_of_the_partition() -> None:
-    _, cursor, reader = of_one()
+async def test_malformed_records_are_reported_as_a_partition_error() -> None:
+    _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(answer(b"\xff" * 80), [cursor]) == []
+    assert reader._process_response(fetch_response(b"\xff" * 80), [cursor]) == []
     assert cursor.trouble is not None
     assert cursor.position == 0
 
@@ -272,7 +272,7 @@ async def test_malformed_records_are_trouble_of_the_partition() -> None:
 async def test_the_fetch_size_follows_the_transfer_time_and_not_the_distance(
     seconds: float, grows: bool
 ) -> None:
-    (run, _, _), pool, address = of_one(), BrokerPool(()), Address("127.0.0.1", 1)
+    (run, _, _), pool, address = single_partition_reader(), BrokerPool(()), Address("127.0.0.1", 1)
     pool.network.node(address).record_response(0.3)
     reader = BrokerReader(run, 1, pool.link(address, Lane.TAIL, timeout_s=1))
     before = reader._fetch_bytes

@@ -32,7 +32,7 @@ async def test_memory_is_bounded_and_what_is_dropped_is_counted() -> None:
     assert window.get(19_999) == record(19_999, size=99)
 
 
-async def test_records_that_are_made_later_are_kept_as_those_that_were_made() -> None:
+async def test_lazy_records_are_buffered_like_eager_records() -> None:
     chance = random.Random(3)
     lazy, eager, offset = RecordBuffer(1 << 18, 1_000), RecordBuffer(1 << 18, 1_000), 0
     for _ in range(300):
@@ -58,7 +58,7 @@ async def test_records_that_are_made_later_are_kept_as_those_that_were_made() ->
     assert all(one == theirs[one.offset] for one in both)
 
 
-async def test_what_a_filter_cannot_see_of_a_long_value_is_counted() -> None:
+async def test_truncated_values_that_a_filter_cannot_check_are_counted() -> None:
     keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1), record(2, size=101), record(3, size=102)])
     assert keeper.restart(parse_filter("key=odd value*=w", 0)) == 3
@@ -67,14 +67,14 @@ async def test_what_a_filter_cannot_see_of_a_long_value_is_counted() -> None:
     assert not parse_filter("key=odd time>=-5m", 1_700_000_000_000).inspects_values
 
 
-async def test_one_record_larger_than_all_memory() -> None:
+async def test_a_record_larger_than_the_buffer_is_kept_alone() -> None:
     keeper = RecordBuffer(1 << 16, None)
     await keeper.take([record(1), record(2, size=1 << 20)])
     assert [one.offset for one in keeper.window()] == [2]
     assert keeper.dropped == 1
 
 
-async def test_long_values_are_cut() -> None:
+async def test_long_values_are_truncated() -> None:
     keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1, size=100), record(2, size=101)])
     whole, cut = keeper.window()
@@ -82,7 +82,7 @@ async def test_long_values_are_cut() -> None:
     assert (len(cut.value or b""), cut.cut, cut.size) == (100, 1, 101 + 4)
 
 
-async def test_another_filter_looks_through_what_is_kept() -> None:
+async def test_a_new_filter_is_applied_to_buffered_records() -> None:
     keeper = RecordBuffer(1 << 20, None)
     await keeper.take([record(n) for n in range(700)])
     end = keeper.window().end
@@ -102,7 +102,7 @@ async def test_a_view_does_not_change_afterwards() -> None:
     assert [one.offset for one in window] == [0]
 
 
-async def test_who_hands_over_waits_for_who_takes() -> None:
+async def test_the_record_queue_applies_backpressure() -> None:
     handover, given = RecordQueue(), 0
 
     async def give() -> None:
@@ -122,7 +122,7 @@ async def test_who_hands_over_waits_for_who_takes() -> None:
     await giving
 
 
-async def test_a_budget_is_kept_by_waiting() -> None:
+async def test_the_bandwidth_limiter_waits_to_stay_within_its_budget() -> None:
     loop = asyncio.get_running_loop()
     budget, started, spent = BandwidthLimiter(1_000_000), loop.time(), 0
     while loop.time() - started < 0.5:
@@ -140,7 +140,7 @@ async def test_a_budget_is_kept_by_waiting() -> None:
     assert budget.fetch_bytes == 1 << 14
 
 
-def test_a_meter_of_the_last_seconds() -> None:
+def test_the_throughput_meter_covers_the_last_seconds() -> None:
     meter = ThroughputMeter()
     assert meter.per_s(0, 0.0) == 0.0
     for tenth in range(0, 100):

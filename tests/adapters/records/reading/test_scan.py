@@ -14,7 +14,9 @@ from tests.adapters.records.reading.batch_builders import Made, batch, legacy, s
 from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 
 
-def slowly(records: list[Made], wanted: Filter, first: int = 0, stop: int | None = None) -> list[int]:
+def reference_search(
+    records: list[Made], wanted: Filter, first: int = 0, stop: int | None = None
+) -> list[int]:
     found = []
     for made in records:
         record = Record(
@@ -32,7 +34,7 @@ FILTERS = ["", "key=c42", "key=null", "key^=key-1", r"key~key-\d7", "value*=\"a\
 
 @pytest.mark.parametrize("text", FILTERS)
 @pytest.mark.parametrize("codec", [0, 4])
-def test_finds_what_a_slow_search_finds(text: str, codec: int) -> None:
+def test_scan_matches_the_reference_search(text: str, codec: int) -> None:
     chance, wanted = random.Random(codec), parse_filter(text, 1_700_000_000_000)
     for _ in range(15):
         records: list[Made] = []
@@ -46,11 +48,11 @@ def test_finds_what_a_slow_search_finds(text: str, codec: int) -> None:
         stop = chance.choice([None, records[2 * len(records) // 3].offset + 1])
         seen, found, damage = scanned(job(data, first=first, stop=stop), Wanted(wanted))
         assert not damage
-        assert [record.offset for record in found] == slowly(records, wanted, first, stop)
-        assert seen == len(slowly(records, MATCH_ALL, first, stop))
+        assert [record.offset for record in found] == reference_search(records, wanted, first, stop)
+        assert seen == len(reference_search(records, MATCH_ALL, first, stop))
 
 
-def test_records_are_whole() -> None:
+def test_scanned_records_keep_all_their_fields() -> None:
     made = Made(7, 99, b"k", None, [("a", b"1"), ("a", None)])
     for attributes, kind in ((0, TimestampType.CREATE), (0x08, TimestampType.LOG_APPEND)):
         _, (record,), _ = scanned(job(batch([made], attributes=attributes)), Wanted())
@@ -60,7 +62,7 @@ def test_records_are_whole() -> None:
 @pytest.mark.parametrize(
     ("magic", "at", "kind"), [(0, -1, TimestampType.NONE), (1, 99, TimestampType.CREATE)]
 )
-def test_the_formats_of_old(magic: int, at: int, kind: TimestampType) -> None:
+def test_legacy_message_formats_are_scanned(magic: int, at: int, kind: TimestampType) -> None:
     made = [Made(10 + n, 99, b"k%d" % n, b"v", []) for n in range(10)]
     wanted = Wanted(parse_filter("key~k[3-9]", 0))
     seen, found, _ = scanned(
@@ -70,7 +72,7 @@ def test_the_formats_of_old(magic: int, at: int, kind: TimestampType) -> None:
     assert [(r.offset, r.timestamp, r.timestamp_type) for r in found] == [(13, at, kind), (14, at, kind)]
 
 
-def test_control_batches_and_aborted_transactions() -> None:
+def test_control_batches_and_aborted_transactions_are_skipped() -> None:
     def of(offset: int, producer: int, attributes: int) -> bytes:
         return batch([Made(offset, 1, b"k", b"v", [])], attributes=attributes, producer_id=producer)
 
@@ -84,7 +86,7 @@ def test_control_batches_and_aborted_transactions() -> None:
     assert [r.offset for r in scanned(job(data), Wanted())[1]] == [0, 1, 3, 4, 7]
 
 
-def test_damage_is_told_and_the_rest_is_read() -> None:
+def test_a_corrupt_batch_is_reported_and_the_rest_is_read() -> None:
     parts = [batch([Made(n, 1, b"k%d" % n, b"value", [])]) for n in range(3)]
     broken = bytearray(parts[1])
     broken[-3] ^= 1
@@ -99,8 +101,8 @@ def test_damage_is_told_and_the_rest_is_read() -> None:
     assert damage == ["partition 3: a batch uses the unsupported compression codec 6"]
 
 
-def test_damage_is_told_where_only_keys_are_heard() -> None:
-    """In an answer that has nothing that is wanted."""
+def test_a_corrupt_batch_is_reported_when_only_keys_are_sampled() -> None:
+    """The response has no matching record."""
     good = batch([Made(0, 1, b"k0", b"v", [])])
     broken = bytearray(batch([Made(1, 1, b"k1", b"v", [])]))
     broken[61:64] = b"\xff\xff\xff"
@@ -110,7 +112,7 @@ def test_damage_is_told_where_only_keys_are_heard() -> None:
     assert [one.startswith("partition 3: the batch at offset 1 ") for one in damage] == [True]
 
 
-def test_a_filter_that_changes_is_in_force_at_once() -> None:
+def test_a_filter_change_takes_effect_during_a_scan() -> None:
     data = b"".join(batch([Made(n, 1, b"k%d" % n, b"v", [])], codec=2) for n in range(4))
     wanted = Wanted(parse_filter("key=k9", 0))
     steps = scan(job(data), wanted)
@@ -119,7 +121,7 @@ def test_a_filter_that_changes_is_in_force_at_once() -> None:
     assert [record.offset for one in steps for record in one.matched] == [1, 2, 3]
 
 
-def test_keys_are_heard_also_of_batches_that_are_passed_over() -> None:
+def test_keys_are_sampled_from_skipped_batches() -> None:
     made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(5)]
     for codec in (0, 2):
         wanted: Any = Wanted(parse_filter("key=none", 0), looks=2)
@@ -127,7 +129,7 @@ def test_keys_are_heard_also_of_batches_that_are_passed_over() -> None:
         assert (seen, found, wanted.heard) == (5, [], [b"k0", b"k1"])
 
 
-def test_an_answer_without_a_match_is_passed_over_in_one_step() -> None:
+def test_a_response_without_a_match_is_skipped_in_one_step() -> None:
     made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(6)]
     for codec, steps in ((0, 1), (2, 6)):
         data = b"".join(batch([one], codec=codec) for one in made)
@@ -137,7 +139,7 @@ def test_an_answer_without_a_match_is_passed_over_in_one_step() -> None:
 
 
 @pytest.mark.parametrize("key", ["c42", "c" * 100])
-def test_a_key_is_found_wherever_it_lies_in_an_answer(key: str) -> None:
+def test_a_key_is_found_anywhere_in_a_response(key: str) -> None:
     made = [Made(n, 1, key.encode() if n in {3, 4, 8} else b"c%d" % n, b"v", []) for n in range(12)]
     whole = job(b"".join(batch([one]) for one in made))
     for first in range(12):
@@ -146,13 +148,13 @@ def test_a_key_is_found_wherever_it_lies_in_an_answer(key: str) -> None:
         assert (seen, [one.offset for one in found]) == (12 - first, [n for n in (3, 4, 8) if n >= first])
 
 
-def test_large_records_are_not_searched_but_read() -> None:
+def test_a_key_is_found_among_large_records() -> None:
     made = [Made(n, 1, b"k%d" % n, b"x" * 2_000, []) for n in range(5)]
     _, (record,), _ = scanned(job(batch(made)), Wanted(parse_filter("key=k3", 0)))
     assert record.offset == 3
 
 
-def test_both_opposites_of_a_field_want_values_that_have_fields() -> None:
+def test_negated_field_operators_match_only_json_values() -> None:
     values = [b'{"status":"ok"}', None, b"no json", b'{"status":"failed"}', b'{"a":1}']
     data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)])
     for text in (".status != failed", ".status !~ failed", ".status !~ ^f"):

@@ -1,4 +1,4 @@
-"""Records of several partitions come by time, and those of one partition as they are there."""
+"""Records are merged by timestamp across partitions, and keep their offset order within each."""
 
 from __future__ import annotations
 
@@ -41,7 +41,9 @@ def drained(order: TimestampMerger, awaited: set[int]) -> list[Record]:
 
 
 @pytest.mark.parametrize("seed", range(200))
-def test_by_time_and_in_the_order_of_each_partition(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_merge_orders_by_timestamp_and_keeps_partition_order(
+    seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     chance = random.Random(seed)
     times = [
         [chance.randint(-1, 40) for _ in range(chance.randint(0, 30))] for _ in range(chance.randint(1, 5))
@@ -88,8 +90,8 @@ def tail_of(receiver: RecordBuffer | RecordQueue, partitions: int = 2) -> TailCo
     return run
 
 
-class ToldKeeper(RecordBuffer):
-    """Says when it was given something."""
+class NotifyingBuffer(RecordBuffer):
+    """A buffer that signals when it receives records."""
 
     def __init__(self) -> None:
         super().__init__(1 << 20, None)
@@ -101,7 +103,7 @@ class ToldKeeper(RecordBuffer):
 
 
 async def test_a_silent_partition_is_named_and_left_out() -> None:
-    keeper = ToldKeeper()
+    keeper = NotifyingBuffer()
     run = tail_of(keeper)
     handing_on = asyncio.create_task(deliver_records(run))
     run.order.add(0, found(0, 0, [7]))
@@ -118,7 +120,7 @@ async def test_a_silent_partition_is_named_and_left_out() -> None:
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
-async def test_who_takes_slowly_makes_no_partition_silent() -> None:
+async def test_a_slow_receiver_does_not_make_partitions_look_silent() -> None:
     handover = RecordQueue()
     run = tail_of(handover)
     handing_on = asyncio.create_task(deliver_records(run))

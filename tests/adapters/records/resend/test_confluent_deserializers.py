@@ -44,7 +44,7 @@ def read(kind: str, url: str, value: bytes | None) -> Any:
 
 
 @pytest.mark.parametrize("kind", list(WRITTEN))
-async def test_a_changed_value(kind: str) -> None:
+async def test_confluent_deserializers_read_an_edited_value(kind: str) -> None:
     schema, content = WRITTEN[kind]
     with StubRegistry() as stub:
         stub.add(7, schema, kind)

@@ -1,4 +1,4 @@
-"""What was not edited keeps its bytes; what was is written as the original was, and is told."""
+"""Unedited parts keep their bytes. Edits use the original encoding and are listed as differences."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def stub() -> Iterator[StubRegistry]:
         b'["\xff"]',
     ],
 )
-async def test_what_is_not_edited_keeps_its_bytes_and_steers_no_terminal(data: bytes | None) -> None:
+async def test_unedited_parts_keep_their_bytes_and_are_shown_printable(data: bytes | None) -> None:
     draft = await opened(key=data, value=data, headers=ODD_HEADERS)
     assert all(text.replace("\n", "").isprintable() for text in draft.texts.values())
     edited = draft.apply_edits(draft.texts)
@@ -67,13 +67,13 @@ async def test_what_is_not_edited_keeps_its_bytes_and_steers_no_terminal(data: b
         b"amount 194",
     ],
 )
-async def test_only_what_was_edited_differs(value: bytes) -> None:
+async def test_an_edit_changes_only_the_edited_bytes(value: bytes) -> None:
     edited = changed(await opened(value=value), "value", "194", "294")
     assert edited.record is not None
     assert edited.record.value == value.replace(b"194", b"294")
 
 
-async def test_differences_are_told_by_field() -> None:
+async def test_differences_are_listed_by_field() -> None:
     draft = await opened(value=b'{"amount":194,"items":[{"n":1}],"gone":true}', headers=ODD_HEADERS)
     headers = draft.texts["headers"].removeprefix("n\n") + "\nfixed=yes"
     edited = draft.apply_edits(
@@ -88,7 +88,7 @@ async def test_differences_are_told_by_field() -> None:
     assert (edited.record.headers, edited.record.partition) == ((*ODD_HEADERS[1:], ("fixed", b"yes")), None)
 
 
-async def test_headers_that_are_no_short_texts() -> None:
+async def test_binary_headers_are_edited_as_hex_and_long_ones_are_read_only() -> None:
     trace = ("trace", b"at a.b(C.java)\n" * 100)
     draft = await opened(headers=(("n", b"\0\3"), trace))
     assert draft.texts["headers"] == "n=0x0003\ntrace=<1,500 bytes, unchanged>"
@@ -105,7 +105,7 @@ async def test_a_renamed_header_stays_bytes() -> None:
     assert new.headers == (("m", b"\0\3"),)
 
 
-async def test_of_two_long_headers_that_look_alike_the_one_that_is_left_is_sent() -> None:
+async def test_the_remaining_one_of_two_similar_long_headers_is_sent() -> None:
     headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
     draft = await opened(headers=headers)
     for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
@@ -122,14 +122,14 @@ async def test_an_edit_that_a_parser_would_not_notice_is_sent(old: str, new: str
     assert (edited.record.value, bool(edited.differences)) == (value.replace(old, new).encode(), True)
 
 
-async def test_of_long_texts_the_place_is_shown_where_they_differ() -> None:
+async def test_differences_in_long_texts_show_the_changed_part() -> None:
     id = b"8a1c2f0e-0001-4d6b-9c55-0f3a7be2d910"
     draft = await opened(key=id, value=b'{"id":"%b"}' % id)
     assert changed(draft, "key", "910", "911").differences[0] == "key: …a7be2d910 → …a7be2d911"
     assert changed(draft, "value", "910", "911").differences == ('id: …a7be2d910" → …a7be2d911"',)
 
 
-async def test_each_fault_stands_at_its_text() -> None:
+async def test_each_error_is_attached_to_its_field() -> None:
     draft = await opened(key=b"\xff")
     edited = draft.apply_edits({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
     assert edited.record is None
@@ -138,7 +138,7 @@ async def test_each_fault_stands_at_its_text() -> None:
 
 
 @pytest.mark.parametrize("in_header", [False, True])
-async def test_by_the_schema_that_wrote_it(stub: StubRegistry, in_header: bool) -> None:
+async def test_an_edit_is_encoded_with_the_writer_schema(stub: StubRegistry, in_header: bool) -> None:
     before, headers = (b"", (("__value_schema_id", framed(7, b"")),)) if in_header else (framed(7, b""), ())
     draft = await opened(stub, value=before + avro(ORDER, CONTENT), headers=headers)
     edited = changed(draft, "value", "c42", "c43")
@@ -151,7 +151,7 @@ async def test_by_the_schema_that_wrote_it(stub: StubRegistry, in_header: bool) 
     assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
 
 
-async def test_a_field_that_its_schema_does_not_know_is_not_lost_in_silence(stub: StubRegistry) -> None:
+async def test_an_unknown_protobuf_field_marks_the_draft_as_inexact(stub: StubRegistry) -> None:
     second_message = b"\x02\x02"
     known = await opened(stub, value=framed(8, second_message + b"\x08\x05"))
     edited = changed(known, "value", "5", "6")
@@ -160,7 +160,7 @@ async def test_a_field_that_its_schema_does_not_know_is_not_lost_in_silence(stub
     assert not (await opened(stub, value=framed(8, second_message + b"\x08\x05\x10\x01"))).value.is_exact
 
 
-async def test_what_cannot_be_written_again_goes_as_it_is(stub: StubRegistry) -> None:
+async def test_a_value_that_cannot_be_reencoded_is_sent_unchanged(stub: StubRegistry) -> None:
     masks = Masks((MaskRule("*"),))
     drafts = {
         "hide (ENCRYPT)": await opened(stub, value=framed(9, avro(ORDER, CONTENT))),

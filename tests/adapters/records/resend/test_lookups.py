@@ -1,4 +1,4 @@
-"""What the cluster gives is not taken for more than it is."""
+"""Lookups do not draw unfounded conclusions from fetched records."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CLUSTER: Any = None
 
 
 @pytest.mark.parametrize("other", [{}, {"key": b"c43"}, {"offset": 1 << 40}, {"timestamp": 1}])
-async def test_another_record_at_its_place_is_not_taken_for_it(
+async def test_a_different_record_is_not_mistaken_for_the_original(
     monkeypatch: pytest.MonkeyPatch, other: dict[str, Any]
 ) -> None:
     original = record(value=b"beginning, end")

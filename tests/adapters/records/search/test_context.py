@@ -1,4 +1,4 @@
-"""The records of several topics come by time, and a topic is called a gap only when it was read through."""
+"""Records of several topics are merged by timestamp. Only a fully read topic is reported as a gap."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def search(**more: Any) -> SearchContext:
 
 
 def read(topic: TailContext, times: list[int], *, to: int) -> None:
-    """Its one partition of 100 offsets, each a millisecond, was read so far, and had matches at these times."""
+    """Simulate reading one partition of 100 offsets up to `to`, with matches at `times`."""
     topic.cursors[0] = PartitionCursor(0, leader=1, start=0, position=to, stop=100, first_end=100)
     raws: list[Any] = [
         SimpleNamespace(offset=at, timestamp=at, key=None, value=b"", headers=[]) for at in times
@@ -56,7 +56,7 @@ async def stop(run: SearchContext, handing_on: asyncio.Task[None]) -> None:
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
-async def test_records_wait_for_slower_topics_and_are_kept_when_it_is_stopped() -> None:
+async def test_records_wait_for_slower_topics_and_are_flushed_on_stop() -> None:
     run = search()
     a, b, c = run.topics.values()
     handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
@@ -117,7 +117,7 @@ async def test_the_maximum_counts_for_all_topics_together() -> None:
     assert (run.stopped, run.view().topics_without_matches) == (StopReason.MAX, ())
 
 
-def test_the_time_is_known_from_the_budget_before_there_is_a_pace() -> None:
+def test_time_left_is_estimated_from_the_budget_until_a_rate_is_known() -> None:
     assert TailProgress.at_pace(0, 1_000, 50_000_000, 0, 10_000_000).seconds_left == 5
     assert TailProgress.at_pace(500, 1_000, 50_000_000, 10, 10_000_000).seconds_left == 50
     assert TailProgress.at_pace(0, 1_000, None, 0, 10_000_000).seconds_left is None

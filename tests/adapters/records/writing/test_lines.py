@@ -24,7 +24,7 @@ def test_the_first_separator_ends_the_key() -> None:
         lines.parse_line(b"value", 8)
 
 
-def test_what_windows_adds_to_lines_is_no_part_of_a_record() -> None:
+def test_bom_and_carriage_return_are_stripped_from_lines() -> None:
     lines = TextLineParser(separator=b":")
     assert lines.parse_line(b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42", b"c1")
     assert lines.parse_line(b"\xef\xbb\xbfc1:4\r2", 2) == NewRecord(b"4\r2", b"\xef\xbb\xbfc1", number=2)
@@ -33,7 +33,7 @@ def test_what_windows_adds_to_lines_is_no_part_of_a_record() -> None:
     assert JsonLineParser().parse_line(b"\xef\xbb\xbf" + written() + b"\r", 1) == NewRecord(b"v", b"k")
 
 
-def test_lines_of_a_mac_are_not_written_as_one_record() -> None:
+def test_classic_mac_line_endings_are_rejected() -> None:
     with pytest.raises(
         ConfigError, match=r"Mac spreadsheets use as line endings\. .* `tr '\\r' '\\n'`, or use"
     ):
@@ -41,7 +41,7 @@ def test_lines_of_a_mac_are_not_written_as_one_record() -> None:
     assert TextLineParser(keeps_bytes=True).parse_line(b"a\rb", 1) == NewRecord(b"a\rb")
 
 
-def test_a_blank_line_has_no_key_to_miss() -> None:
+def test_a_blank_line_is_skipped_when_a_key_separator_is_set() -> None:
     assert TextLineParser(separator=b":").parse_line(b"\r", 3) is None
     assert TextLineParser(separator=b":").parse_line(b"  ", 3) is None
     assert TextLineParser(separator=b"\t").parse_line(b"\t", 3) == NewRecord(b"", b"", number=3)
@@ -97,14 +97,14 @@ def test_partition_and_timestamp_are_kept_when_asked() -> None:
     )
 
 
-def test_what_is_given_takes_the_place_of_what_is_read() -> None:
+def test_options_override_the_key_and_extend_the_headers() -> None:
     lines = JsonLineParser(key=b"mine", headers=(("by", b"me"),))
     assert lines.parse_line(written(headers=[["a", "1"]]), 1) == NewRecord(
         b"v", b"mine", (("a", b"1"), ("by", b"me"))
     )
 
 
-def test_blank_lines_are_passed_over() -> None:
+def test_blank_json_lines_are_skipped() -> None:
     assert JsonLineParser().parse_line(b"  \r", 1) is None
 
 
@@ -137,12 +137,12 @@ def test_blank_lines_are_passed_over() -> None:
         (written(timestamp=True), '"timestamp" must be an integer'),
     ],
 )
-def test_says_which_line_is_wrong_and_why(line: bytes, why: str) -> None:
+def test_an_invalid_json_line_is_reported_with_its_number_and_reason(line: bytes, why: str) -> None:
     with pytest.raises(ConfigError, match=f"line 5: .*{why}"):
         JsonLineParser(keeps_partition=True, keeps_timestamp=True).parse_line(line, 5)
 
 
-def test_headers_of_the_command_line() -> None:
+def test_header_options_are_parsed_and_validated() -> None:
     assert parse_header("a=b=c") == ("a", b"b=c")
     assert parse_header("a=") == ("a", b"")
     for wrong in ("a", "=b", ""):

@@ -21,7 +21,7 @@ def test_a_record_has_the_size_of_the_batch_that_is_sent(length: int) -> None:
         assert batch_size(record) == len(batch._build())
 
 
-def test_the_limit_is_the_last_size_that_is_taken() -> None:
+def test_the_size_limit_is_inclusive() -> None:
     limit = record_size_limit("orders", 1_000, otherwise=5)
     limit.check(NewRecord(os.urandom(930), number=7))
     with pytest.raises(RecordTooLargeError) as caught:
