@@ -1,4 +1,4 @@
-"""However large a group is, the loop that asks the brokers comes round again soon."""
+"""Work on a large group never blocks the event loop for long."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def pieces(monkeypatch: pytest.MonkeyPatch) -> LoopSliceProfiler:
     return LoopSliceProfiler(monkeypatch)
 
 
-async def test_the_lag_of_a_large_group(pieces: LoopSliceProfiler) -> None:
+async def test_reading_the_lag_of_a_large_group_yields_to_the_loop(pieces: LoopSliceProfiler) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
         reader = GroupReader(cluster, cluster.snapshot, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
@@ -35,7 +35,7 @@ async def test_the_lag_of_a_large_group(pieces: LoopSliceProfiler) -> None:
 
 
 @pytest.mark.thorough
-async def test_the_log_of_a_restless_group(pieces: LoopSliceProfiler) -> None:
+async def test_parsing_many_rebalances_yields_to_the_loop(pieces: LoopSliceProfiler) -> None:
     """Ten megabytes of rebalances."""
     with pieces.left_out():
         value = rebalance(MEMBERS)
@@ -51,7 +51,7 @@ async def test_the_log_of_a_restless_group(pieces: LoopSliceProfiler) -> None:
 
 
 def rebalance(members: int) -> bytes:
-    """What a coordinator writes of a classic group after each."""
+    """Return the metadata that a coordinator writes for a classic group after a rebalance."""
 
     def text(value: str) -> bytes:
         return struct.pack(">h", len(value)) + value.encode()
@@ -67,7 +67,7 @@ def rebalance(members: int) -> bytes:
 
 
 @pytest.mark.thorough
-async def test_why_a_large_group_is_behind(pieces: LoopSliceProfiler) -> None:
+async def test_inspecting_a_large_group_yields_to_the_loop(pieces: LoopSliceProfiler) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
         inspection = GroupInspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""The groups that are there, as the lists of all brokers tell them to the book."""
+"""Merging the group lists of all brokers in the store."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def listed(name: str, coordinator: int = 1) -> GroupListing:
     return GroupListing(name, coordinator, GroupType.CLASSIC, "consumer", "Stable")
 
 
-def test_groups_of_all_coordinators_by_name() -> None:
+def test_groups_of_all_coordinators_are_merged_and_sorted() -> None:
     book = GroupStore()
     book.take_list(2, (listed("b", 2), listed("a", 2)), [1, 2])
     assert not book.view.is_listed
@@ -33,7 +33,7 @@ def test_groups_of_all_coordinators_by_name() -> None:
     assert book.view is before
 
 
-def test_a_silent_coordinator_keeps_its_groups_and_says_so() -> None:
+def test_groups_of_a_silent_coordinator_are_kept_and_marked_stale() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"),), [1, 2])
     book.take_list(2, (listed("b", 2),), [1, 2])
@@ -47,7 +47,7 @@ def test_a_silent_coordinator_keeps_its_groups_and_says_so() -> None:
     assert (book.view.stale_coordinators, book.view.faults) == (frozenset(), ())
 
 
-def test_the_groups_of_a_coordinator_that_is_gone_stay_until_the_others_were_asked_for_them() -> None:
+def test_groups_of_a_lost_coordinator_stay_until_other_brokers_are_listed() -> None:
     book, now = GroupStore(), time.monotonic()
     for broker, groups in ((1, (listed("g"), listed("h"))), (2, ()), (3, ())):
         book.take_list(broker, groups, [1, 2, 3], now)
@@ -66,7 +66,7 @@ def test_the_groups_of_a_coordinator_that_is_gone_stay_until_the_others_were_ask
     assert (book.view.stale_coordinators, book.awaits_list(2)) == (frozenset(), False)
 
 
-def test_what_is_known_stays_while_no_broker_is_there() -> None:
+def test_known_groups_are_kept_while_no_broker_is_up() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"),), [1])
     book.fail_list(1, FAULT_OF_1, [])
@@ -74,7 +74,7 @@ def test_what_is_known_stays_while_no_broker_is_there() -> None:
     assert not GroupStore().view.is_listed
 
 
-def test_a_group_that_another_broker_may_have_now_is_not_waited_for_without_end(
+def test_a_missing_group_is_dropped_after_a_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     book, now = GroupStore(), time.monotonic()
@@ -88,7 +88,7 @@ def test_a_group_that_another_broker_may_have_now_is_not_waited_for_without_end(
 
 
 @pytest.mark.parametrize("steps_before", range(6))
-def test_a_broker_that_fails_while_a_list_is_taken_hides_nothing(steps_before: int) -> None:
+def test_a_broker_failure_during_a_list_update_hides_no_group(steps_before: int) -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"),), [1, 2])
     steps = book.list_in_steps(1, (listed("a"), listed("b")), [1, 2])

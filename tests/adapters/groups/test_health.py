@@ -1,4 +1,4 @@
-"""What is said of a group as time goes by, whenever the looks at it come."""
+"""The health of a group over time, regardless of when it is polled."""
 
 from __future__ import annotations
 
@@ -17,9 +17,7 @@ def every_five(at: float) -> int:
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_group_that_stands_still_is_stuck_within_two_minutes(
-    monkeypatch: pytest.MonkeyPatch, phase: float
-) -> None:
+def test_a_stalled_group_is_stuck_within_two_minutes(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)))
     observed = [(at, problems) for at, problems in group.watch(900.0, phase) if problems]
     first, (problem,) = observed[0]
@@ -31,7 +29,7 @@ def test_a_group_that_stands_still_is_stuck_within_two_minutes(
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_one_that_stood_still_before_the_console_opened(
+def test_a_group_that_stalled_before_startup_is_stuck_since_then(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(-900))
@@ -41,14 +39,14 @@ def test_one_that_stood_still_before_the_console_opened(
 
 
 def test_stuck_again_after_a_skip_counts_from_the_skip(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Not from when its first unread record was written."""
+    """The time does not count from when the first unread record was written."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(-900) + (at >= 200))
     *_, (_, (problem,)) = group.watch(600.0)
     assert (problem.kind, problem.since) == (ProblemKind.GROUP_STUCK, pytest.approx(100_200, abs=21))
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_group_that_gets_on_again_is_well(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
+def test_a_group_that_resumes_is_healthy(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) if at < 600 else every_five(at))
     observed = list(group.watch(900.0, phase))
     assert any(problems for at, problems in observed if at < 600)
@@ -58,7 +56,7 @@ def test_a_group_that_gets_on_again_is_well(monkeypatch: pytest.MonkeyPatch, pha
 @pytest.mark.parametrize("phase", PHASES)
 @pytest.mark.parametrize("away_s", [10, 30, 50, 90, 200])
 def test_a_deployment_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: float, away_s: int) -> None:
-    """All members leave, others come, and begin after some seconds."""
+    """All members leave, and new ones join and start a few seconds later."""
 
     def members(at: float) -> tuple[str, ...]:
         return () if 300 <= at < 300 + away_s else ("old",) if at < 300 else ("new",)
@@ -71,7 +69,7 @@ def test_a_deployment_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: floa
 
 @pytest.mark.parametrize("phase", PHASES)
 def test_a_member_that_dies_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
-    """It is a member for 45 s more; another one has its partitions then."""
+    """The member stays in the group for 45 s, and then another takes its partitions."""
     group = WatchedGroup(
         monkeypatch,
         lambda at: every_five(300 if 300 <= at < 355 else at),
@@ -89,10 +87,10 @@ def test_a_group_that_commits_seldom_is_no_problem(monkeypatch: pytest.MonkeyPat
 
 @pytest.mark.parametrize("has_log", [False, True])
 @pytest.mark.parametrize("pause_s", [120, 300])
-def test_who_commits_every_few_minutes_is_not_stuck(
+def test_a_group_that_commits_every_few_minutes_is_not_stuck(
     monkeypatch: pytest.MonkeyPatch, pause_s: int, *, has_log: bool
 ) -> None:
-    """Whenever one begins to look."""
+    """This holds whenever watching starts."""
     group = WatchedGroup(
         monkeypatch, lambda at: end_at((at + 100) // pause_s * pause_s - 100), has_log=has_log
     )
@@ -102,10 +100,10 @@ def test_who_commits_every_few_minutes_is_not_stuck(
 
 
 @pytest.mark.parametrize("phase", [40, 100, 160, 220])
-def test_who_commits_every_few_minutes_is_not_stuck_where_the_log_reaches_back_for_less(
+def test_infrequent_commits_are_not_stuck_when_the_log_history_is_short(
     monkeypatch: pytest.MonkeyPatch, phase: int
 ) -> None:
-    """As it does on a busy cluster."""
+    """The log history is short on a busy cluster."""
     group = WatchedGroup(
         monkeypatch, lambda at: end_at((at + phase) // 240 * 240 - phase), has_log=True, log_s=100
     )
@@ -119,7 +117,7 @@ def test_a_log_is_not_read_again_at_each_pause(monkeypatch: pytest.MonkeyPatch) 
 
 
 @pytest.mark.parametrize("has_log", [False, True])
-def test_half_a_minute_does_not_tell_whether_who_commits_every_five_is_stuck(
+def test_a_short_check_is_inconclusive_for_infrequent_commits(
     monkeypatch: pytest.MonkeyPatch, *, has_log: bool
 ) -> None:
     """Nothing was committed for four minutes."""
@@ -127,7 +125,7 @@ def test_half_a_minute_does_not_tell_whether_who_commits_every_five_is_stuck(
     assert group.status(240.0) == ([], False)
 
 
-def test_half_a_minute_is_enough_where_the_log_tells_that_it_commits_all_the_time(
+def test_a_short_check_suffices_when_the_log_shows_frequent_commits(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 100.0)), has_log=True)
@@ -136,7 +134,7 @@ def test_half_a_minute_is_enough_where_the_log_tells_that_it_commits_all_the_tim
 
 
 def test_a_group_is_not_called_slow_and_then_stuck(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The list of groups says nothing that what is wrong with it takes back."""
+    """The group list shows no status that the problem list later contradicts."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + round(PER_S / 2 * (min(at, 300.0) // 5 * 5)))
     observed = [(at, group.detail.status) for at, _ in group.watch(900.0)]
     assert {status for at, status in observed if 60 < at <= 300} == {LagStatus.WARNING}
@@ -144,7 +142,7 @@ def test_a_group_is_not_called_slow_and_then_stuck(monkeypatch: pytest.MonkeyPat
     assert {status for at, status in observed if at > 370} == {LagStatus.STALLED}
 
 
-def test_a_slow_group_is_amber_when_it_is_five_minutes_late(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_slow_group_is_a_warning_at_five_minutes_of_lag(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + round(PER_S / 2 * (at // 5 * 5)))
     observed = list(group.watch(1_200.0))
     assert not any(problems for at, problems in observed if at < 590)
@@ -156,7 +154,7 @@ def test_a_slow_group_is_amber_when_it_is_five_minutes_late(monkeypatch: pytest.
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_group_an_hour_behind_is_amber_although_its_lag_dips(
+def test_a_group_an_hour_behind_stays_a_warning_when_its_lag_dips(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600) + 20 * (at // 20 % 2 == 1))
@@ -166,7 +164,7 @@ def test_a_group_an_hour_behind_is_amber_although_its_lag_dips(
 
 
 @pytest.mark.parametrize(("pace", "kinds"), [(1.01, [ProblemKind.GROUP_BEHIND]), (2.0, [])])
-def test_half_a_minute_tells_whether_it_catches_up_or_only_gains_a_little(
+def test_a_short_check_distinguishes_catching_up_from_barely_gaining(
     monkeypatch: pytest.MonkeyPatch, pace: float, kinds: list[ProblemKind]
 ) -> None:
     problems, is_known = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 3_600)).status(0.0)
@@ -174,7 +172,7 @@ def test_half_a_minute_tells_whether_it_catches_up_or_only_gains_a_little(
 
 
 def test_a_long_stall_does_not_excuse_the_next_one(monkeypatch: pytest.MonkeyPatch) -> None:
-    """It stands still from 300 s on, skips one record at 1,500 s, and stands still again."""
+    """The group stalls at 300 s, skips one record at 1,500 s, and stalls again."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)) + (at >= 1_500))
     late = [problems for at, problems in group.watch(2_000.0) if at > 1_500 + 150]
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
@@ -186,14 +184,14 @@ def test_a_long_stall_that_is_the_first_pause_excuses_ten_minutes(monkeypatch: p
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
-def test_a_late_group_that_catches_up_is_no_problem(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_lagging_group_that_catches_up_is_no_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(
         monkeypatch, lambda at: min(end_at(at), end_at(-1_800) + round(2 * PER_S * (at // 5 * 5)))
     )
     assert not any(problems for at, problems in group.watch(1_900.0) if at > 100)
 
 
-def test_members_that_fail_again_and_again_are_stuck_until_one_gets_on(
+def test_crash_looping_members_are_stuck_until_one_makes_progress(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Each reads for twenty seconds of a minute, and commits nothing."""
@@ -208,8 +206,8 @@ def test_members_that_fail_again_and_again_are_stuck_until_one_gets_on(
     assert not any(problems for at, problems in observed if at > 1_530)
 
 
-def test_a_group_that_nobody_reads_is_a_note_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
-    """It was never seen with members."""
+def test_a_group_without_members_is_a_note_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The group was never seen with members."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
     observed = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]
     assert 3_600 <= observed[0][0] <= 3_700

@@ -11,7 +11,7 @@ def sample(at: float, committed: int, end: int) -> Sample:
 
 
 def samples(*pairs: tuple[int, int], step_s: float = 10.0) -> list[Sample]:
-    """Committed and end, so many seconds apart."""
+    """Return samples of (committed, end) pairs, `step_s` apart."""
     return [sample(number * step_s, committed, end) for number, (committed, end) in enumerate(pairs)]
 
 
@@ -38,7 +38,9 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
         ([], True, None),
     ],
 )
-def test_the_rules(told: list[Sample], is_held: bool, status: LagStatus | None) -> None:
+def test_lag_status_is_evaluated_from_samples(
+    told: list[Sample], is_held: bool, status: LagStatus | None
+) -> None:
     assert evaluate_samples(told, is_held=is_held) is status
 
 
@@ -57,23 +59,23 @@ def test_the_trend_is_that_of_the_first_and_last_sample() -> None:
         (None, False, None),
     ],
 )
-def test_one_look_tells_whether_somebody_is_late_and_nobody_reads(
+def test_one_sample_detects_a_stopped_group_by_its_time_lag(
     behind_s: float | None, is_held: bool, status: LagStatus | None
 ) -> None:
     assert evaluate_samples(samples((5, 9)), is_held=is_held, behind_s=behind_s) is status
 
 
 @pytest.mark.parametrize("is_held", [True, False])
-def test_committed_beyond_the_end_is_told_at_once(is_held: bool) -> None:
+def test_a_commit_beyond_the_end_is_reported_immediately(is_held: bool) -> None:
     assert evaluate_samples([sample(0, 12, 10)], is_held=is_held) is LagStatus.BEYOND_END
     assert evaluate_samples(samples((12, 10), (12, 11), (12, 12)), is_held=is_held) is LagStatus.OK
 
 
-def test_records_that_were_deleted_are_no_lag_where_the_first_offset_is_known() -> None:
+def test_deleted_records_are_not_lag_when_the_log_start_is_known() -> None:
     assert [Committed(3).lag(10, first) for first in (0, 3, 8)] == [7, 7, 2]
 
 
-def test_a_share_group_that_works_behind_a_record_that_hangs_is_not_stalled() -> None:
+def test_a_share_group_that_works_past_a_stuck_record_is_not_stalled() -> None:
     working = [Sample(10.0 * number, 5, 100, 90 - number) for number in range(4)]
     hanging = [Sample(10.0 * number, 5, 100, 90) for number in range(4)]
     assert [evaluate_samples(reported, is_held=True) for reported in (working, hanging)] == [
@@ -86,7 +88,7 @@ def overtaken(committed: int, start: int, at: float) -> Sample:
     return Sample(at, committed, 100, Committed(committed).lag(100, start), start)
 
 
-def test_records_are_lost_when_the_first_offset_is_still_beyond_what_is_committed() -> None:
+def test_records_are_lost_when_the_log_start_stays_beyond_the_commit() -> None:
     assert count_lost_records(Samples.of([overtaken(5, 5, 0)])) == 0
     assert count_lost_records(Samples.of([overtaken(5, 20, 0)])) is None
     assert count_lost_records(Samples.of([overtaken(5, 20, 0), overtaken(5, 30, 5)])) == 25

@@ -114,7 +114,7 @@ def test_a_group_that_is_stuck_on_its_last_record_is_critical(
 
 
 @pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
-def test_without_evidence_it_is_a_warning_until_the_next_record_decides(
+def test_an_unproven_stall_is_a_warning_until_the_next_record(
     group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
 ) -> None:
     assert group.stay(600, [(4, 5)]) == MAYBE_STUCK

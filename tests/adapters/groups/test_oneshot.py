@@ -1,4 +1,4 @@
-"""Commands ask once, and wait for a coordinator that is about to answer."""
+"""Commands read groups once, and wait for a coordinator that is loading."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from tests.support.patience import PATIENCE_S
 
 
 class Loading(Coordinator):
-    """Has loaded its groups when it is asked for them for the third time, or never."""
+    """A coordinator that finishes loading on the third request, or never."""
 
     def __init__(self, *, ever: bool) -> None:
         super().__init__(["billing"])
@@ -70,10 +70,10 @@ async def test_a_coordinator_that_does_not_get_ready_is_named() -> None:
         await pool.close()
 
 
-async def test_groups_are_looked_at_on_and_on_while_the_logs_of_many_are_read(
+async def test_groups_are_still_polled_while_many_logs_are_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """One that was seen for a part of the time only would not be called stuck."""
+    """A group that was observed only part of the time would not be called stuck."""
     monkeypatch.setattr(commit_patterns, "appears_healthy", lambda detail: False)
     monkeypatch.setattr(commit_patterns, "needs_commit_interval", lambda detail: True)
     read_after: Counter[int] = Counter()

@@ -1,4 +1,4 @@
-"""Groups on stub coordinators: what is asked, of whom, and what a coordinator that hangs costs."""
+"""Polling of stub coordinators: which requests go where, and the effect of a hung coordinator."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def names(first: int, count: int) -> list[str]:
     return [f"group-{number:05d}" for number in range(first, first + count)]
 
 
-async def test_of_ten_thousand_groups_only_those_in_sight_are_asked_for() -> None:
+async def test_only_visible_groups_of_ten_thousand_are_described() -> None:
     one, two = Coordinator(names(0, 5_000)), Coordinator(names(5_000, 5_000))
     async with watching(one, two) as watch:
         await asyncio.sleep(0)
@@ -57,14 +57,14 @@ async def test_of_ten_thousand_groups_only_those_in_sight_are_asked_for() -> Non
             mine = sorted(page & set(coordinator.names))
             assert sorted(coordinator.described) == sorted(coordinator.fetched) == mine
             assert coordinator.keys().count(DESCRIBE) == coordinator.keys().count(OFFSET_FETCH) == 1
-        # A step down asks for the row that came into sight, and for no other again.
+        # Scrolling down requests only the newly visible row.
         watch.set_interest(GroupInterest(has_list=True, groups=frozenset(names(4_991, 20))))
         await until(lambda: "group-05010" in watch.view.details)
         assert two.described["group-05010"] == 1
         assert set(one.described.values()) == set(two.described.values()) == {1}
 
 
-async def test_the_screen_is_told_when_more_is_known() -> None:
+async def test_new_group_data_is_published() -> None:
     snapshots: list[GroupsSnapshot] = []
     async with watching(
         Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=snapshots.append
@@ -75,7 +75,7 @@ async def test_the_screen_is_told_when_more_is_known() -> None:
         await until(lambda: [detail.lag for detail in snapshots[-1].details.values()] == [LAG] * 6)
 
 
-async def test_nothing_is_asked_while_nothing_is_looked_at() -> None:
+async def test_no_requests_are_sent_without_interest() -> None:
     coordinator = Coordinator(names(0, 3))
     async with watching(coordinator) as watch:
         watch.set_interest(GroupInterest(True, frozenset(names(0, 3))))
@@ -108,7 +108,7 @@ async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
         await until(lambda: len(watch.view.details) == 4 and not watch.view.faults)
 
 
-async def test_what_is_known_of_a_group_stays_until_its_new_coordinator_is_found() -> None:
+async def test_group_details_are_kept_until_the_new_coordinator_is_found() -> None:
     coordinator = Coordinator(["g"])
     async with watching(coordinator) as watch:
         watch.set_interest(GroupInterest(True, frozenset({"g"})))
@@ -147,10 +147,10 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
 
 
 @pytest.mark.parametrize("most_partitions", [5_000, 9])
-async def test_groups_are_watched_that_nobody_looks_at(
+async def test_hidden_groups_are_polled_in_the_background(
     monkeypatch: pytest.MonkeyPatch, most_partitions: int
 ) -> None:
-    """Large ones by the dozen."""
+    """Large groups are polled in smaller batches."""
     monkeypatch.setattr(watch_module, "MAX_PARTITIONS_PER_REQUEST", most_partitions)
     monkeypatch.setattr(schedule, "START_S", 0.0)
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
@@ -169,10 +169,10 @@ async def test_groups_are_watched_that_nobody_looks_at(
         assert api_keys.count(LIST_OFFSETS) == (6 if most_partitions > 9 else 84)
 
 
-async def test_a_group_out_of_sight_that_stands_still_is_looked_at_more_closely(
+async def test_a_stalled_background_group_is_described(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Who reads it, and since when its first unread record waits; of one that nobody reads that can wait."""
+    """Its members and time lag are read. An empty group is not described."""
     monkeypatch.setattr(schedule, "START_S", 0.0)
     monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.05)
     for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S", "IDLE_STEP_S"):
@@ -191,7 +191,7 @@ async def test_a_group_out_of_sight_that_stands_still_is_looked_at_more_closely(
         await until(lambda: "new" in watch.view.details)
 
 
-async def test_lag_is_unknown_while_a_leader_does_not_say_where_its_partitions_end(
+async def test_lag_is_unknown_while_a_leader_returns_no_end_offsets(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def silent(*_: object) -> None:
@@ -206,7 +206,7 @@ async def test_lag_is_unknown_while_a_leader_does_not_say_where_its_partitions_e
         assert watch.view.details["g"].lag is None
 
 
-async def test_the_readers_of_a_topic_are_found_among_many_groups() -> None:
+async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
     readers = frozenset(names(150, 3))
     one, two = Coordinator(names(0, 250), readers=readers), Coordinator(names(250, 10), readers=frozenset())
     async with watching(one, two) as watch:
@@ -220,7 +220,7 @@ async def test_the_readers_of_a_topic_are_found_among_many_groups() -> None:
         await until(lambda: watch.view.readers is None)
 
 
-async def test_once_for_a_command() -> None:
+async def test_the_one_shot_reader_lists_groups_lag_and_consumers() -> None:
     readers = frozenset(names(1, 2))
     one, two = Coordinator(names(0, 3), readers=readers), Coordinator(names(3, 2), readers=frozenset())
     async with running(one, two):
@@ -238,7 +238,7 @@ async def test_once_for_a_command() -> None:
         await pool.close()
 
 
-async def test_records_are_read_of_the_groups_with_the_most_lag_alone(
+async def test_time_lag_is_read_only_for_the_groups_with_the_most_lag(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(oneshot, "MAX_TIME_LAG_GROUPS", 2)
@@ -253,7 +253,7 @@ async def test_records_are_read_of_the_groups_with_the_most_lag_alone(
         await pool.close()
 
 
-async def test_a_broker_that_is_back_has_no_fault_for_what_it_is_not_asked_any_more() -> None:
+async def test_a_recovered_broker_has_no_faults_for_obsolete_requests() -> None:
     async with watching(Coordinator(names(0, 1)), Coordinator([])) as watch:
         for kind in (JobKind.GROUPS, JobKind.ENDS, JobKind.RECORDS, JobKind.READERS):
             watch._handle_job_failed(CoordinatorJob(kind, 2), "connection refused")

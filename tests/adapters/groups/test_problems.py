@@ -1,4 +1,4 @@
-"""What is wrong with groups, by made-up views of them."""
+"""Group problems, detected from synthetic snapshots."""
 
 from __future__ import annotations
 
@@ -35,18 +35,18 @@ def kinds(
     return [(one.kind, one.severity) for one in found(detail("reports", *parts, members=members))]
 
 
-def test_a_stuck_group_tells_what_waits_and_since_when() -> None:
+def test_a_stuck_group_reports_its_backlog_and_start_time() -> None:
     (problem,) = found(detail("reports", part(0), part(1, LagStatus.OK, lag=3, standing=None, behind_s=1.0)))
     assert (problem.key, problem.severity, problem.since) == ("group-stuck:reports", Severity.RED, NOW - 600)
     assert problem.effect == ProblemImpact(records=103, growth=4.0)
 
 
-def test_since_when_is_told_by_what_is_unread_where_no_commit_was_seen() -> None:
+def test_the_start_time_comes_from_unread_records_without_a_seen_commit() -> None:
     (problem,) = found(detail("reports", part(standing=Stall(600.0))))
     assert problem.since == NOW - 700
 
 
-def test_the_kinds() -> None:
+def test_each_lag_status_maps_to_its_problem_kind_and_severity() -> None:
     amber, red = Severity.AMBER, Severity.RED
     assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(ProblemKind.OPEN_TRANSACTION, amber)]
     assert kinds(part(lost=7)) == [(ProblemKind.GROUP_LOSING_RECORDS, red), (ProblemKind.GROUP_STUCK, red)]
@@ -66,7 +66,7 @@ def test_a_topic_that_a_group_reads_no_more_is_no_problem() -> None:
 
 
 def cluster(gone_since: float | None = None, isr: Sequence[int] = (1,)) -> ClusterSnapshot:
-    """Broker 3 has a copy of everything; two have to be in sync."""
+    """Return a cluster where broker 3 has a replica of everything and min ISR is 2."""
     brokers: list[Broker] = [broker(1), broker(2), broker(3)]
     if gone_since is not None:
         brokers[2] = replace(brokers[2], state=BrokerState.MISSING, since=gone_since)
@@ -76,19 +76,19 @@ def cluster(gone_since: float | None = None, isr: Sequence[int] = (1,)) -> Clust
 
 
 @pytest.mark.parametrize(("gone_since", "is_why"), [(NOW - 610, True), (NOW - 60, False)])
-def test_a_broker_that_went_before_explains_a_stuck_group(gone_since: float, is_why: bool) -> None:
+def test_an_earlier_broker_outage_explains_a_stuck_group(gone_since: float, is_why: bool) -> None:
     seen = ProblemDetector().check(cluster(gone_since), view(detail("reports", part())), now=NOW)
     explained = seen.by_key["group-stuck:reports"].explained_by
     assert explained == ("broker-missing:3" if is_why else None)
 
 
-def test_a_broker_without_which_all_goes_on_explains_no_stuck_group() -> None:
-    """It may be away for days, and would hide each group that gets stuck meanwhile."""
+def test_a_harmless_broker_outage_does_not_explain_a_stuck_group() -> None:
+    """The broker may be down for days, and would hide every group that gets stuck meanwhile."""
     seen = ProblemDetector().check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
     assert [problem.key for problem in seen.counted_problems] == ["group-stuck:reports", "broker-missing:3"]
 
 
-def test_the_connector_that_reads_by_it_explains_it() -> None:
+def test_a_failed_connector_task_explains_its_stuck_group() -> None:
     key = problem_key(ProblemKind.TASK_FAILED, ProblemSubject(connector="files"))
     problems = GroupProblems().detect(
         view(detail("connect-files", part())), cluster(), {"connect-files": (key,)}
@@ -97,7 +97,7 @@ def test_the_connector_that_reads_by_it_explains_it() -> None:
 
 
 def is_known(*views: GroupsSnapshot) -> bool:
-    """After the last of them."""
+    """Return whether group health is known after the last snapshot."""
     rules = GroupProblems()
     for one in views:
         rules.detect(one, cluster())
@@ -112,7 +112,7 @@ def test_a_group_that_is_new_is_not_waited_for() -> None:
     assert is_known(before, new)
 
 
-def test_what_is_hidden_is_not_known_once() -> None:
+def test_hidden_or_stale_groups_make_health_unknown_and_are_listed_once() -> None:
     well = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
     hidden = replace(detail("hidden"), is_partial=True, reason="needs Describe on Topic")
     assert is_known(view(well))
@@ -125,7 +125,7 @@ def test_what_is_hidden_is_not_known_once() -> None:
     assert seen.not_known.count("groups") == 1
 
 
-def test_a_group_with_lag_of_unknown_age_is_not_known_to_be_well() -> None:
+def test_lag_of_unknown_age_makes_group_health_unknown() -> None:
     """As in the first seconds of a console."""
     assert not is_known(view(detail("new", part(status=None, standing=None, behind_s=None))))
     assert is_known(view(detail("new", part(status=None, standing=None, behind_s=2.0))))
@@ -138,7 +138,7 @@ def test_a_lower_bound_of_the_time_lag_is_enough_only_while_watching_continues()
     assert not is_known(view(group, watched_s=40.0))
 
 
-def test_of_a_thousand_groups_those_are_judged_that_changed() -> None:
+def test_only_changed_groups_are_reevaluated() -> None:
     """Also while all of them are stuck and a broker is away."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]
     rules, snapshot = GroupProblems(), cluster(NOW - 610)

@@ -1,4 +1,4 @@
-"""What brokers leave out of an answer, as a topic may not be described, is not taken for "there is none"."""
+"""Topics that brokers omit for lack of Describe are unknown, not absent."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NONE: frozenset[str] = frozenset()
 
 
 class Coordinator(RespondingLink):
-    """Of one group that has committed 5 on each of its topics; some may not be described."""
+    """The coordinator of one group with offset 5 on each topic, some of which are hidden."""
 
     def __init__(
         self, kind: GroupType, committed: Set[str], held: Set[str] = NONE, visible: Set[str] = NONE
@@ -75,7 +75,7 @@ class Coordinator(RespondingLink):
 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE])
-async def test_a_group_whose_topics_may_not_be_described_is_not_known_to_keep_up(kind: GroupType) -> None:
+async def test_lag_is_unknown_when_all_topics_of_a_group_are_hidden(kind: GroupType) -> None:
     detail = await Coordinator(kind, {"secret"}).detail()
     assert (detail.lag, detail.lost, detail.behind_s, detail.status) == (None, None, None, None)
     assert (
@@ -85,7 +85,7 @@ async def test_a_group_whose_topics_may_not_be_described_is_not_known_to_keep_up
 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE])
-async def test_a_group_that_reads_a_hidden_topic_too_has_no_lag_that_is_known(kind: GroupType) -> None:
+async def test_lag_is_unknown_when_one_topic_of_a_group_is_hidden(kind: GroupType) -> None:
     detail = await Coordinator(kind, {"orders", "secret"}, {"orders", "secret"}, {"orders"}).detail()
     assert (detail.is_partial, detail.lag, detail.behind_s, detail.status) == (True, None, None, None)
     assert detail.reason is not None
@@ -96,14 +96,14 @@ async def test_a_group_that_reads_a_hidden_topic_too_has_no_lag_that_is_known(ki
         assert known[1:] == [("secret", None, None, True)]
 
 
-async def test_who_sees_all_topics_is_told_what_there_is() -> None:
+async def test_details_are_complete_when_all_topics_are_visible() -> None:
     of_nothing = await Coordinator(GroupType.CLASSIC, set(), visible={OFFSETS}).detail()
     assert (of_nothing.is_partial, of_nothing.reason, of_nothing.lag) == (False, None, None)
     new = await Coordinator(GroupType.CLASSIC, set(), {"orders"}, {"orders"}).detail()
     assert (new.is_partial, [part.is_hidden for part in new.parts or ()]) == (False, [False])
 
 
-async def test_nothing_more_is_asked_where_all_is_told() -> None:
+async def test_no_extra_requests_are_sent_for_a_complete_response() -> None:
     coordinator = Coordinator(GroupType.CLASSIC, {"orders"}, {"orders"}, {"orders"})
     assert (await coordinator.detail()).lag == 0
     assert [api for api, _ in coordinator.sent] == [ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH]

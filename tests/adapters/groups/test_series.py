@@ -10,7 +10,7 @@ from ktui.adapters.groups.unread import FirstRecord
 
 
 def shown(*samples: tuple[float, int, int]) -> GroupPartition:
-    """Of samples: when, committed, end."""
+    """Return the partition for samples of (time, committed, end)."""
     series = LagSeries()
     for at, committed, end in samples:
         series.add(Sample(at, committed, end, end - committed, 0))
@@ -22,22 +22,22 @@ def test_the_trend_is_that_of_the_window() -> None:
     assert shown((0, 0, 10), *late).trend == 10.0
 
 
-def test_what_stood_still_for_long_counts_from_the_window_on() -> None:
+def test_the_trend_after_a_long_stall_covers_only_the_window() -> None:
     quiet = [(60.0 * number, 0, 100) for number in range(10)]
     assert shown(*quiet).trend == 0.0
     assert shown(*quiet, (600, 0, 700)).trend == 10.0
 
 
-def test_looks_a_minute_apart_tell_a_trend() -> None:
+def test_polls_a_minute_apart_give_a_trend() -> None:
     assert shown((0, 0, 100), (61, 0, 710)).trend == 10.0
     assert shown((0, 0, 100), (400, 0, 4_100)).trend == 10.0
 
 
-def test_what_is_read_up_has_a_trend_too() -> None:
+def test_a_partition_that_caught_up_has_a_trend() -> None:
     assert shown((0, 0, 600), (60, 600, 600)).trend == -10.0
 
 
-def test_the_pace_is_known_when_it_was_watched_for_longer_than_between_two_commits() -> None:
+def test_throughput_is_known_after_more_than_one_commit_interval() -> None:
     assert shown((0, 0, 100), (10, 50, 200)).pace is None
     assert shown((0, 0, 100), (50, 100, 600)).pace == GroupThroughput(2.0, 10.0)
     assert shown((0, 0, 100), (50, 600, 600)).pace == GroupThroughput(12.0, 10.0)
@@ -45,7 +45,7 @@ def test_the_pace_is_known_when_it_was_watched_for_longer_than_between_two_commi
     assert shown((0, 100, 600), (50, 50, 600)).pace is None
 
 
-def test_where_only_the_end_of_a_transaction_is_left_there_never_was_a_lag() -> None:
+def test_a_trailing_transaction_marker_gives_no_lag_or_trend() -> None:
     series = LagSeries()
     for at in (0, 30, 60):
         series.add(Sample(at, 5, 6, 1, 0))
@@ -55,8 +55,8 @@ def test_where_only_the_end_of_a_transaction_is_left_there_never_was_a_lag() -> 
     assert (part.lag, part.trend) == (0, 0.0)
 
 
-def test_who_stands_still_is_looked_at_although_the_age_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What was written while we watched may be the end of a transaction, too."""
+def test_a_stalled_partition_is_fetched_even_if_its_age_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The offset that was added while watching may be a transaction marker."""
     monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
     series, requested = LagSeries(), []
     for at in (0, 10, 40):
@@ -96,7 +96,7 @@ def test_without_read_one_last_offset_may_be_the_end_of_a_transaction(
     assert (part.status, part.lag) == (status, end - 5)
 
 
-def test_who_may_not_read_a_record_seldom_asks_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_denied_record_fetch_is_retried_rarely(monkeypatch: pytest.MonkeyPatch) -> None:
     now = 1_000.0
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
     readable, denied = LagSeries(), LagSeries()
@@ -112,8 +112,8 @@ def test_who_may_not_read_a_record_seldom_asks_again(monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.parametrize("place", [6, 7])
-def test_what_was_passed_over_once_stays_behind(monkeypatch: pytest.MonkeyPatch, place: int) -> None:
-    """The end of a transaction at 5, then an open one at 6, or aborted ones of which the first part was read."""
+def test_skipped_offsets_are_not_fetched_again(monkeypatch: pytest.MonkeyPatch, place: int) -> None:
+    """A marker at 5 is followed by an open transaction at 6, or by partly read aborted ones."""
     now = 1_000.0
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
     series = LagSeries()
@@ -125,11 +125,11 @@ def test_what_was_passed_over_once_stays_behind(monkeypatch: pytest.MonkeyPatch,
         now += lag.REFETCH_INTERVAL_S
 
 
-def test_another_topic_of_that_name_begins_anew() -> None:
+def test_a_recreated_topic_resets_the_trend() -> None:
     assert shown((0, 50, 100), (60, 0, 3)).trend is None
 
 
-def test_when_offsets_were_written_as_far_as_the_end_was_watched() -> None:
+def test_write_times_are_interpolated_from_observed_end_offsets() -> None:
     times = EndTimes()
     for at, end in ((0, 100), (30, 100), (40, 200), (50, 300)):
         times.add(end, at)

@@ -44,7 +44,7 @@ def take(
 def take_ends(
     book: GroupStore, name: str, ends: Ends, requested: Collection[TopicPartition] | None = None
 ) -> None:
-    """All of them begin at 0."""
+    """Store end offsets for partitions that all start at 0."""
     starts = dict.fromkeys(ends, 0)
     book.take_ends(book.committed([name]), ends.keys() if requested is None else requested, ends, starts)
 
@@ -57,7 +57,7 @@ def seen(name: str, *members: Member) -> GroupDescription:
     return GroupDescription(name, "Stable" if members else "Empty", members, "range")
 
 
-def test_lag_of_what_was_committed_and_who_holds_what() -> None:
+def test_details_show_lag_and_owner_per_partition() -> None:
     book = GroupStore()
     ours = member("m", orders=(0, 2))
     take(book, "g", seen("g", ours), {("orders", 0): Committed(5), ("orders", 1): Committed(7)})
@@ -75,7 +75,7 @@ def test_lag_of_what_was_committed_and_who_holds_what() -> None:
     assert (detail.lag, detail.trend, detail.status) == (6, None, None)
 
 
-def test_a_group_that_committed_beyond_the_end_has_no_lag_and_says_so() -> None:
+def test_a_commit_beyond_the_end_has_its_own_status_and_no_lag() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
     take_ends(book, "g", {("t", 0): (9, 1.0), ("t", 1): (3, 1.0)})
@@ -87,7 +87,7 @@ def test_a_group_that_committed_beyond_the_end_has_no_lag_and_says_so() -> None:
     assert (detail.lag, detail.trend, detail.status) == (None, None, LagStatus.BEYOND_END)
 
 
-def test_what_is_committed_while_the_ends_are_asked_for_is_not_beyond_them() -> None:
+def test_a_commit_during_the_end_offset_request_is_not_beyond_the_end() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)})
     before = book.committed(["g"])
@@ -96,7 +96,7 @@ def test_what_is_committed_while_the_ends_are_asked_for_is_not_beyond_them() -> 
     assert (book.view.details["g"].lag, book.view.details["g"].status) == (5, None)
 
 
-def test_the_lag_of_a_share_group_is_its_coordinators() -> None:
+def test_share_group_lag_comes_from_the_coordinator() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5, told_lag=3)})
     take_ends(book, "g", {("t", 0): (10, 1.0)})
@@ -104,7 +104,7 @@ def test_the_lag_of_a_share_group_is_its_coordinators() -> None:
     assert (part.committed, part.end, part.lag) == (5, 10, 3)
 
 
-def test_status_trend_and_time_to_catch_up_after_a_while() -> None:
+def test_status_trend_and_catch_up_time_follow_from_several_samples() -> None:
     book = GroupStore()
     for number in range(5):
         take(book, "g", seen("g", member("m", t=(0,))), {("t", 0): Committed(20 * number)})
@@ -114,7 +114,7 @@ def test_status_trend_and_time_to_catch_up_after_a_while() -> None:
     assert detail.status is LagStatus.OK
 
 
-def test_an_end_that_is_not_known_any_more_is_unknown_again() -> None:
+def test_lag_becomes_unknown_when_the_end_offset_is_missing() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)}, "not described")
     take_ends(book, "g", {("t", 0): (6, 1.0)})
@@ -124,7 +124,7 @@ def test_an_end_that_is_not_known_any_more_is_unknown_again() -> None:
     assert book.view.details["g"].reason == "not described"
 
 
-def test_lag_stays_until_ends_are_told_that_are_newer_than_what_was_committed() -> None:
+def test_lag_is_kept_until_end_offsets_are_newer_than_the_commit() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(500)})
     take_ends(book, "g", {("t", 0): (2_000, 1.0)})
@@ -134,7 +134,7 @@ def test_lag_stays_until_ends_are_told_that_are_newer_than_what_was_committed() 
     assert book.view.details["g"].lag == 1_600
 
 
-def test_details_of_long_ago_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_old_group_details_are_evicted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 100)
     book = GroupStore()
     for number in range(110):
@@ -144,7 +144,7 @@ def test_details_of_long_ago_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> N
     assert "g109" in book.view.details
 
 
-def test_a_group_that_is_deleted_takes_its_details_along() -> None:
+def test_a_deleted_group_loses_its_details() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"), listed("b")), [1])
     for name in ("a", "b"):
@@ -155,7 +155,7 @@ def test_a_group_that_is_deleted_takes_its_details_along() -> None:
     assert book.view.details.keys() == {"b"}
 
 
-def test_what_is_told_in_turn_is_shown_with_its_ends() -> None:
+def test_background_commits_are_shown_once_end_offsets_arrive() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a", state="Empty"),), [1])
     book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, 1.0, shows=False)
@@ -166,7 +166,7 @@ def test_what_is_told_in_turn_is_shown_with_its_ends() -> None:
     assert (detail.lag, detail.status, [lag for _, lag in detail.past]) == (5, LagStatus.STOPPED, [5])
 
 
-def test_a_screen_that_is_opened_after_ten_minutes_shows_ten_minutes(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ten_minutes_of_lag_history_are_kept_for_hidden_groups(monkeypatch: pytest.MonkeyPatch) -> None:
     book, now = GroupStore(), 1_000_000.0
     book.take_list(1, (listed("a", state="Empty"),), [1])
     for minute in range(15):
@@ -176,7 +176,7 @@ def test_a_screen_that_is_opened_after_ten_minutes_shows_ten_minutes(monkeypatch
     assert [lag for _, lag in book.view.details["a"].past] == list(range(10, 20))
 
 
-def test_the_first_unread_record_is_asked_for_once_while_the_group_stands_still() -> None:
+def test_the_first_unread_record_is_fetched_once_during_a_stall() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
     now = time.monotonic()
@@ -192,7 +192,7 @@ def test_the_first_unread_record_is_asked_for_once_while_the_group_stands_still(
     assert book.offsets_to_fetch(["g"]) == set()
 
 
-def test_no_record_is_asked_for_where_the_end_was_watched() -> None:
+def test_no_record_is_fetched_when_the_end_offset_was_observed() -> None:
     book, now = GroupStore(), time.monotonic()
     for end, at in ((100, now - 10), (200, now - 5), (300, now)):
         take(book, "g", None, {("t", 0): Committed(150)})
@@ -201,7 +201,7 @@ def test_no_record_is_asked_for_where_the_end_was_watched() -> None:
     assert book.view.details["g"].behind_s == pytest.approx(7.5, abs=1)
 
 
-def test_ends_of_transactions_are_no_lag() -> None:
+def test_transaction_markers_are_not_lag() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)})
     take_ends(book, "g", {("t", 0): (6, 1.0)})
@@ -213,7 +213,7 @@ def test_ends_of_transactions_are_no_lag() -> None:
     assert book.view.details["g"].lag == 3
 
 
-def test_who_reads_committed_records_waits_for_the_end_of_a_transaction() -> None:
+def test_a_group_at_the_last_stable_offset_waits_for_a_transaction() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)})
     take_ends(book, "g", {("t", 0): (9, 1.0)})
@@ -222,7 +222,7 @@ def test_who_reads_committed_records_waits_for_the_end_of_a_transaction() -> Non
     assert book.view.details["g"].status is LagStatus.OPEN_TRANSACTION
 
 
-def test_readers_as_they_are_found_and_again() -> None:
+def test_topic_consumers_are_reported_incrementally_and_refreshed() -> None:
     readers = TopicConsumerSearch("t")
     readers.begin(1)
     readers.add(1, 10, {"a"}, None)
@@ -247,7 +247,7 @@ def test_readers_as_they_are_found_and_again() -> None:
 
 
 @pytest.mark.thorough
-def test_partitions_of_topics_that_come_and_go_are_forgotten() -> None:
+def test_partitions_of_deleted_topics_are_evicted() -> None:
     book = GroupStore()
     book.take_list(1, (listed("g"),), [1])
     kept = set()
@@ -272,7 +272,7 @@ def test_groups_and_coordinators_that_come_and_go_leave_nothing_behind() -> None
     assert book._ranges.count <= 1_100
 
 
-def test_a_group_that_is_larger_than_all_may_be_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_group_larger_than_the_cache_is_still_shown(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 10)
     book = GroupStore()
     for name in ("one", "two"):
@@ -284,7 +284,7 @@ def test_a_group_that_is_larger_than_all_may_be_is_shown(monkeypatch: pytest.Mon
     assert book.view.details.keys() == {"two", "three"}
 
 
-def test_what_a_round_tells_does_not_take_the_members_from_a_group_in_sight() -> None:
+def test_a_background_poll_keeps_the_members_of_a_visible_group() -> None:
     book = GroupStore()
     book.in_sight = frozenset({"g"})
     ours = seen("g", member("m", t=(0,)))
@@ -294,7 +294,7 @@ def test_what_a_round_tells_does_not_take_the_members_from_a_group_in_sight() ->
     assert (book.view.details["g"].seen, book.view.details["g"].lag) == (ours, 5)
 
 
-def test_after_the_machine_has_slept_ages_and_paces_begin_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_time_lag_and_trend_are_reset_after_system_sleep(monkeypatch: pytest.MonkeyPatch) -> None:
     clocks = [1_000.0, 1_700_000_000.0]
     monkeypatch.setattr(time, "monotonic", lambda: clocks[0])
     monkeypatch.setattr(time, "time", lambda: clocks[1])
@@ -314,7 +314,7 @@ def test_after_the_machine_has_slept_ages_and_paces_begin_anew(monkeypatch: pyte
     assert book.view.details["g"].trend is None
 
 
-def test_readers_that_a_broker_told_which_is_gone_stay_until_the_others_were_asked() -> None:
+def test_consumers_from_a_lost_broker_stay_until_others_are_queried() -> None:
     readers = TopicConsumerSearch("t")
     for broker, name in ((1, "a"), (2, "b")):
         readers.begin(broker)
@@ -327,7 +327,7 @@ def test_readers_that_a_broker_told_which_is_gone_stay_until_the_others_were_ask
     assert readers.result({2: 2}).names == {"b"}
 
 
-async def test_what_is_told_without_a_pause_is_shown_now_and_then() -> None:
+async def test_continuous_writes_are_published_periodically() -> None:
     book, seen = GroupStore(), []
 
     def look(number: int) -> Steps[None]:

@@ -24,14 +24,14 @@ VERSION = 12
 
 
 class Leader:
-    """Answers as a broker does: of several partitions only the first one gets a batch above its limit."""
+    """A leader that, like Kafka, exceeds the size limit only for the first partition."""
 
     def __init__(self, logs: dict[int, list[bytes]], errors: dict[int, ErrorCode] | None = None) -> None:
         self.logs = logs
         self.errors = errors or {}
         self.asked: list[list[tuple[int, int]]] = []
         self.aborted: list[dict[str, int]] | None = None
-        """Told to who reads committed records; None: nothing is known of transactions."""
+        """Returned for read_committed fetches. None omits transaction data."""
 
     @property
     def client(self) -> KafkaClient:
@@ -58,19 +58,22 @@ class Leader:
     def _answer(self, part: Any, *, is_first: bool) -> dict[str, object]:
         data = b""
         log = self.logs.get(part.partition, [])
-        for one in log:
-            last = int.from_bytes(one[:8], "big") + int.from_bytes(one[23:27], "big")
+        for batch_at in log:
+            last = int.from_bytes(batch_at[:8], "big") + int.from_bytes(batch_at[23:27], "big")
             if last < part.fetch_offset:
                 continue
-            if len(data) + len(one) > part.partition_max_bytes and not (is_first and not data):
+            if len(data) + len(batch_at) > part.partition_max_bytes and not (is_first and not data):
                 break
-            data += one
-        ends = [int.from_bytes(one[:8], "big") + int.from_bytes(one[23:27], "big") + 1 for one in log]
+            data += batch_at
+        ends = [
+            int.from_bytes(batch_at[:8], "big") + int.from_bytes(batch_at[23:27], "big") + 1
+            for batch_at in log
+        ]
         row = {"partition_index": part.partition, "records": data, "high_watermark": max(ends, default=0)}
         return row | {"error_code": self.errors.get(part.partition, 0)}
 
 
-def one(first: int, *times: int, size: int = 10, **given: int) -> bytes:
+def batch_at(first: int, *times: int, size: int = 10, **given: int) -> bytes:
     records = [Made(first + n, at, None, b"x" * size, []) for n, at in enumerate(times)]
     return batch(records, **given)
 
@@ -87,17 +90,17 @@ async def times(leader: Leader, *places: tuple[int, int]) -> dict[tuple[int, int
 
 
 async def test_the_time_is_that_of_the_record_and_not_of_its_batch() -> None:
-    leader = Leader({0: [one(0, 100, 200, 300), one(3, 400)]})
+    leader = Leader({0: [batch_at(0, 100, 200, 300), batch_at(3, 400)]})
     assert await times(leader, (0, 1), (0, 2), (0, 3)) == {(0, 1): 200, (0, 2): 300, (0, 3): 400}
 
 
 @pytest.mark.parametrize("codec", [1, 2, 3, 4])
-async def test_records_in_compressed_batches(codec: int) -> None:
-    leader = Leader({0: [one(0, 100, 200, 300, codec=codec)]})
+async def test_timestamps_are_read_from_compressed_batches(codec: int) -> None:
+    leader = Leader({0: [batch_at(0, 100, 200, 300, codec=codec)]})
     assert await times(leader, (0, 2)) == {(0, 2): 300}
 
 
-async def test_records_of_the_old_formats() -> None:
+async def test_timestamps_are_read_from_legacy_message_formats() -> None:
     log = [legacy([Made(0, 100, None, b"x", []), Made(1, 200, None, b"x", [])], magic=1)]
     assert await times(Leader({0: log}), (0, 1)) == {(0, 1): 200}
 
@@ -106,7 +109,7 @@ async def test_records_of_the_old_formats() -> None:
     ("size", "requests"), [(10, [40]), (16_000, [40, 39]), (50_000, [40, 39] + [1] * 38)]
 )
 async def test_topics_share_a_fetch_unless_their_batches_are_large(size: int, requests: list[int]) -> None:
-    leader = Leader({0: [one(n, 100 + n, size=size) for n in range(40)]})
+    leader = Leader({0: [batch_at(n, 100 + n, size=size) for n in range(40)]})
     topics = TopicMap.of([Topic(f"t{n:02}", None, False, TOPICS.get("t").table) for n in range(40)])
     expected = {PartitionOffset(f"t{n:02}", 0, n): 100 + n for n in range(40)}
     found = await read_first_records(leader.client, topics, expected)
@@ -114,34 +117,34 @@ async def test_topics_share_a_fetch_unless_their_batches_are_large(size: int, re
     assert [len(request) for request in leader.asked] == requests
 
 
-async def test_the_end_of_a_transaction_is_no_record() -> None:
-    marker = one(0, 5, attributes=CONTROL)
-    leader = Leader({0: [marker, one(1, 100, size=5_000)], 1: [marker]})
+async def test_a_transaction_marker_is_not_a_record() -> None:
+    marker = batch_at(0, 5, attributes=CONTROL)
+    leader = Leader({0: [marker, batch_at(1, 100, size=5_000)], 1: [marker]})
     assert await times(leader, (0, 0), (1, 0)) == {(0, 0): 100, (1, 0): None}
 
 
 async def test_records_of_an_aborted_transaction_are_not_waited_for() -> None:
-    """A group that has read all else would seem to be stuck there for ever."""
-    aborted, marker = one(0, 100, 100, attributes=TRANSACTIONAL), one(2, 5, attributes=CONTROL)
-    leader = Leader({0: [aborted, marker], 1: [aborted, marker, one(3, 200)]})
+    """Otherwise a group that has consumed everything else would look stuck forever."""
+    aborted, marker = batch_at(0, 100, 100, attributes=TRANSACTIONAL), batch_at(2, 5, attributes=CONTROL)
+    leader = Leader({0: [aborted, marker], 1: [aborted, marker, batch_at(3, 200)]})
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
     assert await times(leader, (0, 0), (1, 0)) == {(0, 0): None, (1, 0): 200}
     leader.aborted = []
     assert await times(leader, (0, 0)) == {(0, 0): 100}
 
 
-async def test_many_records_that_were_aborted_are_passed_over_in_large_steps() -> None:
-    log = [one(n, 100, size=1_000, attributes=TRANSACTIONAL) for n in range(300)]
-    leader = Leader({0: [*log, one(300, 5, attributes=CONTROL), one(301, 200)]})
+async def test_many_aborted_records_are_skipped_in_large_fetches() -> None:
+    log = [batch_at(n, 100, size=1_000, attributes=TRANSACTIONAL) for n in range(300)]
+    leader = Leader({0: [*log, batch_at(300, 5, attributes=CONTROL), batch_at(301, 200)]})
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
     assert await times(leader, (0, 0)) == {(0, 0): 200}
     assert len(leader.asked) <= 4
 
 
-async def test_a_transaction_without_end_is_passed_over_a_part_at_a_time() -> None:
-    """One of gigabytes would hold up the questions for all other groups."""
-    log = [one(n, 100, size=600_000, attributes=TRANSACTIONAL) for n in range(40)]
-    leader = Leader({0: [*log, one(40, 5, attributes=CONTROL), one(41, 200)]})
+async def test_a_huge_aborted_transaction_is_skipped_incrementally() -> None:
+    """A transaction of gigabytes would block the requests for all other groups."""
+    log = [batch_at(n, 100, size=600_000, attributes=TRANSACTIONAL) for n in range(40)]
+    leader = Leader({0: [*log, batch_at(40, 5, attributes=CONTROL), batch_at(41, 200)]})
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
     place, request_count = PartitionOffset("t", 0, 0), 0
     for _ in range(5):
@@ -153,8 +156,8 @@ async def test_a_transaction_without_end_is_passed_over_a_part_at_a_time() -> No
     assert (record.offset, record.written_ms) == (41, 200)
 
 
-async def test_transactions_that_are_over_are_read_together() -> None:
-    leader = Leader({n: [one(0, 100 + n, attributes=TRANSACTIONAL)] for n in range(3)})
+async def test_completed_transactions_are_fetched_together() -> None:
+    leader = Leader({n: [batch_at(0, 100 + n, attributes=TRANSACTIONAL)] for n in range(3)})
     leader.aborted = []
     assert await times(leader, (0, 0), (1, 0), (2, 0)) == {(0, 0): 100, (1, 0): 101, (2, 0): 102}
     assert [len(request) for request in leader.asked] == [3, 3]
@@ -164,7 +167,7 @@ async def test_transactions_that_are_over_are_read_together() -> None:
     ("code", "told"),
     [(ErrorCode.TOPIC_AUTHORIZATION_FAILED, {(0, 0): None}), (ErrorCode.NOT_LEADER_OR_FOLLOWER, {})],
 )
-async def test_what_may_not_be_read_has_no_time_and_what_cannot_be_read_now_is_absent(
+async def test_a_denied_record_has_no_time_and_an_unavailable_one_is_omitted(
     code: ErrorCode, told: dict[tuple[int, int], None]
 ) -> None:
     assert await times(Leader({}, {0: code}), (0, 0)) == told

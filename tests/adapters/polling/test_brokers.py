@@ -18,7 +18,7 @@ from tests.support.patience import PATIENCE_S
 THREE = tuple(DescribedBroker(number, f"host{number}", 9092, None) for number in (1, 2, 3))
 
 
-async def test_a_broker_that_is_only_starting_takes_no_broker_away(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_starting_broker_does_not_empty_the_broker_list(monkeypatch: pytest.MonkeyPatch) -> None:
     answers = [THREE, ()]
 
     async def describe(*_: Any, **__: Any) -> ClusterDescription:
@@ -34,7 +34,7 @@ async def test_a_broker_that_is_only_starting_takes_no_broker_away(monkeypatch: 
 
 
 class Silent:
-    """Brokers of which only some answer; whoever is asked as any broker gets the silent ones first."""
+    """Brokers of which only some respond. A request to any broker reaches a silent one first."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *answering: int) -> None:
         self.answering = answering
@@ -48,7 +48,7 @@ class Silent:
         return ClusterDescription("c", THREE, tells_fenced=True)
 
 
-async def test_one_broker_that_hangs_does_not_stand_for_all(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_one_hung_broker_does_not_fail_the_poll(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Silent(monkeypatch, 3)
     room, events = state()
     question = BrokersPoller(room, lambda were_known: None)
@@ -60,7 +60,7 @@ async def test_one_broker_that_hangs_does_not_stand_for_all(monkeypatch: pytest.
     assert any(isinstance(event, BrokersChanged) for event in events)
 
 
-async def test_that_no_broker_answers_is_a_fault_until_one_does(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_no_broker_responding_is_a_fault_until_one_responds(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Silent(monkeypatch)
     room, events = state()
     question = BrokersPoller(room, lambda were_known: None)
@@ -80,7 +80,7 @@ async def test_that_no_broker_answers_is_a_fault_until_one_does(monkeypatch: pyt
     asking.cancel()
 
 
-def test_brokers_of_another_cluster_do_answer() -> None:
+def test_a_wrong_cluster_is_not_reported_as_unresponsive() -> None:
     room, events = state()
     BrokersPoller(room, lambda were_known: None).on_failure(WrongClusterError("another one"))
     fault = events.last(SourceState)

@@ -28,22 +28,24 @@ from tests.adapters.timeline.scripted_cluster import ScriptedCluster
 from tests.support.patience import PATIENCE_S
 
 Node = int | Address | None
-HERE = {101: Address("c", 101), 102: Address("c", 102), 103: Address("c", 103)}
+ADDRESSES = {101: Address("c", 101), 102: Address("c", 102), 103: Address("c", 103)}
 
 
-def answer(leader: int, epoch: int, *, tells_listeners: bool = True) -> QuorumResponse:
-    listeners = {node: {"CONTROLLER": address} for node, address in HERE.items()} if tells_listeners else {}
+def quorum_response(leader: int, epoch: int, *, tells_listeners: bool = True) -> QuorumResponse:
+    listeners = (
+        {node: {"CONTROLLER": address} for node, address in ADDRESSES.items()} if tells_listeners else {}
+    )
     return QuorumResponse(Quorum(leader, epoch, 10, (), ()), listeners)
 
 
-class Voices:
-    """What each node says; a node that is not named is never heard."""
+class QuorumNodes:
+    """The response of each node. A node without an entry never responds."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.says: dict[Node, QuorumResponse | AdapterError] = {}
         self.asked: list[Node] = []
         self.settings: dict[str, ConfigValue] = {}
-        """Of every broker."""
+        """The configs of every broker."""
         monkeypatch.setattr(module, "describe_quorum", self._describe)
         monkeypatch.setattr(configured_controllers, "describe_broker_configs", self._describe_settings)
         monkeypatch.setattr(module, "ROUND_S", 0.05)
@@ -64,8 +66,8 @@ class Voices:
 
 
 @pytest.fixture
-def voices(monkeypatch: pytest.MonkeyPatch) -> Voices:
-    return Voices(monkeypatch)
+def voices(monkeypatch: pytest.MonkeyPatch) -> QuorumNodes:
+    return QuorumNodes(monkeypatch)
 
 
 def controller(events: Told) -> tuple[int, int | None] | str | None:
@@ -75,7 +77,7 @@ def controller(events: Told) -> tuple[int, int | None] | str | None:
 
 
 async def until(fact: Callable[[], bool]) -> None:
-    """Let the other tasks run until it is so."""
+    """Let other tasks run until the condition holds."""
     for _ in range(1000):
         if fact():
             return
@@ -83,40 +85,40 @@ async def until(fact: Callable[[], bool]) -> None:
     raise AssertionError("it did not happen")
 
 
-async def test_the_leader_of_the_quorum_is_the_controller_and_is_asked_itself_from_then_on(
-    voices: Voices,
+async def test_the_quorum_leader_is_the_controller_and_is_queried_directly(
+    voices: QuorumNodes,
 ) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {2: answer(102, 7), HERE[102]: answer(102, 7)}
+    voices.says = {2: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
     await question.poll()
     assert controller(events) == (102, 7)
-    await until(lambda: HERE[102] in voices.asked)
+    await until(lambda: ADDRESSES[102] in voices.asked)
     await asyncio.sleep(0)
     voices.asked.clear()
     await question.poll()
-    assert voices.asked == [HERE[102]]
+    assert voices.asked == [ADDRESSES[102]]
 
 
-async def test_when_the_leader_is_gone_everybody_is_asked_and_the_new_one_counts(voices: Voices) -> None:
+async def test_all_nodes_are_queried_when_the_leader_is_lost(voices: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: answer(102, 7), HERE[102]: answer(102, 7)}
+    voices.says = {1: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
     await question.poll()
-    await until(lambda: HERE[102] in voices.asked)
+    await until(lambda: ADDRESSES[102] in voices.asked)
     await asyncio.sleep(0)
-    voices.says = {HERE[102]: NoResponseError("gone"), HERE[101]: answer(101, 8)}
+    voices.says = {ADDRESSES[102]: NoResponseError("gone"), ADDRESSES[101]: quorum_response(101, 8)}
     await question.poll()
     assert controller(events) == (101, 8)
 
 
-async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
-    voices: Voices, monkeypatch: pytest.MonkeyPatch
+async def test_the_pause_between_slow_rounds_is_not_silence(
+    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: answer(102, 7, tells_listeners=False)}
+    voices.says = {1: quorum_response(102, 7, tells_listeners=False)}
     await question.poll()
     question._responded_at -= 2 * PATIENCE_S
     voices.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
@@ -124,40 +126,43 @@ async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
     assert controller(events) == (102, 7)
 
 
-async def test_a_leader_of_the_past_is_not_believed(voices: Voices) -> None:
+async def test_a_leader_of_an_older_epoch_is_ignored(voices: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: answer(102, 7, tells_listeners=False)}
+    voices.says = {1: quorum_response(102, 7, tells_listeners=False)}
     await question.poll()
-    voices.says = {1: answer(101, 6, tells_listeners=False), 2: answer(103, 8, tells_listeners=False)}
+    voices.says = {
+        1: quorum_response(101, 6, tells_listeners=False),
+        2: quorum_response(103, 8, tells_listeners=False),
+    }
     await question.poll()
     await question.poll()
     assert controller(events) == (103, 8)
 
 
-async def test_a_cluster_that_was_made_anew_at_the_same_addresses_begins_its_epochs_anew(
-    voices: Voices,
+async def test_a_recreated_cluster_may_restart_its_epochs_after_an_outage(
+    voices: QuorumNodes,
 ) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: answer(102, 57, tells_listeners=False)}
+    voices.says = {1: quorum_response(102, 57, tells_listeners=False)}
     await question.poll()
     voices.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     for _ in range(3):
         await question.poll()
-    voices.says = dict.fromkeys((1, 2, 3), answer(101, 1, tells_listeners=False))
+    voices.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
     await question.poll()
     assert controller(events) == (101, 1)
 
 
-async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(voices: Voices) -> None:
-    """Nobody was missed long enough to forget the epochs of the old one."""
+async def test_a_new_cluster_id_resets_the_known_epoch(voices: QuorumNodes) -> None:
+    """No outage lasted long enough to expire the epoch of the old cluster."""
     room, events = state()
     room.cluster_id = "old"
     question = ControllerPoller(room)
-    voices.says = {1: answer(102, 57, tells_listeners=False)}
+    voices.says = {1: quorum_response(102, 57, tells_listeners=False)}
     await question.poll()
-    voices.says = dict.fromkeys((1, 2, 3), answer(101, 1, tells_listeners=False))
+    voices.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
     await question.poll()
     assert controller(events) != (101, 1)
     room.cluster_id = "new"
@@ -175,7 +180,9 @@ async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(
         (ConnectError("h:1", ConnectStep.SASL, "expired", FailureKind.TICKET), "ktui cannot authenticate"),
     ],
 )
-async def test_without_a_leader_the_reason_is_told(voices: Voices, said: AdapterError, reason: str) -> None:
+async def test_a_missing_quorum_leader_is_reported_with_its_reason(
+    voices: QuorumNodes, said: AdapterError, reason: str
+) -> None:
     room, events = state()
     voices.says = dict.fromkeys((1, 2, 3), said)
     question = ControllerPoller(room)
@@ -187,7 +194,7 @@ async def test_without_a_leader_the_reason_is_told(voices: Voices, said: Adapter
     assert quorum.quorum is None
 
 
-async def test_to_say_that_nobody_answers_is_not_to_have_heard_somebody(voices: Voices) -> None:
+async def test_a_failed_round_does_not_count_as_a_response(voices: QuorumNodes) -> None:
     room, _ = state()
     voices.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     question = ControllerPoller(room)
@@ -197,7 +204,7 @@ async def test_to_say_that_nobody_answers_is_not_to_have_heard_somebody(voices: 
     assert room.heard_at is None
 
 
-async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_later(voices: Voices) -> None:
+async def test_a_pending_quorum_request_is_not_repeated_and_is_used_later(voices: QuorumNodes) -> None:
     room, events = state(brokers=[1])
     question = ControllerPoller(room)
     held = asyncio.Event()
@@ -205,7 +212,7 @@ async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_l
     async def describe(link: UnconnectedLink) -> QuorumResponse:
         voices.asked.append(link.node)
         await held.wait()
-        return answer(101, 9, tells_listeners=False)
+        return quorum_response(101, 9, tells_listeners=False)
 
     module.describe_quorum = describe  # type: ignore[assignment]
     await question.poll()
@@ -216,13 +223,13 @@ async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_l
     assert controller(events) == (101, 9)
 
 
-async def test_a_controller_that_answers_says_nothing_of_the_brokers(voices: Voices) -> None:
+async def test_a_controller_response_is_not_evidence_of_live_brokers(voices: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: answer(101, 7), HERE[101]: answer(101, 8)}
+    voices.says = {1: quorum_response(101, 7), ADDRESSES[101]: quorum_response(101, 8)}
     await question.poll()
     assert room.heard_at is not None  # a broker has forwarded the question
-    await until(lambda: HERE[101] in voices.asked)
+    await until(lambda: ADDRESSES[101] in voices.asked)
     await asyncio.sleep(0)
     room.heard_at = None
     await question.poll()
@@ -231,8 +238,8 @@ async def test_a_controller_that_answers_says_nothing_of_the_brokers(voices: Voi
 
 
 @pytest.mark.parametrize("named", [(), (101,), (101, 103)], ids=str)
-async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_are_found(
-    voices: Voices, monkeypatch: pytest.MonkeyPatch, named: tuple[int, ...]
+async def test_other_controllers_are_found_while_the_leader_hangs(
+    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch, named: tuple[int, ...]
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
     name = "controller.quorum.voters"
@@ -240,8 +247,11 @@ async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_
     voices.settings = {
         name: ConfigValue(name, voters, ConfigSource.STATIC, is_sensitive=False, is_read_only=True)
     }
-    voices.says = {HERE[102]: answer(102, 8), HERE[103]: RequestError(6, "NOT_LEADER_OR_FOLLOWER")}
-    room, events = state(bootstrap_controllers=tuple(HERE[node] for node in named))
+    voices.says = {
+        ADDRESSES[102]: quorum_response(102, 8),
+        ADDRESSES[103]: RequestError(6, "NOT_LEADER_OR_FOLLOWER"),
+    }
+    room, events = state(bootstrap_controllers=tuple(ADDRESSES[node] for node in named))
     question = ControllerPoller(room)
     await question.poll()
     assert not any(isinstance(event, ControllerChanged) for event in events)
@@ -249,21 +259,21 @@ async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_
     assert controller(events) == (102, 8)
 
 
-async def test_controllers_of_another_cluster_are_told_and_not_believed(
-    voices: Voices, monkeypatch: pytest.MonkeyPatch
+async def test_controllers_of_another_cluster_are_reported_and_ignored(
+    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def cluster_of(link: UnconnectedLink) -> str | None:
-        return {HERE[101]: "theirs", HERE[102]: "ours"}.get(link.node)  # type: ignore[call-overload]
+        return {ADDRESSES[101]: "theirs", ADDRESSES[102]: "ours"}.get(link.node)  # type: ignore[call-overload]
 
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
-    room, events = state(bootstrap_controllers=tuple(HERE.values()))
+    room, events = state(bootstrap_controllers=tuple(ADDRESSES.values()))
     room.cluster_id = "ours"
-    voices.says = {HERE[101]: answer(101, 99), HERE[102]: answer(102, 7)}
+    voices.says = {ADDRESSES[101]: quorum_response(101, 99), ADDRESSES[102]: quorum_response(102, 7)}
     question = ControllerPoller(room)
     await question.poll()
     assert controller(events) == (102, 7)
-    assert HERE[101] not in voices.asked
-    assert question.foreign.keys() == {HERE[101]}
+    assert ADDRESSES[101] not in voices.asked
+    assert question.foreign.keys() == {ADDRESSES[101]}
     assert events.reasons("controllers") == [
         "this controller belongs to cluster theirs, not ours; check --bootstrap-controller"
     ]
@@ -271,7 +281,7 @@ async def test_controllers_of_another_cluster_are_told_and_not_believed(
 
 @pytest.mark.parametrize(("then", "is_foreign"), [("ours", False), ("theirs", True), (None, True)])
 async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
-    voices: Voices, monkeypatch: pytest.MonkeyPatch, then: str | None, is_foreign: bool
+    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch, then: str | None, is_foreign: bool
 ) -> None:
     ids = iter(["theirs", then])
 
@@ -280,9 +290,9 @@ async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
 
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
     monkeypatch.setattr(module, "RECHECK_PERIOD_S", 0.0)
-    room, _ = state(bootstrap_controllers=(HERE[101],))
+    room, _ = state(bootstrap_controllers=(ADDRESSES[101],))
     room.cluster_id = "ours"
-    voices.says = {1: answer(102, 7)}
+    voices.says = {1: quorum_response(102, 7)}
     question = ControllerPoller(room)
     await question.poll()
     assert question.foreign
@@ -290,15 +300,20 @@ async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
     assert bool(question.foreign) == bool(room.fault_locations("controllers")) == is_foreign
 
 
-async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_leads(voices: Voices) -> None:
+async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_leads(
+    voices: QuorumNodes,
+) -> None:
     room, _ = state()
     question = ControllerPoller(room)
-    voices.says = {1: answer(102, 7), HERE[102]: ClusterMismatchError(str(HERE[102]), "theirs", "ours")}
+    voices.says = {
+        1: quorum_response(102, 7),
+        ADDRESSES[102]: ClusterMismatchError(str(ADDRESSES[102]), "theirs", "ours"),
+    }
     await question.poll()
     await until(lambda: bool(room.fault_locations("controller address")))
     await question.poll()
-    assert room.fault_locations("controller address") == [str(HERE[102])]
-    voices.says[1] = answer(101, 8)
+    assert room.fault_locations("controller address") == [str(ADDRESSES[102])]
+    voices.says[1] = quorum_response(101, 8)
     await question.poll()
     assert not room.fault_locations("controller address")
 
@@ -314,7 +329,7 @@ async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_lea
     ],
 )
 async def test_the_quorum_is_lost_only_without_a_majority(
-    voices: Voices,
+    voices: QuorumNodes,
     monkeypatch: pytest.MonkeyPatch,
     has_majority: bool | None,
     waited_s: float,
@@ -325,9 +340,9 @@ async def test_the_quorum_is_lost_only_without_a_majority(
     (shared, events), cluster = state(), ScriptedCluster()
     poller = ControllerPoller(shared)
     for response in (
-        answer(102, 7, tells_listeners=False),
+        quorum_response(102, 7, tells_listeners=False),
         NoResponseError("held"),
-        answer(*leader, tells_listeners=False),
+        quorum_response(*leader, tells_listeners=False),
     ):
         voices.says, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
         await poller.poll()
@@ -339,7 +354,7 @@ async def test_the_quorum_is_lost_only_without_a_majority(
     assert any("failover" in (entry.detail or "") for entry in cluster.told) == (len(kinds) == 1)
 
 
-async def test_a_dropped_link_is_not_a_quorum_without_a_leader(voices: Voices) -> None:
+async def test_a_dropped_link_is_not_a_quorum_without_a_leader(voices: QuorumNodes) -> None:
     poll_state, events = state()
     address = Address("host1", 9092)
     poll_state.pool.learn({1: address})

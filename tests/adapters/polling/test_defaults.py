@@ -1,4 +1,4 @@
-"""What the brokers' files say of topics: asked until somebody tells, then seldom."""
+"""Topic defaults of brokers are polled until one responds, and rarely after that."""
 
 from __future__ import annotations
 
@@ -13,10 +13,12 @@ from ktui.adapters.polling.defaults import DefaultsPoller
 from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import state
 
-TOLD = TopicSettings(1, 2, 3, "delete")
+DEFAULTS = TopicSettings(1, 2, 3, "delete")
 
 
-def question(monkeypatch: pytest.MonkeyPatch, answers: dict[int, Any]) -> tuple[DefaultsPoller, PollState]:
+def create_poller(
+    monkeypatch: pytest.MonkeyPatch, answers: dict[int, Any]
+) -> tuple[DefaultsPoller, PollState]:
     made, _ = state()
     monkeypatch.setattr(PollState, "nearest_first", lambda _self, brokers: sorted(brokers))
 
@@ -30,24 +32,24 @@ def question(monkeypatch: pytest.MonkeyPatch, answers: dict[int, Any]) -> tuple[
     return DefaultsPoller(made), made
 
 
-async def test_a_broker_that_is_silent_is_passed_over(monkeypatch: pytest.MonkeyPatch) -> None:
-    poller, made = question(monkeypatch, {2: TOLD})
+async def test_a_silent_broker_is_skipped(monkeypatch: pytest.MonkeyPatch) -> None:
+    poller, made = create_poller(monkeypatch, {2: DEFAULTS})
     await poller.poll()
-    assert made.log.defaults == TOLD
+    assert made.log.defaults == DEFAULTS
     assert poller.period_s() == module.PERIOD_S
 
 
-async def test_a_failure_is_followed_by_another_try_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    poller, _ = question(monkeypatch, {})
+async def test_a_failed_poll_is_retried_soon(monkeypatch: pytest.MonkeyPatch) -> None:
+    poller, _ = create_poller(monkeypatch, {})
     with pytest.raises(NoResponseError) as caught:
         await poller.poll()
     poller.on_failure(caught.value)
     assert poller.period_s() == module.SEARCH_PERIOD_S
 
 
-async def test_a_missing_right_is_not_asked_for_every_second(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_denied_poll_is_retried_at_the_slow_interval(monkeypatch: pytest.MonkeyPatch) -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
-    poller, _ = question(monkeypatch, dict.fromkeys((1, 2, 3), refusal))
+    poller, _ = create_poller(monkeypatch, dict.fromkeys((1, 2, 3), refusal))
     with pytest.raises(AuthorizationError) as caught:
         await poller.poll()
     poller.on_failure(caught.value)

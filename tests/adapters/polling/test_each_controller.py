@@ -31,22 +31,26 @@ from tests.adapters.polling.poll_states import Told, UnconnectedLink, state
 from tests.support.broker_faults import OLD_DISK, replaced_voter
 
 NOW = 1_000.0
-HERE = {node: Address("c", node) for node in (101, 102, 103)}
+ADDRESSES = {node: Address("c", node) for node in (101, 102, 103)}
 REFUSED = ConnectError("c:1", ConnectStep.CONNECT, "connection refused")
 CANDIDATE = Leader(None, 9, {})
 
 
-def answer(leader: int = 101, *, behind_s: dict[int, float] | None = None) -> QuorumResponse:
-    ages = dict.fromkeys(HERE, 0.25) | (behind_s or {})
+def quorum_response(leader: int = 101, *, behind_s: dict[int, float] | None = None) -> QuorumResponse:
+    ages = dict.fromkeys(ADDRESSES, 0.25) | (behind_s or {})
     voters = tuple(QuorumReplica(node, 10 * node, 0, age) for node, age in ages.items())
-    return QuorumResponse(Quorum(leader, 7, 10, voters, ()), {node: {"C": at} for node, at in HERE.items()})
+    return QuorumResponse(
+        Quorum(leader, 7, 10, voters, ()), {node: {"C": at} for node, at in ADDRESSES.items()}
+    )
 
 
 class Controllers:
-    """What each says when it is asked by itself."""
+    """The response of each controller to a direct request."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.says: dict[Address, Leader | AdapterError] = dict.fromkeys(HERE.values(), Leader(101, 7, {}))
+        self.says: dict[Address, Leader | AdapterError] = dict.fromkeys(
+            ADDRESSES.values(), Leader(101, 7, {})
+        )
         self.asked: list[object] = []
         self.configured: ConfiguredControllers | AdapterError = NoResponseError("no broker tells")
         self.now = NOW
@@ -71,7 +75,7 @@ class Controllers:
     async def _by_id(self, link: UnconnectedLink) -> dict[int, Address]:
         if isinstance(self.says[link.node], AdapterError):  # type: ignore[index]
             raise NoResponseError("gone")
-        return HERE
+        return ADDRESSES
 
 
 @pytest.fixture
@@ -79,15 +83,17 @@ def controllers(monkeypatch: pytest.MonkeyPatch) -> Controllers:
     return Controllers(monkeypatch)
 
 
-def told_last(events: Told) -> dict[int | None, ControllerProbe]:
+def last_probes(events: Told) -> dict[int | None, ControllerProbe]:
     event = events.last(ControllersAsked)
     assert isinstance(event, ControllersAsked)
     return {each.id: each for each in event.controllers}
 
 
-async def test_nobody_is_asked_while_the_leader_tells_that_all_are_well(controllers: Controllers) -> None:
+async def test_controllers_are_not_probed_while_the_leader_reports_them_healthy(
+    controllers: Controllers,
+) -> None:
     question = EachControllerPoller(state()[0])
-    question.learn(answer())
+    question.learn(quorum_response())
     asking = asyncio.create_task(question.poll())
     for _ in range(10):
         await asyncio.sleep(0)
@@ -95,62 +101,62 @@ async def test_nobody_is_asked_while_the_leader_tells_that_all_are_well(controll
     assert controllers.asked == []
     question.learn(None)
     await asking
-    assert controllers.asked == list(HERE.values())
+    assert controllers.asked == list(ADDRESSES.values())
 
 
-async def test_a_lost_quorum_is_told_controller_by_controller(controllers: Controllers) -> None:
+async def test_a_lost_quorum_is_reported_per_controller(controllers: Controllers) -> None:
     room, events = state()
     question = EachControllerPoller(room)
-    question.learn(answer(behind_s={102: 24.0}))
-    controllers.says |= {HERE[101]: REFUSED, HERE[102]: REFUSED, HERE[103]: CANDIDATE}
+    question.learn(quorum_response(behind_s={102: 24.0}))
+    controllers.says |= {ADDRESSES[101]: REFUSED, ADDRESSES[102]: REFUSED, ADDRESSES[103]: CANDIDATE}
     controllers.now = NOW + 3
     question.learn(None)
     await question.poll()
-    assert told_last(events) == {
+    assert last_probes(events) == {
         101: ControllerProbe(101, "c:101", False, NOW, "connection refused", log_end=1010),
         102: ControllerProbe(102, "c:102", False, NOW - 24, "connection refused", log_end=1020),
         103: ControllerProbe(103, "c:103", True, None, None, None, 9, 1030),
     }
 
 
-async def test_controllers_are_in_the_order_of_their_numbers(controllers: Controllers) -> None:
+async def test_controllers_are_sorted_by_id(controllers: Controllers) -> None:
     room, events = state()
     question = EachControllerPoller(room)
-    places = dict(zip((11, 9, 10), HERE.values(), strict=True))
+    places = dict(zip((11, 9, 10), ADDRESSES.values(), strict=True))
     voters = tuple(QuorumReplica(node, 10, 0, 0.25) for node in places)
     question.learn(
         QuorumResponse(Quorum(9, 7, 10, voters, ()), {node: {"C": at} for node, at in places.items()})
     )
     question.learn(None)
     await question.poll()
-    assert list(told_last(events)) == [9, 10, 11]
+    assert list(last_probes(events)) == [9, 10, 11]
 
 
-async def test_what_is_the_same_is_told_once_and_who_is_back_is_dated(controllers: Controllers) -> None:
+async def test_unchanged_probes_are_published_once_and_a_recovery_is_dated(controllers: Controllers) -> None:
     room, events = state()
     question = EachControllerPoller(room)
-    question.learn(answer())
-    controllers.says[HERE[102]] = REFUSED
+    question.learn(quorum_response())
+    controllers.says[ADDRESSES[102]] = REFUSED
     question.learn(None)
     await question.poll()
     await question.poll()
     assert len(events) == 1
-    controllers.says[HERE[102]], controllers.now = CANDIDATE, NOW + 60
+    controllers.says[ADDRESSES[102]], controllers.now = CANDIDATE, NOW + 60
     await question.poll()
-    assert told_last(events)[102].since == NOW + 60
+    assert last_probes(events)[102].since == NOW + 60
 
 
-async def test_once_all_are_well_again_they_are_asked_a_last_time(controllers: Controllers) -> None:
+async def test_controllers_are_probed_once_more_after_recovery(controllers: Controllers) -> None:
     room, events = state()
     question = EachControllerPoller(room)
-    question.learn(answer())
-    controllers.says[HERE[102]] = REFUSED
+    question.learn(quorum_response())
+    controllers.says[ADDRESSES[102]] = REFUSED
     question.learn(None)
     await question.poll()
-    controllers.says[HERE[102]] = Leader(101, 8, {})
-    question.learn(answer())
+    controllers.says[ADDRESSES[102]] = Leader(101, 8, {})
+    question.learn(quorum_response())
     await question.poll()
-    assert [each.answers for each in told_last(events).values()] == [True] * 3
+    assert [each.answers for each in last_probes(events).values()] == [True] * 3
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0):
             await question.poll()
@@ -158,40 +164,40 @@ async def test_once_all_are_well_again_they_are_asked_a_last_time(controllers: C
 
 @pytest.mark.parametrize(
     "configured",
-    [ConfiguredControllers(HERE, ()), ConfiguredControllers({}, tuple(HERE.values()))],
+    [ConfiguredControllers(ADDRESSES, ()), ConfiguredControllers({}, tuple(ADDRESSES.values()))],
     ids=["voters", "addresses"],
 )
-async def test_whoever_comes_after_the_loss_finds_them_in_the_settings_of_a_broker(
+async def test_controllers_are_found_in_broker_configs_after_quorum_loss(
     controllers: Controllers, configured: ConfiguredControllers
 ) -> None:
     controllers.configured = configured
-    controllers.says[HERE[101]] = REFUSED
+    controllers.says[ADDRESSES[101]] = REFUSED
     room, events = state()
     question = EachControllerPoller(room)
     question.learn(None)
     await question.poll()
-    assert {node: each.answers for node, each in told_last(events).items()} == {
+    assert {node: each.answers for node, each in last_probes(events).items()} == {
         101: False,
         102: True,
         103: True,
     }
 
 
-async def test_addresses_without_ids_are_told_where_nobody_names_them(controllers: Controllers) -> None:
-    controllers.says = dict.fromkeys(HERE.values(), REFUSED)
-    room, events = state(bootstrap_controllers=(HERE[101],))
+async def test_a_controller_with_an_unknown_id_is_reported_by_address(controllers: Controllers) -> None:
+    controllers.says = dict.fromkeys(ADDRESSES.values(), REFUSED)
+    room, events = state(bootstrap_controllers=(ADDRESSES[101],))
     question = EachControllerPoller(room)
     question.learn(None)
     await question.poll()
-    assert told_last(events) == {None: ControllerProbe(None, "c:101", False, None, "connection refused")}
+    assert last_probes(events) == {None: ControllerProbe(None, "c:101", False, None, "connection refused")}
 
 
-async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) -> None:
-    """That one answers now says nothing of when another one did."""
-    controllers.says = {address: AuthorizationError(31, "refused") for address in HERE.values()} | {
-        HERE[103]: REFUSED
+async def test_controllers_without_ids_are_not_confused(controllers: Controllers) -> None:
+    """A response from one controller says nothing about when another last responded."""
+    controllers.says = {address: AuthorizationError(31, "refused") for address in ADDRESSES.values()} | {
+        ADDRESSES[103]: REFUSED
     }
-    controllers.configured = ConfiguredControllers({}, tuple(HERE.values()))
+    controllers.configured = ConfiguredControllers({}, tuple(ADDRESSES.values()))
     room, events = state()
     question = EachControllerPoller(room)
     question.learn(None)
@@ -218,12 +224,14 @@ async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) 
     ],
     ids=str,
 )
-def test_who_refuses_us_is_there(error: AdapterError, answers: bool | None) -> None:
+def test_a_node_that_rejects_a_request_counts_as_responding(
+    error: AdapterError, answers: bool | None
+) -> None:
     assert is_node_responding(error) is answers
 
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
-def test_silence_is_told_alike_however_long_somebody_waited(seconds: str) -> None:
+def test_the_timeout_reason_omits_the_duration(seconds: str) -> None:
     assert (
         short_failure_reason(ConnectError("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s"))
         == "no response"
@@ -232,9 +240,11 @@ def test_silence_is_told_alike_however_long_somebody_waited(seconds: str) -> Non
 
 async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controllers) -> None:
     question = EachControllerPoller(state()[0])
-    first, second, third = answer().quorum.voters
+    first, second, third = quorum_response().quorum.voters
     unheard = replace(second, log_end_offset=None, lag_records=None, caught_up_age_s=None)
-    question.learn(replace(answer(), quorum=replace(answer().quorum, voters=(first, unheard, third))))
+    question.learn(
+        replace(quorum_response(), quorum=replace(quorum_response().quorum, voters=(first, unheard, third)))
+    )
     assert question.is_troubled
     await question.poll()
     assert len(controllers.asked) == 3
@@ -246,8 +256,8 @@ async def test_a_lost_majority_needs_evidence(
 ) -> None:
     shared, _ = state()
     poller = EachControllerPoller(shared)
-    poller.learn(answer())
-    controllers.says |= dict.fromkeys([*HERE.values()][:down], REFUSED)
+    poller.learn(quorum_response())
+    controllers.says |= dict.fromkeys([*ADDRESSES.values()][:down], REFUSED)
     poller.learn(None)
     await poller.poll()
     assert shared.has_majority is has_majority
@@ -260,11 +270,11 @@ async def test_a_voter_with_a_new_disk_makes_no_majority_after_the_leader_is_gon
     assert quorum is not None
     poll_state, events = state()
     poller = EachControllerPoller(poll_state)
-    poller.learn(replace(answer(), quorum=quorum))
-    controllers.says[HERE[102]] = REFUSED
+    poller.learn(replace(quorum_response(), quorum=quorum))
+    controllers.says[ADDRESSES[102]] = REFUSED
     poller.learn(None)
 
     await poller.poll()
 
-    assert [probe.can_vote for probe in told_last(events).values()] == [True, False, False]
-    assert (told_last(events)[103].directory_id, poll_state.has_majority) == (OLD_DISK, False)
+    assert [probe.can_vote for probe in last_probes(events).values()] == [True, False, False]
+    assert (last_probes(events)[103].directory_id, poll_state.has_majority) == (OLD_DISK, False)

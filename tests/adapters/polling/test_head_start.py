@@ -1,4 +1,4 @@
-"""The longest question is asked before the modules are loaded that read its answer."""
+"""The slowest request is sent before the modules that parse its response are imported."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ asyncio.run(ask())
 """
 
 
-async def test_the_question_is_on_its_way_when_it_returns() -> None:
+async def test_prefetch_returns_while_the_metadata_request_is_in_flight() -> None:
     request_seen = asyncio.Event()
     stub = Stub(
         {METADATA: lambda request: NO_TOPICS if request.version == ID_VERSION else request_seen.set()}
@@ -44,7 +44,7 @@ async def test_the_question_is_on_its_way_when_it_returns() -> None:
         await ahead.pool.close()
 
 
-async def test_who_reads_the_answer_is_loaded_later() -> None:
+async def test_prefetch_does_not_import_the_response_handlers() -> None:
     stub = Stub({METADATA: NO_TOPICS})
     async with running(stub):
         _, loaded = await asyncio.to_thread(loaded_by, ASK, str(stub.address))
@@ -53,7 +53,7 @@ async def test_who_reads_the_answer_is_loaded_later() -> None:
     assert loaded.isdisjoint({"ktui.adapters.live.reducer", "ktui.adapters.timeline.timeline"})
 
 
-async def test_a_failure_waits_for_who_needs_the_answer() -> None:
+async def test_a_prefetch_failure_is_raised_when_its_result_is_awaited() -> None:
     stub = Stub()
     async with running(stub):
         pass
@@ -63,7 +63,7 @@ async def test_a_failure_waits_for_who_needs_the_answer() -> None:
         await ahead.topics
 
 
-async def test_nobody_is_asked_where_another_source_tells_of_topics() -> None:
+async def test_prefetch_is_skipped_with_zookeeper_or_the_metadata_log() -> None:
     assert await prefetch_metadata(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
     stub = Stub()
     async with running(stub):

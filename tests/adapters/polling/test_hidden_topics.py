@@ -1,4 +1,4 @@
-"""Kafka leaves out topics that a login may not describe: that is not a deletion, and not "there is none"."""
+"""Kafka omits topics that a principal may not describe. They are neither deleted nor absent."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ GONE, FORBIDDEN = 3, 29
 
 @dataclass
 class Brokers:
-    """Three that have topics, and tell a login of those that it may describe."""
+    """Three brokers that list only the topics that the principal may describe."""
 
     there: set[str]
     seen: set[str]
     disks: AdapterError | None = None
-    """Why they do not tell what is on their disks."""
+    """The error for DescribeLogDirs."""
     silence: AdapterError | None = None
-    """Why they do not answer questions about names."""
+    """The error for Metadata requests that name topics."""
     asked_disks: list[object] = field(default_factory=list)
 
     async def metadata(self, _: object, names: Sequence[str] | None) -> RawMetadata:
@@ -59,7 +59,7 @@ class Brokers:
 
 
 class Login:
-    """What one login is shown."""
+    """The cluster as one principal sees it."""
 
     def __init__(self, brokers: Brokers, monkeypatch: pytest.MonkeyPatch) -> None:
         self.brokers = brokers
@@ -76,7 +76,7 @@ class Login:
         self.reducer.apply(events)
 
     async def look(self) -> list[str]:
-        """The names of the topics after another answer."""
+        """Poll, and return the topic names."""
         await self.question.poll()
         return [each.name for each in self.reducer.snapshot.topics]
 
@@ -94,7 +94,7 @@ class Login:
         ]
 
 
-async def test_a_right_that_is_taken_away_deletes_no_topic(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_revoked_permission_is_not_a_topic_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
     login = Login(brokers, monkeypatch)
     assert await login.look() == ["orders", "payments"]
@@ -110,7 +110,7 @@ async def test_a_right_that_is_taken_away_deletes_no_topic(monkeypatch: pytest.M
     assert login.told == ["topic-deleted orders"]
 
 
-async def test_a_topic_is_not_gone_until_somebody_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_topic_is_kept_until_a_broker_confirms_its_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
     login = Login(brokers, monkeypatch)
     await login.look()
@@ -121,7 +121,7 @@ async def test_a_topic_is_not_gone_until_somebody_says_so(monkeypatch: pytest.Mo
     assert login.told == ["topic-deleted orders"]
 
 
-async def test_topics_that_only_disks_name_are_counted(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topics_seen_only_in_log_dirs_are_counted_as_hidden(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"a", "b", "c", "orders"}, {"orders"})
     login = Login(brokers, monkeypatch)
     assert await login.look() == ["orders"]
@@ -132,7 +132,7 @@ async def test_topics_that_only_disks_name_are_counted(monkeypatch: pytest.Monke
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
 
 
-async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
+async def test_hidden_topics_are_counted_when_topics_load_before_brokers(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     login = Login(Brokers({"a", "b", "orders"}, {"orders"}), monkeypatch)
@@ -165,10 +165,10 @@ async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
         ),
     ],
 )
-async def test_no_topic_told_is_not_none(
+async def test_an_empty_topic_list_is_not_proof_of_no_topics(
     monkeypatch: pytest.MonkeyPatch, there: set[str], disks: AdapterError | None, reason: str | None
 ) -> None:
-    """Who may describe the cluster need not see any of its topics."""
+    """Describe on the cluster does not grant Describe on any topic."""
     login = Login(Brokers(there, set(), disks), monkeypatch)
     await login.look()
     assert login.faults.get(NO_TOPICS_RETURNED) == reason
@@ -176,10 +176,10 @@ async def test_no_topic_told_is_not_none(
 
 
 @pytest.mark.parametrize("who_asks", ["a command", "a console"])
-async def test_whether_there_are_more_topics_may_not_be_known(
+async def test_hidden_topics_are_unknown_without_describe_on_the_cluster(
     monkeypatch: pytest.MonkeyPatch, who_asks: str
 ) -> None:
-    """One of four is told, and no disk is: that is not taken for all there are."""
+    """One of four topics is listed and the log dirs are denied, so the list may be incomplete."""
     refused = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
     login = Login(Brokers({"a", "b", "c", "orders"}, {"orders"}, refused), monkeypatch)
     if who_asks == "a console":
@@ -207,7 +207,7 @@ async def test_a_timeout_does_not_mean_that_no_topic_is_hidden(
     assert login.faults == {}
 
 
-async def test_disks_that_somebody_else_asks_are_not_asked_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_known_log_dirs_are_not_requested_again(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"a", "orders"}, {"orders"})
     login = Login(brokers, monkeypatch)
     login.state.on_disk.update({1: {"a", "orders"}, 2: {"orders"}, 3: set()})
@@ -216,7 +216,7 @@ async def test_disks_that_somebody_else_asks_are_not_asked_again(monkeypatch: py
     assert brokers.asked_disks == []
 
 
-async def test_a_large_cluster_is_asked_once_where_no_topic_may_be_missed(
+async def test_a_large_cluster_is_checked_for_hidden_topics_once_on_demand(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     login = Login(Brokers({"a", "orders"}, {"orders"}), monkeypatch)

@@ -1,4 +1,4 @@
-"""When topics were written to last, as their leaders tell."""
+"""The last write time of topics, as their leaders report it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ async def last_writes(cluster: FakeCluster) -> dict[str, int | None]:
     return await fetch_last_writes(cluster, topics, timeout_s=1)
 
 
-async def test_the_newest_of_all_leaders_counts_and_each_is_asked_once() -> None:
+async def test_the_newest_write_of_all_leaders_is_found_with_one_request_each() -> None:
     cluster = FakeCluster(
         {"orders": [1, 2], "old": [1]}, timestamps={("orders", 0): 10, ("orders", 1): 30, ("old", 0): 5}
     )
@@ -35,7 +35,7 @@ async def test_only_equal_offsets_prove_that_a_topic_has_no_records() -> None:
     assert await last_writes(cluster) == {"empty": None}
 
 
-async def test_what_one_partition_hides_is_not_known() -> None:
+async def test_one_unreadable_partition_makes_the_last_write_unknown() -> None:
     cluster = FakeCluster(
         {"orders": [1, 2], "lost": [1, -1], "secret": [1], "well": [1]},
         timestamps={("orders", 0): 10, ("well", 0): 7},
@@ -45,14 +45,14 @@ async def test_what_one_partition_hides_is_not_known() -> None:
     assert await last_writes(cluster) == {"well": 7}
 
 
-async def test_no_more_is_asked_than_a_cluster_bears() -> None:
+async def test_a_topic_with_too_many_partitions_is_not_queried() -> None:
     cluster = FakeCluster({"huge": [1] * (MAX_BATCH_PARTITIONS + 1)})
     assert await last_writes(cluster) == {}
     assert cluster.requests == []
 
 
 async def test_large_topics_hide_no_others() -> None:
-    """More partitions than may be asked for at once are asked for one after the other."""
+    """Partitions that exceed one batch are requested in several."""
     large = MAX_BATCH_PARTITIONS - 1
     cluster = FakeCluster(
         {
@@ -66,6 +66,6 @@ async def test_large_topics_hide_no_others() -> None:
     assert await last_writes(cluster) == {"first": 1, "second": 2, "small": 3}
 
 
-async def test_an_old_cluster_says_so() -> None:
+async def test_last_writes_are_unsupported_on_an_old_cluster() -> None:
     with pytest.raises(NotSupportedError):
         await last_writes(FakeCluster(highest={ApiKey.LIST_OFFSETS: 5}))

@@ -10,7 +10,7 @@ from tests.adapters.polling.poll_states import state
 from tests.support.patience import PATIENCE_S
 
 
-class Scripted(Poller):
+class ScriptedPoller(Poller):
     what = "the weather"
 
     def __init__(self, room: PollState, *outcomes: Exception | None) -> None:
@@ -32,36 +32,36 @@ class Scripted(Poller):
             raise outcome
 
 
-async def run(question: Scripted) -> None:
+async def run(question: ScriptedPoller) -> None:
     task = asyncio.create_task(question.run())
     async with asyncio.timeout(PATIENCE_S):
         await question.is_over.wait()
     task.cancel()
 
 
-async def test_a_fault_is_told_once_and_ends_with_the_first_success() -> None:
+async def test_a_fault_is_reported_once_and_cleared_by_the_first_success() -> None:
     room, events = state()
     refused = ConnectError("h:1", ConnectStep.CONNECT, "refused")
-    await run(Scripted(room, refused, refused, None, None))
+    await run(ScriptedPoller(room, refused, refused, None, None))
     assert events.reasons("the weather") == ["h:1: connect: refused", None]
 
 
-async def test_one_missing_answer_is_no_fault_because_somebody_else_is_asked_at_once() -> None:
+async def test_a_single_timeout_is_not_a_fault() -> None:
     room, events = state()
-    await run(Scripted(room, NoResponseError("broker 1 is silent"), None))
+    await run(ScriptedPoller(room, NoResponseError("broker 1 is silent"), None))
     assert events.reasons("the weather") == []
-    await run(Scripted(room, NoResponseError("silent"), NoResponseError("silent"), None))
+    await run(ScriptedPoller(room, NoResponseError("silent"), NoResponseError("silent"), None))
     assert events.reasons("the weather") == ["silent", None]
 
 
-async def test_a_fault_that_becomes_urgent_is_told_again_in_the_same_words() -> None:
+async def test_a_fault_is_reported_again_when_it_becomes_urgent() -> None:
     room, events = state()
     for is_urgent in (False, False, True, True):
         room.set_fault("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
     assert events.reasons("certificate") == ["ends in 7 days"] * 2
 
 
-async def test_faults_of_places_that_are_gone_end() -> None:
+async def test_faults_of_removed_locations_are_cleared() -> None:
     room, events = state()
     room.set_fault("log dirs", "broker 1", "no answer")
     room.set_fault("log dirs", "broker 2", "no answer")
@@ -69,15 +69,15 @@ async def test_faults_of_places_that_are_gone_end() -> None:
     assert events.reasons("log dirs") == ["no answer", "no answer", None]
 
 
-async def test_hurry_ends_the_rest_at_once() -> None:
+async def test_hurry_interrupts_the_sleep() -> None:
     room, _ = state()
-    question = Scripted(room)
+    question = ScriptedPoller(room)
     question.hurry()
     async with asyncio.timeout(PATIENCE_S):
         await question._sleep_unless_hurried(3600)
 
 
-def test_what_is_asked_every_second_or_less_is_due_in_the_same_moments() -> None:
+def test_poll_times_are_aligned_to_whole_seconds() -> None:
     assert [next_poll_time(started, 1.0) for started in (7.0, 7.003, 7.4, 7.85)] == [8.0] * 4
     assert next_poll_time(7.95, 1.0) == 9.0, "a loop that is late does not ask twice"
     assert [next_poll_time(7.4, period_s) for period_s in (1.5, 5.0, 8.5)] == [9.0, 13.0, 16.0], (
@@ -86,8 +86,8 @@ def test_what_is_asked_every_second_or_less_is_due_in_the_same_moments() -> None
     assert next_poll_time(7.4, 0.25) == 7.65, "who is in a hurry does not wait for others"
 
 
-class Thirsty(Poller):
-    """Moves so many bytes with each round, as far as the state's limit can tell."""
+class HeavyPoller(Poller):
+    """A poller that adds 1 MB to the counted traffic in each round."""
 
     what = "much"
 
@@ -109,11 +109,11 @@ class Thirsty(Poller):
             await asyncio.Event().wait()
 
 
-async def test_nothing_but_the_vital_is_asked_while_the_limit_of_traffic_is_spent() -> None:
+async def test_only_vital_pollers_run_while_the_traffic_limit_is_exceeded() -> None:
     room, _ = state(traffic_bytes_per_s=10_000)
     moved = LaneTraffic()
     room.pool.traffic = lambda: {Lane.WHOLE: moved}  # type: ignore[method-assign]
-    patient, vital = Thirsty(room, moved), Thirsty(room, moved, is_vital=True)
+    patient, vital = HeavyPoller(room, moved), HeavyPoller(room, moved, is_vital=True)
     tasks = [asyncio.create_task(question.run()) for question in (patient, vital)]
     async with asyncio.timeout(PATIENCE_S):
         await patient.first_round.wait()
@@ -124,7 +124,7 @@ async def test_nothing_but_the_vital_is_asked_while_the_limit_of_traffic_is_spen
         task.cancel()
 
 
-async def test_what_a_tail_reads_is_not_counted_against_the_limit() -> None:
+async def test_tail_traffic_does_not_count_against_the_limit() -> None:
     room, _ = state(traffic_bytes_per_s=10_000)
     moved = LaneTraffic(bytes_received=1_000_000)
     room.pool.traffic = lambda: {Lane.ADMIN: moved}  # type: ignore[method-assign]

@@ -16,7 +16,7 @@ class Clock:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_the_mean_stays_under_the_limit_however_uneven_the_answers_are(seed: int) -> None:
+def test_mean_traffic_stays_under_the_limit_with_uneven_responses(seed: int) -> None:
     rng, clock = random.Random(seed), Clock()
     limit = rng.choice([10_000, 250_000])
     allowance, moved, began = TrafficLimiter(limit, clock=clock), 0, clock.now
@@ -26,7 +26,7 @@ def test_the_mean_stays_under_the_limit_however_uneven_the_answers_are(seed: int
         assert moved <= limit * (clock.now - began + BURST_WINDOW_S) + 1
 
 
-def test_what_was_not_spent_is_not_saved_for_long() -> None:
+def test_unused_traffic_allowance_is_capped_at_the_burst_window() -> None:
     clock = Clock()
     allowance = TrafficLimiter(1_000, clock=clock)
     clock.now += 3_600

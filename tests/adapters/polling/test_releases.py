@@ -31,17 +31,17 @@ def test_every_release_is_recognised(release: str, kind: str) -> None:
 
 
 @pytest.mark.parametrize(("release", "kind"), NODES)
-def test_the_kind_of_cluster_is_what_the_requests_say(release: str, kind: str) -> None:
+def test_the_cluster_mode_is_detected_from_api_versions(release: str, kind: str) -> None:
     expected = Mode.ZOOKEEPER if kind == "zookeeper" else Mode.KRAFT
     assert detect_mode(ApiVersions(ranges(release, kind))) is expected
 
 
-def test_a_release_of_the_future_is_not_named() -> None:
+def test_an_unknown_future_release_is_reported_as_newer() -> None:
     assert infer_release(ranges("4.4", "broker") | {3: VersionRange(0, 14)}) == "newer than 4.4"
     assert infer_release(ranges("4.4", "broker") | {95: VersionRange(0, 0)}) == "newer than 4.4"
 
 
-def test_requests_of_vendors_do_not_count() -> None:
+def test_vendor_apis_are_ignored() -> None:
     assert infer_release(ranges("4.2", "broker") | {10001: VersionRange(0, 3)}) == "4.2"
 
 
@@ -90,7 +90,7 @@ def test_other_servers_get_no_release(offered: dict[int, VersionRange]) -> None:
     assert infer_release(offered) == KAFKA_COMPATIBLE
 
 
-def test_old_and_silent_nodes() -> None:
+def test_old_nodes_and_empty_api_lists_are_classified() -> None:
     assert (
         infer_release({0: VersionRange(0, 7), 3: VersionRange(0, 8), 4: VersionRange(0, 2)}) == "before 2.4"
     )
@@ -99,7 +99,7 @@ def test_old_and_silent_nodes() -> None:
     assert detect_mode(ApiVersions({}, finalized_features={"metadata.version": 20})) is Mode.KRAFT
 
 
-def test_levels_of_the_metadata_version() -> None:
+def test_metadata_version_levels_map_to_release_names() -> None:
     assert [metadata_version_text(level) for level in (1, 7, 20, 25, 33)] == [
         "3.0-IV1",
         "3.3-IV3",

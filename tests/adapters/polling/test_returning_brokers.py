@@ -18,7 +18,7 @@ from ktui.adapters.polling import brokers, mode_and_log_dirs
 from tests.adapters.polling.poll_states import NowherePool, Told
 
 
-async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_again(
+async def test_a_broker_that_refuses_connections_at_startup_is_retried_soon(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     answers: list[LogDirs | ConnectError] = [
@@ -51,10 +51,10 @@ async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_aga
     asking.cancel()
 
 
-def test_topics_that_begin_to_lack_copies_make_brokers_be_asked_at_once(
+def test_newly_under_replicated_topics_trigger_a_broker_poll(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """So that a partition that is down does not stand alone for seconds without its cause."""
+    """Otherwise an offline partition would be shown for seconds without its cause."""
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling, hurried = PollSource(ConnectionConfig(), pool, pool), []

@@ -55,7 +55,7 @@ def broker(monkeypatch: pytest.MonkeyPatch) -> Broker:
     return Broker(monkeypatch)
 
 
-async def test_each_topic_is_asked_for_when_it_is_new(broker: Broker) -> None:
+async def test_configs_are_requested_for_each_new_topic(broker: Broker) -> None:
     room, events = state()
     question = SettingsPoller(room)
     question.on_names(["a", "b"], [], [])
@@ -69,7 +69,7 @@ async def test_each_topic_is_asked_for_when_it_is_new(broker: Broker) -> None:
     assert event.settings == {"c": TopicSettings(min_isr=2, cleanup_policy="delete")}
 
 
-async def test_what_matters_goes_first_in_bounded_batches_of_which_some_are_under_way_at_once(
+async def test_priority_topics_go_first_in_bounded_concurrent_batches(
     broker: Broker,
 ) -> None:
     room, _ = state()
@@ -117,7 +117,7 @@ async def test_a_withheld_request_ends_the_round_and_leaves_its_topics_due(
     assert (len(attempts), poller.left) == (1, MAX_IN_FLIGHT * BATCH)
 
 
-async def test_a_command_asks_only_for_what_says_how_bad_a_problem_is(broker: Broker) -> None:
+async def test_a_command_reads_only_min_isr_of_under_replicated_topics(broker: Broker) -> None:
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
     question.on_names(["well", "short"], [], ["short"])
@@ -149,7 +149,7 @@ async def test_a_command_asks_for_every_topic_where_brokers_are_strict(broker: B
     assert broker.asked == [["short"], ["well"], ["new"]]
 
 
-async def test_a_command_asks_for_half_over_each_of_two_connections(broker: Broker) -> None:
+async def test_a_command_splits_its_topics_over_two_connections(broker: Broker) -> None:
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
     names = [f"t{i:05}" for i in range(2 * BATCH + 1)]
@@ -169,7 +169,7 @@ async def test_a_command_asks_for_half_over_each_of_two_connections(broker: Brok
     assert not question.has_unrequested_topics
 
 
-async def test_one_answer_of_several_that_fails_costs_only_its_own_topics(broker: Broker) -> None:
+async def test_a_failed_batch_affects_only_its_own_topics(broker: Broker) -> None:
     room, events = state()
     question = SettingsPoller(room)
     question.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
@@ -213,7 +213,7 @@ async def test_a_broker_that_has_not_heard_of_a_topic_yet_is_asked_again(broker:
     assert set(event.settings) == {"new"}
 
 
-async def test_a_failed_question_is_asked_again(broker: Broker) -> None:
+async def test_a_failed_config_request_is_retried(broker: Broker) -> None:
     room, _ = state()
     question = SettingsPoller(room)
     question.on_names(["a"], [], [])
@@ -228,10 +228,10 @@ async def test_a_failed_question_is_asked_again(broker: Broker) -> None:
 
 
 @pytest.mark.parametrize(("fresh", "removed", "asked"), [(["a"], [], 2), ([], ["a"], 1)])
-async def test_a_topic_that_ends_while_it_is_asked_for(
+async def test_a_topic_removed_during_a_request_is_reread_only_if_recreated(
     broker: Broker, monkeypatch: pytest.MonkeyPatch, fresh: list[str], removed: list[str], asked: int
 ) -> None:
-    """Made anew under its name it is asked for again; deleted, never more."""
+    """A recreated topic is requested again. A deleted one is not."""
     room, events = state()
     question = SettingsPoller(room)
     question.on_names(["a"], [], [])

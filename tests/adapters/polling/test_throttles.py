@@ -22,7 +22,7 @@ Cluster = tuple[dict[int, str | None], dict[str, str], PollState, Told, Throttle
 
 @pytest.fixture
 def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
-    """What followers of brokers may copy, and the followers that a topic names for it; nothing is being moved."""
+    """Stub follower throttle rates and throttled replicas, with no reassignment running."""
     rates: dict[int, str | None] = {2: "20000000", 3: None}
     lists = {"orders": "", "audit": "*"}
 
@@ -54,7 +54,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     return rates, lists, room, events, ThrottlesPoller(room, [moving], lambda: lists)
 
 
-async def test_a_throttle_is_told_where_nothing_is_moved_until_it_is_taken_off(cluster: Cluster) -> None:
+async def test_a_leftover_throttle_is_reported_until_it_is_removed(cluster: Cluster) -> None:
     rates, _, room, events, question = cluster
     room.is_moving = True
     await question.poll()
@@ -70,8 +70,8 @@ async def test_a_throttle_is_told_where_nothing_is_moved_until_it_is_taken_off(c
     assert events.reasons(THROTTLE) == [LEFTOVER_THROTTLE_MESSAGE, None]
 
 
-def test_what_is_moved_is_known_where_the_metadata_log_is_followed() -> None:
-    """Nobody asks for it then."""
+def test_reassignments_are_taken_from_the_metadata_log_when_it_is_live() -> None:
+    """Reassignments are not polled in that case."""
     room, _ = state(live_log=True)
     room.log.set_state(LogState.LIVE)
     still = topic("orders")
@@ -113,7 +113,7 @@ async def test_a_broker_that_is_busy_is_soon_asked_again(cluster: Cluster) -> No
     assert question.period_s() == soon_s
 
 
-async def test_a_rate_that_is_for_no_replica_slows_nothing(cluster: Cluster) -> None:
+async def test_a_throttle_rate_without_throttled_replicas_is_not_reported(cluster: Cluster) -> None:
     _, lists, _, events, question = cluster
     lists["audit"] = ""
     await question.poll()

@@ -49,7 +49,7 @@ async def details(cluster: FakeCluster) -> TopicDetails:
     return await fetch_topic_details(cluster, TOPIC, timeout_s=1)
 
 
-async def test_offsets_are_asked_of_the_leaders(cluster: FakeCluster) -> None:
+async def test_offsets_are_requested_from_the_leaders(cluster: FakeCluster) -> None:
     result = await details(cluster)
     assert sorted(cluster.receivers(ApiKey.LIST_OFFSETS)) == [1, 1, 2, 2]
     assert result.earliest == {0: 0, 1: 1, 2: 2}
@@ -60,7 +60,7 @@ async def test_offsets_are_asked_of_the_leaders(cluster: FakeCluster) -> None:
     assert result.faults == ()
 
 
-async def test_a_broker_that_does_not_answer_costs_only_its_own_partitions(cluster: FakeCluster) -> None:
+async def test_an_unresponsive_broker_affects_only_its_own_partitions(cluster: FakeCluster) -> None:
     cluster.failing = {2: NoResponseError("no answer in 1 s")}
     result = await details(cluster)
     assert result.latest == {0: 100, 2: 102}
@@ -82,7 +82,7 @@ async def test_offsets_that_are_denied_are_a_fault(cluster: FakeCluster) -> None
     ]
 
 
-async def test_what_a_cluster_does_not_know_is_no_fault_and_what_it_denies_is_one(
+async def test_an_unsupported_api_is_not_a_fault_but_a_denial_is(
     cluster: FakeCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def unknown(link: Any, names: object) -> object:

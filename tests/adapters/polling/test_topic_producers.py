@@ -1,4 +1,4 @@
-"""Who writes to a topic, put together of what leaders and coordinators tell."""
+"""The producers of a topic, combined from the responses of leaders and coordinators."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def wrote(producer: int, at: int, open_since: int = -1, epoch: int = 0) -> Mappi
 
 
 def leader(parts: Mapping[int, list[Mapping[str, Any]] | int], *more: tuple[int, Mapping[str, Any]]) -> Link:
-    """An error code stands for a partition that is refused. `more`: answers of its coordinator."""
+    """Stub a leader. An int is a partition's error code, and `more` holds coordinator responses."""
     rows = [
         {"partition_index": index, "error_code": producers, "active_producers": []}
         if isinstance(producers, int)
@@ -63,7 +63,7 @@ class Silent:
         raise NoResponseError("did not answer in 5 s")
 
 
-async def test_producers_with_their_partitions_and_open_transactions() -> None:
+async def test_producers_are_listed_with_partitions_and_open_transactions() -> None:
     listed = {"transaction_states": [{"transactional_id": "payer", "producer_id": 7}]}
     seen = {
         "transactional_id": "payer", "producer_id": 7, "transaction_state": "Ongoing",
@@ -98,7 +98,7 @@ async def test_one_silent_leader_costs_only_its_partitions() -> None:
     assert [fault.what for fault in result.faults] == ["producers", "transactional IDs"]
 
 
-async def test_where_nothing_is_told_it_says_why() -> None:
+async def test_an_unsupported_or_denied_producer_listing_raises() -> None:
     old = ScriptedLink({1: VersionRange(0, 4)}, [])
     with pytest.raises(
         NotSupportedError, match=r"^Listing a topic's producers requires Kafka 2\.8 or later\.$"

@@ -1,4 +1,4 @@
-"""What else is asked because of an answer about all topics, and when."""
+"""When the topics poller passes topic names to other pollers."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ TOPICS = 200
 
 
 @pytest.mark.parametrize("names_come_first", [True, False])
-async def test_names_are_told_before_an_answer_was_read_where_that_is_wanted(names_come_first: bool) -> None:
+async def test_topic_names_are_passed_on_early_when_requested(names_come_first: bool) -> None:
     room, events = state()
     heard: list[Collection[str]] = []
 
@@ -35,7 +35,7 @@ async def test_names_are_told_before_an_answer_was_read_where_that_is_wanted(nam
     assert (len(heard) > 2) is names_come_first
 
 
-async def test_others_have_their_turn_while_many_topics_are_noted(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_processing_many_topics_yields_to_other_tasks(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.adapters.polling.topics.UPDATE_BATCH_SIZE", 50)
     turns, order = asyncio.Event(), list[str]()
 

@@ -1,4 +1,4 @@
-"""All topics by brokers, while the metadata log comes and goes."""
+"""Topic polling while the metadata log alternates between live and stale."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ LOG = stamp(source=SourceName.METADATA_LOG)
 
 
 class Console:
-    """Brokers and the log both know one topic; the log is given up."""
+    """Brokers and the metadata log both know one topic, and the log is stale."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         pool = cast(BrokerPool, NowherePool())
@@ -50,12 +50,12 @@ class Console:
         self.polling.state.log.set_state(LogState.LIVE)
 
     async def shown(self) -> list[str]:
-        """The topics on the screen after brokers were asked."""
+        """Poll the brokers, and return the displayed topics."""
         await self.polling.topics.poll()
         return [topic.name for topic in self.reducer.snapshot.topics]
 
 
-async def test_topics_stay_when_the_log_was_live_for_a_moment(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topics_are_kept_when_the_log_was_briefly_live(monkeypatch: pytest.MonkeyPatch) -> None:
     console = Console(monkeypatch)
     assert await console.shown() == ["orders"]
     console.log_is_live()
@@ -63,7 +63,7 @@ async def test_topics_stay_when_the_log_was_live_for_a_moment(monkeypatch: pytes
     assert await console.shown() == ["orders"]
 
 
-async def test_topics_stay_when_that_moment_was_while_brokers_answered(
+async def test_topics_are_kept_when_the_log_was_briefly_live_during_a_poll(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     console = Console(monkeypatch)
@@ -78,7 +78,7 @@ async def test_topics_stay_when_that_moment_was_while_brokers_answered(
     assert await console.shown() == ["orders"]
 
 
-async def test_what_brokers_did_not_tell_is_no_fault_once_the_log_tells_it(
+async def test_polling_faults_are_cleared_once_the_metadata_log_is_live(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     console = Console(monkeypatch)

@@ -1,4 +1,4 @@
-"""The user's limit of traffic against a broker that counts every byte it is sent and sends."""
+"""The user's traffic limit, checked against a broker that counts every byte."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ async def polled(stub: Stub) -> AsyncIterator[Told]:
         await pool.close()
 
 
-async def test_the_limit_holds_for_what_the_broker_counts_and_the_vital_is_asked_on_time() -> None:
+async def test_the_traffic_limit_holds_and_vital_requests_stay_on_time() -> None:
     stub = Busy()
     async with running(stub), polled(stub):
         began = time.monotonic()

@@ -12,7 +12,7 @@ from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 
-async def test_releases_that_are_remembered_are_not_heard_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_cached_releases_do_not_count_as_a_response(monkeypatch: pytest.MonkeyPatch) -> None:
     is_up = True
 
     async def respond(_: object) -> ApiVersions:
@@ -31,7 +31,7 @@ async def test_releases_that_are_remembered_are_not_heard_anew(monkeypatch: pyte
     assert room.heard_at == heard_at
 
 
-async def test_only_who_was_silent_is_soon_asked_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_only_silent_brokers_are_retried_soon(monkeypatch: pytest.MonkeyPatch) -> None:
     queried: list[object] = []
     silent = {2}
 
@@ -57,7 +57,7 @@ async def test_only_who_was_silent_is_soon_asked_again(monkeypatch: pytest.Monke
     assert events.reasons("broker versions") == ["h:1: connect: refused", None]
 
 
-async def test_a_broker_that_lets_us_wait_is_not_called_well_meanwhile(
+async def test_a_slow_broker_has_a_fault_until_it_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     answers = asyncio.Event()

@@ -19,7 +19,7 @@ VERSION = 12
 LARGE = 1_000_000
 
 
-class Asked:
+class Harness:
     """A large cluster of which one topic is on screen."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -54,7 +54,7 @@ class Asked:
         return RawMetadata(VERSION, self._answer)
 
     async def see(self, leader: int, *, controller: int = 1) -> int:
-        """How many topics are told of when brokers say this."""
+        """Poll with this response, and return the number of published topics."""
         self.whole.bytes = LARGE
         self._answer = answer(VERSION, [topic("orders", 3, leader=leader)], controller=controller)
         self.told.clear()
@@ -70,8 +70,8 @@ def topics_in(events: Told) -> int:
     return sum(len(event.topics) for event in events if isinstance(event, TopicsReplaced))
 
 
-async def test_topics_on_screen_are_told_of_when_they_change(monkeypatch: pytest.MonkeyPatch) -> None:
-    harness = Asked(monkeypatch)
+async def test_visible_topics_are_published_when_they_change(monkeypatch: pytest.MonkeyPatch) -> None:
+    harness = Harness(monkeypatch)
     assert await harness.see(leader=1) == 1
     harness.state.heard_at = None
     assert await harness.see(leader=1, controller=2) == 0, "brokers name any of them as the controller"
@@ -79,10 +79,10 @@ async def test_topics_on_screen_are_told_of_when_they_change(monkeypatch: pytest
     assert await harness.see(leader=2) == 1
 
 
-async def test_they_are_told_of_again_when_another_broker_said_something_else(
+async def test_visible_topics_are_republished_after_a_differing_full_poll(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    harness = Asked(monkeypatch)
+    harness = Harness(monkeypatch)
     await harness.see_all(leader=1)
     assert await harness.see(leader=2) == 1
     await harness.see_all(leader=3)
@@ -97,11 +97,11 @@ ALL = (topic("orders", 3), topic("other", 3))
     [T("orders", error=3, id=None), topic("orders", 3, isr=(1,))],
     ids=["not heard of yet", "short ISR"],
 )
-async def test_what_only_the_screen_was_told_ends_when_it_shows_something_else(
+async def test_visible_topic_state_is_replaced_once_the_topic_leaves_the_screen(
     monkeypatch: pytest.MonkeyPatch, said: T
 ) -> None:
-    """The answers about all topics are the same as before, and would tell nothing."""
-    harness = Asked(monkeypatch)
+    """The full Metadata response is unchanged, and would not be published by itself."""
+    harness = Harness(monkeypatch)
     await harness.ask_whole(*ALL)
     await harness.ask_visible(said)
     before = harness.topics.get("orders")
@@ -118,7 +118,7 @@ async def test_what_only_the_screen_was_told_ends_when_it_shows_something_else(
 
 
 async def test_a_broker_that_is_only_starting_deletes_no_topic(monkeypatch: pytest.MonkeyPatch) -> None:
-    harness = Asked(monkeypatch)
+    harness = Harness(monkeypatch)
     await harness.ask_whole(*ALL)
     with pytest.raises(NoResponseError, match="still starting"):
         await harness.ask_whole(brokers=())

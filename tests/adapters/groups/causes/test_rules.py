@@ -133,7 +133,7 @@ def test_a_new_transaction_is_inconclusive() -> None:
     assert is_inconclusive(facts)
 
 
-def test_what_is_behind_the_end_of_a_transaction_is_no_lag() -> None:
+def test_a_trailing_transaction_marker_is_not_lag() -> None:
     assert diagnose_lag(group(part(committed=5, end=6, is_read_up=True, seen_from=NOW - 600))) == ()
 
 
@@ -141,31 +141,31 @@ def test_what_is_behind_the_end_of_a_transaction_is_no_lag() -> None:
 
 
 def rosters(*names: Sequence[str], every_s: float = 5.0) -> tuple[Roster, ...]:
-    """Each member by an id of its own and its name, as in `a1`."""
+    """Build rosters from member IDs such as `a1`, whose first letter is the client name."""
     first = NOW - every_s * len(names)
     return tuple(
         Roster(first + every_s * step, {name: name[0] for name in some}) for step, some in enumerate(names)
     )
 
 
-def test_members_that_come_and_go() -> None:
+def test_flapping_members_are_diagnosed() -> None:
     seen = rosters(["a1", "b1"], ["b1"], ["a2", "b1"], ["b1"], ["a3", "b1"], ["b1"], ["a4", "b1"])
     found = only(group(part(end=5, committed=5), rosters=seen))
     assert (found.cause, found.evidence) == (LagCause.MEMBERS_COME_AND_GO, MemberChurnEvidence("a", 3, 30.0))
 
 
-def test_who_comes_and_goes_is_not_called_too_slow_as_well() -> None:
+def test_a_flapping_member_is_not_also_diagnosed_as_slow() -> None:
     seen = rosters(["a1"], [], ["a2"], [], ["a3"], [], ["a4"], [], ["a5"])
     assert only(group(slow(0, "a"), slow(1, "a"), rosters=seen)).cause is LagCause.MEMBERS_COME_AND_GO
 
 
-def test_all_members_deployed_anew_one_after_the_other() -> None:
+def test_a_rolling_deployment_is_not_flapping() -> None:
     seen = rosters(["a1", "a2", "a3"], ["a2", "a3"], ["a2", "a3", "a4"], ["a3", "a4"], ["a3", "a4", "a5"],
                    ["a4", "a5"], ["a4", "a5", "a6"])  # fmt: skip
     assert diagnose_lag(group(part(end=5, committed=5), rosters=seen)) == ()
 
 
-def test_a_rebalance_that_does_not_end() -> None:
+def test_a_long_rebalance_is_diagnosed() -> None:
     facts = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 20)
     assert only(facts).cause is LagCause.REBALANCING
     young = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 3)
@@ -173,7 +173,7 @@ def test_a_rebalance_that_does_not_end() -> None:
     assert is_inconclusive(young)
 
 
-def test_nobody_there() -> None:
+def test_a_lagging_group_without_members_is_diagnosed() -> None:
     left = part(end=9, moves=commits(1, 1, 5, NOW - 100), unread=unread(5, 60), owner=None)
     seen = (Roster(NOW - 200, {"a": "a"}), Roster(NOW - 99, {}))
     found = only(group(left, rosters=seen))
@@ -181,7 +181,7 @@ def test_nobody_there() -> None:
     assert diagnose_lag(group(part(end=5, committed=5, owner=None))) == ()
 
 
-def test_a_topic_that_no_member_reads_any_more() -> None:
+def test_a_topic_that_no_member_consumes_any_more_is_diagnosed() -> None:
     read = part(0, end=20, committed=20)
     old = [
         replace(part(n, end=50, committed=10, unread=unread(10, 900), owner=None), topic="old")
@@ -192,7 +192,7 @@ def test_a_topic_that_no_member_reads_any_more() -> None:
     assert found.evidence == NoMembersEvidence(80, has_others=True)
 
 
-def test_a_reader_that_chooses_its_partitions_itself_is_there_as_long_as_it_commits() -> None:
+def test_a_manually_assigned_consumer_is_active_while_it_commits() -> None:
     alone = part(end=310, moves=commits(5, 1, until=NOW - 4), unread=unread(300, 4), owner=None)
     assert diagnose_lag(group(alone, commits_without_members=True)) == ()
     gone = part(end=310, moves=commits(5, 1, until=NOW - 60), unread=unread(300, 59), owner=None)
@@ -200,20 +200,20 @@ def test_a_reader_that_chooses_its_partitions_itself_is_there_as_long_as_it_comm
     assert (found.cause, found.since) == (LagCause.NO_MEMBERS, NOW - 60)
 
 
-def test_a_record_that_ends_each_member_that_reads_it() -> None:
+def test_a_record_that_crashes_each_member_is_identified() -> None:
     seen = rosters(["a1"], ["a2"], ["a3"], ["a4"], ["a5"])
     poison = part(1, end=50, moves=commits(1, 1, 7, NOW - 60), unread=unread(7, 70, b"poison"))
     found = only(group(part(0, end=5, committed=5), poison, rosters=seen))
     assert (found.cause, found.partition, found.offset) == (LagCause.MEMBERS_COME_AND_GO, 1, 7)
 
 
-def test_somebody_who_left_once_and_is_back_is_watched() -> None:
+def test_a_member_that_rejoined_once_is_inconclusive() -> None:
     facts = group(part(end=5, committed=5), rosters=rosters(["a1"], [], ["a2"]))
     assert diagnose_lag(facts) == ()
     assert is_inconclusive(facts)
 
 
-def test_somebody_who_left_for_the_second_time_may_come_back() -> None:
+def test_a_member_that_left_twice_gets_time_to_rejoin() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], []))
     assert diagnose_lag(facts) == ()
@@ -222,7 +222,7 @@ def test_somebody_who_left_for_the_second_time_may_come_back() -> None:
     assert only(later).cause is LagCause.NO_MEMBERS
 
 
-def test_somebody_who_came_back_again_and_again_and_now_stays_away() -> None:
+def test_a_flapping_member_that_stays_away_becomes_no_members() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], [], ["a3"], []))
     assert only(facts).cause is LagCause.MEMBERS_COME_AND_GO
@@ -239,7 +239,7 @@ def slow(index: int, name: str, written_per_s: float = 50, read_per_s: float = 5
     return part(index, ends=written(written_per_s), moves=moves, owner=member(name))
 
 
-def test_a_member_for_each_partition_and_all_too_slow() -> None:
+def test_slow_members_with_one_partition_each_are_too_slow() -> None:
     found = only(group(slow(0, "a"), slow(1, "b")))
     assert (found.cause, found.topic, found.partition) == (LagCause.TOO_SLOW, TOPIC, None)
     assert isinstance(found.evidence, ThroughputEvidence)
@@ -268,14 +268,14 @@ def test_a_missing_source_topic_is_the_only_cause_and_needs_no_observation() -> 
     assert not is_inconclusive(facts)
 
 
-def test_fewer_members_than_needed() -> None:
+def test_too_few_members_are_diagnosed_with_the_needed_count() -> None:
     found = only(group(*(slow(index, "a", 10, 4) for index in range(6))))
     assert found.cause is LagCause.TOO_FEW_MEMBERS
     assert isinstance(found.evidence, ThroughputEvidence)
     assert (found.evidence.members, found.evidence.partitions, found.evidence.needed) == (1, 6, 3)
 
 
-def test_partitions_that_a_slow_member_has_not_come_to_count_as_well() -> None:
+def test_partitions_that_a_slow_member_has_not_reached_count_too() -> None:
     read = slow(0, "a", 10, 4)
     waits = [
         part(n, ends=written(10), unread=unread(100, 300), begins_at=100, owner=read.owner) for n in (1, 2)
@@ -286,13 +286,13 @@ def test_partitions_that_a_slow_member_has_not_come_to_count_as_well() -> None:
     assert is_inconclusive(not_yet)
 
 
-def test_a_member_that_is_late_with_one_of_its_partitions_has_not_too_many() -> None:
+def test_lag_on_one_partition_does_not_mean_too_few_members() -> None:
     late = part(0, ends=written(2), moves=commits(1, 1.2), owner=member("a"))
     read = part(1, ends=written(2), moves=commits(1, 2.13), owner=late.owner)
     assert LagCause.TOO_FEW_MEMBERS not in {one.cause for one in diagnose_lag(group(late, read))}
 
 
-def test_one_partition_that_gets_most() -> None:
+def test_a_hot_partition_is_diagnosed_with_its_key() -> None:
     hot = part(
         1, ends=written(90), moves=commits(1, 9), owner=member("b"), busy_key=HotKey(b"customer-1", 0.8)
     )
@@ -302,20 +302,20 @@ def test_one_partition_that_gets_most() -> None:
 
 
 @pytest.mark.parametrize("every_s", [0.1, 5, 30])
-def test_a_group_that_keeps_up(every_s: float) -> None:
-    """Its lag is what is written between two commits, and what it takes to read that."""
+def test_a_group_that_keeps_up_has_no_findings(every_s: float) -> None:
+    """Its lag is what is produced between two commits and while that is consumed."""
     moves = tuple(
         OffsetMove(at, max(0, offset - 100)) for at, offset in commits(every_s, 50, until=NOW - every_s / 2)
     )
     assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
 
 
-def test_a_group_that_catches_up() -> None:
+def test_a_group_that_is_catching_up_has_no_findings() -> None:
     moves = tuple(OffsetMove(NOW - 30 + step, 200 * step) for step in range(30))
     assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
 
 
-def test_a_burst_that_is_being_read() -> None:
+def test_a_burst_that_is_being_consumed_has_no_findings() -> None:
     ends = (
         OffsetMove(NOW - 320, 0),
         OffsetMove(NOW - 21, 0),
@@ -329,13 +329,13 @@ def test_a_burst_that_is_being_read() -> None:
 # Logs and brokers
 
 
-def test_a_broker_that_was_silent_once_is_asked_again() -> None:
+def test_a_broker_that_was_silent_once_is_inconclusive() -> None:
     facts = group(part(end=5, committed=5), is_awaited=True)
     assert diagnose_lag(facts) == ()
     assert is_inconclusive(facts)
 
 
-def test_records_lost_and_about_to_be() -> None:
+def test_lost_and_soon_to_expire_records_are_diagnosed() -> None:
     lost = only(group(part(start=40, end=90, committed=10)))
     assert (lost.cause, lost.offset, lost.evidence) == (LagCause.RECORDS_LOST, 10, LostRecordsEvidence(30))
     soon = part(end=90, moves=commits(1, 0.01), unread=unread(3, 550), retention_s=600)
@@ -353,7 +353,7 @@ def test_records_lost_and_about_to_be() -> None:
         (105, 0.9, 2, False),
     ],
 )
-def test_records_about_to_be_lost_as_their_partition_is_full(
+def test_records_near_the_retention_size_limit_get_a_warning(
     committed: int, fullness: float | None, age_s: float, is_warned: bool
 ) -> None:
     moves = commits(1, 1, 5, NOW - 1)
@@ -370,12 +370,12 @@ def test_records_about_to_be_lost_as_their_partition_is_full(
     )
 
 
-def test_committed_beyond_the_end() -> None:
+def test_a_commit_beyond_the_log_end_is_diagnosed() -> None:
     found = only(group(part(end=5, committed=50)))
     assert (found.cause, found.partition, found.offset) == (LagCause.BEYOND_END, 0, 50)
 
 
-def test_trouble_of_a_broker() -> None:
+def test_a_broker_issue_is_diagnosed() -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, (TOPIC, 4))
     found = only(group(part(4), troubles=(trouble,)))
     assert (found.cause, found.topic, found.partition, found.since) == (
@@ -387,7 +387,7 @@ def test_trouble_of_a_broker() -> None:
 
 
 @pytest.mark.parametrize("ahead_s", [0, 30, 60, 300])
-def test_the_clock_of_this_machine_makes_no_healthy_group_stuck(ahead_s: float) -> None:
+def test_local_clock_skew_does_not_make_a_healthy_group_stuck(ahead_s: float) -> None:
     """It commits every 5 s, and the newest commits are known from the log alone."""
     reads = part(
         ends=written(100), moves=commits(5, 100, until=NOW - 2), unread=unread(30_000, 2), watched_s=0.0
@@ -399,13 +399,13 @@ def test_the_clock_of_this_machine_makes_no_healthy_group_stuck(ahead_s: float) 
     assert diagnose_lag(replace(group(alone, commits_without_members=True), now=NOW + ahead_s)) == ()
 
 
-def test_who_is_seen_to_commit_nothing_for_longer_than_usual_is_stuck() -> None:
+def test_a_group_seen_without_commits_for_longer_than_usual_is_stuck() -> None:
     stands = part(ends=written(100), moves=commits(5, 100, until=NOW - 90), unread=unread(30_000, 90))
     diagnoses = [diagnose_lag(group(replace(stands, watched_s=watched_s))) for watched_s in (0.0, 7.0, 8.0)]
     assert [[str(one.cause) for one in found] for found in diagnoses] == [[], [], ["stuck-record"]]
 
 
-def test_a_transaction_is_seen_to_stay_open_before_it_is_told() -> None:
+def test_a_transaction_is_reported_only_after_it_is_seen_to_stay_open() -> None:
     open_one = OpenTransaction(7, 50, NOW - 60, "billing-tx", 90.0)
     waits = part(end=90, committed=50, transaction=open_one, held_s=1.0)
     assert (diagnose_lag(group(waits)), is_inconclusive(group(waits))) == ((), True)

@@ -1,4 +1,4 @@
-"""How a group committed before it was watched, and whose log is read for that."""
+"""How a group committed before it was watched, and which groups have their log read."""
 
 from __future__ import annotations
 
@@ -27,40 +27,40 @@ KEY = ("orders", 0)
 NOW = 10_000.0
 
 
-def habit(*commits: tuple[int, int], whole_from: int = 0) -> CommitPattern | None:
-    """Of commits in seconds with their offsets; -1 is a deleted one."""
+def pattern_of(*commits: tuple[int, int], whole_from: int = 0) -> CommitPattern | None:
+    """Return the pattern of (seconds, offset) commits. Offset -1 is a deletion."""
     times, offsets = (array("q", column) for column in zip(*commits, strict=True))
     logged = Commits(array("q", (1_000 * at for at in times)), offsets)
     return commit_patterns_by_partition(GroupLog("g", {KEY: logged}, whole_from=1_000 * whole_from)).get(KEY)
 
 
-def test_who_commits_the_same_again_stands_still() -> None:
-    assert habit((10, 1), (310, 2), (315, 2), (320, 2)) == CommitPattern(2, 310.0, 300.0)
+def test_repeated_commits_of_the_same_offset_are_not_progress() -> None:
+    assert pattern_of((10, 1), (310, 2), (315, 2), (320, 2)) == CommitPattern(2, 310.0, 300.0)
 
 
-def test_a_pause_in_which_commits_may_be_missing_tells_nothing() -> None:
-    assert habit((10, 1), (100, 2), (105, 3), (111, 4), whole_from=50) == CommitPattern(4, 111.0, 6.0)
-    assert habit((10, 1), whole_from=50) == CommitPattern(1, 10.0, None)
+def test_a_pause_with_possibly_missing_commits_is_ignored() -> None:
+    assert pattern_of((10, 1), (100, 2), (105, 3), (111, 4), whole_from=50) == CommitPattern(4, 111.0, 6.0)
+    assert pattern_of((10, 1), whole_from=50) == CommitPattern(1, 10.0, None)
 
 
-def test_one_short_pause_may_be_the_end_of_a_long_one() -> None:
-    """Where the log begins the same may have been committed again."""
-    assert habit((10, 1), (15, 1), (20, 2)) == CommitPattern(2, 20.0, None)
+def test_a_single_short_pause_gives_no_commit_interval() -> None:
+    """The first commit in the log may repeat an earlier one."""
+    assert pattern_of((10, 1), (15, 1), (20, 2)) == CommitPattern(2, 20.0, None)
 
 
-def test_of_a_long_pause_nobody_knows_whether_there_was_anything_to_read() -> None:
-    assert habit((10, 1), (9_000, 2)) == CommitPattern(2, 9_000.0, 300.0)
+def test_a_long_pause_is_capped_because_the_topic_may_have_been_idle() -> None:
+    assert pattern_of((10, 1), (9_000, 2)) == CommitPattern(2, 9_000.0, 300.0)
 
 
-def test_nothing_is_known_where_the_offset_was_deleted_or_nothing_could_be_read() -> None:
-    assert habit((10, 1), (20, -1)) is None
+def test_a_deleted_offset_or_unreadable_log_gives_no_pattern() -> None:
+    assert pattern_of((10, 1), (20, -1)) is None
     assert commit_patterns_by_partition(GroupLog("g", reason="needs Read on topic __consumer_offsets")) == {}
 
 
-async def test_a_log_that_may_not_be_read_is_left_alone_for_all_groups(
+async def test_a_denied_offsets_log_is_not_retried_for_other_groups(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Brokers write down each refusal."""
+    """Brokers log every denied request."""
     requested: list[str] = []
 
     async def find(_: object, group: str) -> None:
@@ -81,7 +81,7 @@ def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) ->
     return GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
 
 
-def test_a_log_is_read_once_for_who_stands_still_and_once_more_when_it_is_far_behind() -> None:
+def test_the_log_of_a_stalled_group_is_read_once_and_again_at_high_lag() -> None:
     turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
 
     def asked(one: GroupDetail) -> str | None:
@@ -96,8 +96,8 @@ def test_a_log_is_read_once_for_who_stands_still_and_once_more_when_it_is_far_be
     assert asked(stands) == "g"
 
 
-async def test_a_log_that_could_not_be_read_has_another_turn(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Its broker is gone when all groups stand still; one that commits seldom would be called stuck."""
+async def test_an_unreadable_log_is_retried_later(monkeypatch: pytest.MonkeyPatch) -> None:
+    """All groups stall when the broker is down, and one that commits rarely would be called stuck."""
     now = NOW
     monkeypatch.setattr(habits_module.time, "monotonic", lambda: now)
 

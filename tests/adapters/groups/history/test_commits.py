@@ -1,4 +1,4 @@
-"""Commits kept as numbers."""
+"""Commits stored in numeric columns."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
         struct.pack(">hqib3sqb", 4, 42, 6, 4, b"abc", 99, 0),
     ],
 )
-def test_offset_and_time_in_each_version(value: bytes) -> None:
+def test_commit_offset_and_time_are_read_in_every_version(value: bytes) -> None:
     assert read_commit(KEY, value) == (42, 99)
     with pytest.raises(ProtocolError):
         read_commit(KEY, value[:12])
 
 
-def test_a_transaction_that_is_committed_late_counts_late() -> None:
+def test_a_transactional_commit_takes_effect_at_its_marker() -> None:
     columns = CommitColumns()
     columns.add(9, 90, 4, written=6)
     for log_offset, at_ms, offset in ((5, 50, 7), (3, 30, 2), (1, 10, 1)):
@@ -37,7 +37,7 @@ def test_a_transaction_that_is_committed_late_counts_late() -> None:
     assert columns.commits(6) == (Commit(50, 7), Commit(90, 4))
 
 
-def test_what_was_committed_plainly_while_a_transaction_was_open_stands() -> None:
+def test_a_plain_commit_during_an_open_transaction_wins() -> None:
     columns = CommitColumns()
     columns.add(5, 50, 7)
     columns.add(9, 90, 4, written=3)

@@ -1,4 +1,4 @@
-"""Generations made of a group's own records."""
+"""Generations, built from the metadata records of a group."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def generations(*records: GroupMetadataRecord) -> tuple[Generation, ...]:
     return run_steps_sync(build_generations(records, 0, {}, is_complete=True)).generations
 
 
-def test_a_group_that_is_removed_and_made_in_one_write_has_changed_its_protocol() -> None:
+def test_deletion_and_creation_in_one_write_is_a_protocol_change() -> None:
     (one,) = generations(
         GroupMetadataRecord(4, 50, CLASSIC, None), GroupMetadataRecord(5, 50, EPOCH, IN_EPOCH_7)
     )

@@ -1,4 +1,4 @@
-"""The lag of the past, from made-up ends: what it costs the brokers, and what it cannot tell."""
+"""Historical lag from synthetic end offsets: its cost for brokers, and its limits."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ LATE_FROM_MS, LATE_TO_MS = NOW_MS - 40 * 60_000, NOW_MS - 10 * 60_000
 
 
 class Ends:
-    """The first ten partitions were written to for half an hour, while nobody read them."""
+    """End offsets where the first ten partitions went unconsumed for half an hour."""
 
     errors = ()
 
@@ -59,7 +59,7 @@ class Ends:
 async def history(
     monkeypatch: pytest.MonkeyPatch, partitions: int, topics: Iterable[Topic] = ()
 ) -> tuple[GroupHistory, int]:
-    """And how many ends of partitions were asked for."""
+    """Return the history and the number of end offset lookups."""
     made: list[Ends] = []
 
     def ends(*given: object) -> Ends:
@@ -77,7 +77,7 @@ async def history(
 
 
 @pytest.mark.parametrize("partitions", [100, 1_000, 10_000])
-async def test_the_past_of_a_large_group_costs_little_more_than_that_of_a_small_one(
+async def test_history_lookups_are_bounded_for_large_groups(
     monkeypatch: pytest.MonkeyPatch, partitions: int
 ) -> None:
     result, requested = await history(monkeypatch, partitions, snapshot_of({}).topics)
@@ -88,8 +88,8 @@ async def test_the_past_of_a_large_group_costs_little_more_than_that_of_a_small_
     assert abs(behind.ended_ms - LATE_TO_MS - module.GRACE_MS) < 60_000
 
 
-async def test_since_when_it_is_behind_is_found_with_few_questions(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The list of what is wrong tells the same moment as the history."""
+async def test_the_start_of_lag_is_found_with_few_lookups(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The problem list shows the same time as the history."""
     well, _ = await history(monkeypatch, 100)
     assert await behind_since(None, TopicMap(), well.past) is None  # type: ignore[arg-type]
     monkeypatch.setattr(sys.modules[__name__], "LATE_TO_MS", NOW_MS + HOUR_MS)
@@ -102,8 +102,8 @@ async def test_since_when_it_is_behind_is_found_with_few_questions(monkeypatch: 
     assert len(made[0].found) < 15
 
 
-async def test_who_was_late_where_the_log_begins_was_so_before(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Another member commits its partitions some seconds sooner, and is well."""
+async def test_lag_at_the_start_of_the_log_is_marked_as_earlier(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Another member commits a few seconds sooner and is healthy."""
     monkeypatch.setattr(sys.modules[__name__], "LATE_FROM_MS", 0)
     monkeypatch.setattr(sys.modules[__name__], "LATE_TO_MS", NOW_MS + HOUR_MS)
     monkeypatch.setattr(module, "PastEnds", Ends)
@@ -120,7 +120,7 @@ async def test_who_was_late_where_the_log_begins_was_so_before(monkeypatch: pyte
     assert behind.was_so_before
 
 
-async def test_the_lag_on_a_topic_that_may_not_be_described_is_not_known(
+async def test_lag_is_unknown_without_describe_on_the_topic(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     result, _ = await history(monkeypatch, 1)

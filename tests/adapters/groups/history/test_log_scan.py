@@ -1,4 +1,4 @@
-"""What is read back of a log with gaps, other groups and transactions."""
+"""Scanning an offsets log with gaps, other groups and transactions."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def text(value: str) -> bytes:
 
 
 def commit(at: int, offset: int, group: str = "g", partition: int = 0) -> Made:
-    """The record at this offset of the log; it was committed at ten times that."""
+    """Return the record at log offset `at`, committed at time `10 * at`."""
     key = struct.pack(">h", 1) + text(group) + text("t") + struct.pack(">i", partition)
     value = struct.pack(">hqi", 3, offset, -1) + text("") + struct.pack(">q", at * 10)
     return Made(at, at * 10, key, value, [])
@@ -44,8 +44,8 @@ def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[Topi
 
 
 @pytest.mark.parametrize("pieces", [1, 2, 3])
-def test_from_the_last_gap_on_everything_is_there(pieces: int) -> None:
-    """Of what is older only the newest commit counts: it was in force then."""
+def test_the_log_is_complete_from_its_last_gap(pieces: int) -> None:
+    """Of older commits, only the newest counts, because it was current at that time."""
     of_others = batch([commit(6, 1, "other")])
     scan, result = read(
         batch([commit(1, 3)]), batch([commit(3, 5)]), of_others, batch([commit(7, 8)]), batch([commit(8, 9)]),
@@ -62,7 +62,7 @@ def test_a_batch_from_which_records_were_removed_is_a_gap() -> None:
     assert result == {("t", 0): (Commit(20, 4), Commit(40, 5))}
 
 
-def test_a_log_that_is_compacted_up_to_its_end_tells_what_is_in_force() -> None:
+def test_a_fully_compacted_log_gives_the_current_commit() -> None:
     """Nothing was written for days: the newest batch has gaps, and nothing is missing since."""
     scan, result = read(batch([commit(4, 5)], base=0, last=4), end=5)
     assert (scan.whole_offset, scan.whole_from) == (5, 40)
@@ -70,7 +70,7 @@ def test_a_log_that_is_compacted_up_to_its_end_tells_what_is_in_force() -> None:
     assert read(batch([commit(3, 5)]), end=5)[0].whole_from is None
 
 
-def test_what_was_committed_in_a_transaction_counts_with_its_marker() -> None:
+def test_a_transactional_commit_counts_from_its_marker() -> None:
     def inside(at: int, producer: int) -> bytes:
         return batch([commit(at, at)], attributes=TRANSACTIONAL, producer_id=producer)
 
@@ -88,18 +88,18 @@ def test_a_transaction_that_began_before_a_plain_commit_changes_nothing() -> Non
 
 
 @pytest.mark.parametrize("codec", [1, 2, 3, 4])
-def test_compressed_batches(codec: int) -> None:
+def test_commits_are_read_from_compressed_batches(codec: int) -> None:
     _, result = read(batch([commit(0, 4), commit(1, 5, "gg"), commit(2, 6)], codec=codec), end=3)
     assert result == {("t", 0): (Commit(0, 4), Commit(20, 6))}
 
 
-def test_a_deleted_offset() -> None:
+def test_a_tombstone_is_read_as_a_deleted_offset() -> None:
     gone = commit(1, 0)._replace(value=None)
     _, result = read(batch([commit(0, 4), gone]), end=2)
     assert result == {("t", 0): (Commit(0, 4), Commit(10, None))}
 
 
 @pytest.mark.parametrize(("group", "partition"), [("reports", 49), ("billing", 9), ("lag-g1", 41), ("", 0)])
-def test_the_partition_is_that_of_the_coordinator(group: str, partition: int) -> None:
-    """Two of them have a hash below zero, of which Kafka takes the absolute value."""
+def test_a_group_maps_to_its_offsets_partition_as_in_kafka(group: str, partition: int) -> None:
+    """Two of the names have a negative hash, of which Kafka takes the absolute value."""
     assert partition_of(group, 50) == partition

@@ -33,7 +33,7 @@ def row(name: str, **changes: Any) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("version", range(5))
-async def test_who_will_keep_a_group(version: int) -> None:
+async def test_find_coordinator_returns_the_broker_or_raises(version: int) -> None:
     def answering(code: int) -> Link:
         coordinator = {"node_id": 7, "host": "h", "port": 1, "error_code": code, "error_message": None}
         answer = {"coordinators": [{"key": "g", **coordinator}]} if version >= 4 else coordinator
@@ -45,7 +45,7 @@ async def test_who_will_keep_a_group(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", range(6))
-async def test_a_list_of_groups(version: int) -> None:
+async def test_list_groups_is_decoded_in_every_version(version: int) -> None:
     listing = await list_groups(scripted(LIST, version, {"groups": [row("a"), row("b", group_state="")]}), 7)
     assert [(group.name, group.coordinator, group.protocol) for group in listing] == [
         ("a", 7, "consumer"),
@@ -55,7 +55,7 @@ async def test_a_list_of_groups(version: int) -> None:
     assert listing[0].type is (GroupType.SHARE if version >= 5 else GroupType.CLASSIC)
 
 
-async def test_a_kind_of_group_that_is_newer_than_we_are() -> None:
+async def test_an_unknown_group_type_is_listed_as_none() -> None:
     (listing,) = await list_groups(scripted(LIST, 5, {"groups": [row("a", group_type="Dance")]}), 1)
     assert listing.type is None
 
@@ -74,7 +74,7 @@ ALLOWED = 1 << 3 | 1 << 6
         (GroupType.STREAMS, STREAMS, 0, {AclOperation.READ, AclOperation.DELETE}),
     ],
 )
-async def test_what_may_be_done_with_a_group(
+async def test_authorized_operations_are_read_for_each_group_type(
     kind: GroupType, api: int, version: int, told: set[AclOperation] | None
 ) -> None:
     link = scripted(api, version, {"groups": [{"group_id": "a", "authorized_operations": ALLOWED}]})
@@ -84,7 +84,7 @@ async def test_what_may_be_done_with_a_group(
     assert await group_operations(refused, kind, "a") is None
 
 
-async def test_a_coordinator_that_is_loading() -> None:
+async def test_a_loading_coordinator_raises_an_error() -> None:
     with pytest.raises(RequestError, match="still loading"):
         await list_groups(scripted(LIST, 5, {"error_code": 14}), 1)
 
@@ -109,7 +109,7 @@ def test_broken_lists_are_refused_or_read_as_kio_reads_them(version: int) -> Non
         ]
 
 
-def test_assignments_of_classic_members() -> None:
+def test_classic_assignments_are_decoded_or_none_if_corrupt() -> None:
     data = assignment(("orders", (0, 2)), ("payments", ()))
     assert read_assignment(data) == {"orders": (0, 2), "payments": ()}
     assert read_assignment(b"") == {}
@@ -123,7 +123,7 @@ def test_assignments_of_classic_members() -> None:
 
 
 @pytest.mark.parametrize("version", range(7))
-async def test_members_of_classic_groups(version: int) -> None:
+async def test_classic_group_members_are_described_in_every_version(version: int) -> None:
     member = {
         "member_id": "m-1",
         "group_instance_id": "i-1",
@@ -156,7 +156,9 @@ async def test_members_of_classic_groups(version: int) -> None:
     ("kind", "api", "version"),
     [(GroupType.CONSUMER, CONSUMER, 0), (GroupType.CONSUMER, CONSUMER, 1), (GroupType.SHARE, SHARE, 1)],
 )
-async def test_members_of_newer_groups(kind: GroupType, api: int, version: int) -> None:
+async def test_consumer_and_share_group_members_are_described(
+    kind: GroupType, api: int, version: int
+) -> None:
     parts = {"topic_partitions": [{"topic_name": "orders", "partitions": [1, 3]}]}
     member = {"member_id": "m", "client_id": "app", "client_host": "/h", "assignment": parts,
               "target_assignment": {"topic_partitions": []}}  # fmt: skip
@@ -175,7 +177,7 @@ async def test_members_of_newer_groups(kind: GroupType, api: int, version: int) 
     assert str(results["gone"]) == "Group gone not found."
 
 
-async def test_streams_members_hold_tasks_which_are_partitions_of_the_topics_of_their_part() -> None:
+async def test_streams_tasks_map_to_partitions_of_their_subtopology() -> None:
     tasks = [{"subtopology_id": "0", "partitions": [1, 0]}, {"subtopology_id": "1", "partitions": [2]}]
     active = {"active_tasks": tasks, "standby_tasks": [], "warmup_tasks": []}
     member = {"member_id": "m", "client_id": "app", "assignment": active, "target_assignment": active}
@@ -200,7 +202,7 @@ def offsets(name: str, *offsets: int) -> dict[str, Any]:
     return {"topics": [{"name": name, "partitions": parts}]}
 
 
-async def test_offsets_of_many_groups_in_one_request() -> None:
+async def test_offsets_of_many_groups_are_fetched_in_one_request() -> None:
     answer = {"groups": [{"group_id": "a", **offsets("t", 5, -1)}, {"group_id": "b", "error_code": 30}]}
     link = scripted(OFFSETS, 9, answer)
     results = await fetch_offsets(link, ["a", "b"])
@@ -256,7 +258,9 @@ async def test_older_coordinators_are_asked_group_by_group(version: int) -> None
 
 
 @pytest.mark.parametrize(("version", "lag", "told_lag"), [(0, 7, None), (1, 7, 7), (1, -1, None)])
-async def test_start_offsets_of_share_groups(version: int, lag: int, told_lag: int | None) -> None:
+async def test_share_group_start_offsets_and_lag_are_fetched(
+    version: int, lag: int, told_lag: int | None
+) -> None:
     part = {"partition_index": 1, "start_offset": 12, "lag": lag}
     absent = {"partition_index": 2, "start_offset": -1}
     groups = [{"group_id": "s", "topics": [{"topic_name": "t", "partitions": [part, absent]}]},

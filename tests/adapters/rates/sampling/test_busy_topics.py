@@ -28,7 +28,7 @@ def moved(of: Topic, at: float) -> TopicRateTracker:
     return track
 
 
-def test_all_of_a_small_cluster() -> None:
+def test_all_topics_of_a_small_cluster_are_tracked() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a"), topic("b")]))
     assert names(hot.tracks.values()) == ["a", "b"]
@@ -38,7 +38,7 @@ def test_all_of_a_small_cluster() -> None:
     assert names(hot.tracks.values()) == ["b", "c"]
 
 
-def test_of_a_large_cluster_what_is_on_screen_and_what_moves() -> None:
+def test_only_visible_and_active_topics_of_a_large_cluster_are_tracked() -> None:
     hot = BusyTopics(1e6)
     topics = TopicMap.of(LARGE)
     follow(hot, topics, ["large-0007", "not there"])
@@ -51,7 +51,7 @@ def test_of_a_large_cluster_what_is_on_screen_and_what_moves() -> None:
     assert not hot.tracks
 
 
-def test_nothing_is_asked_differently_while_nothing_changes() -> None:
+def test_the_schedule_changes_only_when_leaders_change() -> None:
     hot = BusyTopics(1e6)
     topics = TopicMap.of([topic("a", (1, 2))])
     follow(hot, topics)
@@ -64,14 +64,14 @@ def test_nothing_is_asked_differently_while_nothing_changes() -> None:
     assert hot.is_changed
 
 
-def test_another_topic_of_the_same_name_is_told() -> None:
+def test_a_recreated_topic_is_reported_as_gone_and_tracked_again() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a")]))
     assert follow(hot, TopicMap.of([topic("a", id_=b"2" * 16)])) == {"a"}
     assert "a" in hot.tracks
 
 
-def test_topics_that_do_not_fit_take_turns_and_those_on_screen_do_not() -> None:
+def test_topics_over_budget_take_turns_unless_visible() -> None:
     cost = TopicRateTracker(LARGE[0]).cost_bytes
     hot = BusyTopics(10 * cost)
     follow(hot, TopicMap.of(LARGE), ["large-0000"])

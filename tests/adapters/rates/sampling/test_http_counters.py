@@ -1,4 +1,4 @@
-"""Counters over HTTP: what answers, what does not, and what is something else."""
+"""Broker counters over HTTP: valid responses, failures and unrelated content."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.adapters.rates.sample_metrics import STRIMZI
 
 
 class Handler(BaseHTTPRequestHandler):
-    """By path; `hold` keeps an answer back."""
+    """Respond by path. `hold` delays a response."""
 
     hold = threading.Event()
 
@@ -64,7 +64,7 @@ async def test_counters_are_fetched(place: str) -> None:
     assert counters.handler_idle == 0.97
 
 
-async def test_a_login_in_the_address_is_sent_to_its_server_and_shown_to_nobody(place: str) -> None:
+async def test_url_credentials_are_sent_but_never_shown(place: str) -> None:
     counters = await MetricsEndpoint(place.replace("//", "//me:hunter2@") + "/locked").fetch()
     assert counters.handler_idle == 0.97
     with pytest.raises(NoResponseError) as caught:
@@ -81,19 +81,19 @@ async def test_a_login_in_the_address_is_sent_to_its_server_and_shown_to_nobody(
         ("/jolokia", ProtocolError, "not a Jolokia response"),
     ],
 )
-async def test_other_answers_are_errors_with_a_sentence(
+async def test_invalid_responses_raise_descriptive_errors(
     place: str, path: str, error: type[Exception], words: str
 ) -> None:
     with pytest.raises(error, match=words):
         await MetricsEndpoint(place + path).fetch()
 
 
-async def test_nobody_there() -> None:
+async def test_a_refused_connection_raises_no_response() -> None:
     with pytest.raises(NoResponseError, match="refused"):
         await MetricsEndpoint("http://127.0.0.1:1/metrics").fetch()
 
 
-async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) -> None:
+async def test_a_hung_endpoint_times_out_without_duplicate_requests(place: str) -> None:
     counters = MetricsEndpoint(f"{place}/hangs")
     before = threading.active_count()
     for _ in range(3):
@@ -108,7 +108,7 @@ async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) 
 @pytest.mark.parametrize(
     "url", ["file:///etc/passwd", "ftp://host/metrics", "host:9090", "http:///metrics", ""]
 )
-def test_addresses_that_cannot_be_asked(url: str) -> None:
+def test_invalid_metrics_urls_are_rejected(url: str) -> None:
     with pytest.raises(ConfigError, match="expected http"):
         MetricsEndpoint(url)
 

@@ -16,7 +16,7 @@ from tests.adapters.rates.samples import topic
 TOPICS = TopicMap.of(topic(f"t{n}", (1, 2)) for n in range(10))
 
 
-def looked(
+def classify_sample(
     quiet: IdleTopics,
     offsets: Mapping[str, Sequence[int | None]],
     at: float,
@@ -48,12 +48,14 @@ def test_hot_topics_are_left_out_and_large_ones_come_alone() -> None:
     assert TopicCursor().next(TOPICS, dict.fromkeys((each.name for each in TOPICS), 1), 1e9) == []
 
 
-def test_still_moved_and_unsure() -> None:
+def test_topics_are_classified_as_idle_active_or_unknown() -> None:
     quiet = IdleTopics()
-    first = looked(quiet, {"still": [5, 6], "moves": [5, 6], "fails": [5, 6], "cut": [5, 6]}, 100.0)
+    first = classify_sample(quiet, {"still": [5, 6], "moves": [5, 6], "fails": [5, 6], "cut": [5, 6]}, 100.0)
     assert not first.moved
     assert not first.still
-    second = looked(quiet, {"still": [5, 6], "moves": [5, 26], "fails": [5, None], "cut": [9, 1]}, 110.0)
+    second = classify_sample(
+        quiet, {"still": [5, 6], "moves": [5, 26], "fails": [5, None], "cut": [9, 1]}, 110.0
+    )
     assert second.still == [("still", 100.0)]
     assert sorted(second.unsure) == ["cut", "fails"]
     (moved,) = second.moved
@@ -65,32 +67,32 @@ def test_still_moved_and_unsure() -> None:
 
 def test_after_a_failure_two_samples_are_needed() -> None:
     quiet = IdleTopics()
-    looked(quiet, {"t": [5, 6]}, 100.0)
-    looked(quiet, {"t": [5, None]}, 110.0)
-    assert looked(quiet, {"t": [5, 900]}, 120.0) == ([], [], [])
-    assert looked(quiet, {"t": [5, 900]}, 130.0).still == [("t", 120.0)]
+    classify_sample(quiet, {"t": [5, 6]}, 100.0)
+    classify_sample(quiet, {"t": [5, None]}, 110.0)
+    assert classify_sample(quiet, {"t": [5, 900]}, 120.0) == ([], [], [])
+    assert classify_sample(quiet, {"t": [5, 900]}, 130.0).still == [("t", 120.0)]
 
 
 def test_partitions_without_a_leader_do_not_move() -> None:
     quiet = IdleTopics()
-    looked(quiet, {"t": [5, None]}, 100.0, (1, -1))
-    assert looked(quiet, {"t": [5, None]}, 110.0, (1, -1)).still == [("t", 100.0)]
-    (moved,) = looked(quiet, {"t": [15, None]}, 120.0, (1, -1)).moved
+    classify_sample(quiet, {"t": [5, None]}, 100.0, (1, -1))
+    assert classify_sample(quiet, {"t": [5, None]}, 110.0, (1, -1)).still == [("t", 100.0)]
+    (moved,) = classify_sample(quiet, {"t": [15, None]}, 120.0, (1, -1)).moved
     assert moved.track.rate() == 1
 
 
-def test_forgotten() -> None:
+def test_a_forgotten_topic_needs_a_new_baseline() -> None:
     quiet = IdleTopics()
-    looked(quiet, {"t": [5, 6]}, 100.0)
+    classify_sample(quiet, {"t": [5, 6]}, 100.0)
     quiet.forget(["t"])
-    assert looked(quiet, {"t": [50, 60]}, 110.0) == ([], [], [])
+    assert classify_sample(quiet, {"t": [50, 60]}, 110.0) == ([], [], [])
 
 
 def test_the_same_offsets_again_are_confirmed_without_reading_them() -> None:
     quiet = IdleTopics()
-    looked(quiet, {"a": [5, 6], "b": [7, 8]}, 100.0)
+    classify_sample(quiet, {"a": [5, 6], "b": [7, 8]}, 100.0)
     assert quiet.confirm(["a", "b"], 110.0) == [("a", 100.0), ("b", 100.0)]
-    assert looked(quiet, {"a": [5, 6]}, 120.0).still == [("a", 110.0)]
-    (moved,) = looked(quiet, {"b": [7, 28]}, 120.0).moved
+    assert classify_sample(quiet, {"a": [5, 6]}, 120.0).still == [("a", 110.0)]
+    (moved,) = classify_sample(quiet, {"b": [7, 28]}, 120.0).moved
     assert moved.since == 110.0
     assert quiet.confirm(["a", "b"], 130.0) is None, "b is not among those that do not move"

@@ -11,7 +11,7 @@ LARGE = [topic("large", (1,) * 12_000), topic("two", (1, 2, -1, 2))]
 EXPECTED = {("large", index) for index in range(12_000)} | {("two", 0), ("two", 1), ("two", 3)}
 
 
-def test_no_request_asks_for_more_than_it_should_and_every_leader_is_asked_for_its_own() -> None:
+def test_offset_requests_are_bounded_and_split_by_leader() -> None:
     by_leader = run_steps_sync(build_offset_requests(LARGE))
     requested = [request.entries for requests in by_leader.values() for request in requests]
     partitions = [(name, index) for entries in requested for name, indexes in entries for index in indexes]
@@ -24,7 +24,7 @@ def test_no_request_asks_for_more_than_it_should_and_every_leader_is_asked_for_i
     assert [list(entries) for entries in (by_leader[2][0].entries,)] == [[("two", (1, 3))]]
 
 
-def test_the_same_for_topics_that_are_asked_for_again_and_again() -> None:
+def test_leader_batches_are_bounded_and_cover_all_partitions() -> None:
     shares = run_steps_sync(build_leader_batches(map(TopicRateTracker, LARGE)))
     sizes = [(share.leader, sum(len(i) for _, i in share.request.entries)) for share in shares]
     assert sorted(sizes) == [(1, 2001), (1, 5000), (1, 5000), (2, 2)]
@@ -32,7 +32,7 @@ def test_the_same_for_topics_that_are_asked_for_again_and_again() -> None:
     assert found == EXPECTED
 
 
-def test_the_bytes_of_a_request_are_made_once() -> None:
+def test_a_request_body_is_encoded_once_per_version() -> None:
     share = run_steps_sync(build_leader_batches([TopicRateTracker(LARGE[1])]))[0]
     assert share.request.body(9) is share.request.body(9)
     assert share.request.body(9) != share.request.body(5)

@@ -27,7 +27,7 @@ SECONDS = 0.3
 
 
 class Disks:
-    """What every broker says of its replicas: sizes by topic and partition, changed by the test."""
+    """The replica sizes that every broker reports, by topic and partition."""
 
     def __init__(self) -> None:
         self.sizes: dict[str, dict[int, int]] = {}
@@ -40,7 +40,7 @@ class Disks:
 
 @asynccontextmanager
 async def moving(leaders: Leaders, disks: Disks, **moved: tuple[int, int]) -> AsyncIterator[None]:
-    """After the first look partition 0 of these topics gets so many records and bytes."""
+    """Add records and bytes to partition 0 of these topics after the first sample."""
 
     async def move() -> None:
         while disks.asked < 3 or not (leaders.requests[1] and leaders.requests[2]):  # noqa: ASYNC110 - counters
@@ -55,7 +55,7 @@ async def moving(leaders: Leaders, disks: Disks, **moved: tuple[int, int]) -> As
 
 
 def is_rate_of(count: int, rate: float | None, began: float) -> bool:
-    """Between the two looks there were SECONDS at least, and no more than have passed since it began."""
+    """Check the rate, given that the samples were between SECONDS and the elapsed time apart."""
     return rate is not None and count / (time.monotonic() - began) <= rate <= count / SECONDS
 
 
@@ -75,7 +75,7 @@ async def measured(
             return await measure_rates(cluster.state.pool, cluster.leaders.snapshot(), SECONDS)
 
 
-async def test_messages_and_bytes(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_message_and_byte_rates_are_measured(monkeypatch: pytest.MonkeyPatch) -> None:
     began = time.monotonic()
     found = await measured(monkeypatch, Disks(), a=(300, 30_000))
     rate = found.topics["a"]
@@ -85,7 +85,7 @@ async def test_messages_and_bytes(monkeypatch: pytest.MonkeyPatch) -> None:
     assert found.topics["b"] == MeasuredRate(0.0, 0.0, RateMethod.LOG_GROWTH)
 
 
-async def test_what_a_dead_broker_leads_is_not_known_and_said(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_rates_on_a_dead_broker_are_unknown_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     found = await measured(monkeypatch, Disks())
     assert found.topics["lost"] == found.topics["none"] == MeasuredRate(None, None, None)
     assert ("throughput", "broker 3") in {(fault.what, fault.where) for fault in found.faults}
@@ -98,16 +98,13 @@ async def test_retention_makes_no_negative_bytes(monkeypatch: pytest.MonkeyPatch
     assert found.topics["a"].bytes_per_s is None
 
 
-async def test_a_log_that_was_cut_has_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_truncated_log_has_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
     found = await measured(monkeypatch, Disks(), a=(-300, 0))
     assert found.topics["a"] == MeasuredRate(None, None, None)
 
 
 class LateProgram:
-    """A broker whose topic gets 1,000 records a second, seen by a program that gets round to its answers late.
-
-    Time passes by `now` only.
-    """
+    """A broker at 1,000 records per second whose responses are processed late, on a fake clock."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *late_s: float) -> None:
         self.now = 100.0
@@ -137,13 +134,13 @@ async def measured_late(program: LateProgram) -> ThroughputMeasurement:
     return await measure_rates(cast(BrokerPool, program), snapshot, 10)
 
 
-async def test_a_program_that_is_late_for_an_answer_asks_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_response_that_was_processed_late_is_requested_again(monkeypatch: pytest.MonkeyPatch) -> None:
     found = await measured_late(LateProgram(monkeypatch, 2.4, 0.3, 0.02, 0.002))
     assert found.topics["orders"].messages_per_s == pytest.approx(1000, rel=0.005)
     assert found.faults == ()
 
 
-async def test_how_wrong_a_rate_can_be_is_said(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_inaccurate_rate_reports_its_error_margin(monkeypatch: pytest.MonkeyPatch) -> None:
     found = await measured_late(LateProgram(monkeypatch, 0.8))
     (fault,) = found.faults
     assert (fault.where, fault.reason.split(" because ")[0]) == (

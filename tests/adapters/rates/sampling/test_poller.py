@@ -29,7 +29,7 @@ MANY = SMALL_CLUSTER_PARTITIONS + 50
 
 @pytest.fixture(autouse=True)
 def patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    """No tick leaves an answer for the next, but in the test that is about it."""
+    """Make every tick wait for its responses, unless a test overrides this."""
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
