@@ -1,4 +1,4 @@
-"""From when to when certificates are good: OpenSSL's own reading is the oracle."""
+"""Certificate validity periods, with OpenSSL as the reference."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def first_certificate(path: Path) -> str:
 
 
 @pytest.mark.parametrize("path", CERTIFICATES, ids=lambda path: path.stem)
-def test_it_is_what_openssl_reads(path: Path, tmp_path: Path) -> None:
+def test_certificate_validity_matches_openssl(path: Path, tmp_path: Path) -> None:
     alone = tmp_path / "alone.pem"
     alone.write_text(first_certificate(path))
     read = ssl._ssl._test_decode_cert(str(alone))  # type: ignore[attr-defined]
@@ -43,8 +43,8 @@ def test_it_is_what_openssl_reads(path: Path, tmp_path: Path) -> None:
     assert client_certificate_validity(settings) == expected
 
 
-def test_bytes_that_are_no_certificate_are_not_read() -> None:
-    """Whatever is cut off or changed gives a lifetime or None, and no error."""
+def test_corrupt_certificates_never_raise() -> None:
+    """Truncated or altered data gives a validity period or None."""
     whole = ssl.PEM_cert_to_DER_cert(first_certificate(CERTIFICATES[0]))
     dice = random.Random(8)
     for _ in range(2_000):
@@ -70,7 +70,9 @@ def test_bytes_that_are_no_certificate_are_not_read() -> None:
         (9, -1, True),
     ],
 )
-def test_near_is_within_thirty_days_and_the_last_quarter(days: float, left: float, is_near: bool) -> None:
+def test_expiry_is_near_within_thirty_days_and_the_last_quarter(
+    days: float, left: float, is_near: bool
+) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
     assert life.is_nearly_over(NOW) is is_near
     assert life.is_over(NOW) is (left < 0)
@@ -79,7 +81,7 @@ def test_near_is_within_thirty_days_and_the_last_quarter(days: float, left: floa
 @pytest.mark.parametrize(
     ("days", "left", "is_urgent"), [(365, 8, False), (365, 6, True), (1, 0.2, False), (1, 0.05, True)]
 )
-def test_urgent_is_within_seven_days_or_later_where_a_life_is_short(
+def test_expiry_is_urgent_within_seven_days_or_less_for_short_lifetimes(
     days: float, left: float, is_urgent: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
@@ -96,7 +98,7 @@ def test_urgent_is_within_seven_days_or_later_where_a_life_is_short(
         (None, "is not valid before 2026-"),
     ],
 )
-def test_it_is_told_in_words(left: float | None, words: str) -> None:
+def test_certificate_validity_is_described_in_words(left: float | None, words: str) -> None:
     life = (
         CertificateValidity(NOW + DAY, NOW + 9 * DAY)
         if left is None
@@ -105,8 +107,8 @@ def test_it_is_told_in_words(left: float | None, words: str) -> None:
     assert life.describe(NOW).startswith(words)
 
 
-def test_a_client_certificate_that_is_not_valid_yet_is_told_as_that(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Servers only say that they do not know it."""
+def test_a_not_yet_valid_client_certificate_is_named_in_the_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Servers only report an unknown certificate."""
     security = Security(SecurityProtocol.SSL, tls=TlsSettings(identity=Secret(CLIENT.read_text())))
     monkeypatch.setattr(reasons.time, "time", lambda: 0.0)
     refused = ssl.SSLError()

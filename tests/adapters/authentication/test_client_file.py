@@ -74,7 +74,7 @@ def test_a_brokers_section_is_not_used_for_a_client() -> None:
         ("sasl.kerberos.service.name=bus", KerberosLogin("bus")),
     ],
 )
-def test_librdkafkas_kerberos_settings(text: str, login: KerberosLogin) -> None:
+def test_librdkafka_kerberos_settings_are_accepted(text: str, login: KerberosLogin) -> None:
     assert parse_security(SASL + text, "kcat.conf").login == login
 
 

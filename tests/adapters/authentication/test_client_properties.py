@@ -1,4 +1,4 @@
-"""client.properties files to `Security`, and what is wrong with those that cannot be used."""
+"""Parsing of client.properties into `Security`, and the errors for invalid files."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def read(*lines: str) -> Security:
     return parse_security("\n".join(lines), "client.properties")
 
 
-def complaint(*lines: str) -> str:
+def error_of(*lines: str) -> str:
     with pytest.raises(ConfigError) as caught:
         read(*lines)
     message = str(caught.value)
@@ -46,7 +46,7 @@ def complaint(*lines: str) -> str:
     return message.removeprefix("client.properties: ")
 
 
-def test_nothing_about_security() -> None:
+def test_properties_without_a_security_protocol_mean_plaintext() -> None:
     assert read() == PLAINTEXT
     assert (
         read("bootstrap.servers=a:1", "some.key=x", "sasl.mechanism=GSSAPI", "ssl.truststore.location=/no")
@@ -54,7 +54,7 @@ def test_nothing_about_security() -> None:
     )
 
 
-def test_a_file(tmp_path: Path) -> None:
+def test_security_is_read_from_a_file_or_reports_it_missing(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_text("security.protocol=SSL\n", encoding="utf-8")
     assert read_security(file).protocol is SecurityProtocol.SSL
@@ -64,7 +64,7 @@ def test_a_file(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("mechanism", [Mechanism.PLAIN, Mechanism.SCRAM_SHA_256, Mechanism.SCRAM_SHA_512])
 @pytest.mark.parametrize("protocol", ["SASL_PLAINTEXT", "SASL_SSL", "sasl_ssl"])
-def test_passwords(mechanism: Mechanism, protocol: str) -> None:
+def test_plain_and_scram_credentials_are_parsed(mechanism: Mechanism, protocol: str) -> None:
     jaas = PLAIN if mechanism is Mechanism.PLAIN else SCRAM
     security = read(
         f"security.protocol={protocol}", f"sasl.mechanism={mechanism}", f"sasl.jaas.config={jaas}"
@@ -73,7 +73,7 @@ def test_passwords(mechanism: Mechanism, protocol: str) -> None:
     assert security.login == PasswordLogin(mechanism, "alice", Secret("hunter2"))
 
 
-def test_oauth() -> None:
+def test_oauth_credentials_are_parsed_from_jaas_or_properties() -> None:
     start = [SASL_SSL, "sasl.mechanism=OAUTHBEARER", TOKENS]
     login = OAuthLogin("https://login/token", "me", Secret("hunter2"))
     assert read(*start, f"sasl.jaas.config={OAUTH}").login == login
@@ -169,14 +169,14 @@ def test_oauth() -> None:
         ),
     ],
 )
-def test_complaints(lines: list[str], expected: str) -> None:
-    assert complaint(*lines).startswith(expected)
+def test_invalid_properties_are_reported_with_line_and_setting(lines: list[str], expected: str) -> None:
+    assert error_of(*lines).startswith(expected)
 
 
 def test_a_jceks_store_says_how_to_convert_it(tmp_path: Path) -> None:
     store = tmp_path / "trust.jks"
     store.write_bytes(b"\xce\xce\xce\xce\0\0\0\2")
-    message = complaint(
+    message = error_of(
         "security.protocol=SSL", f"ssl.truststore.location={store}", "ssl.truststore.password=hunter2"
     )
     assert (
@@ -185,24 +185,24 @@ def test_a_jceks_store_says_how_to_convert_it(tmp_path: Path) -> None:
     )
 
 
-def test_blanks_at_the_end_of_a_password_go_as_java_takes_them_off() -> None:
+def test_trailing_whitespace_in_a_password_is_trimmed_as_in_java() -> None:
     password = read("security.protocol=SSL", "ssl.key.password=hunter2\N{NO-BREAK SPACE} \t").tls.key_password
     assert password == Secret("hunter2\N{NO-BREAK SPACE}")
 
 
-def test_stores_by_content_whatever_the_type_says(tmp_path: Path) -> None:
+def test_the_store_format_is_detected_by_content_not_by_type(tmp_path: Path) -> None:
     security = read(
         "security.protocol=SSL", f"ssl.truststore.location={AUTHORITY}", "ssl.truststore.type=JKS"
     )
     assert security.tls.trusted == AUTHORITY.read_text(encoding="ascii")
     other = tmp_path / "x.bcfks"
     other.write_bytes(b"something else")
-    assert "is a BCFKS store" in complaint(
+    assert "is a BCFKS store" in error_of(
         "security.protocol=SSL", f"ssl.truststore.location={other}", "ssl.truststore.type=bcfks"
     )
 
 
-def test_inline_pem_in_one_line() -> None:
+def test_inline_pem_on_one_line_is_accepted() -> None:
     trusted = AUTHORITY.read_text(encoding="ascii")
     client = (CERTIFICATES / "client.pem").read_text(encoding="ascii")
     chain, key = client.split("-----BEGIN PRIVATE KEY-----")
@@ -218,7 +218,7 @@ def test_inline_pem_in_one_line() -> None:
     assert "PRIVATE" not in repr(security)
 
 
-def test_host_name_check() -> None:
+def test_hostname_verification_is_on_unless_the_algorithm_is_empty() -> None:
     key = "ssl.endpoint.identification.algorithm"
     assert read("security.protocol=SSL").tls.checks_host_name
     assert read("security.protocol=SSL", f"{key}=HTTPS").tls.checks_host_name
@@ -233,10 +233,10 @@ KERBEROS = (
 )
 
 
-def test_a_login_by_kerberos(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_kerberos_login_needs_a_service_name_and_the_extra(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: True)
     login = read(*KERBEROS, "sasl.kerberos.service.name=kafka").login
     assert login == KerberosLogin("kafka", keytab="/k", principal="a@R")
-    assert "sasl.kerberos.service.name: required" in complaint(*KERBEROS)
+    assert "sasl.kerberos.service.name: required" in error_of(*KERBEROS)
     monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
-    assert "install 'kafka-ktui[kerberos]'" in complaint(*KERBEROS)
+    assert "install 'kafka-ktui[kerberos]'" in error_of(*KERBEROS)

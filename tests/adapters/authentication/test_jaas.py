@@ -21,7 +21,7 @@ from ktui.adapters.common.errors import ConfigError
         (r'Mod required p="\8\9";', "Mod", {"p": "89"}),
     ],
 )
-def test_read(text: str, name: str, options: dict[str, str]) -> None:
+def test_jaas_modules_and_options_are_parsed(text: str, name: str, options: dict[str, str]) -> None:
     module = parse_jaas(text)
     assert (module.short_name, module.options) == (name, options)
 
@@ -42,11 +42,11 @@ def test_read(text: str, name: str, options: dict[str, str]) -> None:
         ("Mod required a=„hunter2“;".encode("cp1252").decode("latin-1"), "^„ is a typographic quote"),
     ],
 )
-def test_refused_without_quoting_values(text: str, reason: str) -> None:
+def test_invalid_jaas_is_rejected_without_quoting_values(text: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason) as caught:
         parse_jaas(text)
     assert "hunter2" not in str(caught.value)
 
 
-def test_prints_without_its_options() -> None:
+def test_a_login_module_repr_hides_its_options() -> None:
     assert "hunter2" not in repr(parse_jaas('Mod required p="hunter2";'))

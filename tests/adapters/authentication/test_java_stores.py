@@ -142,7 +142,7 @@ async def test_a_rejected_certificate_names_the_chosen_key() -> None:
     ],
 )
 @pytest.mark.parametrize("password", ["", "Schlüssel €"])
-def test_stores_from_openssl(options: str, password: str, tmp_path: Path) -> None:
+def test_pkcs12_stores_from_openssl_are_loaded(options: str, password: str, tmp_path: Path) -> None:
     def export(name: str, *arguments: object) -> Path:
         command = ["openssl", "pkcs12", "-export", "-passout", f"pass:{password}", *options.split()]
         subprocess.run(

@@ -1,4 +1,4 @@
-"""A key table that is out of date counts as a refused password: the account may be locked for it."""
+"""An outdated keytab counts as rejected credentials, because retries may lock the account."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ktui.adapters.authentication.security import KerberosLogin
         (None, "Client's credentials have been revoked", False),
     ],
 )
-async def test_what_counts_as_a_refusal(
+async def test_only_keytab_preauthentication_failure_counts_as_a_rejection(
     keytab: str | None, says: str, is_refusal: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def talk(*_: object) -> Generator[tuple[bytes, bool], bytes | None, None]:

@@ -1,4 +1,4 @@
-"""Certificates and keys as systems export them: read, or refused with what they are and what helps."""
+"""Exported certificates and keys are read, or rejected with their format and a fix."""
 
 from __future__ import annotations
 
@@ -60,13 +60,13 @@ def test_certificates_are_the_same_however_they_were_saved(tmp_path: Path) -> No
         ((CERTIFICATES / "client.p12").read_bytes(), StorePurpose.IDENTITY, "set ssl.keystore.password"),
     ],
 )  # fmt: skip
-def test_a_store_that_cannot_be_used_is_told_by_what_it_is(
+def test_an_unusable_store_is_reported_with_its_actual_format(
     data: bytes, role: StorePurpose, sentence: str, tmp_path: Path
 ) -> None:
-    assert sentence in complaint(tmp_path, data, role)
+    assert sentence in error_of(tmp_path, data, role)
 
 
-def complaint(folder: Path, data: bytes, role: StorePurpose) -> str:
+def error_of(folder: Path, data: bytes, role: StorePurpose) -> str:
     file = folder / "truststore.x"  # the advice follows the role, never the name
     file.write_bytes(data)
     with pytest.raises(ConfigError) as raised:
@@ -74,7 +74,7 @@ def complaint(folder: Path, data: bytes, role: StorePurpose) -> str:
     return str(raised.value)
 
 
-def test_the_command_that_is_advised_makes_a_store_that_is_read(tmp_path: Path) -> None:
+def test_the_suggested_openssl_command_produces_a_readable_store(tmp_path: Path) -> None:
     pem, folder = AUTHORITY.encode(), tmp_path / "Application Support"
     folder.mkdir()
     for data in (
@@ -82,11 +82,11 @@ def test_the_command_that_is_advised_makes_a_store_that_is_read(tmp_path: Path) 
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", given=pem),
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", "-outform", "DER", given=pem),
     ):
-        message = complaint(folder, data, StorePurpose.TRUST)
+        message = error_of(folder, data, StorePurpose.TRUST)
         command = shlex.split(message[message.index("(openssl") + 1 : message.index(".pem)") + 4])
         subprocess.run(command, check=True, capture_output=True, cwd=tmp_path)
         assert read_pem_store(str(tmp_path / command[-1]), "x", StorePurpose.TRUST) == AUTHORITY
     key = openssl("pkey", "-outform", "DER", given=CLIENT.encode())
-    assert "is a DER private key; convert it (openssl pkey -inform DER" in complaint(
+    assert "is a DER private key; convert it (openssl pkey -inform DER" in error_of(
         tmp_path, key, StorePurpose.IDENTITY
     )

@@ -1,4 +1,4 @@
-"""Logins with an identity of AWS's IAM: the token is what AWS signs, checked here by its published algorithm."""
+"""AWS IAM authentication: the token is checked against the published signing algorithm."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ SECRET: Final = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
 
 @pytest.fixture(autouse=True)
 def nobody(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """No identity of whoever runs the tests."""
+    """Hide the AWS identity of the user who runs the tests."""
     for name in (
         "AWS_ACCESS_KEY_ID",
         "AWS_SECRET_ACCESS_KEY",
@@ -65,7 +65,7 @@ def stub() -> Stub:
 
 
 async def token_sent(properties: str) -> str:
-    """What a broker gets, which is a URL in disguise."""
+    """Return the token that the broker receives, decoded to its URL."""
     node = stub()
     async with running(node):
         (
@@ -102,7 +102,7 @@ def signature(url: str, secret: str) -> str:
 
 @pytest.mark.usefixtures("somebody")
 @pytest.mark.parametrize("properties", [AS_JAVA, AS_OAUTH])
-async def test_a_broker_gets_what_aws_would_accept(properties: str) -> None:
+async def test_the_msk_iam_token_has_a_valid_aws_signature(properties: str) -> None:
     url = await token_sent(properties)
     assert url.startswith("https://kafka.eu-central-1.amazonaws.com/?Action=kafka-cluster%3AConnect&")
     assert f"X-Amz-Credential={KEY}%2F" in url
@@ -110,7 +110,7 @@ async def test_a_broker_gets_what_aws_would_accept(properties: str) -> None:
     assert SECRET not in url
 
 
-async def test_without_credentials_it_says_so() -> None:
+async def test_missing_aws_credentials_are_reported() -> None:
     node = stub()
     async with running(node):
         with pytest.raises(ConnectError, match="no credentials found"):
@@ -125,11 +125,11 @@ async def test_without_credentials_it_says_so() -> None:
         ("kafka.example.com", "eu-central-1"),
     ],
 )
-def test_the_region_is_that_of_the_broker(host: str, region: str) -> None:
+def test_the_aws_region_is_taken_from_the_broker_host(host: str, region: str) -> None:
     assert msk_iam.aws_region(host) == region
 
 
-def test_options_of_the_login_module() -> None:
+def test_iam_login_module_options_are_parsed_or_rejected() -> None:
     options = 'awsProfileName="dev" awsRoleArn="arn:aws:iam::1:role/r" awsRoleSessionName="me"'
     security = parse_security(AS_JAVA.replace("required;", f"required {options};"), "x")
     assert security.login == AwsLogin("dev", "arn:aws:iam::1:role/r", "me")
@@ -137,7 +137,7 @@ def test_options_of_the_login_module() -> None:
         parse_security(AS_JAVA.replace("required;", 'required awsRoleExternalId="7";'), "x")
 
 
-def test_without_the_extra_it_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_msk_iam_extra_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
     with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[msk-iam\]'"):
         parse_security(AS_JAVA, "x")

@@ -1,4 +1,4 @@
-"""Files as they come with a cluster: for librdkafka, for Spring, or with settings where this program does not look."""
+"""Properties files for librdkafka or Spring, and settings under unexpected names."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from ktui.adapters.common.secret import Secret
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 
 
-def test_a_login_as_confluent_cloud_gives_it() -> None:
+def test_confluent_cloud_credentials_are_accepted() -> None:
     text = 'security.protocol=SASL_SSL\nsasl.mechanisms=PLAIN\nsasl.username=KEY\nsasl.password=se"cret \n'
     assert parse_security(text, "x").login == PasswordLogin(Mechanism.PLAIN, "KEY", Secret('se"cret'))
 
 
-def test_certificates_as_aiven_gives_them() -> None:
+def test_aiven_certificate_settings_are_accepted() -> None:
     tls = parse_security(
         f"""security.protocol=ssl
 ssl.ca.location={CERTIFICATES / "authority.pem"}
@@ -44,17 +44,17 @@ ssl.endpoint.identification.algorithm=none
         ('{"security.protocol": "SASL_SSL"}', '{"security.protocol"'),
     ],
 )
-def test_encryption_under_another_name_is_not_passed_over(text: str, key: str) -> None:
+def test_a_prefixed_or_renamed_security_protocol_is_rejected(text: str, key: str) -> None:
     with pytest.raises(ConfigError) as caught:
         parse_security(text, "client.properties")
     assert f"line {text.count(chr(10)) + 1}: {key}: property names must have no prefix" in str(caught.value)
 
 
-def test_a_worker_has_settings_for_its_clients_too() -> None:
+def test_prefixed_connect_worker_settings_are_ignored_beside_plain_ones() -> None:
     assert parse_security("producer.security.protocol=SASL_SSL\nsecurity.protocol=SSL", "x").protocol == "SSL"
 
 
-def test_a_login_in_quotes() -> None:
+def test_a_quoted_jaas_config_is_rejected() -> None:
     text = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config='PlainLoginModule required;'"
     with pytest.raises(ConfigError, match=r"line 3: sasl\.jaas\.config: remove the quotes around the value"):
         parse_security(text, "x")
@@ -68,5 +68,5 @@ def test_a_login_in_quotes() -> None:
         '"security_protocol": "PLAINTEXT",',
     ],
 )
-def test_files_of_brokers_and_workers_without_encryption_are_taken(text: str) -> None:
+def test_plaintext_broker_and_worker_files_are_accepted(text: str) -> None:
     assert parse_security(text, "server.properties") == PLAINTEXT

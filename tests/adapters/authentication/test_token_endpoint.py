@@ -1,4 +1,4 @@
-"""Where tokens come from, by settings of Kafka 3.1 to 4.4: whom the endpoint may be, and what it is sent."""
+"""OAuth token endpoints with the settings of Kafka 3.1 to 4.4: trust and request content."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ async def token(endpoint: type[TokenEndpoint], *lines: str) -> str:
     ("options", "setting"),
     [(f' ssl.truststore.type="PEM" ssl.truststore.location="{AUTHORITY}"', ""), ("", AUTHORITY)],
 )
-async def test_an_endpoint_with_a_certificate_of_an_authority_of_ones_own(
+async def test_a_token_endpoint_with_a_private_ca_is_trusted(
     options: str, setting: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Named where Java looks for it, or for the brokers."""
+    """The CA is set in the JAAS options, as in Java, or in the truststore for brokers."""
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(CERTIFICATES / "server.pem")
@@ -61,7 +61,7 @@ async def test_an_endpoint_with_a_certificate_of_an_authority_of_ones_own(
         ),
     ],
 )
-async def test_a_signed_assertion_stands_in_for_the_secret(
+async def test_a_signed_assertion_replaces_the_client_secret(
     more: str, sent: dict[str, str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
@@ -73,7 +73,7 @@ async def test_a_signed_assertion_stands_in_for_the_secret(
     assert dict(urllib.parse.parse_qsl(body.decode())) == sent
 
 
-async def test_an_endpoint_that_calls_it_id_token(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_id_token_is_accepted_in_place_of_an_access_token(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     with another_endpoint() as endpoint:
         endpoint.answer = (200, b'{"id_token": "t2"}')
@@ -99,6 +99,6 @@ async def test_an_endpoint_that_calls_it_id_token(monkeypatch: pytest.MonkeyPatc
         (f'sasl.jaas.config={MODULE} unsecuredLoginStringClaim_sub="a";', "unsecured tokens"),
     ],
 )
-def test_what_is_not_supported_is_named(lines: str, reason: str) -> None:
+def test_unsupported_oauth_settings_are_named(lines: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason):
         parse_security(START + lines, "client.properties")

@@ -17,7 +17,7 @@ from ktui.adapters.live.advice import connection_advice, with_advice
 
 
 @pytest.mark.parametrize("step", list(ConnectStep))
-def test_every_step_has_something_to_try(step: ConnectStep) -> None:
+def test_every_connect_step_has_advice(step: ConnectStep) -> None:
     assert connection_advice(step, "some reason")
 
 
@@ -41,11 +41,11 @@ def test_every_step_has_something_to_try(step: ConnectStep) -> None:
         (ConnectStep.NAME, "its address is unknown", "that the broker is running"),
     ],
 )
-def test_the_reason_decides(step: ConnectStep, reason: str, words: str) -> None:
+def test_advice_depends_on_the_failure_reason(step: ConnectStep, reason: str, words: str) -> None:
     assert words in connection_advice(step, reason)
 
 
-def test_advice_to_turn_off_tls_says_what_that_costs() -> None:
+def test_advice_to_disable_tls_warns_about_encryption() -> None:
     reason = "the port does not use TLS"
     assert "to connect without encryption" in connection_advice(ConnectStep.TLS, reason)
     assert "to connect without encryption" in with_advice(
@@ -53,7 +53,7 @@ def test_advice_to_turn_off_tls_says_what_that_costs() -> None:
     )
 
 
-def test_a_sentence_ends_with_it() -> None:
+def test_advice_is_appended_to_the_error_message() -> None:
     refused = ConnectError("b:9092", ConnectStep.CONNECT, "connection refused")
     assert with_advice(refused).startswith("b:9092: connect: connection refused; check the port")
     assert with_advice(AllAddressesFailedError([refused, refused])).count("; check the port") == 1
@@ -85,7 +85,7 @@ def test_a_sentence_ends_with_it() -> None:
         (ConnectStep.SASL, "authentication failed: the username or password is wrong", "--zk-config"),
     ],
 )
-def test_zookeeper_has_settings_of_its_own(step: ConnectStep, reason: str, words: str) -> None:
+def test_zookeeper_advice_names_zookeeper_settings(step: ConnectStep, reason: str, words: str) -> None:
     message = with_advice(ZooKeeperConnectError("zk:2181", step, reason))
     assert message.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
     assert words in message

@@ -26,8 +26,8 @@ from tests.support.clusters.foreign import TOPIC, Foreign
 from tests.support.live import Live, target
 
 
-async def told_of(zookeeper: str) -> str:
-    """Why nothing is heard, as soon as there is something to try."""
+async def connection_error(zookeeper: str) -> str:
+    """Return the connection error as soon as it includes advice."""
     with Live(target(zookeeper=zookeeper)) as live:
         async with asyncio.timeout(30):
             while not re.search("; (check|set) ", message := live.feed.last_error() or ""):  # noqa: ASYNC110 - of another thread
@@ -35,20 +35,20 @@ async def told_of(zookeeper: str) -> str:
     return message
 
 
-async def test_a_zookeeper_that_is_not_there_is_told_once_and_with_what_helps() -> None:
+async def test_an_unreachable_zookeeper_is_reported_once_with_advice() -> None:
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
-    message = await told_of(f"127.0.0.1:{port}")
+    message = await connection_error(f"127.0.0.1:{port}")
     assert message.startswith(f"ZooKeeper 127.0.0.1:{port}: connect: connection refused; check the port")
     assert message.count("refused") == 1
 
 
-async def test_a_zookeeper_that_hides_the_brokers_wants_a_login() -> None:
+async def test_a_zookeeper_acl_on_brokers_suggests_authentication() -> None:
     tree = Tree()
     tree.cluster()
     tree.hidden.add("/brokers/ids")
     async with FakeServer(tree) as server:
-        message = await told_of(str(server.ensemble))
+        message = await connection_error(str(server.ensemble))
     assert "/brokers/ids is hidden by a ZooKeeper ACL; set zookeeper.auth" in message
 
 
@@ -62,7 +62,7 @@ def shows_brokers_view(snapshot: ClusterSnapshot) -> bool:
 
 @pytest.fixture
 async def elsewhere() -> AsyncIterator[FakeServer]:
-    """The ZooKeeper of another cluster than the foreign one."""
+    """A ZooKeeper that belongs to a different cluster than the brokers."""
     tree = Tree()
     tree.cluster()
     tree.topic("of-another-cluster", [(1,)])
@@ -77,7 +77,7 @@ async def test_a_command_refuses_the_zookeeper_of_another_cluster(elsewhere: Fak
                 await cluster.snapshot()
 
 
-async def test_the_console_shows_what_brokers_tell_instead(elsewhere: FakeServer) -> None:
+async def test_the_console_falls_back_to_brokers_for_a_wrong_zookeeper(elsewhere: FakeServer) -> None:
     with (
         Foreign() as brokers,
         Live(target(str(brokers.address), zookeeper=str(elsewhere.ensemble))) as live,
@@ -85,8 +85,8 @@ async def test_the_console_shows_what_brokers_tell_instead(elsewhere: FakeServer
         await asyncio.to_thread(live.wait, shows_brokers_view)
 
 
-async def test_a_broker_that_was_unregistered_here_is_not_missed(tmp_path: Path) -> None:
-    """Brokers before Kafka 4.0 do not tell who is registered."""
+async def test_a_broker_unregistered_by_ktui_is_not_shown_as_missing(tmp_path: Path) -> None:
+    """Brokers before Kafka 4.0 do not report which brokers are registered."""
     cluster = make_cluster(target("127.0.0.1:1"))
     reducer = cluster.pictures.reducer
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(9)])])
@@ -99,7 +99,7 @@ async def test_a_broker_that_was_unregistered_here_is_not_missed(tmp_path: Path)
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1]
 
 
-async def test_zookeeper_does_not_confirm_what_a_quorum_decides() -> None:
+async def test_zookeeper_responses_do_not_refresh_a_kraft_cluster() -> None:
     cluster = make_cluster(target("127.0.0.1:1", zookeeper="127.0.0.1:1"))
     assert cluster.zookeeper is not None
     cluster.zookeeper.heard_at = lambda: 7.0  # type: ignore[method-assign]
@@ -112,10 +112,10 @@ async def test_zookeeper_does_not_confirm_what_a_quorum_decides() -> None:
     await cluster.close()
 
 
-async def test_what_was_lost_by_an_error_of_ours_is_told_once_more(
+async def test_events_lost_to_an_internal_error_are_resent(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Sources tell only what changes: a partition would keep its old leader on the screen."""
+    """Sources report only changes, so a partition would keep its old leader on the screen."""
     monkeypatch.setattr(state_publisher, "RESYNC_DELAY_S", 0.0)
     with Foreign() as brokers, caplog.at_level(logging.CRITICAL):
         async with open_cluster(target(str(brokers.address))) as cluster:

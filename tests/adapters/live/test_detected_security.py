@@ -1,4 +1,4 @@
-"""What an address answers, or why it does not."""
+"""Detection of the security protocol and the kind of an address."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.adapters.live.detected_security import detect_security, has_chroot
 from tests.adapters.client.connections.stub import Stub, running
 
 
-async def test_a_broker_that_hangs_is_told_as_that() -> None:
+async def test_security_detection_reports_a_hung_broker() -> None:
     async with running(node := Stub(is_hung=True)):
         with pytest.raises(ConnectError, match=r"no response within 0\.\d+ s"):
             await detect_security(str(node.address), TlsSettings(), timeout_s=0.2)
@@ -26,5 +26,5 @@ async def test_a_broker_that_hangs_is_told_as_that() -> None:
         ("zk://a:1/kafka", True),
     ],
 )
-def test_an_address_of_advertised_listeners_is_not_one_of_zookeeper(text: str, expected: bool) -> None:
+def test_a_listener_address_is_not_mistaken_for_a_zookeeper_chroot(text: str, expected: bool) -> None:
     assert has_chroot(text) is expected

@@ -1,4 +1,4 @@
-"""Brokers that die and come back for a night: what remembers it has limits, and so has their sum."""
+"""Memory stays bounded while brokers fail and recover all night."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ UNTIL_FULL = 40
 
 
 @pytest.mark.thorough
-def test_what_is_remembered_ends_at_its_limits() -> None:
+def test_retained_memory_stops_growing_at_its_limits() -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=LIMIT_BYTES)
     for number in range(UNTIL_FULL):
         cluster.fault(number)

@@ -1,4 +1,4 @@
-"""The one picture of a command: whole before it is shown."""
+"""The snapshot of a one-shot command is complete before it is shown."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ POLLED = Stamp(SourceName.POLL, 1.0)
 
 
 class SlowZooKeeper:
-    """Tells of the controller after somebody looked at what there was before."""
+    """A source that reports the controller only after its earlier events were inspected."""
 
     name = SourceName.ZOOKEEPER
     has_read_members = False
@@ -100,7 +100,7 @@ async def test_the_controller_that_zookeeper_names_is_waited_for() -> None:
 
 
 class SlowSettings:
-    """A source that has told of brokers and topics, and of the settings of none."""
+    """A source that reports brokers and topics, but no topic configs."""
 
     name = SourceName.POLL
 
@@ -114,7 +114,7 @@ class SlowSettings:
 
 
 @pytest.mark.parametrize("is_held", [False, True])
-async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
+async def test_a_snapshot_timeout_names_the_missing_data(is_held: bool) -> None:
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling = PollSource(ConnectionConfig(), pool, pool)
@@ -146,7 +146,7 @@ async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
     }
 
 
-def test_topics_that_were_not_read_are_not_taken_for_none() -> None:
+def test_unread_topics_are_not_treated_as_an_empty_list() -> None:
     whole = ClusterSnapshot(is_loaded=True)
     assert require_topics(whole) is whole
     late = ClusterSnapshot(faults=(ReadFailure("topics", "cluster", "time ran out", 1.0),))

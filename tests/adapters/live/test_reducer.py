@@ -99,13 +99,13 @@ def test_the_better_source_owns_the_topics_until_it_is_stale() -> None:
     assert reducer.snapshot.faults == ()
 
 
-def test_a_source_that_has_not_told_of_all_topics_does_not_take_over() -> None:
+def test_an_incomplete_source_does_not_take_over_the_topics() -> None:
     reducer = loaded("a", "b")
     reducer.apply([TopicsReplaced(stamp(source=ZK), [state("a")])])
     assert len(reducer.snapshot.topics) == 2
 
 
-def test_a_broker_that_is_gone_reads_missing_since_then() -> None:
+def test_a_broker_that_leaves_is_missing_since_that_time() -> None:
     reducer = loaded("a")
     assert [b.since for b in reducer.snapshot.brokers] == [None, None, None]
     after = reducer.apply([BrokersChanged(stamp(200), [broker(1), broker(3)])])
@@ -128,7 +128,7 @@ def test_a_broker_named_only_in_replica_lists_is_missing_and_was_never_there() -
     assert (missing.state, missing.since, missing.host) == (BrokerState.MISSING, None, None)
 
 
-def test_nobody_knows_since_when_it_is_missing_when_the_topics_are_read_later() -> None:
+def test_a_broker_found_missing_by_later_topics_has_no_start_time() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2)])])
     missing = reducer.apply([TopicsReplaced(stamp(200), [state("a")], is_complete=True)]).broker(3)
@@ -136,7 +136,7 @@ def test_nobody_knows_since_when_it_is_missing_when_the_topics_are_read_later() 
     assert (missing.state, missing.since) == (BrokerState.MISSING, None)
 
 
-def test_settings_change_the_class_and_nothing_else() -> None:
+def test_min_isr_settings_reclassify_partitions() -> None:
     reducer = loaded("a")
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(0, isr=(1, 2))])])
     assert reducer.snapshot.topics.health.at_min_isr == 1
@@ -144,7 +144,7 @@ def test_settings_change_the_class_and_nothing_else() -> None:
     assert after.topics.health.worst is PartitionClass.UNDER_MIN_ISR
 
 
-def test_problems_remember_since_when() -> None:
+def test_partition_problems_keep_their_start_time() -> None:
     reducer = loaded("a")
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(0, isr=(1, 2))])])
     assert reducer.snapshot.problem_since[("a", 0)] == 150
@@ -156,14 +156,14 @@ def test_problems_remember_since_when() -> None:
     assert dict(reducer.snapshot.problem_since) == {}
 
 
-def test_problems_at_the_first_look_have_no_beginning() -> None:
+def test_problems_in_the_first_snapshot_have_no_start_time() -> None:
     reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(isr=(1,)))], is_complete=True)])
     assert reducer.snapshot.topics.health.under_replicated == 1
     assert reducer.snapshot.problem_since.get(("a", 0)) is None
 
 
-def test_to_learn_min_insync_replicas_begins_no_problem() -> None:
+def test_learning_min_isr_does_not_start_a_problem() -> None:
     reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, isr=(1,)))], is_complete=True)])
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(1, leader=-1, isr=(1,))])])
@@ -175,7 +175,7 @@ def test_to_learn_min_insync_replicas_begins_no_problem() -> None:
     assert dict(changed.problem_since) == {("a", 0): 300, ("a", 1): 150}
 
 
-def test_the_quorum_is_believed_over_everybody_else() -> None:
+def test_the_quorum_controller_overrides_other_sources() -> None:
     reducer = loaded()
     quorum, metadata = Controller(101, 7, "quorum"), Controller(2, None, "metadata")
     reducer.apply([ControllerChanged(stamp(), metadata)])
@@ -187,20 +187,20 @@ def test_the_quorum_is_believed_over_everybody_else() -> None:
     assert (after.controller, after.controller_reason) == (None, "no quorum leader")
 
 
-def test_moving_partitions_come_and_go() -> None:
+def test_reassigning_partitions_are_set_and_cleared() -> None:
     reducer = loaded("a")
     assert reducer.apply([MovingChanged(stamp(), {"a": (0,)})]).topics.health.moving == 1
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.moving == 0
 
 
-def test_identity_is_kept_when_a_later_answer_does_not_tell() -> None:
+def test_cluster_identity_is_kept_when_a_later_response_omits_it() -> None:
     reducer = loaded()
     reducer.apply([ClusterIdentified(stamp(), "id", Mode.KRAFT, "4.4-IV2")])
     after = reducer.apply([ClusterIdentified(stamp(), None, None)])
     assert (after.cluster_id, after.mode, after.metadata_version) == ("id", Mode.KRAFT, "4.4-IV2")
 
 
-def test_brokers_that_name_no_controller_for_a_moment_do_not_hide_it_for_ever() -> None:
+def test_the_controller_is_shown_again_after_a_brief_absence() -> None:
     reducer = loaded("a")
     reducer.apply([ClusterIdentified(stamp(), "id", Mode.ZOOKEEPER)])
     reducer.apply([ControllerChanged(stamp(), Controller(1, None, "metadata"))])
@@ -211,7 +211,7 @@ def test_brokers_that_name_no_controller_for_a_moment_do_not_hide_it_for_ever() 
     assert reducer.snapshot.controller.id == 2
 
 
-def test_a_source_that_tells_of_reassignments_itself_is_not_overruled() -> None:
+def test_reassignments_from_the_owning_source_are_not_overridden() -> None:
     reducer = loaded("a")
     moving = replace(state("a"), moving=(0,))
     reducer.apply([TopicsReplaced(stamp(source=ZK), [moving], is_complete=True)])
@@ -222,8 +222,8 @@ def test_a_source_that_tells_of_reassignments_itself_is_not_overruled() -> None:
     assert topic.moving == (0,)
 
 
-def test_a_controller_stays_the_same_one_when_only_brokers_name_it() -> None:
-    """They do not tell its epoch."""
+def test_the_controller_keeps_its_start_time_when_only_brokers_report_it() -> None:
+    """Brokers do not report the controller epoch."""
     reducer = TimelineReducer()
     by_zookeeper = Controller(1, 7, "zookeeper", "b1:9092", 50.0)
     identified = ClusterIdentified(stamp(source=ZK), "id", Mode.ZOOKEEPER)
@@ -235,7 +235,7 @@ def test_a_controller_stays_the_same_one_when_only_brokers_name_it() -> None:
     assert (after.id, after.since) == (1, 50.0)
 
 
-def test_brokers_that_named_nobody_for_a_moment_do_not_hide_who_holds_the_znode() -> None:
+def test_the_znode_controller_is_kept_when_brokers_briefly_report_none() -> None:
     reducer = TimelineReducer()
     migration = Migration(3000, 5, 812, 1.0, (1, 2, 3))
     reducer.apply(
@@ -250,7 +250,7 @@ def test_brokers_that_named_nobody_for_a_moment_do_not_hide_who_holds_the_znode(
     assert named.id == 3000
 
 
-def test_nothing_is_kept_of_topics_that_are_gone() -> None:
+def test_deleted_topics_leave_no_state() -> None:
     reducer = loaded("a", "b")
     reducer.apply([TopicsReplaced(stamp(), [], ["a"])])
     assert "'a'" not in str(reducer.checkpoint())
@@ -259,7 +259,7 @@ def test_nothing_is_kept_of_topics_that_are_gone() -> None:
     assert after.settings == TopicSettings()
 
 
-def test_topics_that_are_asked_for_once_more_are_shown_as_they_were_until_all_are_told() -> None:
+def test_topics_are_kept_during_a_resync_until_it_completes() -> None:
     reducer = loaded("a", "b", "gone")
     reducer.forget_topics()
     short = state("a", table(isr=(1, 2)))
@@ -271,7 +271,7 @@ def test_topics_that_are_asked_for_once_more_are_shown_as_they_were_until_all_ar
         assert seen.topics.health.under_replicated == is_reported
 
 
-def test_a_broker_that_is_not_registered_any_more_is_not_missed() -> None:
+def test_an_unregistered_broker_without_replicas_is_removed() -> None:
     reducer = TimelineReducer()
     one = build_table([partition(0, replicas=(1, 2), isr=(1, 2))])
     reducer.apply(
@@ -284,7 +284,7 @@ def test_a_broker_that_is_not_registered_any_more_is_not_missed() -> None:
     assert [(b.id, b.state) for b in after.brokers] == [(1, BrokerState.UP), (2, BrokerState.MISSING)]
 
 
-def test_where_brokers_do_not_tell_of_it_one_that_was_unregistered_here_is_forgotten() -> None:
+def test_forget_broker_removes_a_missing_broker() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2), broker(3)])])
     two = [BrokersChanged(stamp(200), [broker(1), broker(2)])]
@@ -302,7 +302,7 @@ def test_a_broker_that_only_replica_lists_named_is_gone_with_its_last_replica() 
     assert reducer.apply([TopicsReplaced(stamp(200), [state("a", moved)])]).broker(3) is None
 
 
-def test_the_next_controller_has_a_beginning_also_after_a_time_without_any() -> None:
+def test_a_new_controller_has_a_start_time_after_a_leaderless_period() -> None:
     reducer = loaded("a")
     reducer.apply([ControllerChanged(stamp(), Controller(101, 7, "quorum"))])
     reducer.apply([ControllerChanged(stamp(200), None, "no quorum leader", is_absent=True)])
@@ -311,7 +311,7 @@ def test_the_next_controller_has_a_beginning_also_after_a_time_without_any() -> 
     assert after.since == 204
 
 
-def test_while_no_broker_answers_none_is_up_and_nothing_is_served() -> None:
+def test_all_brokers_are_missing_while_none_responds() -> None:
     reducer = loaded("orders")
     assert reducer.snapshot.topics.health.offline == 0
     reducer.apply([SourceState(stamp(), *NO_BROKER, "connection refused", blocks=True)])

@@ -29,7 +29,7 @@ async def until(fact: asyncio.Event) -> None:
         await fact.wait()
 
 
-async def test_events_of_one_moment_become_one_picture() -> None:
+async def test_simultaneous_events_become_one_state() -> None:
     states: list[ClusterState] = []
     reported = asyncio.Event()
 
@@ -44,7 +44,7 @@ async def test_events_of_one_moment_become_one_picture() -> None:
     assert [len(cluster_state.snapshot.brokers) for cluster_state in states] == [3]
 
 
-async def test_what_comes_alone_is_told_at_once_and_what_follows_it_together() -> None:
+async def test_the_first_event_is_published_at_once_and_later_ones_are_batched() -> None:
     loop = asyncio.get_running_loop()
     published: asyncio.Queue[tuple[int, float]] = asyncio.Queue()
     sink = StatePublisher(
@@ -60,7 +60,7 @@ async def test_what_comes_alone_is_told_at_once_and_what_follows_it_together() -
     assert later - at >= BATCH_S / 2
 
 
-async def test_a_picture_waits_for_what_shall_be_done_first() -> None:
+async def test_publishing_waits_while_held() -> None:
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait)
     held = iter([True, True, False])
@@ -71,8 +71,8 @@ async def test_a_picture_waits_for_what_shall_be_done_first() -> None:
     assert next(held, None) is None
 
 
-class Slow:
-    """A reducer that takes as long as a test wants."""
+class BlockingReducer:
+    """A reducer that blocks until the test releases it."""
 
     def __init__(self, sink: StatePublisher) -> None:
         self.begun, self.may_end = threading.Event(), threading.Event()
@@ -88,21 +88,21 @@ class Slow:
 
 
 @pytest.fixture
-async def beside() -> AsyncIterator[tuple[StatePublisher, asyncio.Queue[ClusterState], Slow]]:
-    """Pictures that are made beside the loop, and the first of them under way."""
+async def beside() -> AsyncIterator[tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer]]:
+    """A publisher that builds states off the loop, with the first build in progress."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
-    slow = Slow(sink)
+    slow = BlockingReducer(sink)
     sink([BrokersChanged(stamp(), [broker(1), broker(2)])])
     assert await asyncio.to_thread(slow.begun.wait, PATIENCE_S)
     yield sink, states, slow
     slow.may_end.set()
 
 
-async def test_the_loop_goes_on_while_a_picture_is_made(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow],
+async def test_the_loop_runs_while_a_state_is_built(
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
-    """What comes meanwhile is in the next one, all of it: no picture mixes two states of the cluster."""
+    """Events that arrive meanwhile all go into the next state, so no state is inconsistent."""
     sink, states, slow = beside
     for ids in ((1,), (1, 2, 3), (1, 2, 3, 4)):
         sink([BrokersChanged(stamp(), [broker(each) for each in ids])])
@@ -115,8 +115,8 @@ async def test_the_loop_goes_on_while_a_picture_is_made(
     assert threading.current_thread().name not in slow.threads
 
 
-async def test_who_needs_the_reducer_waits_for_the_picture_that_is_made(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow],
+async def test_reducer_access_waits_for_the_state_being_built(
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
     sink, states, slow = beside
     seen: list[int] = []
@@ -129,8 +129,9 @@ async def test_who_needs_the_reducer_waits_for_the_picture_that_is_made(
     assert seen == [2, 0]
 
 
-async def test_an_error_of_ours_hides_only_what_is_wrong_now(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow], caplog: pytest.LogCaptureFixture
+async def test_a_problem_detector_error_affects_only_the_current_state(
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
+    caplog: pytest.LogCaptureFixture,
 ) -> None:
     sink, states, slow = beside
     original_check = sink.problems.check
@@ -153,10 +154,10 @@ async def test_an_error_of_ours_hides_only_what_is_wrong_now(
     ]
 
 
-async def test_a_picture_for_which_there_is_no_thread_is_made_later(
+async def test_a_state_is_rebuilt_later_if_no_thread_can_start(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """As where a container has used up its threads: what was told is asked for once more."""
+    """A container can run out of threads. The lost events are then requested again."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
     brokers = BrokersChanged(stamp(), [broker(1)])
@@ -174,10 +175,10 @@ async def test_a_picture_for_which_there_is_no_thread_is_made_later(
             assert len((await states.get()).snapshot.brokers) == 1
 
 
-def test_what_fails_again_and_again_is_asked_for_ever_more_seldom(
+def test_resyncs_back_off_after_repeated_failures(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """All of a large cluster are many megabytes."""
+    """A full resync of a large cluster transfers many megabytes."""
 
     async def an_hour() -> int:
         sink, calls = StatePublisher(is_beside=True), list[float]()
@@ -198,8 +199,8 @@ def test_what_fails_again_and_again_is_asked_for_ever_more_seldom(
         assert 60 <= run_virtual(an_hour(), monkeypatch) <= 70
 
 
-async def test_what_others_drop_after_a_change_of_many_topics_is_cleared_away() -> None:
-    """What is left out of collections stays for ever, whichever thread it belongs to."""
+async def test_frozen_objects_do_not_accumulate_after_large_topic_changes() -> None:
+    """Frozen objects are never collected, whichever thread created them."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
     left_out = []
@@ -212,8 +213,9 @@ async def test_what_others_drop_after_a_change_of_many_topics_is_cleared_away() 
     assert left_out[2] <= left_out[1] <= left_out[0]
 
 
-async def test_a_listener_that_fails_ends_no_pictures(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow], loop_errors: list[dict[str, Any]]
+async def test_a_failing_listener_does_not_stop_publishing(
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
+    loop_errors: list[dict[str, Any]],
 ) -> None:
     sink, states, slow = beside
 
@@ -230,7 +232,7 @@ async def test_a_listener_that_fails_ends_no_pictures(
     loop_errors.clear()
 
 
-async def test_a_batch_that_changes_nothing_is_not_told() -> None:
+async def test_a_batch_without_changes_is_not_published() -> None:
     states: list[ClusterState] = []
     sink = StatePublisher(states.append)
     for _ in range(2):
@@ -240,7 +242,7 @@ async def test_a_batch_that_changes_nothing_is_not_told() -> None:
 
 
 class Notes:
-    """Everything that a listener is told."""
+    """A listener that records every call."""
 
     def __init__(self) -> None:
         self.told: list[object] = []
@@ -255,7 +257,7 @@ class Notes:
         self.told.append(picture)
 
 
-async def test_rates_of_the_same_moment_are_in_the_same_picture_and_listeners_are_told_of_all() -> None:
+async def test_simultaneous_rates_share_a_state_and_listeners_get_all_updates() -> None:
     states: list[ClusterState] = []
     reported, notes = asyncio.Event(), Notes()
     sink = StatePublisher(lambda cluster_state: (states.append(cluster_state), reported.set())[0])
@@ -271,7 +273,7 @@ async def test_rates_of_the_same_moment_are_in_the_same_picture_and_listeners_ar
     assert notes.told == [older, newer, 1, states[0]]
 
 
-def test_sums_are_made_before_the_screen_has_the_picture() -> None:
+def test_totals_are_precomputed_before_publishing() -> None:
     cluster_state = ClusterState(kraft(small().topics))
     assert precompute_totals(cluster_state) is cluster_state
     assert {"health", "shares", "_partition_ends", "_topic_ends"} <= vars(

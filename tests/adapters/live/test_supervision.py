@@ -56,7 +56,7 @@ async def test_a_source_that_fails_is_a_fault_and_is_restarted(caplog: pytest.Lo
     assert source.runs == 3
 
 
-async def test_a_watch_that_fails_casts_no_doubt_on_brokers_and_is_restarted(
+async def test_a_failed_watch_is_restarted_without_blocking_brokers(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     source = FailingSource(ZeroDivisionError("a bug"))

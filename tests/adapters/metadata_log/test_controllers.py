@@ -1,4 +1,4 @@
-"""Where the controllers are, while some of them hang."""
+"""Discovery of controller addresses while some controllers hang."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ async def held(*_: object) -> None:
 
 
 @pytest.mark.parametrize("named", [(), (HUNG,)])
-async def test_those_of_the_brokers_settings_are_found_also_beside_one_that_was_named(
+async def test_controllers_from_broker_configs_are_added_to_the_named_ones(
     monkeypatch: pytest.MonkeyPatch, named: tuple[Address, ...]
 ) -> None:
     async def settings(_: PollState) -> ConfiguredControllers:
@@ -39,7 +39,7 @@ async def test_those_of_the_brokers_settings_are_found_also_beside_one_that_was_
     assert await ControllerDirectory(made).find() == [*named, LEADER]
 
 
-async def test_those_that_were_named_are_enough_where_no_broker_tells(
+async def test_named_controllers_suffice_when_no_broker_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "describe_quorum", no_answer)

@@ -1,4 +1,4 @@
-"""The follower on a quorum in memory: every turn that a log can take, and what is told of it."""
+"""The log follower on an in-memory quorum: each transition of the log, and its events."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ END = batch_bytes([b""], keys=[b"\0\0\0\x04"])
 
 
 class Following:
-    """A follower of a quorum, and what it has told."""
+    """A follower of a quorum, with the events that it emitted."""
 
     def __init__(self, quorum: Quorum) -> None:
         made, _ = poll_state(bootstrap_controllers=ADDRESSES)
@@ -52,7 +52,7 @@ def of(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
     return [event for event in events if isinstance(event, kind)]
 
 
-async def test_a_short_log_is_read_from_its_start_and_told_as_a_whole() -> None:
+async def test_a_short_log_is_read_from_the_start_and_published_complete() -> None:
     following = Following(sample_log_batches())
     await following.load()
     (event,) = of(following.told, TopicsReplaced)
@@ -63,7 +63,7 @@ async def test_a_short_log_is_read_from_its_start_and_told_as_a_whole() -> None:
     assert controller.controller.endpoint == "quorum:1"
 
 
-async def test_the_replica_id_is_nobody_s_in_every_version() -> None:
+async def test_the_fetch_replica_id_is_minus_one_in_every_version() -> None:
     for version in range(13, 19):
         quorum = sample_log_batches()
         quorum.fetch_version = version
@@ -77,7 +77,7 @@ async def test_the_replica_id_is_nobody_s_in_every_version() -> None:
             assert replica == -1, version
 
 
-async def test_what_is_not_committed_is_not_told_until_it_is() -> None:
+async def test_uncommitted_records_are_held_until_committed() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1, is_committed=False)
@@ -103,7 +103,7 @@ async def test_a_tail_that_the_next_leader_does_not_have_is_withdrawn() -> None:
     assert of(following.told, Gap) == []
 
 
-async def test_a_new_leader_is_found_by_any_controller_and_told() -> None:
+async def test_a_new_leader_is_found_through_any_controller() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.leader, following.quorum.epoch = 103, 5
@@ -114,7 +114,7 @@ async def test_a_new_leader_is_found_by_any_controller_and_told() -> None:
 
 
 @pytest.mark.parametrize("is_missed", [True, False])
-async def test_a_quorum_that_was_made_anew_is_followed_though_its_epochs_begin_at_1(is_missed: bool) -> None:
+async def test_a_recreated_quorum_is_followed_although_its_epochs_restart(is_missed: bool) -> None:
     following = Following(sample_log_batches())
     following.poll_state.cluster_id = "old"
     following.quorum.epoch = 9
@@ -131,7 +131,7 @@ async def test_a_quorum_that_was_made_anew_is_followed_though_its_epochs_begin_a
     assert (event.controller.id, event.controller.epoch) == (102, 1)
 
 
-async def test_an_address_that_became_another_clusters_is_left_for_the_others() -> None:
+async def test_an_address_taken_over_by_another_cluster_is_skipped() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.leader, following.quorum.epoch = 102, 2
@@ -154,7 +154,7 @@ async def test_a_snapshot_is_read_in_slices_that_end_anywhere() -> None:
 
 
 @pytest.mark.parametrize("cut", [1, 40, 200])
-async def test_a_snapshot_that_is_cut_off_is_not_taken(cut: int) -> None:
+async def test_a_truncated_snapshot_is_rejected(cut: int) -> None:
     quorum = Quorum()
     whole = EMPTY + batch_of([topic(), *(partition(index) for index in range(5))]) + END
     quorum.snapshot = (100, 1, whole[:-cut])
@@ -179,7 +179,7 @@ async def test_falling_behind_reads_the_snapshot_and_marks_a_gap() -> None:
     assert of(await following.follow(), Gap) == []
 
 
-async def test_another_log_than_before_is_read_again_with_a_gap() -> None:
+async def test_a_replaced_log_is_reloaded_with_a_gap() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -192,33 +192,33 @@ async def test_another_log_than_before_is_read_again_with_a_gap() -> None:
 
 
 @pytest.mark.parametrize(("code", "error"), [(31, AuthorizationError), (104, RequestError)])
-async def test_refusals(code: int, error: type[AdapterError]) -> None:
+async def test_top_level_fetch_errors_are_raised(code: int, error: type[AdapterError]) -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = code
     with pytest.raises(error):
         await Following(quorum).load()
 
 
-async def test_nobody_reached_names_all_addresses() -> None:
+async def test_an_unreachable_quorum_error_names_all_addresses() -> None:
     quorum = sample_log_batches()
     quorum.down = {101, 102, 103}
     with pytest.raises(ConnectError, match=r"quorum:1.*quorum:2.*quorum:3"):
         await Following(quorum).load()
 
 
-async def test_no_leader_is_said() -> None:
+async def test_a_quorum_without_a_leader_is_reported() -> None:
     quorum = sample_log_batches()
     quorum.leader = None
     with pytest.raises(AdapterError, match="the controller quorum has no leader"):
         await Following(quorum).load()
 
 
-def test_voters_in_a_brokers_configuration() -> None:
+def test_quorum_voters_are_parsed_and_invalid_entries_skipped() -> None:
     voters = parse_voters("101@a:1, 102@[::1]:2,x@b:3,103@nonsense")
     assert {node: str(address) for node, address in voters.items()} == {101: "a:1", 102: "[::1]:2"}
 
 
-async def test_records_that_are_damaged_are_an_error_and_nothing_is_taken() -> None:
+async def test_corrupt_records_raise_and_are_not_applied() -> None:
     following = Following(sample_log_batches())
     await following.load()
     data = bytearray(batch_of([topic("later", b"l" * 16)], 3))
@@ -229,7 +229,7 @@ async def test_records_that_are_damaged_are_an_error_and_nothing_is_taken() -> N
     assert following.names() == ["orders"]
 
 
-async def test_unknown_records_are_passed_over() -> None:
+async def test_unknown_records_are_skipped() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)

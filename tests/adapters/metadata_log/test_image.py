@@ -1,4 +1,4 @@
-"""What the image tells of each kind of record."""
+"""The events that the metadata image emits for each record type."""
 
 from __future__ import annotations
 
@@ -73,14 +73,14 @@ def test_a_topic_that_changes_in_two_batches_is_in_two_events() -> None:
     assert partition_at(first.topics[0].table, 1).isr == (1, 2, 3)
 
 
-def test_a_leader_that_is_told_again_raises_its_epoch() -> None:
+def test_a_repeated_leader_in_a_change_bumps_the_leader_epoch() -> None:
     log = Log()
     log.append(topic(), partition())
     event = only(log.append(change(leader=1)), TopicsReplaced)
     assert partition_at(event.topics[0].table, 0).leader_epoch == 1
 
 
-def test_a_topic_that_is_made_again_in_one_batch_is_replaced_not_removed() -> None:
+def test_a_topic_recreated_in_one_batch_is_replaced_not_removed() -> None:
     log = Log()
     log.append(topic(), partition())
     event = only(
@@ -91,17 +91,17 @@ def test_a_topic_that_is_made_again_in_one_batch_is_replaced_not_removed() -> No
     assert event.removed == []
 
 
-def test_a_topic_that_came_and_went_in_one_batch_was_never_there() -> None:
+def test_a_topic_created_and_deleted_in_one_batch_emits_nothing() -> None:
     assert Log().append(topic(), partition(), Record(9, {"topic": ORDERS})) == []
 
 
-def test_removal() -> None:
+def test_a_remove_topic_record_removes_the_topic() -> None:
     log = Log()
     log.append(topic(), partition())
     assert only(log.append(Record(9, {"topic": ORDERS})), TopicsReplaced).removed == ["orders"]
 
 
-def test_moving_and_unclean() -> None:
+def test_reassignments_and_unclean_elections_are_reported() -> None:
     log = Log()
     log.append(topic(), partition(0), partition(1))
     event = only(log.append(change(1, adding=[4], replicas=[1, 2, 3, 4])), TopicsReplaced)
@@ -113,8 +113,8 @@ def test_moving_and_unclean() -> None:
     assert only(log.append(change(1, recovery=0)), TopicsReplaced).unclean == []
 
 
-def test_brokers_fenced_shutting_down_and_gone() -> None:
-    """Which of a topic's replicas are offline follows from that: no topic is another one for it."""
+def test_broker_fencing_shutdown_and_unregistration_are_reported() -> None:
+    """Offline replicas are derived from broker state, so no topic is replaced."""
     log = Log()
     reported = only(log.append(broker(1), broker(2), broker(3, fenced=True)), BrokersChanged).brokers
     assert [(b.id, b.state, b.epoch, b.rack, b.registered_at) for b in reported] == [
@@ -136,7 +136,7 @@ def test_brokers_fenced_shutting_down_and_gone() -> None:
     assert not any(isinstance(event, TopicsReplaced) for event in events)
 
 
-def test_old_fencing_records() -> None:
+def test_legacy_fence_and_unfence_records_are_applied() -> None:
     log = Log()
     log.append(broker(1))
     for kind, state in ((7, BrokerState.FENCED), (8, BrokerState.UP)):
@@ -144,7 +144,7 @@ def test_old_fencing_records() -> None:
         assert only(events, BrokersChanged).brokers[0].state is state
 
 
-def test_since_when_a_broker_is_fenced_however_often_it_registers_meanwhile() -> None:
+def test_a_fenced_broker_keeps_its_start_time_across_registrations() -> None:
     log = Log()
     log.append(broker(1))
     records = (
@@ -160,7 +160,9 @@ def test_since_when_a_broker_is_fenced_however_often_it_registers_meanwhile() ->
 
 
 @pytest.mark.parametrize(("protocol", "address"), [("PLAINTEXT", "outside:40001"), (None, "inside:9091")])
-def test_the_address_is_that_of_the_listener_of_our_protocol(protocol: str | None, address: str) -> None:
+def test_the_broker_address_comes_from_the_listener_of_the_client_protocol(
+    protocol: str | None, address: str
+) -> None:
     (reported,) = only(Log(MetadataImage(protocol=protocol)).append(broker(1)), BrokersChanged).brokers
     assert f"{reported.host}:{reported.port}" == address
 
@@ -177,7 +179,7 @@ def test_an_election_names_the_controller_and_its_endpoint() -> None:
     assert event.controller == Controller(101, 8, "quorum")
 
 
-def test_features_and_the_kind_of_cluster() -> None:
+def test_feature_and_migration_records_set_the_version_and_mode() -> None:
     log = Log()
     events = log.append(Record(12, {"name": "metadata.version", "level": 33}))
     assert only(events, FeaturesChanged).levels == {"metadata.version": 33}
@@ -186,7 +188,7 @@ def test_features_and_the_kind_of_cluster() -> None:
     assert only(log.append(Record(21, {"state": 3})), ClusterIdentified).mode is Mode.KRAFT
 
 
-def test_settings_come_from_the_topic_then_all_brokers_then_what_is_said_of_their_files() -> None:
+def test_topic_configs_override_cluster_defaults_and_static_defaults() -> None:
     log = Log(MetadataImage(defaults=TopicSettings(1, 604_800_000, -1, "delete")))
     events = log.append(topic(), partition(), config(2, "orders", "min.insync.replicas", "2"))
     assert only(events, SettingsChanged).settings == {"orders": TopicSettings(2, 604_800_000, -1, "delete")}
@@ -203,7 +205,7 @@ def test_settings_come_from_the_topic_then_all_brokers_then_what_is_said_of_thei
     assert event.settings == {"orders": TopicSettings(3, 5, 2, "compact")}
 
 
-def test_a_topic_that_is_made_again_does_not_keep_its_settings() -> None:
+def test_a_recreated_topic_does_not_keep_its_settings() -> None:
     log = Log()
     log.append(topic(), partition(), config(2, "orders", "min.insync.replicas", "2"))
     log.append(Record(9, {"topic": ORDERS}))
@@ -211,7 +213,7 @@ def test_a_topic_that_is_made_again_does_not_keep_its_settings() -> None:
     assert only(events, SettingsChanged).settings == {"orders": TopicSettings()}
 
 
-def test_configuration_is_told_and_secrets_are_not() -> None:
+def test_config_changes_are_reported_with_secrets_redacted() -> None:
     secret = "hunter2-in-clear"
     log = Log()
     events = log.append(
@@ -249,7 +251,7 @@ def test_configuration_is_told_and_secrets_are_not() -> None:
     assert secret not in repr(vars(log.image.state))
 
 
-def test_quotas() -> None:
+def test_quota_records_are_reported_as_config_changes() -> None:
     def quota(value: float, *, remove: bool, **entity: str | None) -> Record:
         named = [{"type": kind.replace("_", "-"), "name": name} for kind, name in entity.items()]
         return Record(14, {"entity": named, "key": "producer_byte_rate", "value": value, "remove": remove})
@@ -268,7 +270,7 @@ def test_quotas() -> None:
     }
 
 
-def test_access_rules_are_sentences() -> None:
+def test_acl_records_are_reported_as_text() -> None:
     fields = {
         "id": bytes(16), "type": 2, "name": "orders", "pattern": 3, "principal": "User:a", "host": "*",
         "operation": 3, "permission": 3,
@@ -280,7 +282,7 @@ def test_access_rules_are_sentences() -> None:
     assert log.append(Record(19, {"id": bytes(16)})) == []
 
 
-def test_a_transaction_counts_at_its_end_or_not_at_all() -> None:
+def test_a_metadata_transaction_applies_at_its_end_unless_aborted() -> None:
     log = Log()
     assert log.append(Record(23, {}), topic()) == []
     assert log.append(partition()) == []
@@ -291,7 +293,7 @@ def test_a_transaction_counts_at_its_end_or_not_at_all() -> None:
     assert only(log.append(change(isr=[1])), TopicsReplaced).topics[0].name == "orders"
 
 
-def test_unknown_records_are_counted_and_those_that_matter_end_exactness() -> None:
+def test_unknown_records_are_counted_and_critical_ones_make_the_state_inexact() -> None:
     log = Log()
     log.raw(batch_bytes([b"\x01\x63\x00\x00", b"\x01\x63\x00\x00"], log.next), 2)
     assert log.image.state.unreadable == {(99, 0): 2}
@@ -301,13 +303,13 @@ def test_unknown_records_are_counted_and_those_that_matter_end_exactness() -> No
     assert not log.image.state.is_exact
 
 
-def test_changes_of_what_nothing_was_told_of_are_counted() -> None:
+def test_changes_to_unknown_topics_are_counted_as_strays() -> None:
     log = Log()
     assert log.append(change(), Record(9, {"topic": ORDERS})) == []
     assert log.image.state.topics.strays == 2
 
 
-def test_a_newer_snapshot_is_told_as_the_difference() -> None:
+def test_a_newer_snapshot_is_published_as_a_difference() -> None:
     older = Log()
     older.append(topic(), partition(), topic("gone", OTHER), partition(topic_id=OTHER), broker(1))
     older.append(topic("same", b"s" * 16), partition(topic_id=b"s" * 16))

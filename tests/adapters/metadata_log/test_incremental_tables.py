@@ -1,4 +1,4 @@
-"""Many changes in one batch, and each in a batch of its own: the same tables, and the same for who goes on."""
+"""Changes give the same tables and downstream state whether batched or applied one by one."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ EACH = 30
 BROKERS = range(1, 7)
 
 
-def made() -> Iterator[Record]:
+def initial_records() -> Iterator[Record]:
     for number in range(TOPICS):
         yield Record(2, {"name": f"topic-{number}", "id": id_of(number)})
         for index in range(EACH):
@@ -42,7 +42,7 @@ def id_of(topic: int) -> bytes:
 
 
 def changes(rng: random.Random, size: int, *, in_order: bool) -> list[Record]:
-    """With partitions that come again, one that is not there, and now and then more than a leader and an ISR."""
+    """Return changes with repeated partitions, a missing one, and occasional replica changes."""
     rows = [(rng.randrange(TOPICS), rng.randrange(EACH)) for _ in range(size)]
     if in_order:
         rows = sorted(set(rows))
@@ -61,18 +61,18 @@ def changes(rng: random.Random, size: int, *, in_order: bool) -> list[Record]:
 
 @pytest.mark.thorough_except("True")
 @pytest.mark.parametrize("in_order", [True, False])
-def test_a_storm_comes_to_the_same_as_its_changes_one_by_one(in_order: bool) -> None:
+def test_batched_changes_give_the_same_tables_as_single_changes(in_order: bool) -> None:
     rng = random.Random(3)
     bulk, single, with_steps, without = MetadataImage(), MetadataImage(), SourceTopics(), SourceTopics()
     known = 0
     for records in (
-        list(made()),
+        list(initial_records()),
         *(changes(rng, rng.choice((40, 700, 2_500)), in_order=in_order) for _ in range(12)),
     ):
         held = dict(bulk.state.topics.by_id)
-        events = [event for event in taken(bulk, records) if isinstance(event, TopicsReplaced)]
+        events = [event for event in apply_records(bulk, records) if isinstance(event, TopicsReplaced)]
         for record in records:
-            taken(single, [record])
+            apply_records(single, [record])
         assert tables(bulk) == tables(single)
         assert bulk.state.topics.strays == single.state.topics.strays
         for event in events:
@@ -87,18 +87,18 @@ def test_a_storm_comes_to_the_same_as_its_changes_one_by_one(in_order: bool) -> 
     assert known > (400 if in_order else 0)
 
 
-def test_a_storm_right_behind_a_snapshot_comes_to_the_same() -> None:
+def test_changes_loaded_after_a_snapshot_give_the_same_tables() -> None:
     rng = random.Random(4)
-    batches = [list(made()), *(changes(rng, 700, in_order=False) for _ in range(3))]
+    batches = [list(initial_records()), *(changes(rng, 700, in_order=False) for _ in range(3))]
     loaded, followed = MetadataImage(), MetadataImage()
     for records in batches:
         run_steps_sync(loaded.load_batch(next(iter_log_batches(batch_of(records)))))
-        taken(followed, records)
+        apply_records(followed, records)
     run_steps_sync(loaded.full_state_events(Stamp(SourceName.METADATA_LOG, 1.0)))
     assert tables(loaded) == tables(followed)
 
 
-def taken(image: MetadataImage, records: list[Record]) -> list[Any]:
+def apply_records(image: MetadataImage, records: list[Record]) -> list[Any]:
     return image.apply_batch(next(iter_log_batches(batch_of(records))), seen_at=1.0)
 
 
@@ -107,7 +107,7 @@ def tables(image: MetadataImage) -> dict[bytes, bytes]:
 
 
 def check_steps(event: TopicsReplaced, held: dict[bytes, TopicState]) -> int:
-    """How many topics say in which rows they changed; these are all there are."""
+    """Check that each topic lists all its changed rows, and return how many list any."""
     known = 0
     for state, step in zip(event.topics, event.steps, strict=True):
         if step is not None:

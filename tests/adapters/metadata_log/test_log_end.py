@@ -1,4 +1,4 @@
-"""Only what is committed is given out; what a new leader does not have is withdrawn."""
+"""The log tail releases only committed batches, and drops those that a new leader lacks."""
 
 from __future__ import annotations
 
@@ -15,37 +15,37 @@ def batch(base: int, size: int = 1, *, epoch: int = 1) -> bytes:
     return batch_of([NO_OP] * size, base, epoch=epoch)
 
 
-def given(tail: LogTail, high_watermark: int) -> list[tuple[int, int]]:
+def committed_ranges(tail: LogTail, high_watermark: int) -> list[tuple[int, int]]:
     return [(b.base_offset, b.last_offset) for b in tail.pop_committed(high_watermark)]
 
 
-def test_what_is_not_committed_is_held() -> None:
+def test_uncommitted_batches_are_held() -> None:
     tail = LogTail(0, 0)
     tail.read(batch(0, 2) + batch(2) + batch(3, 2))
     assert (tail.next_offset, tail.last_epoch, tail.applied) == (5, 1, 0)
-    assert given(tail, -1) == []
-    assert given(tail, 3) == [(0, 1), (2, 2)]
+    assert committed_ranges(tail, -1) == []
+    assert committed_ranges(tail, 3) == [(0, 1), (2, 2)]
     assert (tail.next_offset, tail.applied) == (5, 3)
-    assert given(tail, 4) == []
-    assert given(tail, 5) == [(3, 4)]
+    assert committed_ranges(tail, 4) == []
+    assert committed_ranges(tail, 5) == [(3, 4)]
 
 
-def test_an_answer_may_begin_with_what_was_read_and_end_in_a_cut_batch() -> None:
+def test_a_response_may_overlap_earlier_data_and_end_in_a_partial_batch() -> None:
     tail = LogTail(3, 1)
     tail.read(batch(0, 3) + batch(3) + batch(4)[:-1])
-    assert given(tail, 10) == [(3, 3)]
+    assert committed_ranges(tail, 10) == [(3, 3)]
     assert tail.next_offset == 4
 
 
 @pytest.mark.parametrize(
     "records", [batch(5), batch(2, 3), batch(4, epoch=0)], ids=["hole", "overlap", "epoch"]
 )
-def test_what_does_not_follow_is_damage(records: bytes) -> None:
+def test_a_non_contiguous_batch_is_corruption(records: bytes) -> None:
     with pytest.raises(CorruptLogBatchError, match="does not follow offset 4"):
         LogTail(4, 1).read(records)
 
 
-def test_divergence_withdraws_what_is_held() -> None:
+def test_divergence_drops_held_batches() -> None:
     tail = LogTail(3, 1)
     tail.read(batch(3) + batch(4, 2) + batch(6, epoch=2))
     assert tail.truncate(6, 1)
@@ -53,11 +53,11 @@ def test_divergence_withdraws_what_is_held() -> None:
     assert tail.truncate(5, 1)
     assert (tail.next_offset, tail.last_epoch) == (4, 1)
     tail.read(batch(4, 2, epoch=3))
-    assert given(tail, 6) == [(3, 3), (4, 5)]
+    assert committed_ranges(tail, 6) == [(3, 3), (4, 5)]
 
 
 @pytest.mark.parametrize(("end_offset", "epoch"), [(2, 1), (9, 0)])
-def test_divergence_below_what_was_given_out_is_another_log(end_offset: int, epoch: int) -> None:
+def test_divergence_below_applied_batches_means_a_different_log(end_offset: int, epoch: int) -> None:
     tail = LogTail(0, 0)
     tail.read(batch(0, 4))
     tail.pop_committed(4)

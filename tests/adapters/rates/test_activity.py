@@ -17,7 +17,7 @@ class Script:
         return self.changes
 
 
-def test_a_topic_that_moved_steadily_and_moves_no_more_has_stopped() -> None:
+def test_a_steady_topic_that_goes_idle_has_stopped() -> None:
     script = Script()
     assert script.play(*[10] * 5, 3, 0, 0).stopped() == ()
     assert script.play(0).stopped() == (ActivityChange("t", 1e9 + 6, 10),)
@@ -25,7 +25,7 @@ def test_a_topic_that_moved_steadily_and_moves_no_more_has_stopped() -> None:
     assert script.play(4).stopped() == ()
 
 
-def test_a_topic_that_moves_now_and_then_has_not_stopped() -> None:
+def test_a_sporadic_topic_has_not_stopped() -> None:
     assert Script().play(*[1, 0, 0, 0, 0] * 9).stopped() == ()
 
 
@@ -37,7 +37,7 @@ def test_a_topic_that_often_pauses_has_stopped_after_many_of_its_pauses() -> Non
     assert [change.topic for change in script.play(*[0] * 30).stopped()] == ["t"]
 
 
-def test_a_topic_that_moves_once_in_a_while_does_not_begin_again_each_time() -> None:
+def test_a_sporadic_topic_is_reported_as_started_only_once() -> None:
     script = Script()
     first = script.play(*[0] * 12, 1).began()
     assert script.play(*([0] * 12 + [1]) * 5).began() == first
@@ -49,11 +49,11 @@ def test_a_topic_has_begun_when_it_was_idle_before() -> None:
     assert script.play(*[5] * 20, 0, 0, 0).began() == ()
 
 
-def test_a_topic_that_moved_when_it_was_seen_first_has_not_begun() -> None:
+def test_a_topic_that_was_active_at_first_sight_has_not_started() -> None:
     assert Script().play(5, 5, 0, 0, 5).began() == ()
 
 
-def test_the_newest_come_first_and_a_hundred_are_kept() -> None:
+def test_the_newest_hundred_activity_changes_are_kept() -> None:
     changes = ActivityTracker()
     for number in range(130):
         Script(f"t{number}", changes).play(*[0] * 11, 5)

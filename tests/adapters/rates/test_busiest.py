@@ -1,4 +1,4 @@
-"""Which topics are busiest, and by which number."""
+"""The ranking of the busiest topics."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def test_a_topic_that_becomes_busy_is_first_within_ten_seconds_and_stays_while_i
     assert most.before < most.per_s / 2
 
 
-def test_the_order_is_that_of_the_numbers_and_idle_topics_are_left_out() -> None:
+def test_busiest_topics_are_sorted_by_rate_and_exclude_idle_ones() -> None:
     cluster = Cluster(*(topic(f"t{number}") for number in range(9)))
     for second in range(RECENT_S + 5):
         cluster.tick({f"t{number}": [number * second * (1 + second % 2)] for number in range(9)})
@@ -32,7 +32,7 @@ def test_the_order_is_that_of_the_numbers_and_idle_topics_are_left_out() -> None
     assert run_steps_sync(busiest_topics(Cluster(topic()).view, 5)) == ()
 
 
-def test_a_topic_of_which_nothing_is_known_any_more_is_not_called_busy() -> None:
+def test_a_topic_with_an_unknown_rate_leaves_the_busiest_list() -> None:
     cluster = Cluster(topic("gone"), topic("here"))
     for second in range(1, 30):
         cluster.tick({"gone": [second * 500 if second < 15 else None], "here": [second * 5]})

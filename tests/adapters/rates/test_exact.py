@@ -25,7 +25,7 @@ def take(cluster: Cluster, *brokers: int) -> None:
             cluster.store.exact.update(broker, counters, cluster.clock - 2 + at)
 
 
-def test_counters_are_used_instead_of_estimates_and_say_so() -> None:
+def test_broker_counters_replace_estimates_and_set_the_method() -> None:
     cluster = moving()
     take(cluster, 1, 2)
     view = cluster.tick({"t": [60, 60]})
@@ -38,7 +38,7 @@ def test_counters_are_used_instead_of_estimates_and_say_so() -> None:
     assert view.handler_idle(1) == 0.5
 
 
-def test_how_idle_a_broker_is_now_comes_from_its_counter() -> None:
+def test_handler_idle_ratio_is_derived_from_its_counter() -> None:
     rates = ExactRates()
     weeks_ns = 2e15
     rates.update(1, BrokerCounters(handler_idle=0.97, handler_idle_ns=weeks_ns), 100.0)
@@ -48,7 +48,7 @@ def test_how_idle_a_broker_is_now_comes_from_its_counter() -> None:
     assert rates.snapshot(110.0)[1].handler_idle == 0.4, "begun anew with its broker"
 
 
-def test_what_came_while_the_machine_slept_is_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_counter_growth_during_system_sleep_gives_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
     rates = ExactRates()
     rates.update(1, BrokerCounters(1000.0), 100.0)
     began = time.time()
@@ -59,7 +59,7 @@ def test_what_came_while_the_machine_slept_is_no_rate(monkeypatch: pytest.Monkey
     assert rates.snapshot(110.0)[1].bytes_in == 100
 
 
-def test_counters_of_some_brokers_tell_of_those_only() -> None:
+def test_counters_of_some_brokers_give_no_cluster_totals() -> None:
     cluster = moving()
     take(cluster, 1)
     view = cluster.tick({"t": [60, 60]})
@@ -68,7 +68,7 @@ def test_counters_of_some_brokers_tell_of_those_only() -> None:
     assert view.bytes_out_per_s(CLUSTER) is view.handler_idle(2) is None
 
 
-def test_counters_that_begin_anew_or_grow_old_are_not_used() -> None:
+def test_reset_or_stale_counters_are_not_used() -> None:
     cluster = moving()
     take(cluster, 1)
     cluster.store.exact.update(1, BrokerCounters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)

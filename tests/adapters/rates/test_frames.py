@@ -18,7 +18,7 @@ def tier(frames: FrameHistory, number: int, slot: int = 0) -> list[float | None]
     return [frame.value(slot) for frame in frames.snapshot()[number]]
 
 
-def test_coarse_moments_are_means() -> None:
+def test_coarse_frames_are_means_of_fine_frames() -> None:
     frames = FrameHistory()
     for second in range(601):
         pushed(frames, second, [second, 7.0])
@@ -33,14 +33,14 @@ def test_coarse_moments_are_means() -> None:
     assert frames.snapshot()[1][-1].at == 1e9 + 600
 
 
-def test_a_day_takes_no_more_than_its_moments() -> None:
+def test_each_tier_keeps_at_most_its_frame_limit() -> None:
     frames = FrameHistory((HistoryTier(1, 3), HistoryTier(10, 4), HistoryTier(30, 5)))
     for second in range(2000):
         pushed(frames, second, [1.0], (3, 4, 5))
     assert [len(kept) for kept in frames.snapshot()] == [3, 4, 5]
 
 
-def test_a_mean_is_known_when_half_of_it_is() -> None:
+def test_a_mean_is_known_when_half_of_its_samples_are() -> None:
     frames = FrameHistory()
     for second in range(21):
         pushed(frames, second, [8.0 if second % 10 < 5 else nan, 8.0 if second % 10 < 4 else nan])
@@ -48,7 +48,7 @@ def test_a_mean_is_known_when_half_of_it_is() -> None:
     assert tier(frames, 1, slot=1) == [None, None]
 
 
-def test_slots_that_came_later_were_not_known_before() -> None:
+def test_a_slot_is_unknown_before_it_was_added() -> None:
     frames = FrameHistory()
     for second in range(11):
         pushed(frames, second, [1.0] if second < 4 else [1.0, 6.0])
@@ -56,7 +56,7 @@ def test_slots_that_came_later_were_not_known_before() -> None:
     assert tier(frames, 1, slot=1) == [6.0]
 
 
-def test_filling_a_hole_leaves_the_rest() -> None:
+def test_filling_a_gap_leaves_other_frames_unchanged() -> None:
     frames = FrameHistory()
     for second in range(6):
         pushed(frames, second, [1.0] if second < 2 else [nan])
@@ -66,7 +66,7 @@ def test_filling_a_hole_leaves_the_rest() -> None:
     assert tier(frames, 0, slot=3) == [None] * 5 + [2.0]
 
 
-def test_wiping() -> None:
+def test_wiping_a_slot_clears_it_in_every_tier() -> None:
     frames = FrameHistory()
     for second in range(12):
         pushed(frames, second, [1.0, 2.0])
@@ -75,7 +75,7 @@ def test_wiping() -> None:
     assert set(tier(frames, 0, slot=1)) == {2.0}
 
 
-def test_the_coarsest_go_first_when_room_is_short() -> None:
+def test_the_coarsest_tier_shrinks_first_when_memory_is_short() -> None:
     a_slot = 4
     assert tier_limits(TIERS, 1000, 32_000_000) == (300, 360, 288)
     assert tier_limits(TIERS, 1000, 1000 * a_slot * 700) == (300, 360, 40)
@@ -84,7 +84,7 @@ def test_the_coarsest_go_first_when_room_is_short() -> None:
     assert tier_limits(TIERS, 10**9, 0) == (1, 0, 0)
 
 
-def test_short_limits_are_kept() -> None:
+def test_reduced_tier_limits_are_applied() -> None:
     frames = FrameHistory()
     for second in range(40):
         pushed(frames, second, [1.0], (20, 2, 0))

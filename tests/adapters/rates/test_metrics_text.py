@@ -19,7 +19,7 @@ kafka_server_KafkaRequestHandlerPool_OneMinuteRate{name="RequestHandlerAvgIdlePe
 """
 
 
-def test_names_of_two_common_sets_of_rules() -> None:
+def test_two_common_jmx_exporter_rule_sets_are_parsed() -> None:
     assert parse_prometheus(STRIMZI.splitlines()) == BrokerCounters(
         1500.0, 30.0, {"orders": 1000.0, 'pay.\\"ments': 500.0}, {}, 0.97
     )
@@ -36,8 +36,8 @@ def test_names_of_two_common_sets_of_rules() -> None:
         "kafka_server_kafkarequesthandlerpool_{}requesthandleravgidle_percent",
     ],
 )
-def test_handlers_of_the_controller_say_nothing_of_the_broker(line: str, is_reversed: bool) -> None:
-    """Kafka 4.2 and later tell of both, and of both together."""
+def test_controller_handler_pools_are_ignored_for_broker_idle_time(line: str, is_reversed: bool) -> None:
+    """Kafka 4.2 and later report each pool and their total."""
     pools = {"": 0.55, "Broker": 0.11, "Controller": 0.99}
     lines = [
         f"{line.format(name if 'name=' in line else name.lower())} {value}" for name, value in pools.items()
@@ -46,7 +46,7 @@ def test_handlers_of_the_controller_say_nothing_of_the_broker(line: str, is_reve
     assert parse_prometheus(text).handler_idle == 0.11
 
 
-def test_some_exporters_tell_the_mean_since_the_start_beside_the_counter() -> None:
+def test_handler_idle_mean_and_counter_are_both_parsed() -> None:
     text = """\
 kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent 0.97
 kafka_server_kafkarequesthandlerpool_requesthandleravgidle_total 4e15
@@ -55,7 +55,7 @@ kafka_server_kafkarequesthandlerpool_requesthandleravgidle_total 4e15
     assert (found.handler_idle, found.handler_idle_ns) == (0.97, 4e15)
 
 
-def test_other_text_tells_nothing() -> None:
+def test_unrelated_text_gives_no_counters() -> None:
     for text in (
         "",
         "<html>bytesin</html>",
@@ -66,7 +66,7 @@ def test_other_text_tells_nothing() -> None:
         assert parse_prometheus(text.splitlines()) == BrokerCounters()
 
 
-def test_jolokia() -> None:
+def test_jolokia_responses_are_parsed() -> None:
     requests = json.loads(jolokia_request())
     topics = {"kafka.server:name=BytesInPerSec,topic=orders,type=BrokerTopicMetrics": {"Count": 1000}}
     quoted = {'kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec,topic="a.b"': {"Count": 5}}
@@ -82,6 +82,6 @@ def test_jolokia() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "{}", "[1]", "nonsense", '{"status": 403}'])
-def test_what_is_not_jolokia_is_refused(text: str) -> None:
+def test_invalid_jolokia_responses_are_rejected(text: str) -> None:
     with pytest.raises(ValueError, match=r"."):
         parse_jolokia(text)

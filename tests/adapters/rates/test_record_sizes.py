@@ -1,4 +1,4 @@
-"""Mean record sizes against retention, compaction and segments that are taken away."""
+"""Mean record sizes under retention, compaction and segment deletion."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Script:
         self._at = 0.0
 
     def sample(self, *places: tuple[int, int]) -> float | None:
-        """Size and end offset of every partition."""
+        """Record the (size, end offset) of every partition, and return the mean size."""
         self._at += 30.0
         self.track.record_offsets(range(len(places)), [offset for _, offset in places], self._at)
         self.observe({"t": {index: size for index, (size, _) in enumerate(places)}})
@@ -31,28 +31,28 @@ class Script:
             pass
 
 
-def test_growth_by_records() -> None:
+def test_record_size_is_log_growth_divided_by_new_records() -> None:
     script = Script()
     assert script.sample((1000, 10)) is None
     assert script.sample((2000, 20)) == 100
     assert script.sizes.snapshot() == {"t": 100}
 
 
-def test_no_growth_says_nothing() -> None:
+def test_no_growth_keeps_the_previous_record_size() -> None:
     script = Script()
     script.sample((1000, 10))
     script.sample((2000, 20))
     assert script.sample((2000, 20)) == 100
 
 
-def test_a_log_that_shrank_says_nothing() -> None:
+def test_a_shrunken_log_is_ignored_for_record_size() -> None:
     script = Script()
     for place in ((10_000, 10), (11_000, 20), (5_000, 30)):
         script.sample(place)
     assert script.sample((6_000, 40)) == 100
 
 
-def test_a_log_that_grew_far_too_little_is_not_believed_at_once() -> None:
+def test_a_single_sample_with_implausibly_low_growth_is_ignored() -> None:
     script = Script()
     script.sample((10_000, 100))
     script.sample((20_000, 200))
@@ -60,7 +60,7 @@ def test_a_log_that_grew_far_too_little_is_not_believed_at_once() -> None:
     assert script.sample((30_100, 400)) == 100
 
 
-def test_smaller_records_are_believed_the_second_time() -> None:
+def test_smaller_records_are_accepted_on_the_second_sample() -> None:
     script = Script()
     script.sample((10_000, 100))
     script.sample((20_000, 200))
@@ -82,7 +82,7 @@ def test_only_the_leaders_log_counts() -> None:
     assert script.sizes.mean("t") == 100
 
 
-def test_a_recreated_topic_is_measured_anew() -> None:
+def test_a_recreated_topic_is_measured_from_scratch() -> None:
     script = Script()
     script.sample((1000, 10))
     script.sample((2000, 20))

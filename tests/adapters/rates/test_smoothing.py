@@ -12,7 +12,7 @@ def shown(*rates: float) -> SmoothedRate:
     return made
 
 
-def test_the_mean_of_the_last_five_seconds() -> None:
+def test_the_smoothed_rate_is_the_mean_of_the_last_five_seconds() -> None:
     assert shown(100, 110, 90, 105, 95).value == 100
     assert shown(70, 100, 100, 100, 100, 100).value == 100
 
@@ -38,17 +38,17 @@ def test_single_records_are_no_steps() -> None:
 
 
 @pytest.mark.parametrize("last", [0.5, 1, 3, 5, 8])
-def test_the_rest_of_a_second_before_the_end_does_not_linger(last: float) -> None:
+def test_a_partial_last_second_does_not_delay_the_drop_to_zero(last: float) -> None:
     assert shown(*[10] * 9, last, 0).value == 0
 
 
-def test_samples_count_by_their_length() -> None:
+def test_samples_are_weighted_by_duration() -> None:
     made = SmoothedRate()
     made.add(100, 4.0)
     assert made.add(60, 1.0) == 92
 
 
-def test_forgotten() -> None:
+def test_reset_clears_the_smoothed_rate() -> None:
     made = shown(5, 5)
     made.reset()
     assert made.value is None

@@ -1,4 +1,4 @@
-"""What is shown after which samples: gaps, restarts, holes that are filled, and no spike anywhere."""
+"""Rates for sequences of samples: gaps, restarts and backfills, without spikes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def test_the_first_sample_is_no_rate() -> None:
     assert view.spark("t", 2) == (None, None)
 
 
-def test_steady() -> None:
+def test_steady_traffic_gives_a_steady_rate() -> None:
     view = Cluster(topic()).ticks("t", *range(0, 1000, 100))
     assert view.messages_per_s("t") == view.per_s(1) == view.per_s(CLUSTER) == 100
     assert view.per_s(2) == 0
@@ -34,7 +34,7 @@ def test_idle_is_zero_and_not_unknown_without_costing_history() -> None:
     assert view.busiest(3) == ()
 
 
-def test_a_topic_that_begins_to_move_was_idle_before() -> None:
+def test_a_newly_active_topic_has_a_zero_history() -> None:
     view = Cluster(topic()).ticks("t", 5, 5, 5, 25)
     assert view.spark("t", 4) == (None, 0, 0, 20)
 
@@ -50,7 +50,7 @@ def test_steps_up_down_and_to_zero_are_shown_within_two_seconds() -> None:
                 assert view.spark("t", 1) == (rate,)
 
 
-def test_a_broker_that_does_not_answer_leaves_a_gap_on_its_topics_only() -> None:
+def test_an_unresponsive_broker_leaves_a_gap_only_on_its_topics() -> None:
     cluster = Cluster(topic("a", (1,)), topic("b", (2,)))
     for n in range(5):
         cluster.tick({"a": [n * 10], "b": [n * 10]})
@@ -68,7 +68,7 @@ def test_a_broker_that_does_not_answer_leaves_a_gap_on_its_topics_only() -> None
     assert view.per_s(CLUSTER) == 20
 
 
-def test_a_single_missing_sample_is_a_gap_and_the_number_stays() -> None:
+def test_one_missing_sample_leaves_a_gap_but_keeps_the_rate() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 0, 10, 20, None)
     assert view.spark("t", 2) == (10, None)
@@ -133,7 +133,7 @@ def test_a_broker_that_is_gone_does_not_make_the_cluster_unknown() -> None:
     assert view.per_s(3) is None
 
 
-def test_topics_that_take_turns_are_filled_in_when_their_turn_comes() -> None:
+def test_topics_sampled_in_turns_are_backfilled() -> None:
     cluster = Cluster(topic(), patience_s=4.0)
     view = cluster.ticks("t", 0, None, None, 30, None, None, 60)
     assert view.spark("t", 6) == (10, 10, 10, 10, 10, 10)
@@ -141,7 +141,7 @@ def test_topics_that_take_turns_are_filled_in_when_their_turn_comes() -> None:
     assert view.per_s("t") == view.per_s(CLUSTER) == 10
 
 
-def test_topics_that_rest_are_zero_until_there_is_doubt() -> None:
+def test_idle_topics_are_zero_until_marked_unknown() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20, 20)
     track = cluster.tracks.pop("t")
@@ -153,7 +153,7 @@ def test_topics_that_rest_are_zero_until_there_is_doubt() -> None:
     assert cluster.tick({}).spark("t", 3) == (0, None, 0)
 
 
-def test_a_topic_that_rested_and_moved_is_spread_over_the_time_between() -> None:
+def test_traffic_on_an_idle_topic_is_spread_since_its_last_sample() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20, 20)
     track = cluster.tracks.pop("t")
@@ -170,7 +170,7 @@ def test_a_topic_that_rested_and_moved_is_spread_over_the_time_between() -> None
     assert view.spark("t", 13) == (10, 0, *(pytest.approx(10.0),) * 11)
 
 
-def test_a_topic_that_is_gone_leaves_nothing_to_the_next_of_its_slot() -> None:
+def test_a_reused_slot_has_no_history_of_the_deleted_topic() -> None:
     cluster = Cluster(topic("a"))
     cluster.ticks("a", 0, 10, 20)
     del cluster.tracks["a"]
@@ -181,7 +181,7 @@ def test_a_topic_that_is_gone_leaves_nothing_to_the_next_of_its_slot() -> None:
     assert view.spark("b", 5) == (None, None, None, None, 5)
 
 
-def test_partitions_are_kept_only_while_somebody_looks() -> None:
+def test_partition_history_is_kept_only_for_selected_topics() -> None:
     cluster = Cluster(topic("t", (1, 2)), topic("u"))
     cluster.store.partitions.select_topics([("t", 2)])
     for n in range(7):
@@ -204,7 +204,7 @@ def test_at_most_5000_partitions_have_a_history() -> None:
     assert view.per_s(("b", 2000)) is None
 
 
-def test_memory_is_kept_and_its_lack_is_said() -> None:
+def test_history_is_shortened_to_fit_memory_and_reports_it() -> None:
     names = [f"t{n}" for n in range(200)]
     room = 200 * 4 * 50 + 100_000
     cluster = Cluster(*(topic(name) for name in names), memory_bytes=room)
@@ -230,7 +230,7 @@ def test_histories_have_the_step_of_their_span_and_a_fine_end() -> None:
     assert [point.at for point in hour] == sorted(point.at for point in hour)
 
 
-def test_bytes_are_messages_times_the_mean_record_and_say_so() -> None:
+def test_byte_rates_are_estimated_from_the_mean_record_size() -> None:
     cluster = Cluster(topic("t", (1, 2)), topic("idle"))
     for n in range(4):
         cluster.tick({"t": [n * 10, n * 10], "idle": [0]})

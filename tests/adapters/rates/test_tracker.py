@@ -1,4 +1,4 @@
-"""Rates of scripted samples: no negative, no spike, whatever happens to a log."""
+"""Rates from scripted samples never go negative or spike, whatever happens to the log."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def test_a_rate_needs_two_samples_and_the_time_between_them() -> None:
     assert made.sampled_at() == made.moved_at == 12.5
 
 
-def test_each_answer_counts_with_its_own_time() -> None:
+def test_each_partition_rate_uses_its_own_sample_times() -> None:
     made = track(1, 2)
     made.record_offsets((0,), (0,), 10.0)
     made.record_offsets((1,), (0,), 10.5)
@@ -33,7 +33,7 @@ def test_each_answer_counts_with_its_own_time() -> None:
     assert made.sampled_at() == 11.0
 
 
-def test_a_log_that_was_cut_begins_anew() -> None:
+def test_a_truncated_log_resets_the_rate() -> None:
     made = track()
     for at, offset in ((1, 1000), (2, 1100), (3, 900)):
         made.record_offsets((0,), (offset,), at)
@@ -42,7 +42,7 @@ def test_a_log_that_was_cut_begins_anew() -> None:
     assert made.rate() == 50
 
 
-def test_a_recreated_topic_begins_anew_also_when_it_is_ahead_already() -> None:
+def test_a_recreated_topic_resets_the_rate_even_with_higher_offsets() -> None:
     made = track()
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -53,7 +53,7 @@ def test_a_recreated_topic_begins_anew_also_when_it_is_ahead_already() -> None:
     assert made.rate() == 10
 
 
-def test_a_lower_leader_epoch_is_another_topic() -> None:
+def test_a_lower_leader_epoch_resets_the_rate() -> None:
     made = track()
     made.record_epochs((0,), (5,))
     made.record_offsets((0,), (10,), 1)
@@ -62,7 +62,7 @@ def test_a_lower_leader_epoch_is_another_topic() -> None:
     assert isnan(made.rate())
 
 
-def test_a_higher_leader_epoch_goes_on() -> None:
+def test_a_higher_leader_epoch_keeps_the_rate() -> None:
     made = track()
     made.record_epochs((0,), (5,))
     made.record_offsets((0,), (10,), 1)
@@ -83,7 +83,7 @@ def test_added_partitions_are_waited_for_without_a_spike() -> None:
     assert made.rate() == 15
 
 
-def test_after_a_failure_what_came_meanwhile_belongs_to_no_moment() -> None:
+def test_records_written_during_a_failure_give_no_spike() -> None:
     made = track()
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -113,7 +113,7 @@ def test_a_partition_without_a_leader_is_not_waited_for() -> None:
     assert isnan(made.rate())
 
 
-def test_nothing_is_known_of_a_topic_without_leaders() -> None:
+def test_a_topic_without_leaders_has_no_rate() -> None:
     made = track(-1, -1)
     assert isnan(made.rate())
     assert made.sampled_at() == inf
@@ -127,14 +127,14 @@ def test_a_moved_leader_keeps_the_offsets() -> None:
     assert made.rate() == 20
 
 
-def test_nothing_is_to_be_asked_differently_while_leaders_stay() -> None:
+def test_unchanged_leaders_need_no_new_requests() -> None:
     made = track(1, 2)
     same = topic(leaders=(1, 2))
     assert not made.update_metadata(same)
     assert made.table is same.table
 
 
-def test_offsets_between_samples() -> None:
+def test_offsets_are_extrapolated_from_the_last_sample() -> None:
     made = track()
     assert made.offset_at(0, 1) is None
     made.record_offsets((0,), (10,), 1)

@@ -29,7 +29,7 @@ def through_a_file(event: ClusterEvent) -> ClusterEvent | None:
 
 @pytest.mark.parametrize("make", [filled, bare])
 @pytest.mark.parametrize("kind", get_args(ClusterEvent), ids=lambda kind: kind.__name__)
-def test_every_event_of_the_union_is_the_same_after_reading(kind: type[ClusterEvent], make: object) -> None:
+def test_every_event_type_round_trips(kind: type[ClusterEvent], make: object) -> None:
     event = filled(kind) if make is filled else bare(kind)
     assert through_a_file(event) == event
 
@@ -60,7 +60,7 @@ def test_replica_sets_are_written_as_values() -> None:
     assert next(partitions(renamed[0])).isr == (30, 10)
 
 
-def test_topics_without_an_id_and_without_partitions() -> None:
+def test_topics_without_an_id_or_partitions_round_trip() -> None:
     topics = (
         TopicState("a", None, True, b""),
         state("b"),
@@ -70,7 +70,7 @@ def test_topics_without_an_id_and_without_partitions() -> None:
     assert through_a_file(event) == event
 
 
-def test_what_a_later_program_added_is_left_out() -> None:
+def test_unknown_events_and_fields_are_ignored() -> None:
     written = encode_event(ConfigsChanged(stamp(), "topic", "t", {"a": "b"}), [])
     assert decode_event(["SomethingNew", {"x": 1}], []) is None
     written[1]["new_field"] = {"anything": 1}
@@ -94,7 +94,7 @@ def test_a_value_with_a_secret_name_is_not_written() -> None:
     }  # fmt: skip
 
 
-def test_damaged_events_are_one_kind_of_error() -> None:
+def test_corrupt_events_raise_only_protocol_errors() -> None:
     rng = random.Random(7)
     events = [filled(kind) for kind in KIND_OF_EVENT]
     refused = 0
@@ -113,7 +113,7 @@ def test_damaged_events_are_one_kind_of_error() -> None:
     assert 0 < refused < 2_000
 
 
-def test_only_what_differs_from_the_default_is_written() -> None:
+def test_only_non_default_fields_are_written() -> None:
     assert json.dumps(to_plain(partition(3))) == json.dumps(
         {
             "index": 3, "leader": 1, "leader_epoch": 0, "replicas": [1, 2, 3], "isr": [1, 2, 3], "offline": [],

@@ -12,13 +12,13 @@ from tests.adapters.recordings.described import described
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 
 
-def test_every_event_is_understood() -> None:
+def test_every_event_of_the_first_release_is_decoded() -> None:
     player = Player(Recording(FIRST_RELEASE))
     player.play_until(player.tape.ends_at)
     assert (player.tape.damage, player.unknown, player.tape.name) == (None, 0, "demo")
 
 
-def test_it_plays_to_the_states_that_the_first_release_showed() -> None:
+def test_replay_matches_the_states_of_the_first_release() -> None:
     """The expected states were written by that release, because a recording stores its class and field names."""
     player = Player(Recording(FIRST_RELEASE))
     shown = json.loads(Path(__file__).with_name("first_release_states.json").read_text(encoding="utf-8"))

@@ -21,8 +21,8 @@ from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch
 BEGAN = 1_700_000_000
 
 
-class Folder:
-    """A log that is written by hand, ten seconds between two batches."""
+class LogDirectory:
+    """A hand-written metadata log with ten seconds between batches."""
 
     def __init__(self, path: Path) -> None:
         self.path = path / "kraft" / "__cluster_metadata-0"
@@ -53,7 +53,7 @@ class Folder:
         self.base = self.next
 
     def checkpoint(self, *records: Record, end: bool = True) -> Path:
-        """A snapshot of what is below the next offset."""
+        """Write a snapshot of the state below the next offset."""
         stamp = {"epoch": 1, "at_ms": 1000 * self.at}
         data = batch_bytes([b"\0\0" + bytes(9)], 0, keys=[b"\0\0\0\3"], **stamp)  # type: ignore[arg-type]
         data += batch_of(records, 1, **stamp)
@@ -70,9 +70,9 @@ SHRUNK = change(0, isr=[1, 3])
 
 
 @pytest.fixture
-def folder(tmp_path: Path) -> Folder:
+def folder(tmp_path: Path) -> LogDirectory:
     """Three brokers, a topic, broker 2 fenced, a checkpoint, and a second topic in another segment."""
-    made = Folder(tmp_path)
+    made = LogDirectory(tmp_path)
     made.elect(101)
     made.append(*BROKERS)
     made.append(topic(), partition())
@@ -94,7 +94,7 @@ def isr(snapshot: ClusterSnapshot, name: str = "orders") -> tuple[int, ...]:
 
 
 @pytest.mark.parametrize("place", ["itself", "the folder around it"])
-def test_the_state_at_any_moment(folder: Folder, place: str) -> None:
+def test_a_metadata_log_is_replayed_at_any_time(folder: LogDirectory, place: str) -> None:
     (folder.path.parent / "meta.properties").write_text("version=1\ncluster.id=abc\n")
     player = Player(MetadataLogTape(folder.path if place == "itself" else folder.path.parent))
     assert (player.snapshot.cluster_id, player.snapshot.mode) == ("abc", Mode.KRAFT)
@@ -112,7 +112,7 @@ def test_the_state_at_any_moment(folder: Folder, place: str) -> None:
     assert player.tape.damage is None
 
 
-def test_it_is_shown_from_the_first_broker_on(folder: Folder) -> None:
+def test_replay_starts_at_the_first_broker_registration(folder: LogDirectory) -> None:
     player = Player(MetadataLogTape(folder.path))
     assert not player.snapshot.brokers
     player.go_to_first_broker()
@@ -122,8 +122,8 @@ def test_it_is_shown_from_the_first_broker_on(folder: Folder) -> None:
     assert player.at == BEGAN + 40
 
 
-def test_without_any_broker_it_is_shown_from_its_beginning(tmp_path: Path) -> None:
-    empty = Folder(tmp_path)
+def test_a_log_without_brokers_is_replayed_from_its_start(tmp_path: Path) -> None:
+    empty = LogDirectory(tmp_path)
     empty.elect(101)
     empty.append(topic())
     player = Player(MetadataLogTape(empty.path))
@@ -133,7 +133,7 @@ def test_without_any_broker_it_is_shown_from_its_beginning(tmp_path: Path) -> No
     assert len(player.snapshot.topics) == 1
 
 
-def test_the_timeline_has_what_happened(folder: Folder) -> None:
+def test_the_timeline_shows_events_from_the_metadata_log(folder: LogDirectory) -> None:
     player = Player(MetadataLogTape(folder.path))
     player.seek(player.tape.ends_at)
     causes = [s for s in player.timeline() if s.head is not None and s.head.kind is EventKind.BROKER_FENCED]
@@ -141,7 +141,7 @@ def test_the_timeline_has_what_happened(folder: Folder) -> None:
     assert (story.broker, story.started_at, story.counts[EventKind.ISR_SHRANK]) == (2, BEGAN + 40, 1)
 
 
-def test_it_begins_with_the_oldest_checkpoint_where_the_log_does_not_begin(folder: Folder) -> None:
+def test_replay_starts_at_the_oldest_checkpoint_if_the_log_start_is_gone(folder: LogDirectory) -> None:
     (folder.path / f"{0:020}.log").unlink()
     player = Player(MetadataLogTape(folder.path))
     assert isr(player.snapshot) == (1, 3)
@@ -150,7 +150,7 @@ def test_it_begins_with_the_oldest_checkpoint_where_the_log_does_not_begin(folde
     assert len(player.snapshot.topics) == 2
 
 
-def test_checkpoints_are_chapters_and_tell_the_same(folder: Folder) -> None:
+def test_checkpoints_are_chapters_with_the_same_state_as_the_log(folder: LogDirectory) -> None:
     tape = MetadataLogTape(folder.path)
     assert tape.chapter_at(folder.at) == BEGAN + 40
     from_there = next(iter(tape.steps(BEGAN + 40)))
@@ -162,14 +162,14 @@ def test_checkpoints_are_chapters_and_tell_the_same(folder: Folder) -> None:
     assert states(whole.snapshot) == states(part.snapshot)
 
 
-def test_a_checkpoint_alone_is_a_state(folder: Folder) -> None:
+def test_a_checkpoint_without_segments_can_be_replayed(folder: LogDirectory) -> None:
     for path in folder.path.glob("*.log"):
         path.unlink()
     player = Player(MetadataLogTape(folder.path))
     assert (isr(player.snapshot), player.is_at_end) == ((1, 3), True)
 
 
-def test_a_last_batch_that_is_being_written_is_ordinary(folder: Folder) -> None:
+def test_a_partial_last_batch_is_not_corruption(folder: LogDirectory) -> None:
     data = folder.segment.read_bytes()
     for left in (data[:-1], data + b"\0" * 5, data + bytes(1_000)):
         folder.segment.write_bytes(left)
@@ -180,7 +180,7 @@ def test_a_last_batch_that_is_being_written_is_ordinary(folder: Folder) -> None:
         assert not player.tape.is_damaged
 
 
-def test_after_damage_it_goes_on_with_the_next_checkpoint(folder: Folder) -> None:
+def test_replay_resumes_at_the_next_checkpoint_after_corruption(folder: LogDirectory) -> None:
     first = folder.path / f"{0:020}.log"
     data = bytearray(first.read_bytes())
     data[len(data) // 2] ^= 0xFF
@@ -197,7 +197,7 @@ def test_after_damage_it_goes_on_with_the_next_checkpoint(folder: Folder) -> Non
     assert any(EventKind.GAP in story.counts for story in player.timeline())
 
 
-def test_a_missing_segment_is_told(folder: Folder) -> None:
+def test_a_missing_segment_is_reported(folder: LogDirectory) -> None:
     folder.roll()
     folder.append(Record(20, {}))
     folder.roll()
@@ -209,7 +209,7 @@ def test_a_missing_segment_is_told(folder: Folder) -> None:
     assert "are missing" in (player.tape.damage or "")
 
 
-def test_a_checkpoint_that_is_not_whole_is_passed_over(folder: Folder) -> None:
+def test_a_truncated_checkpoint_is_skipped(folder: LogDirectory) -> None:
     folder.checkpoint(*BROKERS, end=False)
     tape = MetadataLogTape(folder.path)
     player = Player(tape)
@@ -221,7 +221,7 @@ def test_a_checkpoint_that_is_not_whole_is_passed_over(folder: Folder) -> None:
 
 
 @pytest.mark.parametrize("names", [[], ["orders-0.log", "x"], [f"{0:020}-{0:010}.checkpoint"]])
-def test_a_folder_without_a_log_is_named_as_such(tmp_path: Path, names: list[str]) -> None:
+def test_a_directory_without_a_metadata_log_is_rejected(tmp_path: Path, names: list[str]) -> None:
     for name in names:
         (tmp_path / name).write_bytes(b"anything")
     with pytest.raises(ConfigError, match="contains no metadata log"):
@@ -230,7 +230,7 @@ def test_a_folder_without_a_log_is_named_as_such(tmp_path: Path, names: list[str
         MetadataLogTape(tmp_path / "none")
 
 
-def test_a_log_that_begins_nowhere_is_named_as_such(folder: Folder) -> None:
+def test_a_log_without_its_start_or_a_checkpoint_is_rejected(folder: LogDirectory) -> None:
     (folder.path / f"{0:020}.log").unlink()
     for path in folder.path.glob("*.checkpoint"):
         path.unlink()
@@ -238,7 +238,7 @@ def test_a_log_that_begins_nowhere_is_named_as_such(folder: Folder) -> None:
         MetadataLogTape(folder.path)
 
 
-def test_nothing_is_written(folder: Folder) -> None:
+def test_replay_does_not_modify_the_metadata_log(folder: LogDirectory) -> None:
     def seen() -> list[tuple[str, int, bytes]]:
         return sorted((p.name, p.stat().st_mtime_ns, p.read_bytes()) for p in folder.path.iterdir())
 
@@ -249,7 +249,7 @@ def test_nothing_is_written(folder: Folder) -> None:
     assert seen() == before
 
 
-def test_any_bytes_are_survived(folder: Folder) -> None:
+def test_random_corruption_raises_only_adapter_errors(folder: LogDirectory) -> None:
     rng = random.Random(11)
     whole: dict[Path, bytes] = {path: path.read_bytes() for path in folder.path.iterdir()}
     for _ in range(150):
@@ -267,7 +267,7 @@ def test_any_bytes_are_survived(folder: Folder) -> None:
             path.write_bytes(data)
 
 
-def test_it_is_the_state_of_the_image(folder: Folder) -> None:
+def test_replayed_topics_match_the_metadata_image(folder: LogDirectory) -> None:
     image, emitted = MetadataImage(), dict[str, Any]()
     for path in sorted(folder.path.glob("*.log")):
         for batch in iter_log_batches(path.read_bytes()):

@@ -48,7 +48,7 @@ class Recorded:
 
 @pytest.mark.thorough_except("0")
 @pytest.mark.parametrize("seed", range(3))
-def test_a_replay_has_the_rates_that_were_there(seed: int) -> None:
+def test_replayed_rates_match_the_live_rates(seed: int) -> None:
     rng = random.Random(seed)
     names = [f"t{number}" for number in range(6)]
     cluster = Cluster(*(topic(name, (1, 2, 3)) for name in names))
@@ -98,7 +98,7 @@ def test_rates_are_the_same_after_beginning_in_the_middle() -> None:
     assert other.view().per_s(CLUSTER) == cluster.view.per_s(CLUSTER)
 
 
-def test_what_does_not_move_takes_no_room() -> None:
+def test_idle_topics_take_almost_no_space() -> None:
     cluster = Cluster(*(topic(f"t{number}") for number in range(200)))
     recorded = Recorded(cluster)
     for second in range(5):
@@ -112,7 +112,7 @@ def test_what_does_not_move_takes_no_room() -> None:
     assert busy < 10_000
 
 
-def test_own_traffic_and_clock() -> None:
+def test_own_traffic_and_sampling_period_round_trip() -> None:
     cluster = Cluster(topic("a"))
     cluster.tick({"a": [1]})
     view = cluster.store.snapshot(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
@@ -122,7 +122,7 @@ def test_own_traffic_and_clock() -> None:
     assert (state.view().own, state.view().active_period_s) == (OwnTraffic(1.5, 2.5), 3.0)
 
 
-def test_damaged_rates_are_one_kind_of_error() -> None:
+def test_corrupt_rates_raise_only_protocol_errors() -> None:
     rng = random.Random(3)
     cluster = Cluster(topic("a", (1, 2)), topic("b", (3,)))
     before = cluster.view

@@ -42,7 +42,7 @@ def path(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def studio_of() -> Iterator[Callable[..., Studio]]:
-    """Makes studios, and closes their files."""
+    """Return a factory of studios whose files are closed after the test."""
     with contextlib.ExitStack() as stack:
 
         def make_one(path: Path, **options: Any) -> Studio:
@@ -54,7 +54,7 @@ def studio_of() -> Iterator[Callable[..., Studio]]:
 
 
 def play(steps: list[Step]) -> tuple[TimelineReducer, dict[float, dict[str, object]]]:
-    """What was on the screen, by the second."""
+    """Replay the steps, and return the reducer and the displayed state by time."""
     reducer, shown = TimelineReducer(), dict[float, dict[str, object]]()
     for step in steps:
         if isinstance(step, ChapterState):
@@ -67,7 +67,7 @@ def play(steps: list[Step]) -> tuple[TimelineReducer, dict[float, dict[str, obje
     return reducer, shown
 
 
-def test_what_was_live_is_played(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_a_replay_matches_the_live_session(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(150)
     studio.recorder.close()
@@ -122,9 +122,7 @@ def test_the_length_of_a_chapter_depends_on_its_state_and_changes(
     assert [end - start for start, end in pairwise(starts)] == [pytest.approx(length_s, abs=2)]
 
 
-def test_a_killed_recorder_leaves_all_but_the_last_moment(
-    path: Path, studio_of: Callable[..., Studio]
-) -> None:
+def test_a_killed_recorder_loses_only_the_last_frame(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(100)
     whole = path.read_bytes()
@@ -140,9 +138,7 @@ def test_a_killed_recorder_leaves_all_but_the_last_moment(
 
 
 @pytest.mark.skipif(not MAPS.exists(), reason="only Linux tells what is mapped")
-def test_a_file_that_is_gone_on_with_is_not_held_when_its_bytes_are_dropped(
-    path: Path, studio_of: Callable[..., Studio]
-) -> None:
+def test_a_resumed_recording_is_not_kept_memory_mapped(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(3)
     studio.recorder.close()
@@ -152,7 +148,9 @@ def test_a_file_that_is_gone_on_with_is_not_held_when_its_bytes_are_dropped(
 
 
 @pytest.mark.thorough
-def test_after_damage_it_goes_on_with_the_next_chapter(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_replay_resumes_at_the_next_chapter_after_corruption(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     studio = studio_of(path)
     studio.seconds(400)
     whole = bytearray(path.read_bytes())
@@ -173,7 +171,9 @@ def test_after_damage_it_goes_on_with_the_next_chapter(path: Path, studio_of: Ca
 
 
 @pytest.mark.thorough
-def test_any_damage_is_told_and_nothing_wrong_is_shown(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_corruption_is_reported_and_never_replays_wrong_data(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     studio = studio_of(path)
     studio.seconds(130)
     whole, lived = path.read_bytes(), dict(studio.lived)
@@ -193,7 +193,7 @@ def test_any_damage_is_told_and_nothing_wrong_is_shown(path: Path, studio_of: Ca
         assert shown == lived or recording.damage
 
 
-def test_foreign_files_are_named_as_such(path: Path) -> None:
+def test_files_that_are_not_recordings_are_rejected_with_a_reason(path: Path) -> None:
     whole = make(path)
     cases = {
         b"": "is empty",
@@ -220,7 +220,7 @@ def make(path: Path, seconds: int = 5) -> bytes:
     return path.read_bytes()
 
 
-def test_a_later_format_is_named_as_such(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_newer_format_version_is_rejected(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.frames.VERSION", VERSION + 1)
     make(path)
     monkeypatch.undo()
@@ -228,7 +228,7 @@ def test_a_later_format_is_named_as_such(path: Path, monkeypatch: pytest.MonkeyP
         Recording(path)
 
 
-def test_a_file_that_is_no_recording_is_left_as_it_is(path: Path) -> None:
+def test_the_recorder_does_not_overwrite_a_foreign_file(path: Path) -> None:
     path.write_text("my thesis")
     with pytest.raises(ConfigError, match="was not modified"):
         RecordingFile(path, limit_bytes=PLENTY)
@@ -240,7 +240,7 @@ def test_two_recorders_do_not_write_the_same_file(path: Path, studio_of: Callabl
         _ = studio_of(path), studio_of(path)
 
 
-def test_a_recording_is_gone_on_with(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_an_existing_recording_is_appended_to(path: Path, studio_of: Callable[..., Studio]) -> None:
     first = studio_of(path)
     first.seconds(70)
     first.recorder.close()
@@ -302,7 +302,7 @@ def test_a_bounded_recording_drops_its_oldest_chapters(path: Path, studio_of: Ca
     assert [p.name for p in path.parent.iterdir()] == [path.name]
 
 
-def test_a_disk_without_room_to_drop_the_oldest_is_not_filled(
+def test_a_disk_too_full_to_drop_old_chapters_pauses_recording(
     path: Path, studio_of: Callable[..., Studio], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     limit = 50_000

@@ -21,7 +21,7 @@ from tests.support.patience import PATIENCE_S
 
 
 class Watched:
-    """A feed that plays, and what it told."""
+    """A running replay feed, with what it has published."""
 
     def __init__(self, path: Path, *, begins_at: float = 0.0, **options: Any) -> None:
         player = Player(Recording(path))
@@ -77,7 +77,7 @@ def watch(path: Path, studio: Studio) -> Iterator[Callable[..., Watched]]:
         each.feed.stop()
 
 
-def test_it_plays_to_the_end_and_stands_there(watch: Callable[..., Watched], studio: Studio) -> None:
+def test_replay_plays_to_the_end_and_stops(watch: Callable[..., Watched], studio: Studio) -> None:
     watched = watch(speed=MAX_SPEED)
     watched.until(lambda: picture(watched.last) == studio.lived[-1][1])
     watched.until(lambda: watched.feed.playing.is_at_end)
@@ -88,7 +88,7 @@ def test_it_plays_to_the_end_and_stands_there(watch: Callable[..., Watched], stu
     watched.until(lambda: watched.feed.playing.is_running or watched.feed.playing.at < studio.now)
 
 
-def test_a_paused_replay_stands_still_and_obeys(watch: Callable[..., Watched], studio: Studio) -> None:
+def test_a_paused_replay_can_seek_and_step(watch: Callable[..., Watched], studio: Studio) -> None:
     watched = watch(is_running=False)
     watched.until(lambda: not watched.snapshots.empty())
     assert picture(watched.last) == studio.lived[0][1]
@@ -106,7 +106,7 @@ def test_a_paused_replay_stands_still_and_obeys(watch: Callable[..., Watched], s
     assert watched.said == ["There are no later changes."]
 
 
-def test_leaps_at_once_add_up(watch: Callable[..., Watched], studio: Studio) -> None:
+def test_quick_relative_seeks_add_up(watch: Callable[..., Watched], studio: Studio) -> None:
     watched = watch(is_running=False)
     begins_at = studio.lived[0][0]
     for seconds in (3.0, 3.0, -2.0):
@@ -114,7 +114,7 @@ def test_leaps_at_once_add_up(watch: Callable[..., Watched], studio: Studio) -> 
     watched.until(lambda: watched.feed.playing.at == begins_at + 4.0)
 
 
-def test_a_search_for_problems_ends_at_one_or_says_that_there_is_none(
+def test_problem_search_stops_at_a_problem_or_reports_none(
     watch: Callable[..., Watched], studio: Studio
 ) -> None:
     watched = watch(is_running=False)
@@ -129,7 +129,7 @@ def test_a_search_for_problems_ends_at_one_or_says_that_there_is_none(
     assert watched.feed.playing.is_at_end
 
 
-def test_where_nothing_can_be_read_no_problem_is_looked_for(
+def test_a_failed_seek_is_reported_and_keeps_the_position(
     watch: Callable[..., Watched], studio: Studio, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def seek(_: Player, at: float, *, with_past: bool) -> None:
@@ -145,7 +145,9 @@ def test_where_nothing_can_be_read_no_problem_is_looked_for(
     assert watched.feed.playing.at == studio.lived[0][0]
 
 
-def test_one_that_loops_begins_again_where_it_began(watch: Callable[..., Watched], studio: Studio) -> None:
+def test_a_looping_replay_restarts_at_its_start_position(
+    watch: Callable[..., Watched], studio: Studio
+) -> None:
     watched = watch(speed=64, loops=True, begins_at=studio.lived[30][0])
     seen: list[float] = []
 
@@ -165,7 +167,7 @@ def test_speed_is_bounded(watch: Callable[..., Watched]) -> None:
     assert watched.feed.scale_speed(1e-9) == 0.25
 
 
-def test_nobody_can_be_asked(watch: Callable[..., Watched]) -> None:
+def test_cluster_requests_are_rejected_in_a_replay(watch: Callable[..., Watched]) -> None:
     async def work(cluster: object) -> None:
         raise AssertionError("asked")
 
@@ -173,7 +175,7 @@ def test_nobody_can_be_asked(watch: Callable[..., Watched]) -> None:
         watch(is_running=False).feed.submit(work).result(1)
 
 
-def test_silence_of_then_is_told(watch: Callable[..., Watched]) -> None:
+def test_the_recorded_response_age_is_replayed(watch: Callable[..., Watched]) -> None:
     watched = watch(is_running=False)
     before, heard_at, after = time.monotonic(), watched.feed.heard_at(), time.monotonic()
     assert heard_at is not None

@@ -24,7 +24,7 @@ def made_up_session(folder: Path, publisher: StatePublisher) -> RecordingSession
     return RecordingSession(cluster, RecordingFile(folder / "made-up.ktui", limit_bytes=1 << 20), "made-up")
 
 
-async def test_a_recorder_that_has_finished_is_told_nothing_more(
+async def test_a_finished_recorder_receives_no_more_updates(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     publisher, reported = StatePublisher(), list[object]()

@@ -1,4 +1,4 @@
-"""A jump skims what came before, and arrives where playing everything does."""
+"""A seek skims earlier frames and reaches the same state as a full replay."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def assert_jumps_arrive(tape: Recording) -> None:
     assert len(played.timeline().stories) > 2
 
 
-def test_in_a_real_incident_as_it_was_recorded_before_and_as_it_is_now(
+def test_seek_matches_full_replay_of_an_incident_in_old_and_new_formats(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert_jumps_arrive(Recording(FIRST_RELEASE))
@@ -70,14 +70,14 @@ def test_in_a_real_incident_as_it_was_recorded_before_and_as_it_is_now(
     assert 0 < len(read) < 0.7 * (last - tape.begins_at), "routine frames are not even parsed"
 
 
-def test_in_a_history_of_all_kinds_of_events(tmp_path: Path) -> None:
+def test_seek_matches_full_replay_for_every_event_kind(tmp_path: Path) -> None:
     studio = Studio(tmp_path / "r")
     studio.seconds(62)
     studio.recorder.close()
     assert_jumps_arrive(Recording(tmp_path / "r"))
 
 
-def test_what_sources_only_repeat_is_not_reduced_again() -> None:
+def test_skimming_skips_repeated_events() -> None:
     tape = Recording(FIRST_RELEASE)
     end = tape.index.chapters[-1].at
     whole, skimmed = ([step for step in tape.steps(0, at) if step.at <= end] for at in (0.0, end))
@@ -86,7 +86,7 @@ def test_what_sources_only_repeat_is_not_reduced_again() -> None:
     assert 3 * events_in(skimmed) < events_in(whole)
 
 
-def test_the_moment_is_shown_first_and_what_happened_before_follows() -> None:
+def test_seek_publishes_the_snapshot_before_the_timeline() -> None:
     tape, states = Recording(FIRST_RELEASE), SimpleQueue[ClusterState]()
     played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
     played.play_until(tape.ends_at)
@@ -100,7 +100,7 @@ def test_the_moment_is_shown_first_and_what_happened_before_follows() -> None:
     assert len(first.timeline.stories) < len(second.timeline.stories) == len(played.timeline().stories)
 
 
-def test_a_quick_jump_into_a_damaged_chapter_shows_how_things_stood_before(tmp_path: Path) -> None:
+def test_a_quick_seek_into_a_corrupt_chapter_uses_the_earlier_state(tmp_path: Path) -> None:
     data, chapter = bytearray(FIRST_RELEASE.read_bytes()), Recording(FIRST_RELEASE).index.chapters[1]
     data[chapter.offset + 100] ^= 0xFF
     (tmp_path / "r").write_bytes(data)

@@ -1,4 +1,4 @@
-"""What a sandbox leaves alone in a folder that is not its own. No server is started."""
+"""A sandbox leaves foreign files and directories alone. No server is started."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.state import load_state, save_state
 
 @pytest.fixture
 def sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Sandbox:
-    """One that ends where it would look for Java."""
+    """A sandbox whose startup fails when it looks for Java."""
 
     def no_java() -> Path:
         raise SandboxError("no Java")
@@ -27,7 +27,7 @@ def sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Sandbox:
 
 
 @pytest.mark.parametrize("asked", ["3.6", "4.1.1"])
-def test_a_folder_of_another_version_is_not_taken_for_it(
+def test_a_sandbox_directory_of_another_version_is_rejected(
     asked: str, sandbox: Sandbox, tmp_path: Path
 ) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
@@ -45,9 +45,7 @@ def put_file(path: Path) -> Path:
 
 
 @pytest.mark.parametrize("name", ["data", "logs", "config", "tmp", "security"])
-def test_a_folder_of_somebody_else_is_neither_taken_nor_deleted(
-    name: str, sandbox: Sandbox, tmp_path: Path
-) -> None:
+def test_a_foreign_directory_is_neither_used_nor_deleted(name: str, sandbox: Sandbox, tmp_path: Path) -> None:
     file = put_file(tmp_path / name / "customers.csv")
     with pytest.raises(SandboxError, match=f"/{name} does not belong to a sandbox"):
         sandbox.up()
@@ -56,7 +54,7 @@ def test_a_folder_of_somebody_else_is_neither_taken_nor_deleted(
     assert load_state(tmp_path) is None
 
 
-def test_one_that_was_cut_off_while_it_was_made_is_made_again(sandbox: Sandbox, tmp_path: Path) -> None:
+def test_an_interrupted_sandbox_creation_can_be_repeated(sandbox: Sandbox, tmp_path: Path) -> None:
     for _ in range(2):
         with pytest.raises(SandboxError, match="no Java"):
             sandbox.up()

@@ -1,4 +1,4 @@
-"""A worker of Kafka Connect in a sandbox. No server is started."""
+"""A Connect worker in a sandbox. No server is started."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_a_worker_comes_after_the_other_nodes_and_knows_the_brokers(tmp_path: Pa
     assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, state).kafka_connect == "http://127.0.0.1:20003"
 
 
-def test_a_sandbox_that_is_there_gets_one_and_keeps_it(
+def test_an_existing_sandbox_gains_and_keeps_a_connect_worker(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def no_java() -> Path:
@@ -52,12 +52,12 @@ def test_a_sandbox_that_is_there_gets_one_and_keeps_it(
         assert len(state.nodes_with_role(Role.CONNECT)) == 1
 
 
-def test_its_connectors_are_of_its_own_release() -> None:
+def test_connect_jars_all_belong_to_the_same_release() -> None:
     of_connect = {jar.version for jar in locked_jars(RELEASE) if jar.artifact.startswith("connect-")}
     assert of_connect == {RELEASE.removeprefix("connect-")}
 
 
-def test_a_worker_that_takes_no_connector_is_ended_alone(
+def test_a_failed_connector_setup_kills_only_the_worker(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The cluster was running before."""

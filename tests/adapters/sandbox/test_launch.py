@@ -1,4 +1,4 @@
-"""The commands that start servers, and the archives that make them quick."""
+"""The commands that start servers, and the class archives that speed them up."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_a_command_names_its_folder_right_before_the_class_path(tmp_path: Path) 
     assert "-Xmx160m" in words
 
 
-def test_zookeeper_is_its_own_server(tmp_path: Path) -> None:
+def test_zookeeper_runs_its_own_main_class(tmp_path: Path) -> None:
     words = server_command(runtime(mode=SandboxMode.ZOOKEEPER), tmp_path, ZOOKEEPER)
     assert "org.apache.zookeeper.server.quorum.QuorumPeerMain" in words
     assert "-Dzookeeper.forceSync=no" in words
@@ -48,22 +48,20 @@ def test_zookeeper_is_its_own_server(tmp_path: Path) -> None:
         ("slf4j-reload4j-1.7.36.jar", "-Dlog4j.configuration="),
     ],
 )
-def test_the_logger_that_comes_with_a_version_is_told_where_to_write(
-    binding: str, flag: str, tmp_path: Path
-) -> None:
+def test_each_logging_binding_gets_its_own_output_flag(binding: str, flag: str, tmp_path: Path) -> None:
     words = server_command(replace(runtime(), class_path=(Path("/a.jar"), Path(binding))), tmp_path, BROKER)
     loggers = ("-Dorg.slf4j.simpleLogger.logFile", "-Dlog4j.configuration")
     (found,) = (word for word in words if word.startswith(loggers))
     assert found.startswith(flag)
 
 
-def test_options_meant_for_other_programs_stay_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_inherited_jvm_options_are_removed_from_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", "-Xmx9g")
     monkeypatch.setenv("KAFKA_OPTS", "-agentlib:jdwp")
     assert not {"JAVA_TOOL_OPTIONS", "KAFKA_OPTS"} & server_environment().keys()
 
 
-def test_what_one_server_recorded_the_next_uses(tmp_path: Path) -> None:
+def test_a_recorded_class_archive_is_used_by_the_next_server(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     assert not archives.is_recording(temporary)
@@ -81,7 +79,7 @@ def value_of(flag: str, words: list[str]) -> str:
     return next(word for word in words if word.startswith(flag)).removeprefix(flag)
 
 
-def test_a_java_without_an_archive_of_its_own_gets_one(tmp_path: Path) -> None:
+def test_a_java_without_a_base_class_archive_gets_one(tmp_path: Path) -> None:
     program = tmp_path / "java" / "bin" / "java"
     program.parent.mkdir(parents=True)
     program.write_text(
@@ -105,7 +103,7 @@ def test_a_server_that_was_killed_leaves_no_archive(tmp_path: Path) -> None:
     assert not [word for word in again if "Archive" in word]
 
 
-def test_another_java_does_not_use_it(tmp_path: Path) -> None:
+def test_a_class_archive_is_not_used_by_another_java_version(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     server_command(runtime(), tmp_path, BROKER, may_record=True)

@@ -37,7 +37,7 @@ def test_a_kraft_broker_knows_every_controller_and_itself() -> None:
     assert settings["auto.create.topics.enable"] == "false"
 
 
-def test_a_migration_ties_both_sides_together() -> None:
+def test_migration_configures_brokers_and_controller_consistently() -> None:
     state = with_controller(state_of(SandboxMode.ZOOKEEPER), "id", 20_900)
     assert state.spec(FOLDER).controllers == 1
     both = {
@@ -66,7 +66,7 @@ def test_a_kraft_controller_listens_for_controllers_only() -> None:
     assert "broker.rack" not in settings
 
 
-def test_a_broker_of_the_zookeeper_kind_has_no_quorum() -> None:
+def test_a_zookeeper_mode_broker_has_no_quorum_settings() -> None:
     state = state_of(SandboxMode.ZOOKEEPER)
     settings = read(server_properties(FOLDER, state, named(state, "broker-1")))
     assert settings["zookeeper.connect"] == "127.0.0.1:20003"
@@ -74,7 +74,7 @@ def test_a_broker_of_the_zookeeper_kind_has_no_quorum() -> None:
     assert not [name for name in settings if name.startswith("controller.quorum") or name == "process.roles"]
 
 
-def test_given_properties_win_over_ours() -> None:
+def test_user_properties_override_the_defaults() -> None:
     state = state_of(
         SandboxMode.KRAFT, properties={"auto.create.topics.enable": "true", "delete.topic.enable": "false"}
     )
@@ -91,7 +91,7 @@ def test_internal_topics_never_want_more_replicas_than_there_are_brokers() -> No
         assert settings["share.coordinator.state.topic.replication.factor"] == replicas
 
 
-def test_an_ensemble_names_its_members_and_a_single_zookeeper_nobody() -> None:
+def test_only_a_zookeeper_ensemble_lists_its_servers() -> None:
     single, ensemble = state_of(SandboxMode.ZOOKEEPER), state_of(SandboxMode.ZOOKEEPER, controllers=3)
     alone = read(zookeeper_properties(FOLDER, single, named(single, "zookeeper-1")))
     assert not [name for name in alone if name.startswith("server.")]
@@ -101,11 +101,11 @@ def test_an_ensemble_names_its_members_and_a_single_zookeeper_nobody() -> None:
     assert len({port for node in ensemble.nodes for port in (node.port, *node.peer_ports)}) == 12
 
 
-def test_text_is_what_java_reads() -> None:
+def test_properties_text_is_escaped_for_java() -> None:
     assert properties_text({"a": "C:\\x=ü\n😀"}) == "a=C:\\\\x\\=\\u00fc\\n\\ud83d\\ude00\n"
 
 
-def test_what_ties_the_nodes_together_cannot_be_given() -> None:
+def test_managed_properties_cannot_be_overridden() -> None:
     with pytest.raises(SandboxError, match=r"node\.id is managed by the sandbox"):
         check_properties({"node.id": "7"})
 
@@ -118,12 +118,12 @@ def test_what_ties_the_nodes_together_cannot_be_given() -> None:
         (SandboxSpec(SandboxMode.KRAFT, Path("/a,b")), "comma"),
     ],
 )
-def test_what_cannot_be_brought_up_is_refused(spec: SandboxSpec, said: str) -> None:
+def test_an_invalid_sandbox_spec_is_rejected(spec: SandboxSpec, said: str) -> None:
     with pytest.raises(SandboxError, match=said):
         check_spec(spec)
 
 
-def test_ids_are_of_the_kind_that_tools_take() -> None:
+def test_generated_ids_are_unique_and_never_start_with_a_dash() -> None:
     ids = {new_id() for _ in range(500)}
     assert len(ids) == 500
     assert {len(text) for text in ids} == {22}

@@ -22,12 +22,12 @@ def spec(
 
 
 @pytest.mark.parametrize(("asked", "meant"), [("2.4", "2.4.1"), ("2.4.1", "2.4.1"), ("3.9", "3.9.2")])
-def test_a_version_without_its_patch_means_the_one_there_is(asked: str, meant: str) -> None:
+def test_a_version_without_a_patch_level_resolves_to_the_available_one(asked: str, meant: str) -> None:
     assert exact_version(asked) == meant
 
 
 @pytest.mark.parametrize("asked", ["2.4.0", "2.5", "5.0", "3", "", "4.4.0.1", "four"])
-def test_an_unknown_version_is_refused_with_those_there_are(asked: str) -> None:
+def test_an_unknown_version_is_rejected_with_the_available_ones(asked: str) -> None:
     with pytest.raises(
         SandboxError,
         match=rf"Kafka {asked} is not available in the sandbox; choose one of 2\.4\.1, .*, 4\.4\.0$",
@@ -35,7 +35,7 @@ def test_an_unknown_version_is_refused_with_those_there_are(asked: str) -> None:
         exact_version(asked)
 
 
-def test_without_a_version_it_is_the_newest_of_the_mode() -> None:
+def test_the_default_version_is_the_newest_for_the_mode() -> None:
     assert {mode: resolve_version(spec(mode, None)) for mode in SandboxMode} == dict(NEWEST)
     assert {
         mode: [version for version, modes in VERSIONS.items() if mode in modes][-1] for mode in SandboxMode
@@ -86,5 +86,5 @@ def test_nodes_before_3_9_name_every_controller() -> None:
     assert not [line for line in by_version["3.9"] if "voters" in line]
 
 
-def test_only_versions_that_know_the_migration_begin_one() -> None:
+def test_migration_is_supported_from_kafka_3_6() -> None:
     assert next(version for version in VERSIONS if can_migrate(version)) == "3.6.2"

@@ -1,4 +1,4 @@
-"""The state file, and what is seen of it."""
+"""The state file, and the status derived from it."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def state(tmp_path: Path) -> SandboxState:
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
 
-def test_what_was_saved_is_loaded(tmp_path: Path, state: SandboxState) -> None:
+def test_sandbox_state_round_trips(tmp_path: Path, state: SandboxState) -> None:
     me = identify(os.getpid())
     full = replace(state, owner=me, is_formatted=True).with_node(
         replace(state.nodes[0], process=me, is_wanted=True)
@@ -45,7 +45,7 @@ def test_the_spec_is_remembered(tmp_path: Path, state: SandboxState) -> None:
     )
 
 
-def test_a_file_from_before_versions_could_be_asked_for_opens(tmp_path: Path, state: SandboxState) -> None:
+def test_a_state_file_without_a_kafka_version_opens(tmp_path: Path, state: SandboxState) -> None:
     save_state(tmp_path, state)
     path = tmp_path / STATE_FILE
     raw = json.loads(path.read_text())
@@ -62,7 +62,7 @@ def test_an_empty_folder_has_no_sandbox(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", "{}", '{"format": 99}', '{"format": 1, "mode": "paper"}'])
-def test_a_file_of_another_kind_is_one_sentence(tmp_path: Path, text: str) -> None:
+def test_an_invalid_state_file_is_named_in_the_error(tmp_path: Path, text: str) -> None:
     (tmp_path / STATE_FILE).write_text(text)
     with pytest.raises(SandboxError, match=STATE_FILE):
         load_state(tmp_path)
@@ -81,7 +81,7 @@ def test_states_of_nodes_come_from_their_processes(tmp_path: Path, state: Sandbo
     assert not status.is_fully_running
 
 
-def test_what_outlived_its_owner_is_orphaned(tmp_path: Path, state: SandboxState) -> None:
+def test_a_running_sandbox_without_its_owner_is_orphaned(tmp_path: Path, state: SandboxState) -> None:
     me = identify(os.getpid())
     running = state.with_node(replace(state.nodes[0], process=me, is_wanted=True))
     assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, replace(running, owner=GONE)).is_orphaned

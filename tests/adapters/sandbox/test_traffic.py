@@ -1,4 +1,4 @@
-"""The traffic of a sandbox goes on whatever happens to its brokers."""
+"""Sandbox traffic continues through broker failures."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The bulk decoders and the image against the plain ones: the same bytes, the same rows."""
+"""The bulk decoders and the image produce the same rows as a simple reference decoder."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ from tests.adapters.metadata_log.reference_state import ReferenceState, told_by
 from tests.adapters.metadata_log.workload import Workload
 
 NOW = 5.0
-PASSED_OVER = [bytes([kind]) for kind in (10, 15, 20, 26, 28)]
-"""Types of records whose fields nobody looks at."""
+SKIPPED_TYPES = [bytes([kind]) for kind in (10, 15, 20, 26, 28)]
+"""Record types whose fields are not decoded."""
 MOST_PARTITIONS = 1_000_000
 
 
@@ -44,8 +44,8 @@ def seeds(count: int) -> list[object]:
     return [0, *(pytest.param(seed, marks=pytest.mark.matrix) for seed in range(1, count))]
 
 
-def folded(events: list[ClusterEvent], topics: dict[str, TopicState]) -> None:
-    """What somebody knows who only hears the events."""
+def apply_events(events: list[ClusterEvent], topics: dict[str, TopicState]) -> None:
+    """Apply the events to `topics`, as a listener would."""
     for event in events:
         if isinstance(event, TopicsReplaced):
             for name in event.removed:
@@ -69,7 +69,7 @@ def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
         assert {(event.stamp.batch, event.stamp.position) for event in events} <= {
             (batch.base_offset, batch.last_offset)
         }
-        folded(events, topics)
+        apply_events(events, topics)
         assert told_by(topics.values()) == plain.told()
         assert {name: state.moving for name, state in topics.items() if state.moving} == plain.moving()
     assert told_by(image.state.topics.by_id.values()) == plain.told()
@@ -90,14 +90,14 @@ def test_a_snapshot_is_the_same_state_however_it_is_cut_into_batches() -> None:
                 run_steps_sync(image.load_batch(batch))
         events = run_steps_sync(image.full_state_events(Stamp(SourceName.METADATA_LOG, NOW)))
         topics: dict[str, TopicState] = {}
-        folded(events, topics)
+        apply_events(events, topics)
         assert told_by(topics.values()) == plain.told()
         assert any(isinstance(event, BrokersChanged) for event in events)
         assert any(isinstance(event, TopicsReplaced) and event.is_complete for event in events)
 
 
-def plainly(batch: bytes) -> tuple[list[Record], int]:
-    """The records of a batch whose frame is whole, and how many cannot be read; Broken: none can be trusted."""
+def reference_decode(batch: bytes) -> tuple[list[Record], int]:
+    """Return the records of a well-framed batch and the number of unreadable ones."""
     reader = ReferenceReader(batch)
     reader.take(57)
     count = int.from_bytes(reader.take(4), "big", signed=True)
@@ -112,7 +112,7 @@ def plainly(batch: bytes) -> tuple[list[Record], int]:
             return records, unreadable + count - number
         try:
             value = _value(batch, reader, end)
-            if not (value[:1] == b"\x01" and value[1:2] in PASSED_OVER and value[2:3] == b"\0"):
+            if not (value[:1] == b"\x01" and value[1:2] in SKIPPED_TYPES and value[2:3] == b"\0"):
                 records.append(_possible(read_value(value)))
         except Broken:
             unreadable += 1
@@ -152,7 +152,7 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
             at = rng.randrange(len(broken))
             broken[at] = mutated(rng, broken[at])
         raw = batch_bytes(broken, len(start))
-        records, unreadable = plainly(raw)
+        records, unreadable = reference_decode(raw)
         image, plain = MetadataImage(), ReferenceState()
         for part in (batch_of(start), raw):
             for batch in iter_log_batches(part):
@@ -165,7 +165,7 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
 
 
 @pytest.mark.parametrize("seed", seeds(4))
-def test_broken_bytes_of_batches_are_an_error_with_a_place_and_never_a_crash(seed: int) -> None:
+def test_corrupt_batches_raise_only_corrupt_batch_errors(seed: int) -> None:
     rng, work = random.Random(seed), Workload(seed)
     whole = batch_of(work.registrations()) + batch_of(work.topic(20), 12) + batch_of(work.noise(), 33)
     for _ in range(300):
@@ -194,7 +194,7 @@ def test_every_version_of_every_type_is_read() -> None:
     for kind, version in every_version():
         change = run_steps_sync(
             decode_metadata_batch(
-                next(iter(iter_log_batches(batch_of([Record(kind, made_up(kind), version)]))))
+                next(iter(iter_log_batches(batch_of([Record(kind, sample_fields(kind), version)]))))
             )
         )
         assert not any(isinstance(one, UnreadableRecord) for one in change), (kind, version)
@@ -204,7 +204,7 @@ def every_version() -> list[tuple[int, int]]:
     return [(kind, version) for kind, (newest, _) in SCHEMAS.items() for version in range(newest + 1)]
 
 
-def made_up(kind: int) -> dict[str, object]:
+def sample_fields(kind: int) -> dict[str, object]:
     """A value for every field."""
     values: dict[str, object] = {
         "i8": 1, "i16": 2, "u16": 40_000, "i32": 3, "i64": 4, "f64": 5.5, "bool": True, "str": "text",

@@ -1,4 +1,4 @@
-"""Partition records that become columns, whatever else is among them."""
+"""Partition records are decoded into columns, even among other records."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def decoded(records: Sequence[Record]) -> list[MetadataChange]:
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-def test_columns_are_cut_also_while_brokers_are_down(version: int) -> None:
+def test_partition_runs_are_decoded_with_mixed_isr_sizes(version: int) -> None:
     rng = random.Random(version)
     records = [
         record
@@ -65,8 +65,8 @@ def test_columns_are_cut_also_while_brokers_are_down(version: int) -> None:
     assert reported == wanted
 
 
-def test_one_odd_record_does_not_hold_up_the_others() -> None:
-    """One that is moved to another broker is as long as one with another replica in sync."""
+def test_one_irregular_record_does_not_break_the_run() -> None:
+    """A record with an adding replica has the same length as one with another ISR member."""
     records = list(topic_of(1, [3] * 1_000, 2))
     records[500] = Record(3, {**records[500].fields, "isr": records[500].fields["isr"][:2], "adding": [9]}, 2)
     changes = decoded(records)
@@ -77,8 +77,8 @@ def test_one_odd_record_does_not_hold_up_the_others() -> None:
     assert in_runs + len(alone) == 1_000
 
 
-def test_partitions_that_are_added_to_several_topics_are_told_apart() -> None:
-    """Between them stands no record of a topic."""
+def test_partitions_added_to_several_topics_keep_their_topic() -> None:
+    """No topic record separates them."""
     added = [record for number in (1, 2) for record in topic_of(number, [3] * 90, 2) if record.type == 3]
     later = [record for record in added if record.fields["partition"] >= 30]
     changes = decoded(later)
@@ -93,7 +93,7 @@ def test_partitions_that_are_added_to_several_topics_are_told_apart() -> None:
     )
 
 
-def test_topics_with_other_numbers_of_replicas_are_cut_together() -> None:
+def test_topics_with_different_replication_factors_are_decoded_as_runs() -> None:
     records = [record for number in range(300) for record in topic_of(number, [3] * 4, 2)]
     short = [
         Record(3, {**record.fields, "replicas": [7], "isr": [7], "dirs": [bytes(16)]}, 2)

@@ -33,7 +33,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
-async def test_one_request_a_leader_and_tick() -> None:
+async def test_each_tick_sends_one_request_per_leader() -> None:
     async with watched(topic("a", (1, 2, 3, 1)), topic("b", (1, 1)), topic("idle", (2,))) as cluster:
         await cluster.tick()
         await cluster.tick(a=5, b=7)
@@ -51,7 +51,7 @@ async def test_one_request_a_leader_and_tick() -> None:
         assert cluster.leaders.told == []
 
 
-async def test_dead_and_hung_brokers_leave_gaps_on_their_topics_and_the_others_are_on_time(
+async def test_dead_and_hung_brokers_leave_gaps_only_on_their_own_topics(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.5)
@@ -87,8 +87,10 @@ async def test_dead_and_hung_brokers_leave_gaps_on_their_topics_and_the_others_a
         assert cluster.leaders.told.reasons("throughput")[-1] is None
 
 
-async def test_what_came_while_the_machine_slept_is_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Its steady clock stood still: eight hours look like a second."""
+async def test_records_written_during_system_sleep_give_no_rate_spike(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The monotonic clock stops during sleep, so eight hours look like one second."""
     async with watched(topic("a", (1, 2))) as cluster:
         for _ in range(3):
             await cluster.tick(a=5)
@@ -117,7 +119,7 @@ async def test_moved_leaders_are_looked_up_and_leave_a_gap_only() -> None:
         assert max(value or 0 for value in view.spark("a", 9)) < 2000
 
 
-async def test_the_fault_of_a_broker_that_leads_nothing_any_more_is_over() -> None:
+async def test_a_broker_fault_is_cleared_when_it_leads_no_partitions() -> None:
     async with watched(topic("a", (1, 2))) as cluster:
         await cluster.tick()
         await cluster.leaders.stubs[2].stop()
@@ -132,7 +134,7 @@ async def test_the_fault_of_a_broker_that_leads_nothing_any_more_is_over() -> No
         assert view.per_s(CLUSTER)
 
 
-async def test_a_missing_right_is_told_once_and_costs_its_topics_only() -> None:
+async def test_a_missing_permission_is_reported_once_and_affects_only_its_topic() -> None:
     async with watched(topic("a", (1,)), topic("secret", (1,))) as cluster:
         cluster.leaders.forbidden = {"secret"}
         for _ in range(3):
@@ -142,7 +144,7 @@ async def test_a_missing_right_is_told_once_and_costs_its_topics_only() -> None:
         assert cluster.leaders.told.reasons("throughput") == ["secret: needs Describe on the topic"]
 
 
-async def test_deleted_and_new_topics_and_added_partitions() -> None:
+async def test_rates_follow_deleted_topics_new_topics_and_added_partitions() -> None:
     async with watched(topic("a", (1,)), topic("b", (1,))) as cluster:
         for _ in range(3):
             await cluster.tick(a=5, b=5)
@@ -155,7 +157,7 @@ async def test_deleted_and_new_topics_and_added_partitions() -> None:
         assert view.per_s(CLUSTER)
 
 
-async def test_of_a_large_cluster_only_what_moves_and_what_is_on_screen_is_asked_every_tick() -> None:
+async def test_only_active_and_visible_topics_are_sampled_every_tick() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         cluster.state.watched = frozenset({"t00007"})
@@ -182,7 +184,7 @@ async def test_of_a_large_cluster_only_what_moves_and_what_is_on_screen_is_asked
         }
 
 
-async def test_a_topic_that_was_on_screen_is_looked_at_anew_when_it_rests(
+async def test_a_formerly_visible_idle_topic_gets_a_new_baseline(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "CLEANUP_INTERVAL_S", 0.0)
@@ -206,7 +208,7 @@ async def test_a_topic_that_was_on_screen_is_looked_at_anew_when_it_rests(
         assert view.spark("t00007", 9)[:5] == before
 
 
-async def test_answers_that_say_nothing_new_are_not_read(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unchanged_offset_responses_are_not_decoded(monkeypatch: pytest.MonkeyPatch) -> None:
     read = list[int]()
 
     def decode(version: int, data: bytes) -> Steps[DecodedOffsets]:
@@ -228,7 +230,7 @@ async def test_answers_that_say_nothing_new_are_not_read(monkeypatch: pytest.Mon
 
 
 @pytest.mark.thorough
-async def test_the_requests_for_idle_topics_are_made_anew_when_they_or_the_moving_ones_are_others(
+async def test_idle_topic_requests_are_rebuilt_only_when_the_topic_sets_change(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     made = list[list[str]]()
@@ -242,7 +244,7 @@ async def test_the_requests_for_idle_topics_are_made_anew_when_they_or_the_movin
     async with watched(*topics) as cluster:
 
         async def rounds(count: int) -> int:
-            """How often requests were made in so many rounds."""
+            """Poll `count` times, and return how often the requests were rebuilt."""
             before = len(made)
             for _ in range(count):
                 await cluster.quiet.poll()
@@ -265,7 +267,7 @@ async def test_the_requests_for_idle_topics_are_made_anew_when_they_or_the_movin
         assert cluster.leaders.asked["zz", 0]
 
 
-async def test_idle_topics_of_a_silent_broker_are_in_doubt() -> None:
+async def test_idle_topics_of_a_silent_broker_have_unknown_rates() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         for _ in range(3):
@@ -280,7 +282,7 @@ async def test_idle_topics_of_a_silent_broker_are_in_doubt() -> None:
         assert view.per_s("t00000") == 0
 
 
-async def test_the_budget_is_kept() -> None:
+async def test_sampling_stays_within_the_traffic_budget() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics, budget=5_000) as cluster:
         for _ in range(12):
@@ -295,7 +297,7 @@ async def test_the_budget_is_kept() -> None:
         assert 0 < moved < seconds * 5_000 * 1.3
 
 
-async def test_without_a_topic_to_see_what_brokers_receive_is_not_called_zero() -> None:
+async def test_broker_rates_are_unknown_when_no_topic_is_visible() -> None:
     async with watched() as cluster:
         assert (await cluster.tick()).per_s(1) == 0
         fault = ReadFailure(
@@ -311,7 +313,7 @@ async def test_without_a_topic_to_see_what_brokers_receive_is_not_called_zero() 
 
 
 @pytest.mark.thorough
-async def test_of_a_large_cluster_the_sums_are_known_when_all_topics_have_been_looked_at() -> None:
+async def test_large_cluster_totals_are_known_once_all_topics_are_sampled() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     moved = dict.fromkeys((each.name for each in topics), 100)
     async with watched(*topics) as cluster:
@@ -327,7 +329,7 @@ async def test_of_a_large_cluster_the_sums_are_known_when_all_topics_have_been_l
         assert view.per_s(1)
 
 
-async def test_a_late_answer_is_no_matter_for_a_topic_made_anew_with_fewer_partitions(
+async def test_a_late_response_for_a_recreated_smaller_topic_is_harmless(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.05)
@@ -351,7 +353,7 @@ async def test_a_late_answer_is_no_matter_for_a_topic_made_anew_with_fewer_parti
         assert view.per_s("a")
 
 
-async def test_before_the_topics_are_known_nobody_is_asked() -> None:
+async def test_no_offsets_are_requested_before_topics_are_loaded() -> None:
     async with watched(topic("a", (1,))) as cluster:
         cluster.rates.snapshot = ClusterSnapshot
         await cluster.rates.poll()
@@ -360,7 +362,7 @@ async def test_before_the_topics_are_known_nobody_is_asked() -> None:
         assert cluster.rates.view.revision == 0
 
 
-async def test_a_leader_of_idle_topics_that_answers_again_is_no_fault(
+async def test_an_idle_topic_poll_clears_the_fault_of_its_leader(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(hot, "SMALL_CLUSTER_PARTITIONS", 0)

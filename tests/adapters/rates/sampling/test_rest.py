@@ -1,4 +1,4 @@
-"""What is not done while nothing moves, and while nobody answers."""
+"""Work that is skipped while topics are idle or leaders are unreachable."""
 
 from __future__ import annotations
 
@@ -31,11 +31,11 @@ MANY = SMALL_CLUSTER_PARTITIONS + 50
 
 @pytest.fixture(autouse=True)
 def patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    """No tick leaves an answer for the next."""
+    """Make every tick wait for its responses."""
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
-async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_is_told_in_full(
+async def test_idle_ticks_are_skipped_and_the_first_traffic_is_counted_in_full(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with watched(topic("a", (1, 2)), topic("b", (1, 3, -1))) as cluster:
@@ -78,7 +78,7 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
         assert (view.per_s("a"), view.per_s("b")) == (0, None)
 
 
-async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are_tried_now_and_then(
+async def test_unreachable_leaders_are_backed_off_without_building_requests(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(offsets_channel, "BACKOFF_S", 3600.0)

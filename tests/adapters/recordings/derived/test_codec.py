@@ -1,4 +1,4 @@
-"""Groups, connectors and what is wrong are played as they were shown."""
+"""Groups, connectors and problems are replayed as they were displayed."""
 
 from __future__ import annotations
 
@@ -47,13 +47,13 @@ from tests.adapters.recordings.derived.recorded_cluster import (
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 
 
-def wrong(player: Player) -> list[str]:
+def counted_keys(player: Player) -> list[str]:
     problems = player.shown.problems()
     assert problems is not None
     return [each.key for each in problems.counted_problems if each.about.group or each.about.connector]
 
 
-def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
+def test_groups_connectors_and_problems_are_replayed_at_any_time(tmp_path: Path) -> None:
     rng, cluster, there = random.Random(3), RecordedCluster(tmp_path / "r"), dict[str, GroupDetail]()
     for second in range(130):
         name = f"group-{rng.randrange(12)}"
@@ -80,7 +80,9 @@ def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
     assert {ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED} <= kinds
 
 
-def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_chapter_is_replayed_without_earlier_chapters(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
     cluster = incident(tmp_path / "r")
     tape = Recording(tmp_path / "r")
@@ -88,7 +90,7 @@ def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.M
     player.seek(at)
     lived = dict(cluster.lived)[at]
     assert (told(player.shown.groups()), player.shown.connectors()) == (told(lived.groups), lived.connectors)
-    assert wrong(player) == ["task-failed:warehouse"]
+    assert counted_keys(player) == ["task-failed:warehouse"]
 
 
 @pytest.mark.parametrize(
@@ -96,35 +98,35 @@ def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.M
     [{"parts": None}, {"parts": ()}, {"seen": None}, {"reason": "not permitted", "is_partial": True}],
     ids=str,
 )
-def test_what_is_not_known_of_a_group_stays_so(changed: dict[str, object]) -> None:
+def test_unknown_group_fields_survive_encoding(changed: dict[str, object]) -> None:
     detail = replace(group("g", BEGAN), **changed)  # type: ignore[arg-type]
     again = decode_group(json.loads(json.dumps(encode_group(detail))))
     assert told(groups(again)) == told(groups(detail))
 
 
-def test_what_the_profile_ignores_is_not_wrong_in_the_replay(tmp_path: Path) -> None:
+def test_ignored_problems_stay_ignored_in_a_replay(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
     cluster.judge.limits = ProblemLimits(ignore=("group-stuck:nightly",))
     cluster.second(groups=groups(*(group(name, BEGAN, is_stuck=True) for name in ("nightly", "reports"))))
     cluster.close()
-    assert wrong(Player(Recording(tmp_path / "r"))) == ["group-stuck:reports"]
+    assert counted_keys(Player(Recording(tmp_path / "r"))) == ["group-stuck:reports"]
 
 
-def test_problems_of_groups_and_connectors_are_jumped_to_and_on_the_timeline(tmp_path: Path) -> None:
+def test_replay_can_jump_to_group_and_connector_problems(tmp_path: Path) -> None:
     incident(tmp_path / "r")
     player = Player(Recording(tmp_path / "r"))
     assert player.find_next_problem()
-    assert (player.at - BEGAN, wrong(player)) == (20, ["group-stuck:reports"])
+    assert (player.at - BEGAN, counted_keys(player)) == (20, ["group-stuck:reports"])
     assert player.find_next_problem()
-    assert (player.at - BEGAN, wrong(player)) == (40, ["group-stuck:reports", "task-failed:warehouse"])
+    assert (player.at - BEGAN, counted_keys(player)) == (40, ["group-stuck:reports", "task-failed:warehouse"])
     assert [story.entry(0).kind for story in player.timeline()] == [Happening.CONNECTOR_FAILED]
     assert player.step()
-    assert (player.at - BEGAN, wrong(player)) == (60, ["task-failed:warehouse"])
+    assert (player.at - BEGAN, counted_keys(player)) == (60, ["task-failed:warehouse"])
     assert player.step_back()
     assert player.at - BEGAN == 40
 
 
-def test_no_setting_of_a_connector_is_written() -> None:
+def test_connector_configs_are_not_recorded() -> None:
     [sink] = connectors(has_failed=True).connectors or ()
     config: dict[str, str | Secret] = {"connection.password": Secret("planted-1"), "harmless": "planted-2"}
     writer, blobs = DerivedStateWriter(), Blobs()
@@ -136,7 +138,7 @@ def test_no_setting_of_a_connector_is_written() -> None:
     assert b"planted" not in written
 
 
-def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
+def test_only_changes_are_encoded_and_decoding_is_lazy(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     decoded: list[object] = []
@@ -170,7 +172,7 @@ def test_a_transaction_problem_keeps_its_offset_and_waiting_groups(kind: Problem
     assert played.problems == (problem,)
 
 
-def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
+def test_an_unknown_problem_kind_is_not_replayed_as_healthy() -> None:
     problems = ProblemsSnapshot((Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED),))
     blobs, state = Blobs(), DerivedState()
     written = DerivedStateWriter().encode_delta(ClusterState(problems=problems), blobs, 0.0)
@@ -180,7 +182,7 @@ def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
     assert (played.problems, played.not_known, played.is_healthy) == ((), (UNREADABLE,), False)
 
 
-def test_a_recording_from_before_has_none_of_them() -> None:
+def test_a_first_release_recording_has_no_groups_connectors_or_problems() -> None:
     player = Player(Recording(FIRST_RELEASE))
     player.seek(player.tape.ends_at)
     assert player.snapshot.brokers
@@ -188,7 +190,7 @@ def test_a_recording_from_before_has_none_of_them() -> None:
     assert player.shown.problems() is None
 
 
-def test_groups_that_are_read_all_the_time_are_written_in_turn_and_one_that_gets_stuck_at_once() -> None:
+def test_group_updates_are_throttled_unless_the_group_gets_stuck() -> None:
     pacer, made = GroupPacer(), group("any", BEGAN, partitions=99)
     count, before = 0, dict[str, GroupDetail]()
     for second in range(40):

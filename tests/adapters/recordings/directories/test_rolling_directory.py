@@ -1,4 +1,4 @@
-"""Weeks in a folder: files roll over, old ones go, and all are played as one."""
+"""A rolling directory: files rotate, old ones are deleted, and all replay as one recording."""
 
 from __future__ import annotations
 
@@ -32,14 +32,16 @@ from tests.adapters.recordings.derived.recorded_cluster import (
 
 MIDNIGHT: Final = 1_700_006_400.0
 DAY_S: Final = 86_400.0
-USUAL: Final = RecordingRetention()
+DEFAULT_RETENTION: Final = RecordingRetention()
 
 
-def cluster_in(folder: Path, now: float = MIDNIGHT, keeping: RecordingRetention = USUAL) -> RecordedCluster:
+def cluster_in(
+    folder: Path, now: float = MIDNIGHT, keeping: RecordingRetention = DEFAULT_RETENTION
+) -> RecordedCluster:
     return RecordedCluster(folder, store=RecordingDirectory(folder, keeping), now=now)
 
 
-def go_on(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, partitions: int = 2) -> None:
+def record_ticks(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, partitions: int = 2) -> None:
     for _ in range(times):
         cluster.second(groups=groups(group("reports", cluster.now, partitions=partitions)))
         cluster.studio.now += each_s - 1
@@ -53,11 +55,11 @@ def gaps(player: Player) -> list[str | None]:
     return [story.entry(0).detail for story in player.timeline() if story.entry(0).kind is EventKind.GAP]
 
 
-def test_each_hour_has_a_file_and_playing_goes_through_them(tmp_path: Path) -> None:
+def test_files_rotate_hourly_and_replay_spans_them(tmp_path: Path) -> None:
     cluster = cluster_in(tmp_path, MIDNIGHT - 10)
     for has_failed in (False, True):
         cluster.second(connectors=connectors(has_failed=has_failed))
-    go_on(cluster, 20)
+    record_ticks(cluster, 20)
     cluster.close()
     assert names(tmp_path) == ["20231114T235950Z.ktui", "20231115T000000Z.ktui"]
     player = Player(DirectoryTape(tmp_path))
@@ -70,14 +72,14 @@ def test_each_hour_has_a_file_and_playing_goes_through_them(tmp_path: Path) -> N
     assert told(alone.shown.groups()) == told(dict(cluster.lived)[MIDNIGHT].groups)
 
 
-def test_after_three_weeks_two_are_kept_and_nothing_else_is_deleted(tmp_path: Path) -> None:
+def test_retention_keeps_two_weeks_and_leaves_other_files_alone(tmp_path: Path) -> None:
     others = [
         tmp_path / name for name in ("incident.ktui", "20200101T000000Z.ktui.saved", "20209999T000000Z.ktui")
     ]
     for other in others:
         other.write_text("mine")
     cluster = cluster_in(tmp_path)
-    go_on(cluster, 21 * 4 + 1, each_s=DAY_S / 4)
+    record_ticks(cluster, 21 * 4 + 1, each_s=DAY_S / 4)
     cluster.close()
     tape = DirectoryTape(tmp_path)
     assert tape.ends_at - tape.begins_at == 14 * DAY_S
@@ -88,25 +90,25 @@ def test_after_three_weeks_two_are_kept_and_nothing_else_is_deleted(tmp_path: Pa
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_a_clock_that_jumps_weeks_ahead_deletes_nothing_at_once(tmp_path: Path, is_restarted: bool) -> None:
     cluster = cluster_in(tmp_path)
-    go_on(cluster, 5, each_s=DAY_S)
+    record_ticks(cluster, 5, each_s=DAY_S)
     before = names(tmp_path)
     cluster.studio.now += 40 * DAY_S
-    go_on(cluster, 1, each_s=DAY_S)
+    record_ticks(cluster, 1, each_s=DAY_S)
     if is_restarted:
         cluster.close()
         cluster = cluster_in(tmp_path, cluster.now)
-    go_on(cluster, 2, each_s=DAY_S)
+    record_ticks(cluster, 2, each_s=DAY_S)
     assert names(tmp_path)[:5] == before
-    go_on(cluster, 12, each_s=DAY_S)
+    record_ticks(cluster, 12, each_s=DAY_S)
     cluster.close()
     assert not set(before) & set(names(tmp_path))
 
 
-def test_it_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) -> None:
+def test_the_directory_stays_within_its_size_limit_and_keeps_the_newest(tmp_path: Path) -> None:
     limit = 100_000
     cluster, largest = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit)), 0
     for _ in range(250):
-        go_on(cluster, 1, partitions=20)
+        record_ticks(cluster, 1, partitions=20)
         largest = max(largest, sum(each.path.stat().st_size for each in list_recordings(tmp_path)))
     cluster.close()
     assert 0.8 * limit < largest < 1.02 * limit
@@ -114,11 +116,11 @@ def test_it_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) -> None:
     assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, cluster.lived[-1][0], None)
 
 
-def test_wherever_a_kill_cuts_the_newest_file_all_before_is_played(tmp_path: Path) -> None:
+def test_a_truncated_newest_file_is_replayed_up_to_the_cut(tmp_path: Path) -> None:
     cluster = cluster_in(tmp_path, MIDNIGHT - 3)
     sizes = {}
     for _ in range(7):
-        go_on(cluster, 1)
+        record_ticks(cluster, 1)
         sizes[cluster.lived[-1][0]] = list_recordings(tmp_path)[-1].path.stat().st_size
     cluster.close()
     newest = list_recordings(tmp_path)[-1].path
@@ -132,10 +134,10 @@ def test_wherever_a_kill_cuts_the_newest_file_all_before_is_played(tmp_path: Pat
         assert told(player.shown.groups()) == told(dict(cluster.lived)[last].groups)
 
 
-def test_a_recorder_that_comes_later_goes_on_and_the_hole_is_told(tmp_path: Path) -> None:
+def test_a_restarted_recorder_continues_and_the_gap_is_reported(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT + 600):
         cluster = cluster_in(tmp_path, now)
-        go_on(cluster, 3)
+        record_ticks(cluster, 3)
         cluster.close()
     player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
@@ -145,7 +147,7 @@ def test_a_recorder_that_comes_later_goes_on_and_the_hole_is_told(tmp_path: Path
 def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT - DAY_S):
         cluster = cluster_in(tmp_path, now)
-        go_on(cluster, 3)
+        record_ticks(cluster, 3)
         cluster.close()
     player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
@@ -153,9 +155,9 @@ def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_pat
 
 
 @pytest.mark.parametrize("harm", ["deleted", "overwritten"])
-def test_a_file_that_is_lost_meanwhile_is_told_and_the_others_are_played(tmp_path: Path, harm: str) -> None:
+def test_a_lost_file_is_reported_and_the_others_are_replayed(tmp_path: Path, harm: str) -> None:
     cluster = cluster_in(tmp_path)
-    go_on(cluster, 3, each_s=FILE_DURATION_S)
+    record_ticks(cluster, 3, each_s=FILE_DURATION_S)
     cluster.close()
     tape, middle = DirectoryTape(tmp_path), list_recordings(tmp_path)[1].path
     middle.unlink()
@@ -168,31 +170,31 @@ def test_a_file_that_is_lost_meanwhile_is_told_and_the_others_are_played(tmp_pat
     assert middle.name in (tape.damage or "")
 
 
-def test_recording_goes_on_when_the_folder_is_deleted(tmp_path: Path) -> None:
+def test_recording_continues_when_the_directory_is_deleted(tmp_path: Path) -> None:
     cluster = cluster_in(tmp_path / "prod")
-    go_on(cluster, 3)
+    record_ticks(cluster, 3)
     shutil.rmtree(tmp_path / "prod")
-    go_on(cluster, 3)
+    record_ticks(cluster, 3)
     with pytest.raises(ConfigError, match="is being written by another recorder"):
-        RecordingDirectory(tmp_path / "prod", USUAL)
+        RecordingDirectory(tmp_path / "prod", DEFAULT_RETENTION)
     cluster.close()
     assert DirectoryTape(tmp_path / "prod").ends_at == MIDNIGHT + 5
 
 
-def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
+def test_a_full_disk_is_reported_and_recording_resumes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def refuse(*_: object) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
     cluster = cluster_in(tmp_path, MIDNIGHT - 5)
-    go_on(cluster, 3)
+    record_ticks(cluster, 3)
     with monkeypatch.context() as full:
         full.setattr(writer, "_write_all", refuse)
-        go_on(cluster, 6)
+        record_ticks(cluster, 6)
         assert "No space left on device" in (cluster.studio.recorder.progress.failed or "")
         assert len(names(tmp_path)) == 1
-    go_on(cluster, 2)
+    record_ticks(cluster, 2)
     assert cluster.studio.recorder.progress.failed is None
     cluster.close()
     player = Player(DirectoryTape(tmp_path))
@@ -200,18 +202,18 @@ def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
     assert (told(player.shown.groups()), len(gaps(player))) == (told(cluster.picture.groups), 1)
 
 
-def test_what_cannot_be_a_folder_of_recordings_is_refused(tmp_path: Path) -> None:
+def test_an_invalid_recording_directory_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     with pytest.raises(ConfigError, match="file is not a directory"):
-        RecordingDirectory(tmp_path / "file", USUAL)
+        RecordingDirectory(tmp_path / "file", DEFAULT_RETENTION)
     with pytest.raises(ConfigError, match="with no recording"):
         open_directory_tape(tmp_path)
 
 
-def test_of_several_clusters_one_has_to_be_named(tmp_path: Path) -> None:
+def test_a_directory_of_several_clusters_requires_a_cluster_name(tmp_path: Path) -> None:
     for number, name in enumerate(("prod", "staging")):
         cluster = cluster_in(cluster_directory(tmp_path, name))
-        go_on(cluster, 2)
+        record_ticks(cluster, 2)
         cluster.close()
         assert number or open_directory_tape(tmp_path).ends_at == MIDNIGHT + 1
     with pytest.raises(ConfigError, match=r"several clusters \(prod, staging\)"):
@@ -219,11 +221,11 @@ def test_of_several_clusters_one_has_to_be_named(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["..", "../up", "a/b", ".", "zk:2181/kafka"])
-def test_a_name_leads_to_a_folder_within(tmp_path: Path, name: str) -> None:
+def test_a_cluster_name_cannot_escape_the_recording_directory(tmp_path: Path, name: str) -> None:
     assert cluster_directory(tmp_path, name).resolve().parent == tmp_path.resolve()
 
 
-def test_long_names_get_folders_that_can_be_made_and_that_differ(tmp_path: Path) -> None:
+def test_long_cluster_names_get_valid_distinct_directories(tmp_path: Path) -> None:
     servers = ",".join(f"zookeeper-{number}.kafka.example.org:2181" for number in range(9))
     for name in (f"{servers}/prod", f"{servers}/staging", "x" * 255):
         cluster_directory(tmp_path, name).mkdir()
@@ -231,25 +233,25 @@ def test_long_names_get_folders_that_can_be_made_and_that_differ(tmp_path: Path)
     assert (tmp_path / ("x" * 255)).is_dir()
 
 
-def test_a_console_finds_it_by_the_note_or_by_the_setting(tmp_path: Path) -> None:
+def test_recordings_are_located_by_announcement_or_by_setting(tmp_path: Path) -> None:
     name = f"found-{tmp_path.name}"
     folder = cluster_directory(tmp_path, name)
     cluster = cluster_in(folder)
-    go_on(cluster, 2)
+    record_ticks(cluster, 2)
     assert (locate_recordings(name), locate_recordings(name, tmp_path)) == (None, folder)
     cluster.studio.file.announce(name)
     cluster.close()
     assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (folder, None)
 
 
-def test_what_only_has_the_name_of_a_recording_is_neither_deleted_nor_counted(tmp_path: Path) -> None:
+def test_foreign_files_with_recording_names_are_not_deleted_or_counted(tmp_path: Path) -> None:
     text, folder, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
     text.write_text("mine" * 50_000)
     folder.mkdir()
     link.symlink_to(text)
     cut.write_bytes(b"\x89KT")
     cluster = cluster_in(tmp_path, keeping=RecordingRetention(3 * FILE_DURATION_S, 100_000))
-    go_on(cluster, 4, each_s=FILE_DURATION_S)
+    record_ticks(cluster, 4, each_s=FILE_DURATION_S)
     assert cluster.studio.recorder.progress.failed is None
     cluster.close()
     assert [each.exists() for each in (text, folder, link, cut)] == [True, True, True, False]

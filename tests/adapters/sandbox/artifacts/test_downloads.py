@@ -1,4 +1,4 @@
-"""The jars: fetched once, checked always, from where the user says."""
+"""Jars are downloaded once from the configured repository, and always verified."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptio
 
 @pytest.fixture(autouse=True)
 def _without_leftovers() -> Iterator[None]:
-    """The resolver leaves responses open: they end here, where that is known, and not in somebody else's test."""
+    """Collect the responses that the resolver leaves open, so that no other test gets the warning."""
     yield
     gc.collect()
 
@@ -93,7 +93,7 @@ def settings(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.usefixtures("settings")
-def test_fetched_once_checked_and_found_without_the_network(repository: Repository) -> None:
+def test_jars_are_downloaded_once_verified_and_then_found_offline(repository: Repository) -> None:
     messages: list[str] = []
     paths = jars.class_path("kafka", messages.append)
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
@@ -115,7 +115,7 @@ def test_a_changed_file_is_fetched_again(repository: Repository) -> None:
 
 
 @pytest.mark.usefixtures("settings")
-def test_what_is_not_in_the_lock_file_never_reaches_the_cache(repository: Repository) -> None:
+def test_a_jar_with_a_wrong_checksum_never_reaches_the_cache(repository: Repository) -> None:
     repository.content["b"] = b"something else"
     with pytest.raises(SandboxError, match=r"cannot download org\.example:b:1\.0: .*checksum does not match"):
         jars.class_path("kafka", lambda _: None)
@@ -123,7 +123,7 @@ def test_what_is_not_in_the_lock_file_never_reaches_the_cache(repository: Reposi
 
 
 @pytest.mark.usefixtures("settings")
-def test_a_repository_without_the_jar_is_one_sentence(repository: Repository) -> None:
+def test_a_missing_jar_gives_a_one_line_error(repository: Repository) -> None:
     del repository.content["c"]
     with pytest.raises(SandboxError, match=r"cannot download org\.example:c:1\.0: .*not found") as caught:
         jars.class_path("kafka", lambda _: None)
@@ -131,7 +131,7 @@ def test_a_repository_without_the_jar_is_one_sentence(repository: Repository) ->
 
 
 @pytest.mark.usefixtures("settings")
-def test_the_users_maven_folder_is_looked_into_first(repository: Repository, tmp_path: Path) -> None:
+def test_the_local_maven_repository_is_checked_first(repository: Repository, tmp_path: Path) -> None:
     for jar, content in zip(JARS, CONTENT.values(), strict=True):
         path = tmp_path / "m2" / jar.path
         path.parent.mkdir(parents=True)
@@ -156,7 +156,7 @@ def test_two_processes_at_once_fetch_once(
 
 
 @pytest.mark.usefixtures("settings")
-def test_without_the_extra_it_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_jgo_extra_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "jgo.config", None)
     with pytest.raises(MissingExtraError, match="pipx inject kafka-ktui jgo"):
         jars.class_path("kafka", lambda _: None)

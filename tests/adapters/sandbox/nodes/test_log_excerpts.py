@@ -1,4 +1,4 @@
-"""The lines of a log that say why."""
+"""Log excerpts that explain a failure."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_without_errors_the_end_is_quoted(tmp_path: Path) -> None:
     assert "line 39" not in error_excerpt(log)
 
 
-def test_what_an_earlier_start_wrote_is_left_out(tmp_path: Path) -> None:
+def test_output_of_an_earlier_start_is_omitted(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text("ERROR of yesterday\n")
     since = log_size(log)
@@ -44,6 +44,6 @@ def test_what_an_earlier_start_wrote_is_left_out(tmp_path: Path) -> None:
     assert read_log_tail(log, since) == "ERROR of today\n"
 
 
-def test_no_log_is_no_text(tmp_path: Path) -> None:
+def test_a_missing_log_is_empty(tmp_path: Path) -> None:
     assert read_log_tail(tmp_path / "none") == ""
     assert log_size(tmp_path / "none") == 0

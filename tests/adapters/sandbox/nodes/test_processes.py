@@ -36,7 +36,7 @@ def sleeper(tmp_path: Path, each_python_build: None) -> Iterator[ProcessIdentity
     processes.kill(process)
 
 
-def test_a_process_lives_hangs_goes_on_and_dies(sleeper: ProcessIdentity) -> None:
+def test_process_state_follows_stop_continue_and_terminate(sleeper: ProcessIdentity) -> None:
     assert processes.process_state(sleeper) is ProcessState.RUNNING
     assert processes.identify(sleeper.pid) == sleeper
     processes.send_signal(sleeper, signal.SIGSTOP)
@@ -66,7 +66,7 @@ def test_servers_are_found_by_the_folder_on_their_command_line(
     assert tmp_path / "a folder" not in processes.servers_by_data_dir()
 
 
-def test_it_has_a_session_of_its_own(sleeper: ProcessIdentity) -> None:
+def test_a_spawned_process_has_its_own_session(sleeper: ProcessIdentity) -> None:
     assert os.getsid(sleeper.pid) == sleeper.pid
 
 
@@ -86,12 +86,12 @@ def test_a_signal_that_the_parent_ignores_and_blocks_still_stops_the_child(tmp_p
         processes.kill(child)
 
 
-def test_no_process_is_gone() -> None:
+def test_an_absent_process_is_gone() -> None:
     assert processes.process_state(None) is ProcessState.GONE
     assert not processes.wait_for_condition(lambda: False, 0.01)
 
 
-def test_ps_says_the_same_where_there_is_no_proc(
+def test_ps_is_used_when_proc_is_unavailable(
     sleeper: ProcessIdentity, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:

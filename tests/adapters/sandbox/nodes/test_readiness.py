@@ -1,4 +1,4 @@
-"""Whether a node serves, asked of servers that answer by the book and of others."""
+"""Readiness checks, against conforming and non-conforming servers."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def metadata(controller: int, *brokers: tuple[int, str | None]) -> bytes:
     return struct.pack(">i", len(body)) + body
 
 
-def test_a_broker_names_its_cluster() -> None:
+def test_a_ready_broker_lists_its_cluster() -> None:
     with server(metadata(2, (1, "r1"), (2, None), (3, "r3"))) as port:
         assert brokers_known_to(port) == {1, 2, 3}
 
@@ -50,7 +50,7 @@ def test_a_broker_names_its_cluster() -> None:
 @pytest.mark.parametrize(
     "answer", [metadata(-1, (1, None)), b"", b"HTTP/1.1 400 Bad Request\r\n", metadata(1, (1, "r"))[:20]]
 )
-def test_no_controller_or_no_broker_is_nobody(answer: bytes) -> None:
+def test_no_controller_or_an_invalid_response_gives_no_brokers(answer: bytes) -> None:
     with server(answer) as port:
         assert brokers_known_to(port) == frozenset()
 
@@ -68,7 +68,7 @@ def test_zookeeper_serves_when_it_has_a_mode(answer: bytes, serves: bool) -> Non
         assert is_zookeeper_ready(port) is serves
 
 
-def test_nobody_there() -> None:
+def test_a_closed_port_is_not_ready() -> None:
     with socket.socket() as bound:
         bound.bind(("127.0.0.1", 0))
         port = bound.getsockname()[1]

@@ -21,7 +21,7 @@ def test_a_request_that_times_out_is_repeated(monkeypatch):
     assert first == repeated != other_mechanism
 
 
-def test_it_gives_up_if_no_broker_ever_responds(monkeypatch):
+def test_scram_user_creation_gives_up_if_no_broker_responds(monkeypatch):
     monkeypatch.setattr(scram, "send_frame", Mock(side_effect=TimeoutError))
     monkeypatch.setattr(scram, "_RETRY_TIMEOUT_S", 0.01)
     with pytest.raises(SandboxError, match="no broker accepted the passwords"):

@@ -1,4 +1,4 @@
-"""What a secured sandbox keeps: certificates good and bad, users, and a properties file for each way to connect."""
+"""The files of a secured sandbox: certificates, users, and properties for each connection method."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, SandboxSta
     return folder, state
 
 
-def test_each_way_is_a_file_that_clients_read(prepared: tuple[Path, SandboxState]) -> None:
+def test_each_connection_method_has_a_readable_properties_file(prepared: tuple[Path, SandboxState]) -> None:
     folder, state = prepared
     ways = {way.name: way for way in connection_methods(folder, state)}
     logins = {name: read_security(way.command_config).login for name, way in ways.items()}
@@ -61,7 +61,7 @@ def test_each_way_is_a_file_that_clients_read(prepared: tuple[Path, SandboxState
     assert passwords[ADMIN] != passwords[GUEST]
 
 
-def test_its_certificates_are_good_for_as_long_as_they_should_be(prepared: tuple[Path, SandboxState]) -> None:
+def test_sandbox_certificates_have_the_intended_lifetimes(prepared: tuple[Path, SandboxState]) -> None:
     folder, _ = prepared
     now = time.time()
     for name, days in (
@@ -78,7 +78,7 @@ def test_its_certificates_are_good_for_as_long_as_they_should_be(prepared: tuple
         assert abs((life.ends - now) / 86_400 - days) < 0.1, name
 
 
-def test_nobody_else_may_read_it(prepared: tuple[Path, SandboxState]) -> None:
+def test_secret_files_are_readable_only_by_the_owner(prepared: tuple[Path, SandboxState]) -> None:
     folder, _ = prepared
     kept = list((folder / FOLDER).iterdir())
     assert (folder / FOLDER).stat().st_mode & 0o077 == 0
@@ -87,7 +87,7 @@ def test_nobody_else_may_read_it(prepared: tuple[Path, SandboxState]) -> None:
     ] == []
 
 
-def test_it_is_made_once(prepared: tuple[Path, SandboxState]) -> None:
+def test_security_files_are_created_only_once(prepared: tuple[Path, SandboxState]) -> None:
     folder, state = prepared
     before = read_passwords(folder, state)
     ensure_security_files(folder, state)
@@ -105,7 +105,7 @@ def test_a_sandbox_without_security_keeps_nothing(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("mode", list(SandboxMode))
-def test_brokers_listen_for_each_way(mode: SandboxMode, tmp_path: Path) -> None:
+def test_brokers_have_a_listener_for_each_connection_method(mode: SandboxMode, tmp_path: Path) -> None:
     state = state_of(tmp_path, mode)
     save_state(tmp_path, state)
     assert load_state(tmp_path) == state
@@ -119,7 +119,7 @@ def test_brokers_listen_for_each_way(mode: SandboxMode, tmp_path: Path) -> None:
     assert settings["listener.name.mtls.ssl.client.auth"] == "required"
 
 
-def test_without_openssl_it_says_so(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_missing_openssl_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(authority.shutil, "which", lambda name: None)
     with pytest.raises(SandboxError, match="openssl is required to create certificates"):
         ensure_security_files(tmp_path, state_of(tmp_path))
