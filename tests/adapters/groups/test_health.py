@@ -12,7 +12,7 @@ PHASES = [0.0, 5.0, 10.0, 15.0, 19.0]
 
 
 def every_five(at: float) -> int:
-    """Keeps up, and commits every five seconds."""
+    """Return the committed offset of a group that keeps up and commits every five seconds."""
     return end_at(at // 5 * 5)
 
 
@@ -80,7 +80,7 @@ def test_a_member_that_dies_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase
 
 @pytest.mark.parametrize("phase", PHASES)
 def test_a_group_that_commits_seldom_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
-    """Five hundred records at once, a tenth of a second for each."""
+    """The consumer polls 500 records at a time and takes 100 ms for each."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(at // 50 * 50 - 50))
     assert not any(problems for _, problems in group.watch(1_800.0, phase))
 
@@ -194,7 +194,7 @@ def test_a_lagging_group_that_catches_up_is_no_problem(monkeypatch: pytest.Monke
 def test_crash_looping_members_are_stuck_until_one_makes_progress(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Each reads for twenty seconds of a minute, and commits nothing."""
+    """Each member runs for twenty seconds per minute and commits nothing."""
     group = WatchedGroup(
         monkeypatch,
         lambda at: every_five(at if at < 300 or at > 1_500 else 300),

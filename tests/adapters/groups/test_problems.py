@@ -126,7 +126,7 @@ def test_hidden_or_stale_groups_make_health_unknown_and_are_listed_once() -> Non
 
 
 def test_lag_of_unknown_age_makes_group_health_unknown() -> None:
-    """As in the first seconds of a console."""
+    """This is the case in the first seconds after the console starts."""
     assert not is_known(view(detail("new", part(status=None, standing=None, behind_s=None))))
     assert is_known(view(detail("new", part(status=None, standing=None, behind_s=2.0))))
     assert not is_known(view(detail("dips", part(status=LagStatus.OK, standing=None, behind_s=None))))
@@ -139,7 +139,7 @@ def test_a_lower_bound_of_the_time_lag_is_enough_only_while_watching_continues()
 
 
 def test_only_changed_groups_are_reevaluated() -> None:
-    """Also while all of them are stuck and a broker is away."""
+    """This holds even while all groups are stuck and a broker is down."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]
     rules, snapshot = GroupProblems(), cluster(NOW - 610)
     first = rules.detect(view(*details), snapshot)

@@ -53,7 +53,7 @@ async def running(quorum: Quorum, mode: Mode = Mode.KRAFT) -> AsyncIterator[Runn
 
 async def until(fact: Callable[[], Any]) -> None:
     async with asyncio.timeout(PATIENCE_S):
-        while not fact():  # noqa: ASYNC110 - the source goes on beside it
+        while not fact():  # noqa: ASYNC110 - the source runs concurrently
             await asyncio.sleep(0.01)
 
 

@@ -29,7 +29,7 @@ TOPICS = 700
 LIMIT = 100_000
 ASKED = 12
 HURRY = 0.25
-"""The pace at which a broker without a limit would be asked four times a second."""
+"""The pace that polls four times per second if there is no limit."""
 
 
 class Busy(Stub):

@@ -73,7 +73,7 @@ async def test_a_slow_broker_has_a_fault_until_it_responds(
     room, events = state()
     asking = asyncio.create_task(ModePoller(room).poll())
     async with asyncio.timeout(10):
-        while not events.reasons("broker versions"):  # noqa: ASYNC110 - it is told by another task
+        while not events.reasons("broker versions"):  # noqa: ASYNC110 - set by another task
             await asyncio.sleep(0)
     assert room.fault_locations("broker versions") == ["broker 2"]
     answers.set()

@@ -4,7 +4,7 @@ from ktui.adapters.rates.activity import ActivityChange, ActivityTracker, TopicA
 
 
 class Script:
-    """One topic, one number a second."""
+    """One topic with one rate sample per second."""
 
     def __init__(self, name: str = "t", changes: ActivityTracker | None = None) -> None:
         self.changes = changes or ActivityTracker()

@@ -13,7 +13,7 @@ GONE = "it hosts the partition and is unavailable"
 
 
 def cluster(*, leader: int) -> ClusterSnapshot:
-    """Partition 1 of `orders`, and the only one of the offsets, are on broker 3 alone."""
+    """Return a cluster where `orders` partition 1 and the offsets partition are only on broker 3."""
     on_3 = partition(1, leader=leader, replicas=(3,), isr=(3,))
     offsets = replace(on_3, index=0)
     made = kraft([topic("orders", [partition(0, (1, 2)), on_3]), topic(OFFSETS, [offsets])])

@@ -388,7 +388,7 @@ def test_a_broker_issue_is_diagnosed() -> None:
 
 @pytest.mark.parametrize("ahead_s", [0, 30, 60, 300])
 def test_local_clock_skew_does_not_make_a_healthy_group_stuck(ahead_s: float) -> None:
-    """It commits every 5 s, and the newest commits are known from the log alone."""
+    """The group commits every 5 s, and its newest commits are known only from the log."""
     reads = part(
         ends=written(100), moves=commits(5, 100, until=NOW - 2), unread=unread(30_000, 2), watched_s=0.0
     )

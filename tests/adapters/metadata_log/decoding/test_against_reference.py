@@ -40,7 +40,7 @@ MOST_PARTITIONS = 1_000_000
 
 
 def seeds(count: int) -> list[object]:
-    """Each takes seconds, so only `test-all` takes more than the first."""
+    """Return seeds. Each takes seconds, so only `test-all` runs more than the first."""
     return [0, *(pytest.param(seed, marks=pytest.mark.matrix) for seed in range(1, count))]
 
 
@@ -141,7 +141,7 @@ def _value(batch: bytes, reader: ReferenceReader, end: int) -> bytes:
 
 @pytest.mark.parametrize("seed", seeds(4))
 def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> None:
-    """Bytes inside a batch are changed and its checksum made right again."""
+    """Bytes inside a batch are changed and its checksum is recomputed."""
     rng, work = random.Random(seed), Workload(seed)
     start = work.registrations()
     body = [*work.topic(70), *work.topic(20), *work.changes(), *work.noise(), *work.storm()]
@@ -183,7 +183,7 @@ def test_random_bytes_are_no_batches() -> None:
 
 
 def readable(data: bytes) -> list[LogBatch]:
-    """The batches before the first that is damaged."""
+    """Return the batches before the first corrupt one."""
     read: list[LogBatch] = []
     with suppress(CorruptLogBatchError):
         read.extend(iter_log_batches(data))

@@ -44,7 +44,7 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(b'{"status": 403}')
 
     def log_message(self, format: str, *arguments: object) -> None:
-        """Nothing is printed."""
+        """Suppress request logging."""
 
 
 @pytest.fixture

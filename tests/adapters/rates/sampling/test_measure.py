@@ -65,7 +65,7 @@ async def measured(
     monkeypatch.setattr(module, "describe_log_dirs", disks.describe)
     monkeypatch.setattr(
         module, "MAX_MARGIN_RATIO", 1e9
-    )  # the first answer counts: what moves does so after it
+    )  # accept the first response: the traffic comes after it
     topics = (topic("a", (1, 2)), topic("b", (2,)), topic("lost", (3, -1)), topic("none", (-1,)))
     disks.sizes = {"a": {0: 1000, 1: 1000}, "b": {0: 1000}}
     async with watched(*topics) as cluster:

@@ -1,4 +1,4 @@
-"""Throughput against brokers that answer, die, hang, refuse and lose their partitions."""
+"""Throughput against brokers that respond, die, hang, refuse and lose their partitions."""
 
 from __future__ import annotations
 

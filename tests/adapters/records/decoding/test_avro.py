@@ -157,7 +157,7 @@ def test_masks_hide_fields_whether_they_fit_their_type_or_not() -> None:
 
 
 def test_a_float_has_the_digits_that_were_written() -> None:
-    """As Java prints it: a filter for 20.49 finds it."""
+    """Floats are printed as in Java, so a filter for 20.49 matches."""
     fields = [
         {"name": "a", "type": "float"},
         {"name": "b", "type": ["null", "float"]},
@@ -176,7 +176,7 @@ def test_a_float_has_the_digits_that_were_written() -> None:
     "items", ["null", {"type": "record", "name": "R", "fields": [{"name": "a", "type": "null"}]}, "R"]
 )
 def test_an_array_of_zero_length_items_is_rejected(items: object) -> None:
-    """Ten bytes would stand for more elements than any memory holds."""
+    """Ten bytes could declare more elements than fit in memory."""
     empty = {"type": "record", "name": "R", "fields": []}
     fields = [
         {"name": "r", "type": empty if items == "R" else "int"},

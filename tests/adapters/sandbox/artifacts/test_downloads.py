@@ -81,7 +81,7 @@ def repository() -> Iterator[Repository]:
 
 @pytest.fixture
 def settings(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The user's settings of the resolver name the repository."""
+    """Point the user's resolver settings at the test repository."""
     file = tmp_path / "jgo.conf"
     file.write_text(f"[repositories]\ncentral = {repository.url}\n")
     monkeypatch.setenv("JGO_CONFIG_FILE", str(file))

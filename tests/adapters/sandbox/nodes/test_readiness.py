@@ -15,7 +15,7 @@ from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening
 
 @contextlib.contextmanager
 def server(answer: bytes, *, reads: int = 64) -> Iterator[int]:
-    """Answers one connection with these bytes."""
+    """Respond to one connection with these bytes."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
         def answer_one() -> None:
