@@ -23,11 +23,11 @@ class Cluster:
     pool = None
 
 
-Answering = Callable[[Any], None]
+SetResponse = Callable[[Any], None]
 
 
 @pytest.fixture
-def rules(monkeypatch: pytest.MonkeyPatch) -> Answering:
+def rules(monkeypatch: pytest.MonkeyPatch) -> SetResponse:
     def answer(result: Any) -> None:
         async def fetch(pool: Any) -> Any:
             if isinstance(result, Exception):
@@ -52,7 +52,7 @@ async def go(ui: Console, words: str) -> None:
     await ui.press("enter")
 
 
-async def test_rules_by_principal_and_by_resource(rules: Answering) -> None:
+async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(rules: SetResponse) -> None:
     rules(RULES)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "acls")
@@ -77,7 +77,7 @@ async def test_rules_by_principal_and_by_resource(rules: Answering) -> None:
         ((), "No ACLs. Only super users have access, unless allow.everyone"),
     ],
 )
-async def test_why_there_are_none(rules: Answering, told: Any, sentence: str) -> None:
+async def test_empty_acl_list_explains_the_reason(rules: SetResponse, told: Any, sentence: str) -> None:
     rules(told)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "acls")
@@ -85,7 +85,9 @@ async def test_why_there_are_none(rules: Answering, told: Any, sentence: str) ->
 
 
 @pytest.mark.parametrize("where", ["acls", "topic orders"])
-async def test_old_rules_say_since_when_they_are_not_read(rules: Answering, where: str) -> None:
+async def test_stale_acls_stay_listed_with_the_age_of_the_read_failure(
+    rules: SetResponse, where: str
+) -> None:
     rules(RULES)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, where)
@@ -100,7 +102,7 @@ async def test_old_rules_say_since_when_they_are_not_read(rules: Answering, wher
         assert "User:alice" in ui.text
 
 
-async def test_what_may_be_done_with_a_topic_and_why(rules: Answering) -> None:
+async def test_access_tab_shows_each_principals_permissions_and_the_deciding_acl(rules: SetResponse) -> None:
     rules(RULES)
     async with console(small(), cluster=Cluster(), size=(120, 30)) as ui:
         await go(ui, "topic orders")
@@ -115,7 +117,7 @@ async def test_what_may_be_done_with_a_topic_and_why(rules: Answering) -> None:
         assert "Super users bypass ACLs" in ui.text
 
 
-async def test_users_and_quotas(rules: Answering) -> None:
+async def test_users_and_quotas_screens_list_their_entries(rules: SetResponse) -> None:
     rules((ScramUser("ann", {"SCRAM-SHA-512": 8192}),))
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "users")
@@ -126,8 +128,8 @@ async def test_users_and_quotas(rules: Answering) -> None:
         assert "producer rate 1.048576 MB/s" in ui.text
 
 
-async def test_nothing_is_asked_when_it_is_not_shown(
-    rules: Answering, monkeypatch: pytest.MonkeyPatch
+async def test_acls_are_not_polled_while_their_screen_is_hidden(
+    rules: SetResponse, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     calls: list[int] = []
 

@@ -1,4 +1,4 @@
-"""Topics and partitions changed by keyboard, on a cluster made of values."""
+"""Changing topics and partitions from the console, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def stage(tmp_path: Path) -> Stage:
     return Stage(tmp_path)
 
 
-async def test_more_partitions_by_keyboard(stage: Stage) -> None:
+async def test_add_partitions_form_validates_confirms_and_applies(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "plus")
         assert "Add partitions: payments" in ui.text
@@ -53,7 +53,7 @@ async def test_more_partitions_by_keyboard(stage: Stage) -> None:
         assert len(stage.sent(ApiKey.CREATE_PARTITIONS)) == 1
 
 
-async def test_a_topic_that_is_not_there_is_told_before_anything_is_filled_in(stage: Stage) -> None:
+async def test_missing_topic_is_reported_before_the_form_opens(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         for word in ("add-partitions", "delete-records"):
             await ui.press("colon")
@@ -65,7 +65,7 @@ async def test_a_topic_that_is_not_there_is_told_before_anything_is_filled_in(st
 
 
 @pytest.mark.thorough
-async def test_what_is_typed_behind_a_form_waits_for_the_dialog_that_it_leads_to(
+async def test_keys_typed_after_submitting_a_form_wait_for_the_confirmation_dialog(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     may_open = asyncio.Event()
@@ -84,7 +84,7 @@ async def test_what_is_typed_behind_a_form_waits_for_the_dialog_that_it_leads_to
         await ui.until(lambda: "> yes" in ui.text)
 
 
-async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stage: Stage) -> None:
+async def test_config_edit_shows_the_documentation_and_the_old_and_new_values(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
         assert "Edit configs of payments" in ui.text
@@ -107,7 +107,7 @@ async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stag
         assert stage.little.topics["payments"]["retention.ms"] == "5000"
 
 
-async def test_keys_behind_a_confirmation_are_for_the_screen_below(
+async def test_keys_typed_after_a_confirmation_go_to_the_underlying_screen(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     may_apply, apply = asyncio.Event(), stage.cluster.operator.apply
@@ -132,7 +132,7 @@ async def test_keys_behind_a_confirmation_are_for_the_screen_below(
         await ui.until(lambda: stage.little.topics["payments"]["retention.ms"] == "5000")
 
 
-async def test_a_refusal_of_the_dry_run_is_told_before_anything_is_typed(stage: Stage) -> None:
+async def test_dry_run_rejection_is_shown_before_confirmation(stage: Stage) -> None:
     stage.little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (44, "Not on a Friday.")
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
@@ -179,7 +179,7 @@ async def test_marked_topics_are_named_before_their_plan_is_there(
         assert ", payments" in ui.text or "payments, " in ui.text
 
 
-async def test_marks_are_taken_away_at_once(stage: Stage) -> None:
+async def test_u_clears_all_marks(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "space")
         await ui.until(lambda: "1 marked" in ui.text)
@@ -187,7 +187,7 @@ async def test_marks_are_taken_away_at_once(stage: Stage) -> None:
         await ui.until(lambda: "marked" not in ui.lines[2])
 
 
-async def test_records_deleted_up_to_an_offset_by_the_typed_name(stage: Stage) -> None:
+async def test_delete_records_up_to_an_offset_is_confirmed_by_the_topic_name(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "colon")
         await ui.type("delete-records payments")
@@ -207,7 +207,7 @@ async def test_records_deleted_up_to_an_offset_by_the_typed_name(stage: Stage) -
 
 
 @pytest.mark.thorough
-async def test_a_typed_time_is_of_the_zone_that_is_shown_and_the_plan_names_it(stage: Stage) -> None:
+async def test_delete_records_time_uses_the_display_zone_and_the_plan_names_it(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await ui.press("G", "colon")
@@ -225,7 +225,7 @@ async def test_a_typed_time_is_of_the_zone_that_is_shown_and_the_plan_names_it(s
 
 
 @pytest.mark.thorough
-async def test_a_typed_time_is_counted_from_when_it_is_sent(stage: Stage) -> None:
+async def test_delete_records_relative_time_counts_from_submission(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "colon")
         await ui.type("delete-records payments")
@@ -238,7 +238,7 @@ async def test_a_typed_time_is_counted_from_when_it_is_sent(stage: Stage) -> Non
         await ui.until(lambda: f"written before {sent:%Y-%m-%d %H:%M:%S} UTC" in ui.text)
 
 
-async def test_a_marked_partition_is_given_back_to_its_preferred_leader(stage: Stage) -> None:
+async def test_preferred_leaders_are_elected_for_marked_partitions(stage: Stage) -> None:
     stage.admin.put("payments", ((1, 2, 3),) * 12, leaders=(2,) * 12)
     async with on_topics(stage) as ui:
         await ui.press("G", "enter")
@@ -254,7 +254,7 @@ async def test_a_marked_partition_is_given_back_to_its_preferred_leader(stage: S
 
 
 @pytest.mark.parametrize("screen", ["1", "2"])
-async def test_all_leaders_are_taken_back_where_no_topic_is_chosen(stage: Stage, screen: str) -> None:
+async def test_election_covers_all_topics_when_none_is_selected(stage: Stage, screen: str) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1)), partition(2, (1, 3), leader=3)]
     for name in ("orders", "payments"):
         stage.admin.put(name, ((1, 2), (2, 1), (1, 3)), leaders=(2, 2, 3))
@@ -269,7 +269,7 @@ async def test_all_leaders_are_taken_back_where_no_topic_is_chosen(stage: Stage,
 
 
 @pytest.mark.thorough
-async def test_on_a_broker_only_its_own_leaders_come_back(stage: Stage) -> None:
+async def test_election_on_a_broker_covers_only_partitions_that_prefer_it(stage: Stage) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1), leader=1)]
     stage.admin.put("orders", ((1, 2), (2, 1)), leaders=(2, 1))
     async with console(kraft([topic("orders", rows)]), cluster=stage.cluster) as ui:
@@ -282,7 +282,7 @@ async def test_on_a_broker_only_its_own_leaders_come_back(stage: Stage) -> None:
         await ui.until(lambda: any(message in each.message for each in ui.app._notifications))
 
 
-async def test_partitions_move_by_a_plan_that_is_shown_first(stage: Stage) -> None:
+async def test_reassignment_shows_its_plan_before_it_is_applied(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")
         await ui.press("tab")
@@ -328,7 +328,7 @@ async def test_enter_on_a_partition_selects_it_in_its_topic(stage: Stage) -> Non
         assert ui.app.pages.view.query_one(BigTable).cursor_key == 2
 
 
-async def test_only_the_marked_partitions_move(stage: Stage) -> None:
+async def test_only_marked_partitions_are_reassigned(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "enter", "j", "space")
         await ui.until(lambda: "1 marked" in ui.text)
@@ -343,7 +343,7 @@ async def test_only_the_marked_partitions_move(stage: Stage) -> None:
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
-async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
+async def test_config_edit_of_marked_topics_is_one_request(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "space", "k", "space")
         await ui.until(lambda: "2 marked" in ui.text)
@@ -367,14 +367,14 @@ async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
         }
 
 
-async def test_what_changes_one_topic_is_not_opened_for_the_first_of_several(stage: Stage) -> None:
+async def test_single_topic_command_refuses_several_marked_topics(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("j", "space", "space", "G", "plus")
         await ui.until(lambda: "2 topics are marked, but this command accepts only one" in ui.text)
         assert len(ui.app.screen_stack) == 1
 
 
-async def test_moves_are_shown_and_cancelled(stage: Stage) -> None:
+async def test_reassignments_are_listed_and_can_be_cancelled(stage: Stage) -> None:
     stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
@@ -389,7 +389,7 @@ async def test_moves_are_shown_and_cancelled(stage: Stage) -> None:
         assert list(stage.little.moving) == [("payments", 1)]
 
 
-async def test_a_move_that_has_ended_is_not_marked_any_more(stage: Stage) -> None:
+async def test_finished_reassignment_loses_its_mark(stage: Stage) -> None:
     stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
@@ -407,7 +407,7 @@ async def test_a_move_that_has_ended_is_not_marked_any_more(stage: Stage) -> Non
         assert ui.app.pages.view.current_selection().partitions == {"payments": (1,)}
 
 
-async def test_locked_and_read_only_offer_none_of_it(stage: Stage) -> None:
+async def test_read_only_console_opens_no_topic_change_form(stage: Stage) -> None:
     async with on_topics(stage, is_read_only=True) as ui:
         await ui.press("G", "plus", "e", "M", "E")
         assert len(ui.app.screen_stack) == 1
@@ -432,7 +432,7 @@ async def test_undo_reports_a_backup_and_deletion_that_did_not_finish(
         assert (f"{name} exists" in ui.text) is not has_finished
 
 
-async def test_a_deleted_topic_is_offered_again_with_what_it_had(
+async def test_recreate_form_is_prefilled_with_the_deleted_topics_definition(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
@@ -457,7 +457,7 @@ async def test_a_deleted_topic_is_offered_again_with_what_it_had(
 
 
 @pytest.mark.thorough
-async def test_a_refusal_leads_back_to_the_form_as_it_was_filled_in(stage: Stage) -> None:
+async def test_refused_plan_returns_to_the_filled_in_form(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")
         await ui.press("tab", "9", "ctrl+s")

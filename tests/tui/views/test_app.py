@@ -1,4 +1,4 @@
-"""The frame around the views: first paint, age, pause, places, command line, help."""
+"""The application frame: first paint, data age, pause, navigation, command line and help."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zooke
 from tests.tui.harness import console
 
 
-async def test_the_first_paint_needs_no_answer() -> None:
+async def test_first_paint_does_not_wait_for_the_cluster() -> None:
     async with console() as ui:
         assert ui.header == "local  ○ connecting…"
         assert "─ Loading…" in ui.text
@@ -22,7 +22,7 @@ async def test_the_first_paint_needs_no_answer() -> None:
         assert ui.keys.endswith(": cmd  ? help  q quit")
 
 
-async def test_why_nothing_is_read_is_said_and_it_goes_on_trying() -> None:
+async def test_connection_error_is_shown_while_the_console_retries() -> None:
     async with console() as ui:
         ui.feed.error = "127.0.0.1:1: connect: refused"
         await ui.pass_time(1)
@@ -35,7 +35,7 @@ async def test_why_nothing_is_read_is_said_and_it_goes_on_trying() -> None:
         assert "Retrying automatically." not in ui.text
 
 
-async def test_a_refused_login_says_when_it_is_tried_again_and_which_key_tries_now() -> None:
+async def test_failed_authentication_shows_the_retry_time_and_the_retry_key() -> None:
     async with console() as ui:
         ui.feed.error, ui.feed.login_waits_s = "b1:9092: SASL: no such user", 540.0
         await ui.pass_time(1)
@@ -48,8 +48,8 @@ async def test_a_refused_login_says_when_it_is_tried_again_and_which_key_tries_n
         assert ui.feed.wishes == 1
 
 
-async def test_why_no_broker_answers_any_more_is_said() -> None:
-    """A hop that is dead looks like dead brokers."""
+async def test_tunnel_error_is_shown_when_all_brokers_are_unreachable() -> None:
+    """A broken SSH tunnel would otherwise look like dead brokers."""
     async with console(small()) as ui:
         ui.feed.error = "cannot open an SSH connection to bastion: Connection refused"
         await ui.give(replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)))
@@ -76,13 +76,13 @@ async def test_refresh_switches_clusters_only_while_another_cluster_responds() -
         cluster.switch_to_replacement.assert_called_once()
 
 
-async def test_a_wide_window_is_drawn_before_the_first_broker_has_come() -> None:
-    """So a metadata log begins."""
+async def test_wide_overview_renders_a_cluster_without_brokers() -> None:
+    """Every metadata log starts in this state."""
     async with console(kraft([], brokers=()), size=(160, 45)) as ui:
         assert "no brokers yet" in ui.text
 
 
-async def test_a_long_reason_is_broken_not_cut() -> None:
+async def test_long_connection_error_is_wrapped_rather_than_truncated() -> None:
     async with console() as ui:
         ui.feed.error = "b.example:9092: name: " + "the name cannot be resolved " * 4 + "at all"
         await ui.pass_time(1)
@@ -90,7 +90,7 @@ async def test_a_long_reason_is_broken_not_cut() -> None:
         assert "Retrying automatically." in ui.text
 
 
-async def test_a_very_long_reason_is_shown_to_its_end_while_nothing_else_is_to_be_seen() -> None:
+async def test_very_long_connection_error_is_shown_in_full_before_any_data_loads() -> None:
     async with console() as ui:
         ui.feed.error = "b.example:9092: TLS: " + "the certificate is not trusted here " * 9 + "at all"
         await ui.pass_time(1)
@@ -101,7 +101,7 @@ async def test_a_very_long_reason_is_shown_to_its_end_while_nothing_else_is_to_b
         assert "Retrying automatically." in ui.text
 
 
-async def test_ten_times_the_same_sentence_is_one_toast() -> None:
+async def test_repeated_message_shows_one_toast() -> None:
     async with console(small()) as ui:
         for _ in range(10):
             await ui.press("r")
@@ -123,7 +123,7 @@ async def test_withheld_requests_are_retried_by_their_command_and_not_by_refresh
         assert "Requests that need ZooKeeper are allowed" in ui.text
 
 
-async def test_what_a_key_did_takes_the_place_of_what_the_key_before_did() -> None:
+async def test_feedback_toast_replaces_the_previous_one() -> None:
     async with console(small()) as ui:
         await ui.press("less_than_sign", "less_than_sign", "U", "r")
         assert "Refreshing." in ui.text
@@ -131,7 +131,7 @@ async def test_what_a_key_did_takes_the_place_of_what_the_key_before_did() -> No
         assert "Times are shown" not in ui.text
 
 
-async def test_the_age_counts_beyond_two_periods_and_then_the_picture_is_stale() -> None:
+async def test_header_shows_the_data_age_after_two_periods_and_then_stale() -> None:
     async with console(small()) as ui:
         assert ui.header.endswith("live")
         await ui.pass_time(1.5)
@@ -146,7 +146,7 @@ async def test_the_age_counts_beyond_two_periods_and_then_the_picture_is_stale()
         assert "● OK" in ui.header
 
 
-async def test_pause_holds_the_picture_and_says_its_age() -> None:
+async def test_pause_freezes_the_snapshot_and_shows_its_age() -> None:
     async with console(small()) as ui:
         await ui.press("p")
         await ui.give(without_broker_2(small()))
@@ -169,7 +169,7 @@ async def test_the_newest_snapshot_wins() -> None:
         assert "2/3 brokers" in ui.header
 
 
-async def test_screens_by_number_and_the_way_back() -> None:
+async def test_digits_open_screens_and_escape_or_q_goes_back() -> None:
     async with console(small()) as ui:
         for key, title in (
             ("2", "Brokers  3"),
@@ -196,7 +196,7 @@ async def test_q_quits_where_there_is_no_way_back() -> None:
         assert ui.app.return_code == 0
 
 
-async def test_an_interrupt_has_its_code() -> None:
+async def test_ctrl_c_exits_with_code_130() -> None:
     async with console(small()) as ui:
         await ui.press("ctrl+c")
         await ui.until(lambda: not ui.app.is_running)
@@ -204,7 +204,7 @@ async def test_an_interrupt_has_its_code() -> None:
     assert ui.feed.stopped
 
 
-async def test_the_command_line() -> None:
+async def test_command_line_opens_screens_with_their_arguments() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("topics pay")
@@ -222,7 +222,7 @@ async def test_the_command_line() -> None:
         assert ui.lines[2].startswith("orders  ID ")
 
 
-async def test_what_the_command_line_does_not_understand_is_said() -> None:
+async def test_unknown_command_is_reported() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("nonsense")
@@ -254,7 +254,7 @@ async def test_letters_typed_into_a_bar_run_no_command() -> None:
         assert ui.keys == "enter apply  esc clear  !text exclude  ~expr regular expression"
 
 
-async def test_help_is_made_from_the_commands() -> None:
+async def test_help_lists_the_commands_and_their_keys() -> None:
     async with console(small(), size=(80, 260)) as ui:
         await ui.press("3", "question_mark", "tab")
         assert ui.lines[0].startswith(" Help  Topics")
@@ -265,7 +265,7 @@ async def test_help_is_made_from_the_commands() -> None:
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_local_time_and_utc() -> None:
+async def test_times_toggle_between_utc_and_local_time() -> None:
     async with console(zookeeper([]), uses_utc=True) as ui:
         await ui.press("9")
         assert "Since       2026-11-23 13:00:00 UTC" in ui.text
@@ -273,7 +273,7 @@ async def test_local_time_and_utc() -> None:
         await ui.until(lambda: "Times are shown in local time." in ui.text)
 
 
-async def test_refresh_and_pace() -> None:
+async def test_keys_refresh_and_change_the_refresh_rate() -> None:
     async with console(small()) as ui:
         await ui.press("r", "less_than_sign", "less_than_sign", "greater_than_sign", "greater_than_sign")
         await ui.press("greater_than_sign")
@@ -296,7 +296,7 @@ async def test_read_only_offers_no_changes() -> None:
         await ui.until(lambda: "This console is read-only." in ui.text)
 
 
-async def test_what_could_not_be_read_is_said_where_rows_stay() -> None:
+async def test_read_failure_is_shown_while_the_rows_stay_listed() -> None:
     fault = ReadFailure("log dirs", "broker 3", "did not answer in 2 s", NOW - 5)
     async with console(replace(small(), faults=(fault,))) as ui:
         await ui.press("3")
@@ -306,14 +306,14 @@ async def test_what_could_not_be_read_is_said_where_rows_stay() -> None:
         assert "log dirs" not in ui.text
 
 
-async def test_keys_of_the_users_own() -> None:
+async def test_custom_key_opens_its_screen_and_appears_in_the_tab_bar() -> None:
     async with console(small(), keymap={"topics": "f3"}) as ui:
         assert "f3 Topic" in ui.lines[1]
         await ui.press("f3")
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_the_feed_is_told_which_topics_are_in_sight() -> None:
+async def test_feed_receives_the_visible_topics() -> None:
     async with console(small()) as ui:
         assert ui.feed.looked_at == frozenset()
         await ui.press("3")
@@ -322,7 +322,7 @@ async def test_the_feed_is_told_which_topics_are_in_sight() -> None:
         await ui.until(lambda: ui.feed.looked_at == {"payments"})
 
 
-async def test_nothing_from_the_cluster_steers_the_terminal() -> None:
+async def test_control_characters_from_the_cluster_are_escaped_on_every_screen() -> None:
     evil = "a\x1b]0;owned\x07\x9b2J\u202e"
     faults = (ReadFailure(evil, evil, evil, NOW),)
     snapshot = kraft([topic(evil, 2)], cluster_id=evil, metadata_version=evil, faults=faults)
@@ -333,7 +333,7 @@ async def test_nothing_from_the_cluster_steers_the_terminal() -> None:
                 assert line.isprintable(), line
 
 
-async def test_a_task_that_fails_unexpectedly_is_told_and_the_console_goes_on() -> None:
+async def test_unexpected_worker_error_is_reported_and_the_console_keeps_running() -> None:
     async with console(small()) as ui:
 
         async def broken() -> None:
@@ -345,7 +345,7 @@ async def test_a_task_that_fails_unexpectedly_is_told_and_the_console_goes_on() 
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_the_console_opens_where_it_was_asked_to() -> None:
+async def test_console_opens_on_the_requested_screen_or_topic() -> None:
     async with console(small(), first_screen="problems") as ui:
         assert "No problems found: 5 topics, 30 partitions, all in sync." in ui.text
     async with console(small(), first_topic="orders") as ui:
@@ -363,7 +363,7 @@ async def test_a_wide_terminal_shows_more_columns_in_the_same_order() -> None:
         assert [title for title in wide if title in narrow] == narrow
 
 
-async def test_the_palette_offers_what_works_here() -> None:
+async def test_palette_runs_a_command_available_on_the_current_screen() -> None:
     async with console(small()) as ui:
         await ui.press("3", "ctrl+p")
         await ui.until(lambda: len(ui.app.screen_stack) == 2)

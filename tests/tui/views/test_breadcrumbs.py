@@ -1,4 +1,4 @@
-"""Where one is, and the way there."""
+"""The breadcrumbs that show the current location and the path to it."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ from tests.tui.harness import console
         ([Location("topics"), *(Location("topic", name) for name in "abcd")], "… › a › b › c › d"),
     ],
 )
-def test_the_way_is_named(places: list[Location], text: str) -> None:
+def test_breadcrumbs_name_the_navigation_path(places: list[Location], text: str) -> None:
     assert plain(breadcrumb_line(places)) == text
 
 
-async def test_it_stands_beside_the_title_and_goes_where_one_came_straight() -> None:
+async def test_breadcrumbs_appear_beside_the_title_only_on_nested_screens() -> None:
     async with console(small()) as ui:
         await ui.press("2", "enter")
         assert ui.lines[2].rstrip().endswith("Brokers › broker 1")

@@ -1,4 +1,4 @@
-"""Brokers changed by keyboard, on a cluster made of values."""
+"""Changing brokers from the console, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def stage(tmp_path: Path) -> Stage:
     return Stage(tmp_path)
 
 
-async def test_settings_of_a_broker_with_where_they_come_from(stage: Stage) -> None:
+async def test_broker_configs_show_their_source_and_can_be_reset(stage: Stage) -> None:
     stage.little.brokers["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
@@ -38,14 +38,14 @@ async def test_settings_of_a_broker_with_where_they_come_from(stage: Stage) -> N
         await ui.until(lambda: "this broker" in ui.text)
 
 
-async def test_a_setting_is_edited_from_the_screen_of_a_broker(stage: Stage) -> None:
+async def test_config_is_edited_from_the_broker_screen(stage: Stage) -> None:
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "enter")
         await opened(ui, "e")
         assert "broker 1" in ui.text
 
 
-async def test_a_setting_of_all_brokers_is_changed_from_that_of_one(stage: Stage) -> None:
+async def test_cluster_wide_default_is_set_from_one_brokers_config(stage: Stage) -> None:
     stage.little.brokers["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
@@ -63,7 +63,7 @@ async def test_a_setting_of_all_brokers_is_changed_from_that_of_one(stage: Stage
         assert stage.little.brokers == {"": {"log.retention.ms": "9"}, "1": {"log.retention.ms": "7"}}
 
 
-async def test_settings_of_one_broker_are_never_shown_for_another(stage: Stage) -> None:
+async def test_configs_of_one_broker_are_never_shown_for_another(stage: Stage) -> None:
     stage.little.brokers["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")

@@ -1,4 +1,4 @@
-"""Every cause has a title and a sentence; masked keys are not told."""
+"""Every lag cause has a title and an explanation. Masked keys are omitted."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ HANGING = OpenTransaction(
         (LagCause.BEYOND_END, BeyondEndEvidence(50, 5), "The committed offset is 50, but the end offset is 5"),
     ],
 )  # fmt: skip
-def test_evidence_is_a_sentence(cause: LagCause, told: Evidence, said: str) -> None:
+def test_each_lag_cause_is_explained_with_its_evidence(cause: LagCause, told: Evidence, said: str) -> None:
     finding = Finding(cause, told, "orders", 2, 12, since=NOW - 60)
     assert said in explain_finding(finding, NOW)
     assert TITLES[cause]
@@ -99,7 +99,7 @@ def test_only_a_hanging_transaction_gets_the_abort_command(status: TransactionSt
     assert ("ktui transaction fence" in text) == (status is TransactionStatus.LIVE)
 
 
-def test_names_from_the_cluster_are_made_safe() -> None:
+def test_control_characters_in_lag_explanations_are_escaped() -> None:
     finding = Finding(LagCause.STUCK_RECORD, StuckRecordEvidence(1, "a\x1b[2J"), "orders\x1b", 0, 1)
     assert "\x1b" not in explain_finding(finding, NOW) + format_finding_position(finding)
 
@@ -136,5 +136,5 @@ def test_masked_keys_are_left_out() -> None:
         ),
     ],
 )  # fmt: skip
-def test_where_there_is_no_cause_it_says_how_far_that_is_known(facts: GroupFacts, said: str) -> None:
+def test_no_cause_message_states_the_limits_of_the_diagnosis(facts: GroupFacts, said: str) -> None:
     assert no_cause_message(facts).startswith(said)

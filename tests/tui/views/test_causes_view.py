@@ -1,4 +1,4 @@
-"""`W` on a group: its causes, what shows the selected one, and the way to its record."""
+"""`W` on a group: its lag causes, their evidence, and navigation to the record."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ STUCK = group(part(1, end=50, committed=7, unread=unread(7, 60), seen_from=NOW -
 
 
 @pytest.fixture
-def told(monkeypatch: pytest.MonkeyPatch) -> list[GroupFacts | AdapterError]:
-    """What the next looks give; the last one again and again."""
+def responses(monkeypatch: pytest.MonkeyPatch) -> list[GroupFacts | AdapterError]:
+    """Return the queue of poll results. The last result repeats."""
     answers: list[GroupFacts | AdapterError] = [STUCK]
 
     class Inspection:
@@ -53,7 +53,9 @@ async def open_causes(ui: Console) -> None:
     await ui.press("W")
 
 
-async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterError]) -> None:
+async def test_stuck_record_cause_opens_the_record_and_the_reset_form(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "43 records are waiting" in " ".join(ui.text.split()))
@@ -77,8 +79,8 @@ async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterE
         assert "billing, at orders-1 @ 7" in ui.text
 
 
-async def test_the_overview_leads_to_the_group_in_trouble_below_something_worse(
-    told: list[GroupFacts | AdapterError],
+async def test_overview_diagnoses_a_lagging_group_listed_below_a_worse_problem(
+    responses: list[GroupFacts | AdapterError],
 ) -> None:
     late = detail("billing", lagging(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
     late = replace(late, manned_at=late.read_at)
@@ -89,12 +91,12 @@ async def test_the_overview_leads_to_the_group_in_trouble_below_something_worse(
         await ui.until(lambda: "Why is billing lagging?" in ui.text)
 
 
-async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts | AdapterError]) -> None:
+async def test_the_cause_of_an_earlier_visit_is_not_shown(responses: list[GroupFacts | AdapterError]) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "stuck on one record" in ui.text)
         await ui.press("escape")
-        told[:] = [NoResponseError("it is busy")]
+        responses[:] = [NoResponseError("it is busy")]
         await ui.pass_time(causes_view.MAX_DIAGNOSIS_AGE_S + 1)
         await ui.press("W")
         await ui.until(lambda: "it is busy" in ui.text)
@@ -102,13 +104,13 @@ async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts 
 
 
 @pytest.mark.thorough
-async def test_the_record_is_still_known_after_a_look_at_another_group(
-    told: list[GroupFacts | AdapterError],
+async def test_stuck_record_is_remembered_after_viewing_another_group(
+    responses: list[GroupFacts | AdapterError],
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "stuck on one record" in ui.text and "R skip record" in ui.keys)
-        told[:] = [group(part(1, end=50, committed=7, owner=None))]
+        responses[:] = [group(part(1, end=50, committed=7, owner=None))]
         for name in ("archiver", "billing"):
             await ui.app.dispatch.go(Location("why", name))
             await ui.pass_time(3)
@@ -116,11 +118,11 @@ async def test_the_record_is_still_known_after_a_look_at_another_group(
 
 
 @pytest.mark.thorough
-async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_it(
-    told: list[GroupFacts | AdapterError],
+async def test_stuck_record_is_remembered_after_the_members_are_stopped(
+    responses: list[GroupFacts | AdapterError],
 ) -> None:
     stopped = part(1, end=50, committed=7, owner=None)
-    told[:] = [STUCK, group(stopped), group(replace(stopped, committed=8))]
+    responses[:] = [STUCK, group(stopped), group(replace(stopped, committed=8))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "stuck on one record" in ui.text)
@@ -135,9 +137,9 @@ async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_i
 
 
 @pytest.mark.thorough
-async def test_trouble_of_a_broker_leads_to_what_happened(told: list[GroupFacts | AdapterError]) -> None:
+async def test_broker_cause_opens_the_events_screen(responses: list[GroupFacts | AdapterError]) -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, ("orders", 1))
-    told[:] = [group(part(1, end=5, committed=5), troubles=(trouble,))]
+    responses[:] = [group(part(1, end=5, committed=5), troubles=(trouble,))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "Broker 3: connection refused." in ui.text)
@@ -145,9 +147,11 @@ async def test_trouble_of_a_broker_leads_to_what_happened(told: list[GroupFacts 
         assert ui.app.page_stack.here.screen == "events"
 
 
-async def test_no_cause_after_a_while(told: list[GroupFacts | AdapterError]) -> None:
+async def test_diagnosis_is_pending_until_the_group_is_found_not_to_lag(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
     moving = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 2)
-    told[:] = [moving, group(part(end=5, committed=5))]
+    responses[:] = [moving, group(part(end=5, committed=5))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "The diagnosis will be ready within" in ui.text)
@@ -155,16 +159,16 @@ async def test_no_cause_after_a_while(told: list[GroupFacts | AdapterError]) -> 
         await ui.until(lambda: "The group is not lagging." in ui.text)
 
 
-async def test_nobody_tells(told: list[GroupFacts | AdapterError]) -> None:
-    told[:] = [NoResponseError("no response within 5 s")]
+async def test_failed_group_inspection_is_reported(responses: list[GroupFacts | AdapterError]) -> None:
+    responses[:] = [NoResponseError("no response within 5 s")]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "Cannot inspect the group: no response within 5 s." in ui.text)
 
 
-async def test_a_hot_key_is_told_unless_it_is_masked(told: list[GroupFacts | AdapterError]) -> None:
+async def test_hot_key_is_shown_unless_it_is_masked(responses: list[GroupFacts | AdapterError]) -> None:
     hot = part(1, ends=written(90), moves=commits(1, 9), busy_key=HotKey(b"customer-1", 0.8))
-    told[:] = [group(hot, part(0, ends=written(2), moves=commits(1, 2.13), owner=member("b")))]
+    responses[:] = [group(hot, part(0, ends=written(2), moves=commits(1, 2.13), owner=member("b")))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "80% of the records have the key customer-1." in " ".join(ui.text.split()))
@@ -178,10 +182,10 @@ async def test_a_hot_key_is_told_unless_it_is_masked(told: list[GroupFacts | Ada
     ("seen_at", "said"),
     [(7, "stuck on one record"), (6, "43 records are waiting. The diagnosis will be ready")],
 )
-async def test_what_the_list_saw_stuck_is_not_watched_again(
-    told: list[GroupFacts | AdapterError], seen_at: int, said: str
+async def test_diagnosis_reuses_a_stall_that_the_group_list_observed(
+    responses: list[GroupFacts | AdapterError], seen_at: int, said: str
 ) -> None:
-    told[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]
+    responses[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]
     stalled = detail("billing", lagging(1, seen_at, 50, status=LagStatus.STALLED))
     async with console(small(), cluster=CLUSTER) as ui:
         await ui.press("6")
@@ -191,10 +195,10 @@ async def test_what_the_list_saw_stuck_is_not_watched_again(
         await ui.until(lambda: said in ui.text)
 
 
-async def test_it_says_why_the_record_is_not_at_the_committed_offset(
-    told: list[GroupFacts | AdapterError],
+async def test_diagnosis_explains_a_committed_offset_without_a_record(
+    responses: list[GroupFacts | AdapterError],
 ) -> None:
-    told[:] = [group(part(1, end=50, committed=6, unread=unread(7, 60), seen_from=NOW - 60))]
+    responses[:] = [group(part(1, end=50, committed=6, unread=unread(7, 60), seen_from=NOW - 60))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(
@@ -206,9 +210,11 @@ async def test_it_says_why_the_record_is_not_at_the_committed_offset(
 
 
 async def test_a_known_open_transaction_is_shown_at_once_and_opens_the_producers(
-    told: list[GroupFacts | AdapterError],
+    responses: list[GroupFacts | AdapterError],
 ) -> None:
-    told[:] = [group(part(1, end=90, committed=50, transaction=OpenTransaction(7, 50, NOW - 90), held_s=0.0))]
+    responses[:] = [
+        group(part(1, end=90, committed=50, transaction=OpenTransaction(7, 50, NOW - 90), held_s=0.0))
+    ]
     blocked = detail("billing", lagging(1, 50, 90, status=LagStatus.OPEN_TRANSACTION))
     async with console(small(), cluster=CLUSTER) as ui:
         ui.feed.give(groups=view(listed("billing"), details={"billing": blocked}))

@@ -1,4 +1,4 @@
-"""The form of a new topic and the dialog of a deletion, on a cluster made of values."""
+"""The form that creates a topic and the dialog that deletes one, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ async def test_the_form_names_the_brokers_defaults(cluster: Any, admin: FakeAdmi
 
 
 @pytest.mark.thorough
-async def test_three_brokers_hold_three_copies_although_the_default_is_one(
+async def test_form_offers_rf_3_on_three_brokers_although_the_default_is_1(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
@@ -98,7 +98,7 @@ async def test_three_brokers_hold_three_copies_although_the_default_is_one(
 
 
 @pytest.mark.thorough
-async def test_the_form_says_why_it_offers_fewer_copies(cluster: Any, admin: FakeAdmin) -> None:
+async def test_form_explains_why_it_offers_fewer_replicas(cluster: Any, admin: FakeAdmin) -> None:
     admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     *up, away = SNAPSHOT.brokers
     snapshot = replace(SNAPSHOT, brokers=(*up, replace(away, state=BrokerState.MISSING)))
@@ -111,7 +111,7 @@ async def test_the_form_says_why_it_offers_fewer_copies(cluster: Any, admin: Fak
         assert admin.sent == [CreateTopic("fresh", 1, 2, {})]
 
 
-async def test_a_topic_is_tried_created_and_shown(cluster: Any, admin: FakeAdmin) -> None:
+async def test_new_topic_is_validated_created_and_opened(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         admin.on_change = lambda: ui.feed.give(_with("fresh"))
         await opened(ui, "n")
@@ -127,7 +127,7 @@ async def test_a_topic_is_tried_created_and_shown(cluster: Any, admin: FakeAdmin
 
 
 @pytest.mark.thorough
-async def test_who_goes_on_while_a_new_topic_is_not_there_yet_is_not_taken_to_it(
+async def test_new_topic_is_not_opened_after_the_user_has_navigated_away(
     cluster: Any, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(topic_changes, "PREFETCH_TIMEOUT_S", 60.0)
@@ -149,7 +149,7 @@ def _with(name: str) -> Any:
     return replace(SNAPSHOT, topics=SNAPSHOT.topics.updated([topic(name, 1)]))
 
 
-async def test_mistakes_are_told_while_typing_and_nothing_is_sent(cluster: Any, admin: FakeAdmin) -> None:
+async def test_form_errors_are_shown_while_typing_and_nothing_is_sent(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("orders")
@@ -160,7 +160,7 @@ async def test_mistakes_are_told_while_typing_and_nothing_is_sent(cluster: Any, 
         assert admin.sent == []
 
 
-async def test_the_controllers_own_words_when_it_refuses(cluster: Any, admin: FakeAdmin) -> None:
+async def test_rejected_creation_shows_the_controllers_message(cluster: Any, admin: FakeAdmin) -> None:
     admin.answer = ChangeResult(44, "No topic without an owner.")
     async with topics(cluster) as ui:
         await opened(ui, "n")
@@ -172,7 +172,9 @@ async def test_the_controllers_own_words_when_it_refuses(cluster: Any, admin: Fa
 
 
 @pytest.mark.thorough
-async def test_silence_before_anything_was_sent_is_told_as_such(cluster: Any, admin: FakeAdmin) -> None:
+async def test_timeout_before_the_request_reports_that_nothing_was_created(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
@@ -182,7 +184,9 @@ async def test_silence_before_anything_was_sent_is_told_as_such(cluster: Any, ad
         assert admin.sent == []
 
 
-async def test_a_topic_like_the_one_under_the_cursor(cluster: Any, admin: FakeAdmin) -> None:
+async def test_create_like_copies_the_selected_topics_partitions_and_configs(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
         assert "Create a topic like payments" in ui.text
@@ -195,7 +199,7 @@ async def test_a_topic_like_the_one_under_the_cursor(cluster: Any, admin: FakeAd
         ]
 
 
-async def test_settings_that_could_not_be_read_are_not_left_out_in_silence(
+async def test_create_like_warns_when_the_source_configs_cannot_be_read(
     cluster: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
@@ -216,7 +220,7 @@ async def test_the_command_can_be_copied(cluster: Any) -> None:
 
 
 @pytest.mark.thorough
-async def test_a_text_pasted_as_a_name_leaves_room_for_the_fields(cluster: Any) -> None:
+async def test_very_long_topic_name_leaves_the_other_fields_visible(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("x" * 5_000)
@@ -259,7 +263,7 @@ async def test_a_topic_is_deleted_by_its_typed_name_only(cluster: Any, admin: Fa
         assert ui.feed.refreshes == 1
 
 
-async def test_ctrl_d_alone_never_finishes_it(cluster: Any, admin: FakeAdmin) -> None:
+async def test_ctrl_d_alone_never_confirms_a_deletion(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.press("ctrl+d", "ctrl+d", "enter", "escape")
@@ -267,7 +271,7 @@ async def test_ctrl_d_alone_never_finishes_it(cluster: Any, admin: FakeAdmin) ->
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_leaving_a_topic_that_was_deleted_leads_back(cluster: Any, admin: FakeAdmin) -> None:
+async def test_deleting_the_open_topic_returns_to_the_topic_list(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         await ui.press("G", "enter")
         await opened(ui, "ctrl+d")
@@ -277,7 +281,7 @@ async def test_leaving_a_topic_that_was_deleted_leads_back(cluster: Any, admin: 
         await ui.until(lambda: ui.lines[2].startswith("Topics"))
 
 
-async def test_what_guards_refuse_is_said_and_not_sent(cluster: Any, admin: FakeAdmin) -> None:
+async def test_deletion_refused_by_a_guard_is_explained_and_not_sent(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
         await ui.until(lambda: "cannot be deleted" in ui.text and "Delete (refused)" in ui.text)
@@ -288,8 +292,8 @@ async def test_what_guards_refuse_is_said_and_not_sent(cluster: Any, admin: Fake
         assert admin.sent == []
 
 
-def held_back(admin: FakeAdmin) -> asyncio.Event:
-    """Plans wait until it is set."""
+def block_planning(admin: FakeAdmin) -> asyncio.Event:
+    """Return an event that planning waits for."""
     may_answer = asyncio.Event()
     real = admin.identity
 
@@ -301,10 +305,8 @@ def held_back(admin: FakeAdmin) -> asyncio.Event:
     return may_answer
 
 
-async def test_a_name_that_was_typed_before_the_refusal_is_known_is_refused_too(
-    cluster: Any, admin: FakeAdmin
-) -> None:
-    may_answer = held_back(admin)
+async def test_name_typed_before_the_plan_does_not_bypass_a_refusal(cluster: Any, admin: FakeAdmin) -> None:
+    may_answer = block_planning(admin)
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
         await ui.type("__consumer_offsets")
@@ -315,10 +317,8 @@ async def test_a_name_that_was_typed_before_the_refusal_is_known_is_refused_too(
         assert admin.sent == []
 
 
-async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_what_is_deleted(
-    cluster: Any, admin: FakeAdmin
-) -> None:
-    may_answer = held_back(admin)
+async def test_name_typed_before_the_plan_needs_another_enter(cluster: Any, admin: FakeAdmin) -> None:
+    may_answer = block_planning(admin)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.type("payments")
@@ -332,7 +332,7 @@ async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_
 
 
 @pytest.mark.thorough
-async def test_a_deletion_is_told_also_when_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
+async def test_deletion_is_reported_after_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
     admin.takes_effect = False
     cluster.operator._wait_policy = WaitPolicy(1.0, 0.01)
     async with topics(cluster) as ui:
@@ -345,7 +345,7 @@ async def test_a_deletion_is_told_also_when_its_dialog_was_closed(cluster: Any, 
         assert len(admin.sent) == 1
 
 
-async def test_a_topic_that_is_not_there(cluster: Any) -> None:
+async def test_delete_command_reports_an_unknown_or_omitted_topic(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await ui.press("colon")
         await ui.type("delete nothing")

@@ -11,7 +11,7 @@ from tests.tui.harness import console
 from tests.tui.rate_builders import busy, rates
 
 
-async def test_the_chart_of_the_row_under_the_cursor() -> None:
+async def test_c_charts_the_selected_topic() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -25,7 +25,7 @@ async def test_the_chart_of_the_row_under_the_cursor() -> None:
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_brokers_the_cluster_and_topics_by_name() -> None:
+async def test_chart_shows_the_cluster_a_broker_or_named_topics() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c")
@@ -64,7 +64,7 @@ async def test_marked_topics_are_series_of_one_chart_and_pinned() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_chart_is_pinned_as_long_as_one_can_go_back_to_it() -> None:
+async def test_charted_topic_stays_pinned_while_the_chart_is_on_the_page_stack() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "c")
         assert ui.feed.pinned == ("payments",)
@@ -78,7 +78,7 @@ async def test_a_chart_is_pinned_as_long_as_one_can_go_back_to_it() -> None:
 
 
 @pytest.mark.thorough
-async def test_marked_partitions_are_series_too() -> None:
+async def test_marked_partitions_become_chart_series() -> None:
     async with console(small()) as ui:
         await ui.press("4")
         await ui.move(busy())
@@ -87,7 +87,7 @@ async def test_marked_partitions_are_series_too() -> None:
         assert ui.feed.pinned == ("payments",)
 
 
-async def test_it_is_said_once_when_pins_do_not_fit() -> None:
+async def test_exceeding_the_pin_limit_is_reported_once() -> None:
     async with console(small()) as ui:
         await ui.move(busy(pins_left_out=7_000))
         await ui.until(lambda: "no history for 7,000 partitions" in ui.text)
@@ -96,7 +96,7 @@ async def test_it_is_said_once_when_pins_do_not_fit() -> None:
         assert len(ui.app._notifications) == 1
 
 
-async def test_measures_and_spans() -> None:
+async def test_keys_switch_the_chart_metric_and_time_range() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c", "tab")
@@ -107,7 +107,7 @@ async def test_measures_and_spans() -> None:
         assert "[1 h]" in ui.lines[2]
 
 
-async def test_a_chart_follows_the_time_and_rests_while_hidden() -> None:
+async def test_chart_updates_only_while_it_is_visible() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c")
@@ -125,7 +125,7 @@ def written(folder: Path) -> list[str]:
     return sorted(path.name for path in folder.iterdir())
 
 
-async def test_export_writes_text_and_picture(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_chart_export_writes_text_and_svg(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     async with console(small()) as ui:
         await ui.move(busy(), 0)
@@ -139,7 +139,9 @@ async def test_export_writes_text_and_picture(tmp_path: Path, monkeypatch: pytes
         await ui.until(lambda: "Cannot write" in ui.text)
 
 
-async def test_each_chart_of_one_moment_is_exported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_charts_exported_in_the_same_second_get_separate_files(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.chdir(tmp_path)
     async with console(small()) as ui:
         await ui.move(busy(), 0)
@@ -148,7 +150,7 @@ async def test_each_chart_of_one_moment_is_exported(tmp_path: Path, monkeypatch:
         assert kinds == ["bytes-5min.svg", "bytes-5min.txt", "messages-5min.svg", "messages-5min.txt"]
 
 
-async def test_who_looks_from_a_browser_writes_no_files_on_the_server(
+async def test_browser_session_exports_no_files_on_the_server(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -161,7 +163,7 @@ async def test_who_looks_from_a_browser_writes_no_files_on_the_server(
     assert written(tmp_path) == []
 
 
-async def test_no_samples_yet() -> None:
+async def test_chart_without_samples_shows_a_placeholder() -> None:
     async with console(small()) as ui:
         await ui.press("c")
         assert "No samples yet." in ui.text
@@ -170,7 +172,7 @@ async def test_no_samples_yet() -> None:
         assert "Messages per second" in ui.app.clipboard
 
 
-async def test_what_is_typed_behind_a_slash_is_no_command_where_nothing_can_be_filtered() -> None:
+async def test_filter_text_runs_no_commands_on_a_screen_without_a_filter() -> None:
     async with console(small()) as ui:
         await ui.press("c", "slash")
         await ui.until(lambda: "This screen has no filter." in ui.text)
@@ -180,7 +182,7 @@ async def test_what_is_typed_behind_a_slash_is_no_command_where_nothing_can_be_f
         assert not ui.app.has_dialog
 
 
-async def test_its_word_keeps_the_chart_that_is_shown() -> None:
+async def test_chart_command_without_arguments_keeps_the_current_chart() -> None:
     async with console(small()) as ui:
         await ui.press("2", "c", "colon")
         await ui.type("chart")
@@ -188,7 +190,7 @@ async def test_its_word_keeps_the_chart_that_is_shown() -> None:
         assert ui.app.page_stack.here.subject == 1
 
 
-async def test_a_line_that_filters_nothing_is_not_kept_when_a_tab_is_clicked() -> None:
+async def test_unused_filter_text_is_discarded_when_leaving_the_chart() -> None:
     async with console(small()) as ui:
         await ui.press("c", "slash", "x")
         chart = ui.app.pages.view

@@ -1,4 +1,4 @@
-"""What is made of the texts in the forms of a connector."""
+"""Parsing the text fields of the connector forms."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.views.connectors.forms import EXTRA_CONFIGS_FIELD, changed_configs, classes_by_short_name
 
 
-def test_settings_as_manuals_give_them() -> None:
+def test_pasted_connector_json_is_parsed_into_configs() -> None:
     pasted = '{"name": "a", "config": {\n"name": "a", "es.version": 7.10,\n"topics": "orders"}}'
     values = {name: value.reveal() for name, value in changed_configs({EXTRA_CONFIGS_FIELD: pasted}).items()}
     assert values == {"es.version": "7.10", "topics": "orders"}

@@ -1,4 +1,4 @@
-"""`:connectors`, on a worker that is in every state."""
+"""The `:connectors` screen, against a stub Connect worker."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ async def go(ui: Console, words: str, part: str) -> None:
     await ui.until(lambda: part in ui.text)
 
 
-async def test_the_worst_is_on_top_and_says_why(ui: Console) -> None:
+async def test_worst_connector_is_listed_first_with_its_cause(ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     bad, good = ui.line_with(" bad  "), ui.line_with(" good ")
     assert "1 task failed" in bad
@@ -75,7 +75,7 @@ async def test_the_worst_is_on_top_and_says_why(ui: Console) -> None:
     assert "hunter2" not in ui.text
 
 
-async def test_the_header_counts_failed_ones_on_every_screen(stub: StubWorker, ui: Console) -> None:
+async def test_header_counts_failed_connectors(stub: StubWorker, ui: Console) -> None:
     await ui.until(lambda: "▲ connector bad has failed tasks" in ui.header)
     stub.put("good", state="FAILED")
     await ui.until(lambda: "✕ connector good has failed (+1 more)" in ui.header)
@@ -87,7 +87,7 @@ async def test_the_header_counts_failed_ones_on_every_screen(stub: StubWorker, u
     await ui.until(lambda: "● OK" in ui.header)
 
 
-async def test_the_overview_names_it_and_leads_there(ui: Console) -> None:
+async def test_overview_names_a_failed_connector_and_opens_it(ui: Console) -> None:
     await ui.until(lambda: "─▌▲ connector bad has failed tasks ─" in ui.text)
     assert "3 of 4 tasks run" in ui.text
     assert "no bucket orders" in ui.text
@@ -103,7 +103,7 @@ async def test_the_overview_names_it_and_leads_there(ui: Console) -> None:
 
 
 @pytest.mark.thorough
-async def test_a_worker_that_rebalances_leaves_what_was_known(stub: StubWorker, ui: Console) -> None:
+async def test_connectors_stay_listed_while_the_worker_rebalances(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     stub.refuses["GET"] = (409, "")
     await ui.until(lambda: "rebalancing" in ui.text)
@@ -120,12 +120,12 @@ async def test_many_connectors_leave_room_for_the_cause(stub: StubWorker, ui: Co
     assert "102 of 102" in ui.text
 
 
-async def test_without_an_address_it_says_how_to_give_one() -> None:
+async def test_connectors_screen_explains_how_to_configure_a_worker_address() -> None:
     async with console(small()) as ui:
         await go(ui, "connectors", "--kafka-connect http://HOST:8083, or set kafka_connect in the profile.")
 
 
-async def test_what_failed_is_restarted_by_one_key(stub: StubWorker, ui: Console) -> None:
+async def test_one_key_restarts_the_failed_tasks(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     await ui.press("A")
     await ui.until(lambda: "bad was restarted and is running." in ui.text)
@@ -137,7 +137,7 @@ async def test_what_failed_is_restarted_by_one_key(stub: StubWorker, ui: Console
 
 
 @pytest.mark.thorough
-async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui: Console) -> None:
+async def test_keys_do_not_wait_for_an_unresponsive_worker(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     stub.goes_on.clear()
     await ui.press("A")
@@ -150,7 +150,7 @@ async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui
 
 
 @pytest.mark.thorough
-async def test_what_fails_again_says_so(stub: StubWorker, ui: Console) -> None:
+async def test_connector_that_fails_again_after_a_restart_is_reported(stub: StubWorker, ui: Console) -> None:
     stub.takes_effect = False
     await go(ui, "connectors", CAUSE)
     await ui.press("A")
@@ -170,7 +170,7 @@ async def test_pausing_acts_at_once_and_deleting_asks_for_the_name(stub: StubWor
     await ui.until(lambda: set(stub.connectors) == {"good"})
 
 
-async def test_one_is_found_understood_and_restarted_by_two_keys(stub: StubWorker, ui: Console) -> None:
+async def test_failed_connector_is_opened_and_restarted_with_two_keys(stub: StubWorker, ui: Console) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
     await ui.press("enter")
     await ui.until(lambda: CAUSE in ui.text and "[tasks]" in ui.text)
@@ -179,7 +179,9 @@ async def test_one_is_found_understood_and_restarted_by_two_keys(stub: StubWorke
     await ui.until(lambda: "bad was restarted and is running." in ui.text)
 
 
-async def test_the_key_beside_it_restarts_it_below_something_worse(stub: StubWorker, ui: Console) -> None:
+async def test_restart_key_works_for_a_connector_listed_below_a_worse_problem(
+    stub: StubWorker, ui: Console
+) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
     await ui.give(without_broker_2(small()))
     await ui.until(lambda: "are rejected" in ui.text)
@@ -189,7 +191,7 @@ async def test_the_key_beside_it_restarts_it_below_something_worse(stub: StubWor
     assert stub.changes == ["POST /connectors/bad/restart?includeTasks=true&onlyFailed=true"]
 
 
-async def test_the_key_is_not_for_one_that_it_does_not_stand_beside(
+async def test_restart_is_not_offered_for_a_connector_without_the_key_hint(
     stub: StubWorker, ui: Console, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await ui.until(lambda: "press A to restart" in ui.text)
@@ -202,7 +204,9 @@ async def test_the_key_is_not_for_one_that_it_does_not_stand_beside(
     assert "restart-connector" not in ui.app.pages.view.offered_commands()
 
 
-async def test_the_tabs_of_one_connector(stub: StubWorker, ui: Console) -> None:
+async def test_connector_tabs_show_trace_topics_offsets_and_masked_config(
+    stub: StubWorker, ui: Console
+) -> None:
     stub.put(
         "bad",
         "FAILED",
@@ -218,7 +222,7 @@ async def test_the_tabs_of_one_connector(stub: StubWorker, ui: Console) -> None:
 
 
 @pytest.mark.thorough
-async def test_it_leads_to_its_group_and_a_group_and_a_topic_lead_back(ui: Console) -> None:
+async def test_connector_links_to_its_group_and_groups_and_topics_link_back(ui: Console) -> None:
     await go(ui, "connector bad", CAUSE)
     await ui.press("C")
     assert ui.app.page_stack.here == Location(ScreenName.GROUP, "connect-bad")
@@ -232,7 +236,7 @@ async def test_it_leads_to_its_group_and_a_group_and_a_topic_lead_back(ui: Conso
     assert ui.app.page_stack.here.screen == ScreenName.TOPIC
 
 
-async def test_sinks_are_in_the_order_of_their_lag(stub: StubWorker, ui: Console) -> None:
+async def test_sink_connectors_are_sorted_by_lag(stub: StubWorker, ui: Console) -> None:
     stub.put("late", "RUNNING")
     lag = detail("connect-late", part(0, 10, 5_010, behind_s=7_200.0))
     groups = groups_of(listed("connect-late"), listed("connect-good"), details={"connect-late": lag})
@@ -244,7 +248,7 @@ async def test_sinks_are_in_the_order_of_their_lag(stub: StubWorker, ui: Console
     assert "connect-late" in ui.feed.wanted_groups.groups
 
 
-async def test_the_tab_of_connectors_is_there_where_a_worker_is_named(ui: Console) -> None:
+async def test_connectors_tab_appears_only_when_a_worker_is_configured(ui: Console) -> None:
     await ui.until(lambda: "0▲" in ui.lines[1])
     await ui.press("0")
     await ui.until(lambda: CAUSE in ui.text)
@@ -252,7 +256,7 @@ async def test_the_tab_of_connectors_is_there_where_a_worker_is_named(ui: Consol
         assert "Con" not in without.lines[1]
 
 
-async def test_the_configuration_is_changed_in_a_form_that_says_what_is_wrong(
+async def test_connector_config_form_shows_validation_errors_and_applies_the_change(
     stub: StubWorker, ui: Console
 ) -> None:
     stub.put("bad", "RUNNING", "FAILED", password="hunter2", **{"tasks.max": "2"})
@@ -276,7 +280,7 @@ async def test_the_configuration_is_changed_in_a_form_that_says_what_is_wrong(
     assert "hunter2" not in ui.text
 
 
-async def test_a_new_connector_asks_for_what_it_needs(stub: StubWorker, ui: Console) -> None:
+async def test_new_connector_form_asks_for_required_configs(stub: StubWorker, ui: Console) -> None:
     stub.required = {"bucket": "Where it writes."}
     await go(ui, "connectors", CAUSE)
     await go(ui, "create-connector", "Create a connector")
@@ -293,7 +297,7 @@ async def test_a_new_connector_asks_for_what_it_needs(stub: StubWorker, ui: Cons
     await ui.until(lambda: "new" in stub.connectors)
 
 
-async def test_v_leads_to_the_schemas_where_a_registry_was_named() -> None:
+async def test_v_opens_the_schemas_when_a_registry_is_configured() -> None:
     with StubRegistry() as registry:
         async with console(small(), schema_registry=registry.url) as ui:
             await ui.press("0")

@@ -1,4 +1,4 @@
-"""The screen of dead letters, on logs made of values."""
+"""The dead-letter screen, on in-memory logs."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ ORDER = b'{"card": "4111", "order": 7}'
 
 
 @pytest.fixture
-def little() -> InMemoryDeadLetters:
-    """Two letters of Spring whose originals are there; that of the newer one has other bytes."""
+def dead_letters() -> InMemoryDeadLetters:
+    """Return two Spring dead-letter records with their originals. The newer one differs from its original."""
     made = with_dead_letters(FakeAdmin(), 0)
     for offset, original in enumerate((ORDER, ORDER.replace(b" ", b""))):
         made.put(("orders", 1), b"c42", original)
@@ -40,14 +40,20 @@ def little() -> InMemoryDeadLetters:
     return made
 
 
-def on(little: InMemoryDeadLetters, folder: Path, **settings: Any) -> AbstractAsyncContextManager[Console]:
-    operator = ChangeExecutor(little.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder))
+def open_console(
+    dead_letters: InMemoryDeadLetters, folder: Path, **settings: Any
+) -> AbstractAsyncContextManager[Console]:
+    operator = ChangeExecutor(
+        dead_letters.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder)
+    )
     snapshot = replace(small(), topics=TopicMap.of([topic("orders"), topic(DLQ)]))
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
 
 
-async def test_from_the_topics_to_one_letter_sent_back(little: InMemoryDeadLetters, tmp_path: Path) -> None:
-    async with on(little, tmp_path) as ui:
+async def test_one_dead_letter_is_found_from_the_topic_list_and_sent_back(
+    dead_letters: InMemoryDeadLetters, tmp_path: Path
+) -> None:
+    async with open_console(dead_letters, tmp_path) as ui:
         await ui.press("3", "down")
         await ui.until(lambda: f"{DLQ}  dead-letter topic" in ui.text)
         await ui.press("Q")
@@ -63,7 +69,7 @@ async def test_from_the_topics_to_one_letter_sent_back(little: InMemoryDeadLette
         await ui.press("tab", "backspace", "0", "ctrl+s")
         await ui.until(lambda: "Sends 1 dead letter" in ui.text)
         await ui.press("y", "e", "s", "enter")
-        await ui.until(lambda: len(little.offsets) == 3)
+        await ui.until(lambda: len(dead_letters.offsets) == 3)
         await ui.until(lambda: "Sent 1 dead letter" in ui.text)
         await ui.pass_time(5)
         await ui.until(lambda: "sent back" in ui.line_with("orders-1 at 0"))
@@ -71,10 +77,10 @@ async def test_from_the_topics_to_one_letter_sent_back(little: InMemoryDeadLette
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
-async def test_the_masks_of_both_topics_hold(
-    little: InMemoryDeadLetters, tmp_path: Path, masked: str
+async def test_masks_of_the_source_and_dead_letter_topics_both_apply(
+    dead_letters: InMemoryDeadLetters, tmp_path: Path, masked: str
 ) -> None:
-    async with on(little, tmp_path, mask_rules=(MaskRule(masked, ".card"),)) as ui:
+    async with open_console(dead_letters, tmp_path, mask_rules=(MaskRule(masked, ".card"),)) as ui:
         await ui.press("Q", "enter")
         await ui.until(lambda: "Original" in ui.text)
         assert ui.text.count("***") == 2
@@ -85,12 +91,14 @@ async def test_the_masks_of_both_topics_hold(
 
 
 async def test_a_key_in_the_list_has_the_masks_of_every_source_topic(
-    little: InMemoryDeadLetters, tmp_path: Path
+    dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
-    little.logs[DLQ, 0].clear()
+    dead_letters.logs[DLQ, 0].clear()
     headers = (*spring_headers("orders", 0, 9, "X", "no"), *spring_headers("payments", 0, 0, "X", "no"))
-    little.put((DLQ, 0), b"secret", ORDER, headers)
-    async with on(little, tmp_path, mask_rules=(MaskRule("payments", part=RecordPart.KEY),)) as ui:
+    dead_letters.put((DLQ, 0), b"secret", ORDER, headers)
+    async with open_console(
+        dead_letters, tmp_path, mask_rules=(MaskRule("payments", part=RecordPart.KEY),)
+    ) as ui:
         await ui.press("3", "down", "Q")
         await ui.until(lambda: "several source topics: orders, payments" in ui.text)
         assert "SQLException  no rows (in X: no)" in ui.text
@@ -99,10 +107,10 @@ async def test_a_key_in_the_list_has_the_masks_of_every_source_topic(
         assert "secret" not in ui.text
 
 
-async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(
-    little: InMemoryDeadLetters, tmp_path: Path
+async def test_ordinary_topic_is_not_treated_as_a_dead_letter_topic(
+    dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
-    async with on(little, tmp_path) as ui:
+    async with open_console(dead_letters, tmp_path) as ui:
         await ui.press("colon")
         await ui.type("dlq orders")
         await ui.press("enter")
@@ -111,34 +119,34 @@ async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(
 
 
 async def test_the_value_that_quarkus_copies_into_a_header_is_not_shown(
-    little: InMemoryDeadLetters, tmp_path: Path
+    dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
-    little.logs[DLQ, 0].clear()
+    dead_letters.logs[DLQ, 0].clear()
     headers = (*quarkus_headers("orders", 1, 0, "X", "no"), ("deserialization-failure-data", b"4111"))
-    little.put((DLQ, 0), b"c42", ORDER, headers)
-    async with on(little, tmp_path, mask_rules=(MaskRule("orders", ".card"),)) as ui:
+    dead_letters.put((DLQ, 0), b"c42", ORDER, headers)
+    async with open_console(dead_letters, tmp_path, mask_rules=(MaskRule("orders", ".card"),)) as ui:
         await ui.press("Q", "enter")
         await ui.until(lambda: "Original" in ui.text)
         assert "4111" not in ui.text
 
 
-async def test_a_time_in_nanoseconds_is_not_known(
-    little: InMemoryDeadLetters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+async def test_dead_letter_timestamp_in_nanoseconds_is_shown_as_unknown(
+    dead_letters: InMemoryDeadLetters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(in_memory_dead_letters, "NOW_MS", in_memory_dead_letters.NOW_MS * 1_000_000)
-    little.logs[DLQ, 0].clear()
-    little.put((DLQ, 0), b"c42", ORDER, spring_headers("orders", 1, 0, "X", "no"))
-    async with on(little, tmp_path) as ui:
+    dead_letters.logs[DLQ, 0].clear()
+    dead_letters.put((DLQ, 0), b"c42", ORDER, spring_headers("orders", 1, 0, "X", "no"))
+    async with open_console(dead_letters, tmp_path) as ui:
         await ui.press("Q", "enter")
         await ui.until(lambda: "time unknown" in ui.text)
         await ui.press("enter")
         await ui.until(lambda: "1 dead letter with cause" in ui.text and "pending" in ui.text)
 
 
-async def test_q_leads_from_the_letters_back_to_their_causes(
-    little: InMemoryDeadLetters, tmp_path: Path
+async def test_q_returns_from_the_dead_letters_to_their_causes(
+    dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
-    async with on(little, tmp_path) as ui:
+    async with open_console(dead_letters, tmp_path) as ui:
         await ui.press("3", "down", "Q")
         await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
         await ui.press("enter")
@@ -147,11 +155,15 @@ async def test_q_leads_from_the_letters_back_to_their_causes(
         await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
 
 
-async def test_only_the_marked_causes_are_sent_back(little: InMemoryDeadLetters, tmp_path: Path) -> None:
+async def test_only_the_marked_causes_are_sent_back(
+    dead_letters: InMemoryDeadLetters, tmp_path: Path
+) -> None:
     for offset, error in enumerate(("b.Timeout", "c.Invalid"), 2):
-        little.put(("orders", 1), error.encode(), ORDER)
-        little.put((DLQ, 0), error.encode(), ORDER, spring_headers("orders", 1, offset, error, "failed"))
-    async with on(little, tmp_path) as ui:
+        dead_letters.put(("orders", 1), error.encode(), ORDER)
+        dead_letters.put(
+            (DLQ, 0), error.encode(), ORDER, spring_headers("orders", 1, offset, error, "failed")
+        )
+    async with open_console(dead_letters, tmp_path) as ui:
         await ui.command(f"dlq {DLQ}")
         await ui.until(lambda: "4 dead letters, 3 causes" in ui.text)
         await ui.press("j", "space", "space", "K")
@@ -160,5 +172,5 @@ async def test_only_the_marked_causes_are_sent_back(little: InMemoryDeadLetters,
         await ui.until(lambda: "Sends 2 dead letters" in ui.text)
         await ui.press("y", "e", "s", "enter")
         await ui.until(lambda: ui.app.state.changes_done == 1)
-        resent = [sent.key for sent in little.read("orders")[4:]]
+        resent = [sent.key for sent in dead_letters.read("orders")[4:]]
         assert resent == [b"b.Timeout", b"c.Invalid"]

@@ -20,18 +20,18 @@ def cluster_at_noon() -> ScriptedCluster:
 
 
 async def show(running: Console, scripted: ScriptedCluster) -> None:
-    """The feed has a newer timeline, and the screen looks."""
+    """Publish the current timeline and wait for the screen to update."""
     running.feed.give(timeline=scripted.reducer.timeline.view)
     await running.settle()
 
 
-def dies(scripted: ScriptedCluster) -> None:
+def fail_broker_2(scripted: ScriptedCluster) -> None:
     scripted.wait(10)
     scripted.tell(scripted.brokers(1, 3))
     scripted.tell(scripted.topics(without(A, 2)))
 
 
-async def test_nothing_has_happened_yet() -> None:
+async def test_empty_events_screen_explains_why_it_is_empty() -> None:
     async with console(small()) as running:
         await running.press("7")
         assert "Nothing has been loaded yet." in running.text
@@ -41,9 +41,9 @@ async def test_nothing_has_happened_yet() -> None:
         assert running.lines[2].startswith("Events  0 changes since 13:55:00")
 
 
-async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> None:
+async def test_event_group_expands_and_collapses_and_an_entry_opens_its_topic() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     async with console(small(), size=(100, 24)) as running:
         await show(running, scripted)
         await running.press("7")
@@ -64,18 +64,18 @@ async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> Non
         assert "▾" in running.line_with("broker 2 left")
 
 
-async def test_the_brokers_own_entry_leads_to_the_broker() -> None:
+async def test_broker_event_opens_the_broker() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     async with console(small()) as running:
         await show(running, scripted)
         await running.press("7", "enter", "down", "enter")
         assert running.app.page_stack.here.subject == 2
 
 
-async def test_new_stories_come_on_top_and_the_cursor_stays_where_one_reads() -> None:
+async def test_new_events_appear_on_top_and_the_cursor_keeps_its_row() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     async with console(small()) as running:
         await show(running, scripted)
         await running.press("7", "enter", "down")
@@ -92,16 +92,16 @@ async def test_a_pause_holds_the_events_too() -> None:
     scripted = cluster_at_noon()
     async with console(small()) as running:
         await running.press("7", "p")
-        dies(scripted)
+        fail_broker_2(scripted)
         await show(running, scripted)
         assert "broker 2 left" not in running.text
         await running.press("p")
         assert "broker 2 left" in running.text
 
 
-async def test_a_filter_by_the_command_line() -> None:
+async def test_events_command_argument_filters_the_list() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     scripted.wait(5)
     scripted.tell(scripted.topics(topic("new")))
     async with console(small()) as running:
@@ -113,10 +113,12 @@ async def test_a_filter_by_the_command_line() -> None:
         assert "topic created" in running.line_with("000 new  ")
 
 
-async def test_export_writes_both_folded_and_raw(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_event_export_writes_grouped_text_and_raw_json_lines(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.chdir(tmp_path)
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     async with console(small(), uses_utc=True) as running:
         await show(running, scripted)
         await running.press("7", "ctrl+e")
@@ -130,7 +132,7 @@ async def test_export_writes_both_folded_and_raw(tmp_path: Path, monkeypatch: py
 
 async def test_the_overview_shows_the_last_changes() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     async with console(small()) as running:
         await show(running, scripted)
         assert running.line_with("Events")
@@ -152,9 +154,9 @@ async def test_the_overview_shows_the_last_changes() -> None:
         ]
 
 
-async def test_the_history_of_a_topic_is_a_tab_and_a_key_away() -> None:
+async def test_h_opens_the_history_tab_of_a_topic() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     scripted.wait(5)
     scripted.tell(scripted.topics(topic("new")))
     async with console(small(), size=(120, 30)) as running:
@@ -181,9 +183,9 @@ async def test_a_topic_without_a_history_says_so() -> None:
         assert "No events for this topic since the console started." in running.text
 
 
-async def test_the_history_of_a_broker() -> None:
+async def test_broker_history_lists_only_that_brokers_events() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     scripted.wait(5)
     scripted.tell(scripted.topics(topic("new")))
     async with console(small()) as running:
@@ -200,7 +202,7 @@ async def test_the_history_of_a_broker() -> None:
 
 async def test_the_detail_panel_does_not_repeat_an_expanded_group() -> None:
     scripted = cluster_at_noon()
-    dies(scripted)
+    fail_broker_2(scripted)
     async with console(small(), size=(100, 24)) as running:
         await show(running, scripted)
         await running.press("7", "enter")

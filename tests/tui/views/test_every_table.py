@@ -85,7 +85,9 @@ class Table:
 
 @pytest.mark.thorough_except("topics", "groups", "brokers", "topic")
 @pytest.mark.parametrize("place", list(_table_screens()))
-async def test_every_table(place: Location, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+async def test_every_table_sorts_filters_exports_and_marks(
+    place: Location, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.app.dispatch.go(place)
         view = ui.app.pages.view

@@ -1,4 +1,4 @@
-"""What the shell can ask for, a form can too."""
+"""Forms can express the same changes as the CLI."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.tui.views.administration import Stage, on_topics, opened
 
 
 @pytest.mark.thorough
-async def test_single_partitions_move_as_they_are_told(tmp_path: Path) -> None:
+async def test_reassignment_form_accepts_explicit_replicas_for_a_partition(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")
@@ -25,7 +25,7 @@ async def test_single_partitions_move_as_they_are_told(tmp_path: Path) -> None:
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
-async def test_several_settings_are_one_change(tmp_path: Path) -> None:
+async def test_config_form_sends_several_configs_in_one_request(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")

@@ -1,4 +1,4 @@
-"""Groups and access rules changed by keyboard, on a cluster made of values."""
+"""Changing groups and ACLs from the console, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ async def opened(ui: Console, *keys: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
-async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
+async def test_offset_reset_shows_the_new_offsets_before_it_is_applied(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         assert "Reset offsets: billing" in ui.text
@@ -121,7 +121,7 @@ async def test_the_plan_waits_until_the_members_are_gone(
 
 
 @pytest.mark.parametrize("denied", [(SubjectKind.GROUP, "billing"), (SubjectKind.TOPIC, "orders")])
-async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted(
+async def test_unauthorized_reset_does_not_advise_stopping_the_members(
     stage: Stage, denied: tuple[SubjectKind, str]
 ) -> None:
     stage.groups.members["billing"] = [MEMBER]
@@ -133,7 +133,7 @@ async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted
         assert "Keep this dialog open" not in ui.text
 
 
-async def test_what_the_form_opens_on_rewinds_nothing(stage: Stage) -> None:
+async def test_reset_form_defaults_cannot_rewind_a_group(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         assert "a time" in ui.line_with("To  ")
@@ -158,7 +158,7 @@ async def test_the_form_opens_on_skipping_only_for_a_stuck_partition(
         assert "earliest" in ui.line_with("To  ")
 
 
-async def test_on_a_partition_only_this_one_is_meant(stage: Stage) -> None:
+async def test_reset_from_a_partition_row_applies_only_to_that_partition(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await ui.press("enter", "j")
         await opened(ui, "R")
@@ -173,7 +173,7 @@ def _only_file(folder: Path) -> Path:
     return file
 
 
-async def test_offsets_are_saved_and_set_again(
+async def test_offsets_are_exported_and_reset_from_the_file(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -195,7 +195,7 @@ async def test_offsets_are_saved_and_set_again(
         await ui.until(lambda: "orders 0   3 → 9" in ui.text)
 
 
-async def test_saved_offsets_that_are_not_all_say_so(
+async def test_partial_offset_export_warns_about_omitted_offsets(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -218,7 +218,7 @@ async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(
 
 
 @pytest.mark.thorough
-async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage) -> None:
+async def test_reset_time_uses_the_display_time_zone(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await opened(ui, "R")
@@ -229,7 +229,7 @@ async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage)
 
 
 @pytest.mark.thorough
-async def test_a_time_is_counted_from_when_it_is_sent(stage: Stage) -> None:
+async def test_relative_reset_time_counts_from_submission(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         ui.feed.clocks.passed += 600
@@ -250,14 +250,14 @@ async def test_a_group_is_deleted_by_its_typed_name(stage: Stage) -> None:
         assert stage.groups.offsets == {}
 
 
-async def test_nothing_is_offered_where_nothing_may_be_changed(stage: Stage) -> None:
+async def test_read_only_console_offers_no_group_changes(stage: Stage) -> None:
     async with on_billing(stage, is_read_only=True) as ui:
         assert "R set" not in ui.keys
         await ui.press("R", "ctrl+d")
         assert "╭" not in ui.text
 
 
-async def test_all_that_an_application_needs_is_one_form(stage: Stage) -> None:
+async def test_one_form_creates_all_acls_of_a_consumer_role(stage: Stage) -> None:
     stage.groups.rules = []
     async with console(small(), cluster=stage.cluster, size=(100, 40)) as ui:
         await ui.press("colon")
@@ -281,7 +281,7 @@ async def test_all_that_an_application_needs_is_one_form(stage: Stage) -> None:
         assert topics == ["orders", "orders", "payments", "payments"]
 
 
-async def test_a_rule_is_made_and_deleted(stage: Stage) -> None:
+async def test_acl_is_created_and_deleted(stage: Stage) -> None:
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await ui.press("colon")
         await ui.type("acls")

@@ -79,7 +79,7 @@ async def test_e_edits_the_group_and_not_its_topic(
 
 
 @pytest.mark.parametrize("key", ["d", "e"])
-async def test_an_old_cluster_gets_the_required_version(
+async def test_group_configs_on_an_old_cluster_name_the_required_version(
     cluster: InMemoryCluster, tmp_path: Path, key: str
 ) -> None:
     cluster.groups = None

@@ -13,14 +13,14 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import TextRun, plain
 from tests.tui.group_builders import ARCHIVER, BILLING, detail, part
 
-LOOK = GroupDetailOptions(TimeFormatter(is_utc=True, zone=UTC))
+OPTIONS = GroupDetailOptions(TimeFormatter(is_utc=True, zone=UTC))
 
 
 def lines(group: GroupDetail, width: int = 80, height: int = 30) -> list[str]:
-    return [plain(line).rstrip() for line in group_lines(group, LOOK, width, height)]
+    return [plain(line).rstrip() for line in group_lines(group, OPTIONS, width, height)]
 
 
-def test_what_is_wrong_and_what_to_do() -> None:
+def test_group_details_state_the_problem_and_the_next_step() -> None:
     stuck = detail("mailer", part(0, 5, 9, behind_s=100.0, status=LagStatus.STALLED))
     slow = detail("indexer", part(0, 5, 9, behind_s=100.0, status=LagStatus.WARNING))
     assert (
@@ -31,8 +31,8 @@ def test_what_is_wrong_and_what_to_do() -> None:
     assert lines(BILLING)[1].startswith("   PARTITION")
 
 
-def test_partitions_stand_in_the_order_of_what_is_shown() -> None:
-    """Ages are shown in minutes: among equal ones the greatest lag comes first."""
+def test_group_partitions_are_sorted_by_displayed_time_lag_then_by_lag() -> None:
+    """Time lag is shown in minutes, so ties are broken by the larger offset lag."""
     parts = [
         part(at, 0, lag, behind_s=age) for at, (lag, age) in enumerate([(16, 119.0), (48, 61.0), (9, 185.0)])
     ]
@@ -40,21 +40,21 @@ def test_partitions_stand_in_the_order_of_what_is_shown() -> None:
     assert shown == ["orders-2", "orders-1", "orders-0"]
 
 
-def test_the_curve_stands_beside_the_partitions_where_there_is_room() -> None:
+def test_lag_chart_appears_beside_the_partitions_in_a_wide_window() -> None:
     assert "Total lag" in " ".join(lines(ARCHIVER, 160))
     assert "Total lag" not in " ".join(lines(ARCHIVER, 80))
     well = replace(BILLING, past=ARCHIVER.past, parts=(part(0, 9, 9, status=LagStatus.OK),))
     assert "Total lag" not in " ".join(lines(well, 160))
 
 
-def test_no_more_lines_than_there_is_room_for() -> None:
+def test_group_details_are_truncated_to_the_available_height() -> None:
     many = detail("g", *(part(at, 0, 9, behind_s=100.0) for at in range(50)))
     for height in (5, 12, 20):
         assert len(lines(many, height=height)) <= height
     assert lines(many, height=12)[-1] == "   and 41 more"
 
 
-def test_rows_of_partitions_are_made_when_they_come_into_sight(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_partition_rows_are_built_on_demand(monkeypatch: pytest.MonkeyPatch) -> None:
     made: list[GroupPartition] = []
     make = group_rows._partition_row
 

@@ -1,4 +1,4 @@
-"""The screen with the past of a group."""
+"""The group history screen."""
 
 from __future__ import annotations
 
@@ -32,7 +32,9 @@ async def open_history(ui: Console) -> None:
     await ui.press("h")
 
 
-async def test_since_when_it_is_behind_and_who_left(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_shows_when_the_lag_began_and_which_member_left(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     requests: list[tuple[str, int]] = []
 
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:
@@ -58,7 +60,9 @@ async def test_since_when_it_is_behind_and_who_left(monkeypatch: pytest.MonkeyPa
 
 
 @pytest.mark.thorough
-async def test_it_tells_the_same_moment_as_the_list_of_what_is_wrong(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_and_problems_agree_on_when_the_lag_began(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def read(_pool: Any, _topics: Any, _group: str, since_ms: int) -> GroupHistory:
         return history(since_ms)
 
@@ -74,8 +78,8 @@ async def test_it_tells_the_same_moment_as_the_list_of_what_is_wrong(monkeypatch
         assert any("billing is falling behind" in line and " 2h" in line for line in ui.lines)
 
 
-async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
-    """More seldom where it takes long to read."""
+async def test_group_history_refreshes_automatically(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The interval grows when a read is slow."""
     calls: list[float] = []
     async with console(small()) as ui:
 
@@ -95,7 +99,7 @@ async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.thorough
-async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_is_retried_after_a_coordinator_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     errors = [NoResponseError("no answer from \x1b]0;broker\x07")]
 
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:
@@ -117,7 +121,9 @@ async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: py
 
 
 @pytest.mark.thorough
-async def test_what_was_read_stays_while_the_log_cannot_be_read(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_stays_visible_while_the_log_cannot_be_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     histories: list[GroupHistory] = []
 
     async def read(_pool: Any, _topics: Any, _group: str, _since_ms: int) -> GroupHistory:
@@ -139,7 +145,9 @@ async def test_what_was_read_stays_while_the_log_cannot_be_read(monkeypatch: pyt
         await ui.until(lambda: "is silent" not in ui.text)
 
 
-async def test_a_past_that_may_not_be_read_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_denied_group_history_names_the_permission_and_shows_observed_lag(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:
         return GroupHistory(GroupLog(group, reason="needs Read on topic __consumer_offsets"), since_ms)
 
@@ -154,7 +162,7 @@ async def test_a_past_that_may_not_be_read_says_so(monkeypatch: pytest.MonkeyPat
         await ui.until(lambda: "Total lag" in ui.text)
 
 
-def test_who_may_not_see_all_topics_is_not_told_that_it_kept_up() -> None:
+def test_partial_group_history_is_reported_as_incomplete() -> None:
     partial = replace(history(0), behind=(), errors=("the lag on payments is unknown: needs Describe",))
     first, error = (plain(line) for line in rows.summary_lines(partial, TimeFormatter(is_utc=True)))
     assert first.startswith("Lag history is incomplete, lag ?")

@@ -11,30 +11,32 @@ from tests.tui.group_builders import part
 DAY_S = 86_400.0
 
 
-def said(*parts: GroupPartition, kept: float | None = None) -> list[str]:
+def warning_texts(*parts: GroupPartition, kept: float | None = None) -> list[str]:
     return [plain(line) for line in offset_warnings(parts, lambda topic: kept)]
 
 
-def test_nothing_where_all_is_well() -> None:
-    assert said(part(0, 900, 1_000, behind_s=5.0), part(1, None, 50)) == []
+def test_healthy_group_has_no_offset_warnings() -> None:
+    assert warning_texts(part(0, 900, 1_000, behind_s=5.0), part(1, None, 50)) == []
 
 
-def test_lost_records_with_their_partitions() -> None:
+def test_lost_records_warning_names_the_partitions() -> None:
     lost = [part(at, 5, 100, start=25, lost=20) for at in range(5)]
-    assert said(*lost) == [
+    assert warning_texts(*lost) == [
         "▲ 100 records deleted before being consumed: orders-0, orders-1, orders-2 and 2 more."
     ]
 
 
-def test_lost_records_are_older_than_the_first_that_is_left() -> None:
+def test_lost_records_warning_gives_their_minimum_age() -> None:
     lost = [
         part(0, 5, 100, start=25, lost=20, behind_s=7_200.0),
         part(1, 5, 100, start=6, lost=1, behind_s=600.0),
     ]
-    assert said(*lost) == ["▲ 21 records older than 10m deleted before being consumed: orders-0, orders-1."]
+    assert warning_texts(*lost) == [
+        "▲ 21 records older than 10m deleted before being consumed: orders-0, orders-1."
+    ]
 
 
-def test_records_that_retention_takes_next() -> None:
+def test_warning_names_partitions_whose_records_retention_will_soon_delete() -> None:
     soon = ["▲ Retention will soon delete unconsumed records: orders-0."]
     capped = TopicRetention(lambda _: TopicSettings(retention_bytes=1 << 20, cleanup_policy="delete"))
     positions = (
@@ -44,15 +46,19 @@ def test_records_that_retention_takes_next() -> None:
     )
     assert list(map(plain, offset_warnings(positions, capped))) == soon
     late = part(0, 500, 1_000, behind_s=0.9 * DAY_S)
-    assert (said(late, kept=DAY_S), said(late, kept=7 * DAY_S), said(late)) == (soon, [], [])
+    assert (warning_texts(late, kept=DAY_S), warning_texts(late, kept=7 * DAY_S), warning_texts(late)) == (
+        soon,
+        [],
+        [],
+    )
 
 
-def test_what_holds_readers_up() -> None:
+def test_warning_names_partitions_blocked_by_an_open_transaction() -> None:
     waiting = part(3, 5, 9, status=LagStatus.OPEN_TRANSACTION)
-    assert said(waiting) == ["▲ An open transaction is blocking read_committed consumers: orders-3."]
+    assert warning_texts(waiting) == ["▲ An open transaction is blocking read_committed consumers: orders-3."]
 
 
-def test_how_long_records_are_kept() -> None:
+def test_retention_seconds_needs_a_delete_policy_and_a_time_limit() -> None:
     assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact,delete")) == 60
     assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact")) is None
     assert retention_seconds(TopicSettings(retention_ms=-1, cleanup_policy="delete")) is None

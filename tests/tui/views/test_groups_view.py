@@ -18,7 +18,7 @@ async def give(ui: Console, groups: GroupsSnapshot) -> None:
     await ui.settle()
 
 
-async def test_a_line_a_group_with_its_lag_and_status() -> None:
+async def test_each_group_has_a_row_with_its_lag_and_status() -> None:
     async with console(small(), size=(84, 24)) as ui:
         await ui.press("6")
         assert "Loading consumer groups" in ui.text
@@ -31,7 +31,7 @@ async def test_a_line_a_group_with_its_lag_and_status() -> None:
         assert ui.line_with("connect-x").split() == ["connect-x", "Stable", "…", "…"]
 
 
-async def test_what_a_group_reads_and_what_is_written_for_it() -> None:
+async def test_group_rows_show_consume_and_produce_rates() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await ui.press("6")
         await give(ui, view())
@@ -47,7 +47,7 @@ async def test_what_a_group_reads_and_what_is_written_for_it() -> None:
         }
 
 
-async def test_only_rows_in_sight_are_wanted_and_none_elsewhere() -> None:
+async def test_only_visible_groups_are_polled() -> None:
     many = tuple(listed(f"g{number:05d}") for number in range(10_000))
     async with console(small()) as ui:
         await ui.press("2")
@@ -55,7 +55,7 @@ async def test_only_rows_in_sight_are_wanted_and_none_elsewhere() -> None:
         await ui.press("6")
         assert ui.feed.wanted_groups == GroupInterest(has_list=True)
         await give(ui, view(*many))
-        # At once, not with the next look at the clock: rows without their lag say little.
+        # Requested immediately, not on the next tick, because rows without lag are of little use.
         await ui.until(lambda: "g00000" in ui.feed.wanted_groups.groups)
         assert "Groups  10,000 of 10,000" in ui.text
         seen = ui.feed.wanted_groups.groups
@@ -67,7 +67,7 @@ async def test_only_rows_in_sight_are_wanted_and_none_elsewhere() -> None:
         assert ui.feed.wanted_groups is NO_INTEREST
 
 
-async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None:
+async def test_cursor_follows_the_worst_group_until_a_key_is_pressed() -> None:
     groups = view()
     async with console(small()) as ui:
         await ui.press("6")
@@ -91,7 +91,7 @@ async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None
 
 
 @pytest.mark.thorough
-async def test_a_filter_that_is_being_typed_does_not_go_along_to_the_next_screen() -> None:
+async def test_unfinished_filter_is_not_carried_to_the_next_screen() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())
@@ -105,7 +105,7 @@ async def test_a_filter_that_is_being_typed_does_not_go_along_to_the_next_screen
 
 
 @pytest.mark.thorough
-async def test_a_filter_and_an_order() -> None:
+async def test_groups_can_be_filtered_and_sorted() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())
@@ -123,7 +123,7 @@ async def test_a_filter_and_an_order() -> None:
         assert ui.text.index("billing") < ui.text.index("archiver")
 
 
-async def test_what_a_silent_coordinator_kept_is_marked() -> None:
+async def test_groups_of_an_unresponsive_coordinator_are_marked_as_stale() -> None:
     fault = ReadFailure("list of groups", "broker 2", "did not answer in 5 s", NOW)
     groups = view(listed("a"), listed("b", coordinator=2), stale_coordinators=frozenset({2}), faults=(fault,))
     async with console(small()) as ui:
@@ -134,14 +134,14 @@ async def test_what_a_silent_coordinator_kept_is_marked() -> None:
         assert "▲ list of groups, broker 2: did not answer in 5 s" in ui.text
 
 
-async def test_no_groups_is_a_sentence() -> None:
+async def test_empty_group_list_shows_an_explanation() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True))
         assert "No consumer groups exist, or you are not authorized to describe any." in ui.text
 
 
-async def test_silent_coordinators_are_not_taken_for_no_groups() -> None:
+async def test_unresponsive_coordinators_are_not_mistaken_for_no_groups() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1})))
@@ -149,7 +149,7 @@ async def test_silent_coordinators_are_not_taken_for_no_groups() -> None:
         assert "some brokers have not reported their groups" in ui.text
 
 
-async def test_one_group_by_partition_and_by_member() -> None:
+async def test_group_page_lists_partitions_and_members() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())
@@ -178,7 +178,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
         assert ui.lines[2].startswith("Groups")
 
 
-async def test_a_group_by_its_word_that_is_not_there() -> None:
+async def test_group_command_reports_an_unknown_group() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("group nope")
@@ -187,7 +187,7 @@ async def test_a_group_by_its_word_that_is_not_there() -> None:
         assert "Group nope does not exist, or you are not authorized to describe it." in ui.text
 
 
-async def test_the_groups_of_a_topic() -> None:
+async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "tab")
         assert "[groups]" in ui.text
@@ -206,7 +206,7 @@ async def test_the_groups_of_a_topic() -> None:
         assert ui.lines[2].startswith("billing")
 
 
-async def test_lag_on_the_topic_alone() -> None:
+async def test_groups_tab_counts_only_the_lag_on_its_topic() -> None:
     both = detail("billing", part(0, 0, 7), part(5, 0, 90, topic="payments"))
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "tab")
@@ -214,7 +214,7 @@ async def test_lag_on_the_topic_alone() -> None:
         assert ui.line_with("billing").split()[:5] == ["billing", "Stable", "1", "?", "7"]
 
 
-async def test_the_paused_screen_asks_for_nothing_and_stays() -> None:
+async def test_paused_groups_screen_polls_nothing_and_keeps_its_rows() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())
@@ -226,7 +226,7 @@ async def test_the_paused_screen_asks_for_nothing_and_stays() -> None:
         assert "other" in ui.text
 
 
-async def test_text_of_the_cluster_cannot_steer_the_terminal() -> None:
+async def test_control_characters_in_group_fields_are_escaped() -> None:
     bad = "\x1b[2Jgroup"
     member = replace(READER, client_id="\x1b]0;x\x07", host="\x9b1m")
     made = replace(BILLING, name=bad, seen=replace(detail(bad, members=(member,)).seen, state="\x1bSt"))  # type: ignore[type-var]
@@ -238,7 +238,7 @@ async def test_text_of_the_cluster_cannot_steer_the_terminal() -> None:
             assert line.isprintable()
 
 
-async def test_below_a_short_list_stand_the_partitions_of_the_selected_group() -> None:
+async def test_partitions_of_the_selected_group_appear_below_a_short_list() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())

@@ -1,4 +1,4 @@
-"""What looks the same is not drawn again."""
+"""Unchanged content is not redrawn."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ async def test_an_idle_cluster_draws_nothing(
         assert repaints == []
 
 
-async def test_the_quorum_s_own_ticking_draws_nothing_but_on_its_own_screen(repaints: list[Widget]) -> None:
+async def test_quorum_offset_changes_do_not_redraw_other_screens(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         for key in VIEWS:
             await ui.press(key)
@@ -60,7 +60,7 @@ async def test_the_quorum_s_own_ticking_draws_nothing_but_on_its_own_screen(repa
             assert repaints == [], key
 
 
-async def test_the_quorum_s_own_ticking_is_shown_with_the_next_second() -> None:
+async def test_quorum_offset_changes_are_shown_on_the_next_tick() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await ui.press("9")
@@ -70,7 +70,7 @@ async def test_the_quorum_s_own_ticking_is_shown_with_the_next_second() -> None:
         assert "9,999" in ui.text
 
 
-async def test_a_second_touches_only_what_it_changes(repaints: list[Widget]) -> None:
+async def test_clock_tick_redraws_only_the_header(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.pass_time(2)
@@ -90,7 +90,7 @@ async def test_hidden_views_do_nothing(repaints: list[Widget]) -> None:
         assert not any(widget in hidden.walk_children() for widget in repaints)
 
 
-async def test_while_nothing_moves_no_row_is_made_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_rows_are_rarely_rebuilt_without_traffic(monkeypatch: pytest.MonkeyPatch) -> None:
     made = list[str]()
     topic_row = rows.topic_row
 
@@ -104,7 +104,7 @@ async def test_while_nothing_moves_no_row_is_made_anew(monkeypatch: pytest.Monke
         await ui.press("3")
 
         async def seconds(count: int, *, moves: float = 0.0) -> int:
-            """How many rows were made in as many seconds, each with newer rates."""
+            """Publish new rates for `count` seconds and return the number of rows built."""
             before = len(made)
             for _ in range(count):
                 at = ui.feed.clocks.passed

@@ -1,4 +1,4 @@
-"""Keys that arrive together do what they do one by one."""
+"""Keys that arrive in a burst behave as if they were pressed one at a time."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ NAMED = {"\r": "enter", "\t": "tab", "\x1b": "escape", "\x15": "ctrl+u"}
 
 
 async def burst(ui: Console, text: str) -> None:
-    """All into the queue before any of them is looked at."""
+    """Queue all keys before any of them is handled."""
     for character in text:
         key = NAMED.get(character) or _character_to_key(character)
         ui.app.post_message(events.Key(key, character))
@@ -32,7 +32,7 @@ async def test_a_command_with_its_argument_opens_that_topic() -> None:
         assert ui.lines[2].startswith("orders")
 
 
-async def test_a_filter_gets_its_letters_and_then_they_are_commands_again() -> None:
+async def test_key_burst_fills_the_filter_and_then_runs_commands() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/ord\r\r")
         assert ui.lines[2].startswith("orders")
@@ -53,7 +53,7 @@ async def test_colon_and_slash_can_be_typed() -> None:
         assert ui.app.filter_bar.text == "a:b/c"
 
 
-async def test_the_row_is_moved_to_before_it_is_opened() -> None:
+async def test_key_burst_moves_the_cursor_before_opening_the_row() -> None:
     async with console(small()) as ui:
         await burst(ui, "3G\r")
         assert ui.lines[2].startswith("payments")
@@ -101,7 +101,7 @@ async def test_ctrl_u_clears_what_is_typed_before_it_and_not_after() -> None:
         assert "> hello" in ui.text
 
 
-async def test_a_paste_comes_to_the_line_opened_before_it() -> None:
+async def test_paste_goes_to_the_input_opened_before_it() -> None:
     async with console(small()) as ui:
         ui.app.post_message(events.Key("3", "3"))
         ui.app.post_message(events.Key("slash", "/"))

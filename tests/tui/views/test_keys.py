@@ -30,7 +30,7 @@ def shown(
     return "  ".join(" ".join(entry) for entry in entries)
 
 
-def test_the_line_says_what_can_be_done_here() -> None:
+def test_key_bar_lists_the_available_commands() -> None:
     assert shown(TOPICS, 80) == (
         "enter open  / filter  t tail  s sort  n new  ^d delete  : cmd  ? help  q quit"
     )
@@ -43,7 +43,7 @@ def test_a_command_whose_key_the_user_has_taken_gets_no_hint() -> None:
     assert "abort" not in shown(offered, 80, first=first, keymap={"abort-transaction": ""})
 
 
-def test_a_view_puts_its_own_first() -> None:
+def test_key_bar_lists_the_views_own_commands_first() -> None:
     own = {"open": "partitions", "describe": "settings"}
     assert shown(TOPICS, 80, first=own).startswith("enter partitions  d settings  / filter")
 
@@ -57,7 +57,7 @@ def test_a_wider_line_never_shows_less() -> None:
 
 
 @pytest.mark.parametrize("deletion", ["delete-group", "delete-rule"])
-def test_keys_of_topics_take_no_room_on_screens_of_other_things(deletion: str) -> None:
+def test_topic_keys_are_omitted_from_the_key_bar_of_other_resources(deletion: str) -> None:
     line = shown(GLOBAL | {"open", "delete", deletion, "chart"}, 200)
     assert "n new" not in line
     assert "c chart" not in line
@@ -65,25 +65,23 @@ def test_keys_of_topics_take_no_room_on_screens_of_other_things(deletion: str) -
 
 
 @pytest.mark.parametrize("width", range(20, 200, 7))
-def test_it_fits_and_always_has_the_help(width: int) -> None:
+def test_key_bar_fits_every_width_and_always_includes_help(width: int) -> None:
     line = shown(TOPICS, width)
     assert len(line) <= width
     assert "? help" in line
 
 
-def test_nothing_is_offered_that_does_not_work() -> None:
+def test_key_bar_omits_unavailable_commands() -> None:
     locked = TOPICS - {"create", "create-like", "delete"}
     assert "new" not in shown(locked, 200)
     assert "^d" not in shown(locked, 200)
 
 
-def test_keys_of_the_users_own() -> None:
+def test_key_bar_shows_custom_keys() -> None:
     assert "f3 pause" in shown(GLOBAL, 80, keymap={"pause": "f3,x"})
 
 
-async def test_every_screen_can_be_saved_as_a_picture(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_screens_are_exported_as_text_and_svg(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     async with console(small(), size=(100, 30)) as ui:
         for key, name in (("1", "overview"), ("3", "topics")):

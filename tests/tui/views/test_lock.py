@@ -1,4 +1,4 @@
-"""Changes to a production cluster are locked until its name was typed, and locked again by themselves."""
+"""Changes to a production cluster are locked until its name is typed, and lock again automatically."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ async def test_locked_offers_no_changes_until_the_name_is_typed() -> None:
         assert "locked" in ui.header
 
 
-async def test_locked_at_once_by_the_same_key() -> None:
+async def test_lock_key_locks_an_unlocked_console_immediately() -> None:
     lock = WriteLock(is_locked=False)
     async with console(small(), lock=lock) as ui:
         await ui.press("3", "L")
@@ -44,7 +44,7 @@ async def test_locked_at_once_by_the_same_key() -> None:
         await ui.until(lambda: "Changes are locked. Press L to unlock them." in ui.text)
 
 
-async def test_the_key_is_named_as_the_user_has_it() -> None:
+async def test_lock_messages_name_the_custom_key() -> None:
     lock = WriteLock(is_locked=True)
     async with console(small(), lock=lock, keymap={"lock": "K"}) as ui:
         await ui.press("3", "n")

@@ -1,4 +1,4 @@
-"""`B` on a broker: may it be stopped, why not, and who may go next."""
+"""`B` on a broker: whether it is safe to stop, why not, and which node is next."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
 async def opened(
     snapshot: ClusterSnapshot, *keys: str, size: tuple[int, int] = SMALL
 ) -> AsyncIterator[Console]:
-    """From the list of brokers."""
+    """Open the stop check from the Brokers screen."""
     publisher = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
     cluster = SimpleNamespace(
         pool=None, zookeeper=None, target=ConnectionConfig(timeout_s=1.0), pictures=publisher
@@ -51,22 +51,22 @@ async def opened(
         yield ui
 
 
-async def look(ui: Console, snapshot: ClusterSnapshot | None = None, later_s: float = 3.0) -> None:
-    """The cluster is another one, and is asked again."""
+async def poll_again(ui: Console, snapshot: ClusterSnapshot | None = None, later_s: float = 3.0) -> None:
+    """Publish the snapshot, if any, and advance to the next check."""
     if snapshot is not None:
         await ui.give(snapshot)
     await ui.pass_time(later_s)
     await ui.settle()
 
 
-def back(snapshot: ClusterSnapshot, came_at: float) -> ClusterSnapshot:
-    """Broker 2 has returned, and nothing is out of place."""
+def with_broker_2_back(snapshot: ClusterSnapshot, came_at: float) -> ClusterSnapshot:
+    """Return a healthy cluster in which broker 2 has just returned."""
     well = small()
     brokers = tuple(replace(each, since=came_at) if each.id == 2 else each for each in well.brokers)
     return replace(well, brokers=brokers, revision=snapshot.revision + 1)
 
 
-async def test_the_broker_under_the_cursor_is_the_one_that_is_asked_about(brokers: Brokers) -> None:
+async def test_stop_check_opens_on_the_selected_broker(brokers: Brokers) -> None:
     async with opened(small(), "down") as ui:
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
         assert "partitions stay online" in ui.line_with("● 2 ")
@@ -75,18 +75,18 @@ async def test_the_broker_under_the_cursor_is_the_one_that_is_asked_about(broker
         assert "Brokers  3 known" in ui.text
 
 
-async def test_nobody_gets_a_yes_while_the_round_waits(brokers: Brokers) -> None:
+async def test_no_broker_is_safe_to_stop_while_the_rolling_restart_waits(brokers: Brokers) -> None:
     away = without_broker_2(small())
     async with opened(away, "g") as ui:
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
-        await look(ui, back(away, NOW + 3))
+        await poll_again(ui, with_broker_2_back(away, NOW + 3))
         await ui.until(lambda: "appears to be in sync" in ui.text and "─ Broker 1: wait" in ui.text)
         assert "yes" not in ui.text
-        await look(ui, later_s=SETTLE_TIME_S)
+        await poll_again(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
 
 
-async def test_a_no_names_what_would_suffer_and_for_whom_to_wait(brokers: Brokers) -> None:
+async def test_unsafe_verdict_names_the_broker_to_wait_for(brokers: Brokers) -> None:
     async with opened(without_broker_2(small()), "g") as ui:
         await ui.until(lambda: "─ Broker 1: no" in ui.text)
         assert "down 41s" in ui.line_with("○ 2 ")
@@ -94,7 +94,7 @@ async def test_a_no_names_what_would_suffer_and_for_whom_to_wait(brokers: Broker
         assert "Broker 2 has been down for 41s. Do not stop another node" in ui.text
 
 
-async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> None:
+async def test_outage_that_every_restart_causes_is_a_warning_not_a_refusal(brokers: Brokers) -> None:
     well = small()
     alone = replace(well, topics=TopicMap.of([*well.topics, topic("audit", [partition(0, (1,))])]))
     async with opened(alone) as ui:
@@ -112,14 +112,14 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
         assert f"{well.shares[1].leaders} leaders would move" in ui.text
 
 
-async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> None:
+async def test_safe_verdict_waits_until_every_broker_has_responded(brokers: Brokers) -> None:
     brokers.error = NoResponseError("no broker is responding")
     async with opened(small()) as ui:
         await ui.until(lambda: "checking" in ui.text)
         await ui.until(lambda: "no broker is responding" in ui.text)
         assert "Next:" not in ui.text
         brokers.error = None
-        await look(ui, later_s=11)
+        await poll_again(ui, later_s=11)
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
@@ -148,39 +148,39 @@ async def test_a_yes_expires_when_the_next_check_does_not_finish(brokers: Broker
         brokers.is_held = False
 
 
-async def test_a_round_from_one_broker_to_the_next(brokers: Brokers) -> None:
+async def test_rolling_restart_advances_after_a_broker_returns_and_settles(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         away = without_broker_2(small())
-        await look(ui, away)
+        await poll_again(ui, away)
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
-        await look(ui, back(away, NOW + ui.feed.clocks.passed))
+        await poll_again(ui, with_broker_2_back(away, NOW + ui.feed.clocks.passed))
         await ui.until(lambda: "Broker 2 came back" in ui.text)
         assert "0 of 6 done" in ui.text
-        await look(ui, later_s=SETTLE_TIME_S)
+        await poll_again(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: "1 of 6 done" in ui.text)
         assert "done" in ui.line_with("● 2 ")
         assert "Next: broker 1." in ui.text
 
 
 @pytest.mark.thorough
-async def test_who_goes_while_another_screen_is_shown_is_seen_all_the_same(brokers: Brokers) -> None:
+async def test_restart_is_noticed_while_another_screen_is_shown(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("3")
         away = without_broker_2(small())
         await ui.give(away)
         await ui.pass_time(60)
-        await ui.give(back(away, NOW + 50))
+        await ui.give(with_broker_2_back(away, NOW + 50))
         await ui.press("2", "B")
         await ui.until(lambda: "Broker 2 came back" in ui.text)
 
 
-async def test_several_are_asked_about_together(brokers: Brokers) -> None:
+async def test_marked_nodes_are_checked_together(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
         await ui.press("space", "space")
-        await look(ui)
+        await poll_again(ui)
         await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
         assert "PARTITION " in ui.text
         await ui.press("u", "up")
@@ -191,7 +191,7 @@ async def test_several_are_asked_about_together(brokers: Brokers) -> None:
 @pytest.mark.parametrize(
     ("typed", "title"), [("1 3", "Nodes 1 and 3 together"), ("b", "Broker 2: yes"), ("3", "Broker 3")]
 )
-async def test_they_are_named_by_their_ids_or_their_rack(brokers: Brokers, typed: str, title: str) -> None:
+async def test_may_stop_command_accepts_node_ids_or_a_rack(brokers: Brokers, typed: str, title: str) -> None:
     async with opened(small()) as ui:
         await ui.press("colon")
         await ui.type(f"may-stop {typed}")
@@ -199,7 +199,7 @@ async def test_they_are_named_by_their_ids_or_their_rack(brokers: Brokers, typed
         await ui.until(lambda: title in ui.text)
 
 
-async def test_one_is_left_out_and_taken_in_again(brokers: Brokers) -> None:
+async def test_x_skips_a_broker_and_includes_it_again(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("x")
@@ -210,7 +210,7 @@ async def test_one_is_left_out_and_taken_in_again(brokers: Brokers) -> None:
         assert "Next: broker 1." in ui.text
 
 
-async def test_a_controller_that_is_back_too_soon_to_be_seen_is_left_out_by_hand(brokers: Brokers) -> None:
+async def test_controller_whose_restart_goes_unnoticed_can_be_skipped(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("x", "down", "x", "down", "x")
@@ -218,47 +218,51 @@ async def test_a_controller_that_is_back_too_soon_to_be_seen_is_left_out_by_hand
         assert "press x to skip it" in " ".join(ui.text.split())
 
 
-async def test_leaders_come_back_wherever_the_cursor_is(brokers: Brokers) -> None:
+async def test_election_targets_the_restarted_broker_regardless_of_the_cursor(brokers: Brokers) -> None:
     async with opened(without_broker_2(small())) as ui:
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
         rows = [partition(0, (2, 1, 3), leader=1)]
-        await look(ui, replace(small(), topics=TopicMap.of([topic("orders", rows)]), revision=9))
+        await poll_again(ui, replace(small(), topics=TopicMap.of([topic("orders", rows)]), revision=9))
         await ui.until(lambda: "Broker 2 came back" in ui.text)
-        await look(ui, later_s=SETTLE_TIME_S)
+        await poll_again(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: "leadership of 1 partition" in ui.text)
         await ui.press("g")
         assert "E elect leaders" in ui.keys
         assert ui.app.pages.view.selection_for_command("elect").values["broker"] == 2
 
 
-async def test_it_rings_when_the_next_may_go(brokers: Brokers, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_bell_rings_when_the_next_node_is_safe_to_stop(
+    brokers: Brokers, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async with opened(without_broker_2(small())) as ui:
         rung: list[bool] = []
         monkeypatch.setattr(ui.app, "bell", lambda: rung.append(True))
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
         await ui.press("m")
         assert "bell rings when the next node is safe to stop" in ui.text
-        await look(ui, back(small(), NOW))
+        await poll_again(ui, with_broker_2_back(small(), NOW))
         await ui.until(lambda: "Broker 2 came back" in ui.text)
         assert not rung
-        await look(ui, later_s=SETTLE_TIME_S)
+        await poll_again(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: bool(rung))
 
 
 @pytest.mark.thorough_except("size0")
 @pytest.mark.parametrize("size", [(60, 20), (80, 24), (160, 45)])
-async def test_it_fits(brokers: Brokers, size: tuple[int, int]) -> None:
+async def test_stop_check_of_30_brokers_fits_every_terminal_size(
+    brokers: Brokers, size: tuple[int, int]
+) -> None:
     many = tuple(broker(id) for id in range(1, 31))
     async with opened(replace(without_broker_2(small()), brokers=many), size=size) as ui:
         await ui.until(lambda: "Rolling restart" in ui.text and "─ Broker 1: " in ui.text)
 
 
 @pytest.mark.thorough
-async def test_what_was_said_of_some_does_not_count_for_others(brokers: Brokers) -> None:
+async def test_verdict_for_one_set_of_nodes_is_not_shown_for_another(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
         await ui.press("space", "space")
-        await look(ui)
+        await poll_again(ui)
         await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
         brokers.is_held = True
         await ui.press("up", "space", "G", "space")
@@ -268,7 +272,7 @@ async def test_what_was_said_of_some_does_not_count_for_others(brokers: Brokers)
 
 @pytest.mark.thorough_except("nowhere")
 @pytest.mark.parametrize("typed", ["1 9", "nowhere"])
-async def test_a_name_that_is_none_is_told(brokers: Brokers, typed: str) -> None:
+async def test_may_stop_command_reports_an_unknown_node_or_rack(brokers: Brokers, typed: str) -> None:
     async with opened(small()) as ui:
         await ui.press("colon")
         await ui.type(f"may-stop {typed}")
@@ -277,17 +281,17 @@ async def test_a_name_that_is_none_is_told(brokers: Brokers, typed: str) -> None
         assert "marked" not in ui.text
 
 
-async def test_a_broker_that_is_left_out_does_not_stop_the_round(brokers: Brokers) -> None:
+async def test_skipped_broker_does_not_block_the_rolling_restart(brokers: Brokers) -> None:
     alone = topic("audit", [partition(0, (2,))])
     async with opened(without_broker_2(replace(small(), topics=TopicMap.of([alone]))), "g", "down") as ui:
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
-        await look(ui)
+        await poll_again(ui)
         await ui.press("x")
-        await look(ui)
+        await poll_again(ui)
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
-def test_only_the_first_of_many_partitions_are_listed_and_none_that_the_picture_lacks() -> None:
+def test_affected_partition_list_omits_partitions_missing_from_the_snapshot() -> None:
     reason = UnsafeReason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
     lines = affected_partition_lines(
         StopVerdict(1, NodeRole.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20
@@ -296,7 +300,7 @@ def test_only_the_first_of_many_partitions_are_listed_and_none_that_the_picture_
 
 
 @pytest.mark.parametrize(("since", "holds_up"), [(NOW - 300, False), (NOW + 1, True)])
-async def test_a_group_that_stopped_before_the_round_does_not_hold_it_up(
+async def test_group_stuck_before_the_rolling_restart_does_not_block_it(
     brokers: Brokers, since: float, holds_up: bool
 ) -> None:
     async with opened(small()) as ui:
@@ -305,12 +309,12 @@ async def test_a_group_that_stopped_before_the_round_does_not_hold_it_up(
         assert ui.feed.on_picture is not None
         ui.feed.on_picture(replace(ui.feed.picture, problems=ProblemsSnapshot((stuck,))))
         await ui.until(lambda: "reports is stuck" in ui.header)
-        await look(ui)
+        await poll_again(ui)
         await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))
         assert ("snooze the problem: press 5, then x." in ui.text) is holds_up
 
 
-async def test_opened_while_paused_it_says_why_it_waits(brokers: Brokers) -> None:
+async def test_stop_check_opened_while_paused_explains_why_it_waits(brokers: Brokers) -> None:
     async with opened(small(), "p") as ui:
         await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
         await ui.press("p")
@@ -318,7 +322,7 @@ async def test_opened_while_paused_it_says_why_it_waits(brokers: Brokers) -> Non
 
 
 @pytest.mark.thorough
-async def test_nodes_are_asked_about_together_after_a_change_too(brokers: Brokers) -> None:
+async def test_named_nodes_are_checked_together_after_a_cluster_change(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.press("2", "colon")
         ui.app.state.changes_done += 1
@@ -327,7 +331,7 @@ async def test_nodes_are_asked_about_together_after_a_change_too(brokers: Broker
         await ui.until(lambda: "Nodes 1 and 3 together" in ui.text)
 
 
-def test_the_row_counts_as_many_offline_as_its_column() -> None:
+def test_stop_impact_summary_counts_all_offline_partitions() -> None:
     behind = UnsafeReason(ReasonKind.OFFLINE, 2, (("clicks", (0, 1)),), waits_for=(2,))
     alone = UnsafeReason(ReasonKind.OFFLINE, 1, (("audit", (0,)),))
     assert (

@@ -87,7 +87,7 @@ async def test_the_target_is_shown_alone_while_the_source_is_down(peer: Peer) ->
         assert "billing" in ui.text
 
 
-async def test_a_failed_login_is_repeated_only_on_request(peer: Peer) -> None:
+async def test_failed_authentication_is_retried_only_on_request(peer: Peer) -> None:
     peer.error = ConfigError("no password")
     async with opened("mirror prod", "no password") as ui:
         await ui.pass_time(3 * PERIOD_S)

@@ -18,7 +18,7 @@ def row(ui: Console, name: str, index: int) -> str:
     return next(line for line in ui.lines if line.split()[:2] == [name, str(index)])
 
 
-async def test_rows_of_all_partitions() -> None:
+async def test_partitions_screen_lists_all_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("4")
         assert ui.lines[2].startswith("Partitions  30 of 30")
@@ -26,7 +26,7 @@ async def test_rows_of_all_partitions() -> None:
         assert " ".join(row(ui, "audit.log", 1).split()) == "audit.log 1 2 2 3 1 3/3 ? ? ok"
 
 
-async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() -> None:
+async def test_largest_partition_on_a_full_disk_is_listed_first_and_preselected() -> None:
     replicas = {1: {"orders": {0: 2 * GIB}}, 2: {"orders": {0: GIB}, "payments": {0: 9 * GIB, 1: 0}}}
     full = {2: (LogDirUsage("/data", None, 100 * GIB, 4 * GIB),)}
     async with console(replace(small(), sizes=DiskSizes(1, {}, full, replicas=replicas))) as ui:
@@ -48,7 +48,7 @@ async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() ->
         assert (chosen.partitions, chosen.resource) == ({"payments": (0,)}, SelectedBroker(2))
 
 
-async def test_a_row_that_changed_is_marked_for_a_moment() -> None:
+async def test_changed_partition_row_is_marked_briefly() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("4")
@@ -61,7 +61,7 @@ async def test_a_row_that_changed_is_marked_for_a_moment() -> None:
         assert "~ audit.log" not in ui.text
 
 
-async def test_problems_only_and_back() -> None:
+async def test_z_toggles_showing_only_unhealthy_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("4", "z")
         assert "No partitions have problems." in ui.text
@@ -79,7 +79,7 @@ async def test_new_problems_are_shown_at_once_in_any_order() -> None:
         await ui.until(lambda: "Partitions  30 of 30  problems only" in ui.lines[2])
 
 
-async def test_a_filter_on_names_and_an_order() -> None:
+async def test_partitions_can_be_filtered_by_topic_and_sorted() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("4", "slash")
         await ui.type("!payments")
@@ -100,7 +100,7 @@ async def test_enter_opens_the_topic() -> None:
         assert "[configuration]" in ui.text
 
 
-async def test_two_hundred_thousand_partitions() -> None:
+async def test_screen_of_200_000_partitions_builds_only_the_visible_rows() -> None:
     snapshot = large(66_667, 3)
     async with console(snapshot) as ui:
         await ui.press("4")
@@ -126,7 +126,7 @@ async def test_two_hundred_thousand_partitions() -> None:
 
 
 @pytest.mark.thorough
-async def test_everything_on_one_broker() -> None:
+async def test_broker_page_lists_all_led_or_out_of_sync_partitions() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("2", "enter")
         assert ui.lines[2].startswith("Broker 2  10.0.0.12:9092  missing 41s  30 partitions")
@@ -140,7 +140,7 @@ async def test_everything_on_one_broker() -> None:
         assert ui.lines[2].startswith("Broker 1  10.0.0.11:9092  up  30 partitions")
 
 
-async def test_what_was_marked_on_one_broker_is_not_marked_on_the_next() -> None:
+async def test_marks_are_cleared_when_another_broker_is_opened() -> None:
     async with console(small()) as ui:
         for number in "12":
             await ui.press("colon")
@@ -151,7 +151,7 @@ async def test_what_was_marked_on_one_broker_is_not_marked_on_the_next() -> None
             assert "1 marked" in ui.lines[2]
 
 
-async def test_a_broker_that_is_not_known() -> None:
+async def test_broker_command_reports_an_unknown_broker() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("broker 77")
@@ -160,7 +160,7 @@ async def test_a_broker_that_is_not_known() -> None:
 
 
 @pytest.mark.thorough
-async def test_one_broker_of_many_partitions_is_found_by_and_by() -> None:
+async def test_broker_page_finds_its_partitions_in_a_large_cluster() -> None:
     async with console(large(66_667, 3, brokers=20)) as ui:
         await ui.press("colon")
         await ui.type("broker 4")
@@ -168,14 +168,14 @@ async def test_one_broker_of_many_partitions_is_found_by_and_by() -> None:
         await ui.until(lambda: "133,334 partitions" in ui.lines[2])
 
 
-async def test_nothing_loaded_is_not_nothing_there() -> None:
+async def test_unloaded_partitions_are_not_shown_as_an_empty_cluster() -> None:
     async with console(replace(small(), is_loaded=False, topics=TopicMap())) as ui:
         await ui.press("4")
         assert "Partitions  not loaded" in ui.lines[2]
         assert "Nothing has been loaded yet." in ui.text
 
 
-async def test_topics_that_may_not_be_seen_are_not_called_well() -> None:
+async def test_invisible_topics_are_not_reported_as_healthy() -> None:
     blind = without_broker_2(
         kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     )

@@ -15,14 +15,14 @@ from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import console
 
 
-async def test_nothing_is_wrong() -> None:
+async def test_healthy_cluster_shows_no_problems() -> None:
     async with console(small()) as ui:
         await ui.press("5")
         assert "No problems found: 5 topics, 30 partitions, all in sync." in ui.text
         assert "open" not in ui.keys
 
 
-async def test_a_dead_broker_is_one_row_and_its_partitions_stand_behind_tab() -> None:
+async def test_dead_broker_is_one_row_and_tab_lists_its_topics_and_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("5")
         await ui.give(without_broker_2(small()))
@@ -55,7 +55,7 @@ async def test_a_dead_broker_is_one_row_and_its_partitions_stand_behind_tab() ->
         assert "missing" not in ui.text
 
 
-async def test_what_no_key_does_is_told_as_it_is_typed() -> None:
+async def test_remedy_without_a_key_is_shown_as_a_command() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     async with console(kraft([topic("a")], brokers=brokers)) as ui:
         await ui.press("5")
@@ -99,7 +99,7 @@ async def test_the_cursor_moves_to_a_similar_problem_or_else_to_the_worst(resolv
         assert selected in ui.line_with("▌")
 
 
-async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None:
+async def test_problems_of_each_kind_have_a_row_and_enter_opens_their_subject() -> None:
     lost = replace(small(), controller=None, controller_reason="no quorum leader", has_no_controller=True)
     late = detail("billing", part(0, 0, 50, status=LagStatus.STALLED, behind_s=900.0))
     async with console(without_broker_2(lost)) as ui:
@@ -113,7 +113,7 @@ async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None
         assert ui.app.page_stack.here == Location("broker", 2)
 
 
-async def test_not_now_colours_nothing_and_is_taken_back_by_the_same_key() -> None:
+async def test_snoozed_problem_leaves_the_header_and_the_same_key_restores_it() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5", "x")
         assert "● OK, 1 snoozed" in ui.header
@@ -126,7 +126,7 @@ async def test_not_now_colours_nothing_and_is_taken_back_by_the_same_key() -> No
         assert "orders is under min ISR" in ui.header
 
 
-async def test_enter_opens_the_row_that_is_seen_while_others_are_made(
+async def test_enter_opens_the_displayed_row_while_rows_are_being_rebuilt(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with console(without_broker_2(small())) as ui:
@@ -136,7 +136,7 @@ async def test_enter_opens_the_row_that_is_seen_while_others_are_made(
         assert ui.app.page_stack.here == Location("broker", 2)
 
 
-async def test_a_filter_and_the_topic_behind_a_row() -> None:
+async def test_affected_topics_can_be_filtered_and_opened() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5", "tab", "slash")
         await ui.type("pay")
@@ -147,7 +147,7 @@ async def test_a_filter_and_the_topic_behind_a_row() -> None:
 
 
 @pytest.mark.thorough
-async def test_more_than_ten_thousand_are_said_to_be_more() -> None:
+async def test_problem_list_reports_truncation_at_10_000_partitions() -> None:
     short = topic("m", [partition(i, [1, 2, 3], [1]) for i in range(3)])
     topics = TopicMap.of(replace(short, name=one.name) for one in large(6_000, 3).topics)
     async with console(kraft(topics)) as ui:
@@ -157,7 +157,7 @@ async def test_more_than_ten_thousand_are_said_to_be_more() -> None:
         await ui.until(lambda: "showing only the worst 10,000" in ui.lines[2])
 
 
-async def test_a_problem_is_put_off_for_a_time() -> None:
+async def test_problem_is_snoozed_for_a_given_duration() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
         for typed in ("not-now 2 moons", "not-now 2h"):
@@ -173,7 +173,7 @@ async def test_a_problem_is_put_off_for_a_time() -> None:
         assert "✕ orders is under min ISR" in ui.header
 
 
-async def test_a_change_on_the_problem_of_a_broker_is_about_that_broker() -> None:
+async def test_broker_problem_selects_that_broker_for_changes() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)

@@ -1,4 +1,4 @@
-"""Quotas made, changed and deleted by keyboard, on a cluster made of values."""
+"""Creating, changing and deleting quotas from the console, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ async def opened(ui: Console, key: str) -> None:
 
 
 @pytest.mark.thorough
-async def test_the_first_quota_is_made_in_an_empty_list(quotas: InMemoryQuotas, tmp_path: Path) -> None:
+async def test_first_quota_is_created_from_an_empty_list(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     quotas.quotas.clear()
     async with on_quotas(quotas, tmp_path) as ui:
         assert "a new" in ui.keys
@@ -74,7 +74,7 @@ async def test_the_first_quota_is_made_in_an_empty_list(quotas: InMemoryQuotas, 
 
 
 @pytest.mark.thorough
-async def test_a_default_and_an_address_are_asked_for_what_they_can_have(
+async def test_quota_form_offers_only_the_connection_rate_for_the_default_ip(
     quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
@@ -89,7 +89,7 @@ async def test_a_default_and_an_address_are_asked_for_what_they_can_have(
         assert "ip (default)" in ui.text
 
 
-async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
+async def test_quota_form_is_prefilled_with_the_selected_entitys_quotas(
     quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
@@ -109,7 +109,7 @@ async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
 
 
 @pytest.mark.thorough
-async def test_what_was_left_alone_in_the_form_is_not_set_back(
+async def test_untouched_quota_fields_do_not_overwrite_a_concurrent_change(
     quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
@@ -128,7 +128,7 @@ async def test_what_was_left_alone_in_the_form_is_not_set_back(
     assert quotas.quotas == {ALICE: {"producer_byte_rate": 1e6, "consumer_byte_rate": 2e6}}
 
 
-async def test_it_is_deleted_by_its_typed_name(quotas: InMemoryQuotas, tmp_path: Path) -> None:
+async def test_quota_deletion_is_confirmed_by_the_entity_name(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "producer rate   5 MB/s → none" in ui.text)
@@ -138,8 +138,10 @@ async def test_it_is_deleted_by_its_typed_name(quotas: InMemoryQuotas, tmp_path:
     assert quotas.quotas == {}
 
 
-async def test_whom_no_change_can_name_is_left_alone(quotas: InMemoryQuotas, tmp_path: Path) -> None:
-    """The user alone would be another quota."""
+async def test_quota_of_an_unsupported_entity_type_cannot_be_changed(
+    quotas: InMemoryQuotas, tmp_path: Path
+) -> None:
+    """Naming only the user would change a different quota."""
     quotas.quotas = {(("user", "alice"), ("cell", "7")): {"producer_byte_rate": 5e6}}
     async with on_quotas(quotas, tmp_path) as ui:
         assert "a new" in ui.keys
@@ -147,16 +149,16 @@ async def test_whom_no_change_can_name_is_left_alone(quotas: InMemoryQuotas, tmp
         assert "╭" not in ui.text
 
 
-async def test_nothing_is_offered_where_nothing_may_be_changed(
-    quotas: InMemoryQuotas, tmp_path: Path
-) -> None:
+async def test_read_only_console_offers_no_quota_changes(quotas: InMemoryQuotas, tmp_path: Path) -> None:
     async with on_quotas(quotas, tmp_path, is_read_only=True) as ui:
         assert "a new" not in ui.keys
         await ui.press("a", "e", "ctrl+d")
         assert "╭" not in ui.text
 
 
-async def test_a_quota_is_not_taken_for_its_user(quotas: InMemoryQuotas, tmp_path: Path) -> None:
+async def test_delete_user_is_not_prefilled_from_a_selected_quota(
+    quotas: InMemoryQuotas, tmp_path: Path
+) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await ui.press("colon")
         await ui.type("delete-user")

@@ -16,7 +16,7 @@ from tests.tui.views.replay_console import reach, replay
 
 @pytest.fixture(scope="module")
 def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Broker 2 goes after 20 quiet seconds, 22:13:40, and is back 30 s later."""
+    """Record 20 quiet seconds, then broker 2 leaving at 22:13:40 and returning 30 s later."""
     made = tmp_path_factory.mktemp("replay") / "made-up.ktui"
     studio = Studio(made, name="made-up")
     elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
@@ -55,7 +55,7 @@ async def test_the_header_has_the_time_and_the_state_of_the_replay(path: Path) -
         await reach(console, "PAUSED")
 
 
-async def test_the_next_problem_is_jumped_to_and_ages_are_those_of_then(path: Path) -> None:
+async def test_replay_jumps_to_the_next_problem_and_ages_follow_the_replay_clock(path: Path) -> None:
     async with replay(path) as console:
         await console.press("!")
         await reach(console, "broker 2 is missing")
@@ -74,7 +74,7 @@ async def test_the_next_problem_is_jumped_to_and_ages_are_those_of_then(path: Pa
         await reach(console, "REPLAY 22:13:31Z PAUSED")
 
 
-async def test_a_moment_is_typed(path: Path) -> None:
+async def test_seek_command_jumps_to_a_time_and_refuses_invalid_ones(path: Path) -> None:
     async with replay(path) as console:
         for text, shown in (("22:13:49", "22:13:49Z"), ("end", "22:14:40Z END"), ("start", "22:13:20Z")):
             await console.press("colon")

@@ -1,4 +1,4 @@
-"""Groups, connectors and what is wrong with them in a replay, and the way there from a live console."""
+"""Groups, connectors and their problems in a replay, and opening a replay from a live console."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ async def test_a_stuck_group_and_a_failed_task_are_shown_as_they_were(tmp_path: 
 
 
 @pytest.mark.thorough
-async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
+async def test_live_console_opens_the_recording_of_its_cluster(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
@@ -69,7 +69,7 @@ async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
     assert (state.wanted_past.player.at, state.wanted_past.remark) == (BEGAN + 45, "")
 
 
-async def test_leaving_such_a_replay_goes_back(tmp_path: Path) -> None:
+async def test_leaving_a_replay_returns_to_the_live_console(tmp_path: Path) -> None:
     incident(tmp_path / "r")
     async with replay(tmp_path / "r", leads_back=True) as running:
         await shows(running, "q back")
@@ -90,7 +90,7 @@ async def test_a_replay_advises_no_key_that_needs_a_cluster(tmp_path: Path) -> N
             ]
 
 
-async def test_a_replay_claims_no_more_than_it_knows(tmp_path: Path) -> None:
+async def test_replay_does_not_show_unrecorded_members_or_events_as_absent(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
     for _ in range(3):
         cluster.second(groups=groups(replace(group("shipping", cluster.now), seen=None)))

@@ -60,7 +60,7 @@ async def test_progress_is_shown_until_the_review_ends(reviewer: Reviewer) -> No
         await ui.until(lambda: "3 findings" in ui.text)
 
 
-async def test_it_scans_only_on_request(reviewer: Reviewer) -> None:
+async def test_review_rescans_only_on_request(reviewer: Reviewer) -> None:
     async with opened() as ui:
         await ui.pass_time(3_600)
         await ui.command("brokers")

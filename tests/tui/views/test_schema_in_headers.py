@@ -1,4 +1,4 @@
-"""Wherever a record is shown, its headers say which schema its key and its value were written by, and as which type."""
+"""Wherever a record is shown, its headers identify the schema and type of its key and value."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ GUID = UUID("89791762-2336-4186-9674-299b90a802e2")
 HEADERS = tuple((f"__{part}_schema_id", b"\x01" + GUID.bytes) for part in ("key", "value"))
 
 
-async def test_keys_and_values_everywhere() -> None:
+async def test_schema_ids_in_headers_decode_keys_and_values_in_every_view() -> None:
     one = record(key=b"\x0e", value=b"\x10", headers=HEADERS)
     with StubRegistry(CONFLUENT_8) as stub:
         stub.add(

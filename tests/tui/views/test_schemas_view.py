@@ -31,7 +31,7 @@ async def go(ui: Console, words: str) -> None:
     await ui.press("enter")
 
 
-async def test_a_subject_and_what_its_newest_version_changed() -> None:
+async def test_schemas_screen_lists_subjects_and_the_latest_versions_changes() -> None:
     with StubRegistry() as stub:
         item = 'syntax = "proto3";\nmessage Item {\n\tstring sku = 1;\n}'
         stub.add_subject("item", item, kind="PROTOBUF")
@@ -52,7 +52,7 @@ async def test_a_subject_and_what_its_newest_version_changed() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_long_schema_is_entered_and_left() -> None:
+async def test_long_schema_can_be_focused_scrolled_and_left() -> None:
     with StubRegistry() as stub:
         stub.add_subject("a", order(*({**CURRENCY, "name": f"field_{number:02}"} for number in range(40))))
         stub.add_subject("b", order())
@@ -66,7 +66,7 @@ async def test_a_long_schema_is_entered_and_left() -> None:
 
 
 @pytest.mark.thorough
-async def test_only_what_is_seen_is_asked_for() -> None:
+async def test_only_visible_subjects_are_requested() -> None:
     with StubRegistry() as stub:
         names = [f"topic-{number:04}-value" for number in range(5_000)]
         for name in names:
@@ -86,7 +86,7 @@ async def test_only_what_is_seen_is_asked_for() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_hanging_registry_does_not_block_the_console(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(view, "TIMEOUT_S", 0.3)
     with StubRegistry() as stub:
         stub.add_subject("a", order())
@@ -110,7 +110,7 @@ async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.Monkey
             assert "Schemas  1 of 1" in ui.text
 
 
-async def test_without_a_registry_it_says_how_to_name_one() -> None:
+async def test_schemas_screen_explains_how_to_configure_a_registry() -> None:
     async with console(small(), size=WIDE) as ui:
         await go(ui, "schemas")
         assert "No Schema Registry is configured. Pass --schema-registry URL" in ui.text
@@ -135,7 +135,7 @@ async def test_each_version_can_be_read() -> None:
             await ui.until(lambda: "+ currency" in ui.text)
 
 
-async def test_references_both_ways() -> None:
+async def test_schema_references_are_shown_in_both_directions() -> None:
     with StatefulRegistry() as server:
         server.add("item", order())
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
@@ -145,7 +145,7 @@ async def test_references_both_ways() -> None:
             await ui.until(lambda: "referenced by version 1 of cart" in ui.text)
 
 
-async def test_a_registry_that_was_asked_by_a_tail_names_the_topic() -> None:
+async def test_subject_names_the_topic_in_which_a_tail_saw_its_schema() -> None:
     with StatefulRegistry() as server:
         number = server.add("shop.Order", order())
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
@@ -162,7 +162,7 @@ def cluster(tmp_path: Path) -> SimpleNamespace:
     return SimpleNamespace(target=ConnectionConfig(), operator=operator)
 
 
-async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:
+async def test_e_sets_the_compatibility_level(cluster: SimpleNamespace) -> None:
     with StatefulRegistry() as server:
         server.add("orders-value", order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
@@ -184,7 +184,7 @@ async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:
             await ui.until(lambda: "BACKWARD_TRANSITIVE" in ui.line_with(" orders-value "))
 
 
-async def test_a_subject_is_deleted_by_a_key_behind_its_name(cluster: SimpleNamespace) -> None:
+async def test_subject_deletion_is_confirmed_by_its_name(cluster: SimpleNamespace) -> None:
     with StatefulRegistry() as server:
         server.add("orders-value", order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:

@@ -1,4 +1,4 @@
-"""Sorting, export and keys that do not apply, in the cases that one table shows for all."""
+"""Sorting, export and inapplicable keys, tested on one representative table each."""
 
 from __future__ import annotations
 

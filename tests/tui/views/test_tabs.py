@@ -1,4 +1,4 @@
-"""The tabs at the top: where one is, what is wrong where, and that the digits go on choosing screens."""
+"""The tab bar: the current screen, problem badges and switching screens by digit."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-def test_only_what_is_not_well_is_told() -> None:
+def test_tab_badges_appear_only_for_screens_with_problems() -> None:
     assert tab_badges(ProblemsSnapshot()) == {}
     gone = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.RED)
     late = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="a"), Severity.AMBER)
@@ -32,7 +32,7 @@ def test_only_what_is_not_well_is_told() -> None:
     }
 
 
-def test_the_lit_tab_is_that_of_the_thing_that_is_shown() -> None:
+def test_highlighted_tab_matches_the_displayed_resource() -> None:
     came = (Location("connectors"), Location("topic", "orders"), Location("why", "billing"))
     assert [current_tab(came[:most]) for most in (1, 2, 3)] == ["connectors", "topics", "groups"]
     assert current_tab((Location("topics"), Location("chart"))) == "topics"

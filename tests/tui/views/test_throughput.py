@@ -1,4 +1,4 @@
-"""Rates on the screens: shown, sorted, kept in order, and not drawn again when nothing moved."""
+"""Rates on the screens: display, sorting, stable order, and no redraws without traffic."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def names(ui: Console) -> list[str]:
     return [row.strip(" ▌").split()[0] for row in takewhile(str.strip, ui.lines[header + 1 : -1])]
 
 
-async def test_topics_with_numbers_and_sparklines() -> None:
+async def test_topic_rows_show_rates_and_sparklines() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         assert ui.line_with("payments").split()[4] == "?"
@@ -62,7 +62,7 @@ async def test_the_header_drops_the_rate_first() -> None:
         assert ui.header.endswith("live")
 
 
-async def test_an_order_by_rate_stands_still_while_it_is_read() -> None:
+async def test_rate_order_is_held_between_periodic_sorts() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("colon")
@@ -80,7 +80,7 @@ async def test_an_order_by_rate_stands_still_while_it_is_read() -> None:
         assert "9.9k" in ui.line_with("orders")
 
 
-async def test_what_stopped_and_what_began() -> None:
+async def test_stopped_and_began_commands_list_topics_whose_activity_changed() -> None:
     view = busy(
         stopped=(ActivityChange("invoices", NOW - 5, 402.0),), began=(ActivityChange("orders", NOW - 9, 0.0),)
     )
@@ -117,7 +117,7 @@ async def test_the_overview_names_the_busiest_in_place_of_the_largest() -> None:
         assert ui.line_with("payments").split() == ["payments", "▅█·█", "6.7k"]
 
 
-async def test_one_scale_for_all_rows() -> None:
+async def test_equals_key_toggles_a_shared_sparkline_scale() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -128,7 +128,7 @@ async def test_one_scale_for_all_rows() -> None:
         assert ui.line_with("orders").split()[5] == "▅▅▅▅"
 
 
-async def test_brokers_and_partitions() -> None:
+async def test_broker_and_partition_rows_show_rates() -> None:
     async with console(small()) as ui:
         await ui.press("2")
         await ui.move(busy())
@@ -151,7 +151,7 @@ async def test_a_paused_screen_keeps_its_rates() -> None:
         assert "1.0" in ui.line_with("payments").split()
 
 
-async def test_the_help_tells_what_ktui_itself_asks() -> None:
+async def test_help_shows_ktuis_own_request_rate() -> None:
     from ktui.adapters.rates.meter import OwnTraffic
 
     async with console(small(), size=WIDE) as ui:
@@ -190,7 +190,7 @@ async def test_newer_rates_cost_nothing_while_the_screen_is_paused(repaints: lis
         assert (calls, repaints) == ([], [])
 
 
-async def test_where_no_topic_may_be_seen_traffic_is_not_called_zero() -> None:
+async def test_traffic_is_not_shown_as_zero_when_no_topic_is_visible() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     async with console(blind, size=WIDE) as ui:
         await ui.move(rates({CLUSTER: (0.0,) * 5}))
@@ -199,7 +199,7 @@ async def test_where_no_topic_may_be_seen_traffic_is_not_called_zero() -> None:
         assert "0/s" not in ui.header
 
 
-async def test_what_newer_rates_have_just_shown_is_not_made_again_when_the_second_is_over() -> None:
+async def test_clock_tick_skips_a_view_that_new_rates_have_just_updated() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.pass_time(1.0)
@@ -215,7 +215,7 @@ async def test_what_newer_rates_have_just_shown_is_not_made_again_when_the_secon
 
 
 @pytest.mark.parametrize("key", ["1", "2", "3", "4", "5"])
-async def test_zeros_that_go_on_draw_nothing(key: str, repaints: list[Widget]) -> None:
+async def test_continued_zero_rates_cause_no_redraw(key: str, repaints: list[Widget]) -> None:
     quiet = dict.fromkeys((*(topic.name for topic in small().topics), 1, 2, 3, CLUSTER), (0.0,) * 60)
     async with console(small()) as ui:
         await ui.press(key)
@@ -226,7 +226,7 @@ async def test_zeros_that_go_on_draw_nothing(key: str, repaints: list[Widget]) -
         assert repaints == []
 
 
-async def test_only_the_rows_that_move_are_drawn(repaints: list[Widget]) -> None:
+async def test_new_rates_do_not_redraw_a_hidden_view(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("3", "1")
         hidden = ui.app.pages._views["topics", False]  # type: ignore[index]

@@ -22,7 +22,7 @@ from tests.tui.views.topic.summary_values import value
 
 
 class Cluster:
-    """Answers questions about topics; counts them."""
+    """A fake cluster that records which topics were queried."""
 
     pool = None
 
@@ -51,7 +51,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     return made
 
 
-async def test_facts_partitions_and_offsets(cluster: Cluster) -> None:
+async def test_topic_page_shows_summary_partitions_and_offsets(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         assert ui.lines[2] == "orders  ID AAECAwQFBgcICQoLDA0ODw"
         assert ui.lines[3].startswith("6 partitions   RF 3   min ISR 2   size 12 GiB")
@@ -60,7 +60,7 @@ async def test_facts_partitions_and_offsets(cluster: Cluster) -> None:
         assert "create" not in ui.keys
 
 
-async def test_details_are_asked_for_again_and_again_while_they_are_looked_at(cluster: Cluster) -> None:
+async def test_topic_details_are_polled_only_while_visible(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: cluster.asked == ["orders"])
         await ui.pass_time(1)
@@ -72,14 +72,14 @@ async def test_details_are_asked_for_again_and_again_while_they_are_looked_at(cl
         assert cluster.asked == ["orders"] * 2
 
 
-async def test_another_topic_has_its_own_facts() -> None:
+async def test_opening_another_topic_replaces_the_summary() -> None:
     async with console(small()) as ui:
         await ui.press("3", "end", "enter", "escape", "home", "enter")
         assert ui.lines[2].startswith("audit.log")
         assert "size 120 MiB" in ui.lines[3]
 
 
-async def test_the_configuration_with_a_filter(cluster: Cluster) -> None:
+async def test_configuration_tab_lists_overrides_first_and_can_be_filtered(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.press("tab")
         await ui.until(lambda: "this topic" in ui.text)
@@ -93,13 +93,13 @@ async def test_the_configuration_with_a_filter(cluster: Cluster) -> None:
         assert "[partitions]" in ui.text
 
 
-async def test_what_could_not_be_asked_is_said(cluster: Cluster) -> None:
+async def test_topic_page_shows_read_failures(cluster: Cluster) -> None:
     cluster.faults = (ReadFailure("offsets", "orders, broker 2", "did not answer in 4 s", NOW),)
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: "▲ offsets, orders, broker 2: did not answer in 4 s" in ui.text)
 
 
-async def test_a_topic_that_is_not_there_and_one_that_vanishes() -> None:
+async def test_topic_page_reports_an_unknown_or_deleted_topic() -> None:
     async with console(small(), first_topic="nothing") as ui:
         assert "Topic nothing does not exist in this cluster." in ui.text
         assert "^d" not in ui.keys
@@ -108,7 +108,7 @@ async def test_a_topic_that_is_not_there_and_one_that_vanishes() -> None:
         assert "Topic orders does not exist in this cluster." in ui.text
 
 
-async def test_there_is_no_configuration_of_a_topic_that_is_not_there(cluster: Cluster) -> None:
+async def test_configuration_tab_reports_an_unknown_topic(cluster: Cluster) -> None:
     async with console(small(), first_topic="ordres", cluster=cluster) as ui:
         await ui.press("tab")
         assert "Topic ordres does not exist in this cluster." in ui.text
@@ -123,14 +123,14 @@ async def test_offsets_are_not_those_of_an_older_topic_of_the_same_name(cluster:
         assert "1,234" not in ui.text
 
 
-async def test_a_change_is_marked_and_the_health_follows() -> None:
+async def test_topic_page_marks_changed_partitions_and_updates_the_health() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.give(without_broker_2(small()))
         assert "6 under min ISR" in ui.text
         assert sum(line[1:2] == "~" for line in ui.lines) == 6
 
 
-async def test_another_topic_begins_at_its_partitions() -> None:
+async def test_another_topic_opens_on_the_partitions_tab() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "colon")
         await ui.type("topic payments")
@@ -141,7 +141,7 @@ async def test_another_topic_begins_at_its_partitions() -> None:
         assert ui.lines[2].startswith("orders")
 
 
-async def test_tab_goes_round_and_only_the_tab_in_sight_is_drawn(
+async def test_tab_key_cycles_through_tabs_and_only_the_visible_tab_is_drawn(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     drawn: list[str] = []
@@ -156,7 +156,7 @@ async def test_tab_goes_round_and_only_the_tab_in_sight_is_drawn(
             await ui.press("tab")
 
 
-async def test_a_place_names_its_tab(cluster: Cluster) -> None:
+async def test_location_opens_the_tab_that_it_names(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "payments", "configuration"))
         await ui.settle()
@@ -164,7 +164,7 @@ async def test_a_place_names_its_tab(cluster: Cluster) -> None:
         assert "[configuration]" in ui.text
 
 
-async def test_a_tab_without_an_answer_says_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_tab_without_data_explains_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     async def fail(*_: Any, **__: Any) -> TopicDetails:
         raise NoResponseError("No broker is responding.")
 

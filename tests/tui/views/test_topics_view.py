@@ -15,13 +15,13 @@ from tests.tui.rate_builders import rates
 
 
 def names(ui: Console) -> list[str]:
-    """The first column, as far as there are rows."""
+    """Return the first column of every row."""
     header = next(i for i, line in enumerate(ui.lines) if "NAME" in line)
     rows = (line.removeprefix(SELECTED_MARK) for line in ui.lines[header + 1 :])
     return [row.split()[0] for row in takewhile(str.strip, rows)]
 
 
-async def test_rows_of_all_topics() -> None:
+async def test_topics_screen_lists_all_topics_and_hides_internal_ones() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         assert ui.lines[2] == "Topics  4   1 internal hidden (i to show)"
@@ -33,7 +33,7 @@ async def test_rows_of_all_topics() -> None:
         assert names(ui) == ["audit.log", "invoices", "orders", "payments", "__consumer_offsets"]
 
 
-async def test_kafkas_own_topics_are_not_hidden_while_something_is_wrong_with_them() -> None:
+async def test_unhealthy_internal_topics_are_not_hidden() -> None:
     refusing = topic("__consumer_offsets", [partition(0, [1, 2, 3], [1])], is_internal=True)
     async with console(kraft([topic("orders"), refusing])) as ui:
         await ui.press("3")
@@ -47,7 +47,7 @@ async def test_kafkas_own_topics_are_not_hidden_while_something_is_wrong_with_th
         assert names(ui) == ["__consumer_offsets"]
 
 
-async def test_the_busiest_come_first_but_for_those_that_nobody_can_write_to() -> None:
+async def test_topics_are_sorted_busiest_first_after_those_that_reject_writes() -> None:
     moving = rates({"payments": (8.0,) * 8, "invoices": (2.0,) * 8, "orders": (0.0,) * 8})
     async with console(small()) as ui:
         await ui.press("3")
@@ -59,7 +59,7 @@ async def test_the_busiest_come_first_but_for_those_that_nobody_can_write_to() -
         assert names(ui) == ["orders", "payments", "invoices", "audit.log"]
 
 
-async def test_sparklines_have_one_scale_until_each_is_to_have_its_own() -> None:
+async def test_sparklines_share_one_scale_until_toggled() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(rates({"payments": (8_000.0,) * 8, "orders": (2_000.0,) * 8, "invoices": (0.0,) * 8}))
@@ -84,7 +84,7 @@ async def test_a_filter_narrows_while_it_is_typed_and_escape_clears_it() -> None
         assert ui.lines[2].startswith("Topics  4 ")
 
 
-async def test_inverse_and_regular_expressions() -> None:
+async def test_topic_filter_supports_negation_and_regular_expressions() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("!o")
@@ -97,7 +97,7 @@ async def test_inverse_and_regular_expressions() -> None:
         assert "invalid regular expression" in ui.lines[2]
 
 
-async def test_an_expression_that_would_never_end_is_given_up_while_it_is_typed() -> None:
+async def test_slow_regular_expression_is_abandoned_while_it_is_typed() -> None:
     snapshot = kraft([topic("orders"), topic("customer_profile_updates_of_last_year")])
     async with console(snapshot) as ui:
         await ui.press("3", "slash")
@@ -108,14 +108,14 @@ async def test_an_expression_that_would_never_end_is_given_up_while_it_is_typed(
         assert names(ui) == ["orders"]
 
 
-async def test_nothing_matches() -> None:
+async def test_filter_without_matches_shows_a_message() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("zzz")
         assert "No matches for /zzz" in ui.text
 
 
-async def test_orders_by_key() -> None:
+async def test_keys_change_the_topic_sort_column_and_direction() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("3", "i")
         await ui.command("sort health")
@@ -129,7 +129,7 @@ async def test_orders_by_key() -> None:
         assert names(ui)[-2:] == ["payments", "__consumer_offsets"], "an unknown size stays last"
 
 
-async def test_an_order_is_kept_for_a_while_but_not_when_topics_come() -> None:
+async def test_sort_order_is_held_briefly_unless_topics_are_added() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("3", "s")
@@ -144,7 +144,7 @@ async def test_an_order_is_kept_for_a_while_but_not_when_topics_come() -> None:
         assert "zzz" in names(ui)
 
 
-async def test_problems_alone_are_shown() -> None:
+async def test_z_shows_only_unhealthy_topics() -> None:
     async with console(small()) as ui:
         await ui.press("3", "i", "z")
         assert "No topics have problems." in ui.text
@@ -162,7 +162,7 @@ async def test_the_cursor_stays_on_its_topic() -> None:
         assert ui.lines[2].startswith("orders")
 
 
-async def test_a_topic_that_is_gone_is_not_marked_nor_is_the_next_of_its_name() -> None:
+async def test_deleted_topic_loses_its_mark_even_if_it_is_recreated() -> None:
     topics = list(small().topics)
     async with console(small()) as ui:
         await ui.press("3", "space")
@@ -174,7 +174,7 @@ async def test_a_topic_that_is_gone_is_not_marked_nor_is_the_next_of_its_name() 
         assert "marked" not in ui.lines[2]
 
 
-async def test_copy_gives_the_row() -> None:
+async def test_y_copies_the_selected_row() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "y")
         assert ui.app.clipboard.split("\t")[:3] == ["payments", "12", "3"]
@@ -191,7 +191,7 @@ async def test_copying_twice_in_quick_succession_copies_only_the_name() -> None:
         assert ui.app.clipboard.startswith("payments\t12")
 
 
-async def test_sizes_one_may_not_ask_for() -> None:
+async def test_denied_topic_sizes_are_shown_as_denied() -> None:
     faults = (ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW),)
     async with console(replace(small(), sizes=DiskSizes(), faults=faults)) as ui:
         await ui.press("3")
@@ -199,7 +199,7 @@ async def test_sizes_one_may_not_ask_for() -> None:
 
 
 @pytest.mark.thorough
-async def test_many_topics_are_filtered_and_sorted_by_and_by() -> None:
+async def test_large_topic_list_is_filtered_and_sorted_incrementally() -> None:
     async with console(large(66_667, 3)) as ui:
         await ui.press("3")
         assert "66,667 of 66,667" in ui.lines[2]
@@ -210,7 +210,7 @@ async def test_many_topics_are_filtered_and_sorted_by_and_by() -> None:
         await ui.until(lambda: "the first 10,000 of 66,667 in this order" in ui.lines[2])
 
 
-async def test_the_partitions_of_the_selected_topic_stand_below_a_short_list() -> None:
+async def test_partitions_of_the_selected_topic_appear_below_a_short_list() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("3", "end")
         assert "payments  unhealthy partitions, worst first" in ui.text
@@ -219,7 +219,7 @@ async def test_the_partitions_of_the_selected_topic_stand_below_a_short_list() -
         assert "payments-" not in ui.text
 
 
-async def test_rows_keep_their_places_while_somebody_picks_among_them() -> None:
+async def test_rows_are_not_reordered_while_the_user_navigates() -> None:
     async with console(small()) as ui:
         await ui.move(rates({"payments": (8.0,) * 8, "orders": (7.0,) * 8}))
         await ui.press("3")
@@ -231,7 +231,7 @@ async def test_rows_keep_their_places_while_somebody_picks_among_them() -> None:
         assert "orders" in ui.lines[4]
 
 
-async def test_a_click_on_the_last_line_presses_the_key_and_a_filter_stands_beside_the_title() -> None:
+async def test_key_bar_click_opens_the_filter_which_appears_beside_the_title() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.pilot.click(ui.app.key_bar, offset=(ui.keys.index("filter"), 0))
@@ -241,7 +241,7 @@ async def test_a_click_on_the_last_line_presses_the_key_and_a_filter_stands_besi
         assert ui.lines[2].startswith("Topics  1 of 5  /pay  esc to clear")
 
 
-async def test_marks_that_the_filter_hides_decide_nothing_and_all_end_with_a_change() -> None:
+async def test_filtered_out_marks_are_ignored_and_a_change_clears_all_marks() -> None:
     async with console(kraft([topic(name) for name in ("a", "b", "old-orders", "orders")])) as ui:
         await ui.press("3", "space", "space", "slash")
         view = ui.app.pages.view
@@ -256,7 +256,7 @@ async def test_marks_that_the_filter_hides_decide_nothing_and_all_end_with_a_cha
         assert "marked" not in ui.lines[2]
 
 
-async def test_marks_that_problems_only_hides_decide_nothing() -> None:
+async def test_marks_hidden_by_problems_only_are_ignored() -> None:
     async with console(small()) as ui:
         await ui.press("3", "space", "z")
         assert not ui.app.pages.view.current_selection().is_marked
@@ -272,7 +272,7 @@ async def test_space_leaves_the_cursor_where_nothing_can_be_marked() -> None:
         await ui.until(lambda: "These rows cannot be marked" in ui.text)
 
 
-async def test_marks_on_the_page_of_a_topic_end_with_a_change() -> None:
+async def test_change_clears_the_marks_on_the_topic_page() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "enter", "space", "space")
         assert "2 marked" in ui.text

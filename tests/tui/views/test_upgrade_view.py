@@ -54,7 +54,7 @@ async def test_each_finding_follows_its_step_and_shows_its_fix() -> None:
 
 
 @pytest.mark.usefixtures("check")
-async def test_the_argument_is_the_target() -> None:
+async def test_upgrade_command_argument_sets_the_target_version() -> None:
     async with opened("upgrade 4.0") as ui:
         assert "Upgrade to Kafka 4.0" in ui.text
         assert "Ready for step 1, subject to 2 manual checks." in ui.text
@@ -70,7 +70,7 @@ async def test_an_earlier_ready_does_not_outlive_a_failed_check(check: Check) ->
 
 
 @pytest.mark.usefixtures("check")
-async def test_the_note_in_problems_leads_here() -> None:
+async def test_unfinalized_upgrade_note_opens_the_upgrade_screen() -> None:
     async with console(replace(small(), metadata_version="4.0-IV3"), cluster=CLUSTER) as ui:
         await ui.press("5")
         assert "upgrade is not finalized" in ui.text
@@ -89,7 +89,7 @@ async def test_finalizing_shows_its_levels_and_whether_it_is_permanent(
         assert ui.text.count("ktui upgrade finalize") == 1
 
 
-async def test_only_the_first_steps_manual_checks_qualify_it(check: Check) -> None:
+async def test_readiness_counts_only_the_first_steps_manual_checks(check: Check) -> None:
     check.facts = facts(node(1, level=None), reads_zookeeper=True)
     async with opened("upgrade") as ui:
         assert "Ready for step 1, subject to 1 manual check." in ui.text

@@ -1,4 +1,4 @@
-"""SCRAM users made, given a new password and deleted by keyboard, on a cluster made of values."""
+"""Creating, updating and deleting SCRAM users from the console, on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ async def opened(ui: Console, *keys: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
-async def test_a_user_is_made_where_there_is_none(stage: Stage) -> None:
+async def test_first_user_is_created_from_an_empty_list(stage: Stage) -> None:
     stage.users.users = {}
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "users")
@@ -83,7 +83,7 @@ async def test_a_user_is_made_where_there_is_none(stage: Stage) -> None:
         assert stage.users.users == {"bob": {"SCRAM-SHA-512": (4096, NEW)}}
 
 
-async def test_a_user_gets_a_new_password_and_goes(stage: Stage) -> None:
+async def test_user_gets_a_new_password_and_is_then_deleted(stage: Stage) -> None:
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "users")
         await ui.until(lambda: "SCRAM-SHA-256 (8,192)" in ui.text)
@@ -107,13 +107,13 @@ async def test_a_user_gets_a_new_password_and_goes(stage: Stage) -> None:
         assert stage.users.users == {}
 
 
-async def test_a_word_with_a_name_works_on_any_screen(stage: Stage) -> None:
+async def test_delete_user_command_with_a_name_works_on_any_screen(stage: Stage) -> None:
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "delete-user ann")
         await ui.until(lambda: "8,192 iterations   → deleted" in ui.text)
 
 
-async def test_nothing_is_offered_where_nothing_may_be_changed(stage: Stage) -> None:
+async def test_read_only_console_offers_no_user_changes(stage: Stage) -> None:
     async with console(small(), cluster=stage.cluster, is_read_only=True) as ui:
         await go(ui, "users")
         await ui.until(lambda: "SCRAM-SHA-256 (8,192)" in ui.text)

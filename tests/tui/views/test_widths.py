@@ -1,4 +1,4 @@
-"""Which columns the tables show at some widths: whole titles, nothing over the edge, more columns with more room."""
+"""Table columns at several widths: titles are complete, nothing overflows, and wider windows show more."""
 
 from __future__ import annotations
 

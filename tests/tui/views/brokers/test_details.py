@@ -1,4 +1,4 @@
-"""Below the short list of brokers stand the partitions of the selected one."""
+"""The partitions of the selected broker appear below a short broker list."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
 
-async def test_the_partitions_in_trouble_or_those_that_it_leads() -> None:
+async def test_broker_details_list_unhealthy_partitions_or_else_count_leaders() -> None:
     async with console(small(), size=(120, 40)) as ui:
         await ui.press("2")
         assert "─ ● Broker 1 " in ui.text
@@ -19,25 +19,25 @@ async def test_the_partitions_in_trouble_or_those_that_it_leads() -> None:
         assert ui.text.index("acks=all writes rejected") < ui.text.index("next failure blocks writes")
 
 
-async def test_a_long_list_takes_all_of_the_room() -> None:
+async def test_details_are_hidden_when_the_table_fills_the_screen() -> None:
     async with console(small(), size=(80, 15)) as ui:
         await ui.press("5")
         await ui.give(without_broker_2(small()))
         assert "─ orders " not in ui.text
 
 
-async def test_a_broker_that_left_is_selected_first_with_what_its_absence_costs() -> None:
+async def test_missing_broker_is_selected_on_opening_and_shows_its_impact() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as shown:
         await shown.give(without_broker_2(small()))
         assert shown.app.screen.focused is not None
-        assert selected(shown) == "1"  # whoever looks is not disturbed
+        assert selected(shown) == "1"  # The cursor stays put while the screen is open.
         await shown.press("1", "2")
         assert selected(shown) == "2"
         await shown.until(lambda: "✕ Broker 2 left at 13:59:19" in shown.text)
         assert "under min ISR" in shown.text
         assert "orders ×6" in shown.text
         await shown.press("up", "1", "2")
-        assert selected(shown) == "1"  # it was seen
+        assert selected(shown) == "1"  # The outage has already been shown.
 
 
 @pytest.mark.thorough

@@ -22,7 +22,7 @@ from tests.tui.harness import Console, console
 from tests.tui.views.brokers.clusters import rack_b, racked, without
 
 
-def drawn(ui: Console) -> dict[str, list[str]]:
+def map_cells(ui: Console) -> dict[str, list[str]]:
     """Return the cells of each topic's row, in the order of the screen."""
     rows = (line[3:].split("│") for line in ui.lines if "│" in line)
     return {
@@ -34,13 +34,13 @@ def drawn(ui: Console) -> dict[str, list[str]]:
 
 async def test_a_dead_broker_fails_its_column_and_its_leaders_move() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
-        await ui.until(lambda: "invoices" in drawn(ui))
-        assert drawn(ui)["invoices"] == ["●··●··", "·●··●·", "··●··●"]
+        await ui.until(lambda: "invoices" in map_cells(ui))
+        assert map_cells(ui)["invoices"] == ["●··●··", "·●··●·", "··●··●"]
         await ui.give(without_broker_2(small()))
         await ui.until(lambda: "✕ broker 2" in ui.text)
-        assert drawn(ui)["invoices"] == ["●··●··", "✕✕✕✕✕✕", "·■●·■●"]
-        assert drawn(ui)["orders"] == ["●■■●■■", "✕✕✕✕✕✕", "!!!!!!"]
-        assert list(drawn(ui)) == ["orders", "payments", "invoices", "audit.log", "__consumer_offsets"]
+        assert map_cells(ui)["invoices"] == ["●··●··", "✕✕✕✕✕✕", "·■●·■●"]
+        assert map_cells(ui)["orders"] == ["●■■●■■", "✕✕✕✕✕✕", "!!!!!!"]
+        assert list(map_cells(ui)) == ["orders", "payments", "invoices", "audit.log", "__consumer_offsets"]
 
 
 def test_a_replica_that_is_being_added_is_not_out_of_sync() -> None:
@@ -88,7 +88,7 @@ def test_every_broker_without_a_rack_is_in_one_column_that_fits(count: int, widt
 async def test_enter_lists_the_partitions_of_a_cell_and_escape_returns_to_it() -> None:
     rows = [partition(0, (1,)), partition(1, (2,)), partition(2, (2, 3))]
     async with console(kraft([topic("a", rows), topic("ab")]), first_screen="brokers") as ui:
-        await ui.until(lambda: "ab" in drawn(ui))
+        await ui.until(lambda: "ab" in map_cells(ui))
         await ui.press("tab", "down", "right")
         assert "a on broker 2  ● 2 leaders" in ui.text
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)
@@ -103,17 +103,17 @@ async def test_enter_lists_the_partitions_of_a_cell_and_escape_returns_to_it() -
 
 async def test_the_filter_applies_to_topics_while_the_map_is_active() -> None:
     async with console(small(), first_screen="brokers") as ui:
-        await ui.until(lambda: "orders" in drawn(ui))
+        await ui.until(lambda: "orders" in map_cells(ui))
         await ui.press("tab", "slash", *"pay", "enter")
-        await ui.until(lambda: list(drawn(ui)) == ["payments"])
+        await ui.until(lambda: list(map_cells(ui)) == ["payments"])
         assert "10.0.0.11" in ui.lines[4]
         await ui.press("escape")
-        await ui.until(lambda: "orders" in drawn(ui))
+        await ui.until(lambda: "orders" in map_cells(ui))
 
 
 async def test_a_click_selects_a_cell() -> None:
     async with console(small(), first_screen="brokers") as ui:
-        await ui.until(lambda: "orders" in drawn(ui))
+        await ui.until(lambda: "orders" in map_cells(ui))
         y = next(y for y, line in enumerate(ui.lines) if "orders" in line)
         await ui.pilot.click(offset=(ui.lines[y].rindex("│") + 3, y))
         await ui.until(lambda: "orders on broker 3" in ui.text)
@@ -126,16 +126,16 @@ async def test_topics_are_ordered_by_severity_then_by_the_number_of_affected_par
     topics = [topic("a-healthy"), degraded("b-few", 1, (1, 2)), degraded("c-many", 4, (1, 2))]
     topics += degraded("d-under-min-isr", 1, (1,)), degraded("e-offline", 1, ())
     async with console(kraft(topics), size=(120, 40), first_screen="brokers") as ui:
-        await ui.until(lambda: len(drawn(ui)) == len(topics))
-        assert [name[0] for name in drawn(ui)] == list("edcba")
+        await ui.until(lambda: len(map_cells(ui)) == len(topics))
+        assert [name[0] for name in map_cells(ui)] == list("edcba")
         await ui.give(kraft([*topics[:-1], topic("e-offline")], revision=2))
-        await ui.until(lambda: [name[0] for name in drawn(ui)] == list("dcbae"))
+        await ui.until(lambda: [name[0] for name in map_cells(ui)] == list("dcbae"))
 
 
 async def test_partitions_that_do_not_fit_become_a_bar_with_their_number() -> None:
     async with console(without_broker_2(kraft([topic("wide", 300)])), first_screen="brokers") as ui:
-        await ui.until(lambda: "wide" in drawn(ui))
-        assert [cell.split() for cell in drawn(ui)["wide"]] == [
+        await ui.until(lambda: "wide" in map_cells(ui))
+        assert [cell.split() for cell in map_cells(ui)["wide"]] == [
             ["━━━━───────", "300"],
             ["✕✕✕✕✕✕✕✕✕✕✕", "300"],
             ["━━━━■■■■───", "300"],
@@ -144,8 +144,8 @@ async def test_partitions_that_do_not_fit_become_a_bar_with_their_number() -> No
 
 async def test_enter_on_a_rack_lists_the_partitions_on_any_of_its_brokers() -> None:
     async with console(racked(100), first_screen="brokers") as ui:
-        await ui.until(lambda: "audit" in drawn(ui))
-        assert drawn(ui)["audit"] == ["●", "●", "●●"]
+        await ui.until(lambda: "audit" in map_cells(ui))
+        assert map_cells(ui)["audit"] == ["●", "●", "●●"]
         await ui.press("tab", "down", "right", "right", "enter")
         await ui.until(lambda: "audit on 33 brokers  2 partitions" in ui.text)
 
@@ -183,18 +183,18 @@ async def test_tab_enters_a_map_that_has_not_appeared_yet() -> None:
 async def test_a_map_that_was_left_shows_the_worst_topics_of_a_later_outage() -> None:
     topics = [topic("audit", [partition(0, (1,))]), *(topic(f"t{index:02}") for index in range(30))]
     async with console(kraft(topics), first_screen="brokers") as ui:
-        await ui.until(lambda: "audit" in drawn(ui))
+        await ui.until(lambda: "audit" in map_cells(ui))
         await ui.press("tab", "down", "tab")
         await ui.give(without_broker_2(kraft(topics)))
         await ui.until(lambda: "✕ broker 2" in ui.text)
         assert "all topics" in ui.text
-        assert next(iter(drawn(ui))) == "t00"
+        assert next(iter(map_cells(ui))) == "t00"
 
 
 async def test_the_partitions_of_a_cell_can_be_narrowed_to_its_leaders() -> None:
     rows = [partition(0, (1, 2)), partition(1, (2, 1))]
     async with console(kraft([topic("a", rows)]), first_screen="brokers") as ui:
-        await ui.until(lambda: "a" in drawn(ui))
+        await ui.until(lambda: "a" in map_cells(ui))
         await ui.press("tab", "down", "right", "enter")
         await ui.until(lambda: "a on broker 2  2 partitions" in ui.text)
         await ui.press("l")
@@ -204,7 +204,7 @@ async def test_the_partitions_of_a_cell_can_be_narrowed_to_its_leaders() -> None
 
 async def test_t_tails_the_topic_under_the_cursor_of_the_map() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
-        await ui.until(lambda: "invoices" in drawn(ui))
-        first = next(iter(drawn(ui)))
+        await ui.until(lambda: "invoices" in map_cells(ui))
+        first = next(iter(map_cells(ui)))
         await ui.press("tab", "g", "down", "t")
         assert (ui.app.page_stack.here.screen, ui.app.page_stack.here.subject) == ("tail", first)

@@ -24,21 +24,21 @@ UTC = TimeFormatter(is_utc=True)
 KEYS = [spec.key for spec in brokers.COLUMNS]
 
 
-def shown(snapshot: ClusterSnapshot, broker_id: int, **sort: tuple[str, bool]) -> dict[str, str]:
+def broker_cells(snapshot: ClusterSnapshot, broker_id: int, **sort: tuple[str, bool]) -> dict[str, str]:
     row = next(row for row in brokers.rows(snapshot, UTC, NOW, **sort) if row.key == broker_id)
     return {"sign": row.sign, **dict(zip(KEYS, (plain(cell).strip() for cell in row.cells), strict=True))}
 
 
-def test_a_broker_that_is_up() -> None:
-    assert shown(small(), 1) == {
+def test_running_broker_row_shows_all_its_values() -> None:
+    assert broker_cells(small(), 1) == {
         "sign": "", "id": "1", "host": "10.0.0.11:9092", "rack": "a", "state": "up", "since": "?",
         "leaders": "10", "replicas": "30", "out": "0", "skew": "0%", "disk": "41%", "free": "59Gi",
         "size": "?", "rate": "?", "bytes": "?", "version": "4.4",
     }  # fmt: skip
 
 
-def test_a_missing_broker_says_since_when_and_its_disk_is_not_known() -> None:
-    row = shown(without_broker_2(small()), 2)
+def test_missing_broker_row_shows_its_downtime_and_unknown_disk_usage() -> None:
+    row = broker_cells(without_broker_2(small()), 2)
     assert row["sign"] == "✕"
     assert row["state"] == "missing 41s"
     assert row["since"] == "13:59:19"
@@ -46,47 +46,49 @@ def test_a_missing_broker_says_since_when_and_its_disk_is_not_known() -> None:
     assert row["disk"] == "?"
 
 
-def test_in_eighty_columns_the_numbers_have_whole_words() -> None:
+def test_broker_column_titles_are_not_abbreviated_at_80_columns() -> None:
     titles = [each.spec.title.strip() for each in lay_out(brokers.COLUMNS, 76)]
     assert titles == ["ID", "HOST", "STATE", "LEADERS", "OUT OF SYNC", "SIZE", "DISK", "MSG/S"]
 
 
-def test_the_controller_is_marked_where_a_broker_is_it() -> None:
-    assert shown(zookeeper([]), 2)["sign"] == "◆"
-    assert all(shown(small(), i)["sign"] == "" for i in (1, 2, 3))
+def test_broker_that_is_the_controller_is_marked() -> None:
+    assert broker_cells(zookeeper([]), 2)["sign"] == "◆"
+    assert all(broker_cells(small(), i)["sign"] == "" for i in (1, 2, 3))
 
 
-def test_what_is_not_loaded_is_not_zero() -> None:
-    row = shown(kraft([], is_loaded=False), 1)
+def test_broker_counts_are_unknown_until_topics_are_loaded() -> None:
+    row = broker_cells(kraft([], is_loaded=False), 1)
     assert [row[key] for key in ("leaders", "replicas", "out", "skew")] == ["?"] * 4
 
 
-def test_where_no_topic_may_be_seen_no_count_is_zero() -> None:
+def test_broker_counts_are_unknown_when_no_topic_is_visible() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
-    row = shown(blind, 1)
+    row = broker_cells(blind, 1)
     assert [row[key] for key in ("leaders", "replicas", "out", "skew")] == ["?"] * 4
 
 
-def test_a_disk_one_may_not_ask_for_is_no_unknown_disk() -> None:
+def test_denied_disk_usage_differs_from_unknown_disk_usage() -> None:
     fault = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW)
     snapshot = kraft([], faults=(fault,))
-    assert shown(snapshot, 1)["disk"] == "denied"
-    assert shown(snapshot, 2)["disk"] == "?"
+    assert broker_cells(snapshot, 1)["disk"] == "denied"
+    assert broker_cells(snapshot, 2)["disk"] == "?"
 
 
 def test_a_broker_never_seen_has_no_address() -> None:
     unseen = Broker(9, None, None, None, BrokerState.MISSING)
-    row = shown(kraft([], brokers=(unseen,)), 9)
+    row = broker_cells(kraft([], brokers=(unseen,)), 9)
     assert (row["host"], row["rack"], row["version"], row["state"]) == ("?", "-", "?", "missing")
 
 
-def test_a_registered_broker_tells_since_when() -> None:
+def test_registered_broker_shows_its_registration_time() -> None:
     up = broker(1, registered_at=NOW - 3600)
-    assert shown(kraft([], brokers=(up,)), 1)["since"] == "13:00:00"
+    assert broker_cells(kraft([], brokers=(up,)), 1)["since"] == "13:00:00"
 
 
-def test_hostile_strings_are_made_visible() -> None:
-    row = shown(kraft([], brokers=(Broker(1, "h\x1b[31m", 1, "r\u202e", BrokerState.UP, version="\x9b"),)), 1)
+def test_control_characters_in_broker_fields_are_escaped() -> None:
+    row = broker_cells(
+        kraft([], brokers=(Broker(1, "h\x1b[31m", 1, "r\u202e", BrokerState.UP, version="\x9b"),)), 1
+    )
     assert (row["host"], row["rack"], row["version"]) == ("h\\x1b[31m:1", "r\\u202e", "\\x9b")
 
 
@@ -106,12 +108,12 @@ def test_volumes_are_counted_once() -> None:
         (("disk", True), [1, 2, 3]),
     ],
 )
-def test_orders(sort: tuple[str, bool], order: list[int]) -> None:
+def test_brokers_are_sorted_by_the_chosen_column(sort: tuple[str, bool], order: list[int]) -> None:
     rows = brokers.rows(without_broker_2(small()), UTC, NOW, sort)
     assert [row.key for row in rows] == order
 
 
-def test_titles_and_the_line_of_controllers() -> None:
+def test_brokers_title_counts_brokers_and_the_controllers_line_names_the_leader() -> None:
     assert plain(brokers.title(small())) == "Brokers  3 known"
     assert plain(brokers.title(without_broker_2(small()))) == "Brokers  3 known, 1 missing"
     assert plain(brokers.title(kraft([], brokers_loaded=False))) == "Brokers  loading…"
@@ -121,11 +123,11 @@ def test_titles_and_the_line_of_controllers() -> None:
     assert brokers.controllers_line(zookeeper([])) == ()
 
 
-def test_the_broker_that_holds_most_is_found_where_all_disks_are_equally_full() -> None:
+def test_brokers_sort_by_data_size_when_disks_are_equally_full() -> None:
     store, disk = SizeStore(), (LogDirUsage("/a", None, 100, 30),)
     for id, held in {1: {}, 2: {"a": {0: 100}}, 3: {"a": {0: 100, 1: 200}, "b": {0: 400}}, 4: {}}.items():
         store.take(LogDirsObserved(Stamp(SourceName.POLL, NOW), id, disk, held))
     well = small()
     snapshot = replace(well, brokers=(*well.brokers, broker(4)), sizes=store.follow(well.topics))
-    assert [shown(snapshot, id)["size"] for id in (1, 2, 3, 4)] == ["?", "100", "700", "0"]
+    assert [broker_cells(snapshot, id)["size"] for id in (1, 2, 3, 4)] == ["?", "100", "700", "0"]
     assert brokers.sorted_ids(snapshot, ("size", False)) == [3, 2, 4, 1]

@@ -1,4 +1,4 @@
-"""Where the cursor stands when the screen of brokers is opened."""
+"""The initial cursor position on the Brokers screen."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(("keys", "chosen"), [((), 2), (("j",), 1)], ids=["untouched", "a key was pressed"])
-async def test_the_cursor_seeks_who_left_only_until_a_key_is_pressed(
+async def test_cursor_selects_the_missing_broker_unless_a_key_was_pressed(
     keys: tuple[str, ...], chosen: int
 ) -> None:
     now = without_broker_2(small())

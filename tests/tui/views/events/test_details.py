@@ -9,15 +9,15 @@ from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
-LOOK = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 1_041.0)
+TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 1_041.0)
 
 
 def lines(scripted: ScriptedCluster, height: int) -> list[str]:
-    shown = event_group_lines(scripted.reducer.timeline.view.stories[-1], LOOK, 80, height)
+    shown = event_group_lines(scripted.reducer.timeline.view.stories[-1], TIME_FORMAT, 80, height)
     return [plain(line).rstrip(" ─") for line in shown]
 
 
-def after_a_death() -> ScriptedCluster:
+def after_broker_failure() -> ScriptedCluster:
     scripted = ScriptedCluster()
     scripted.load(topic("orders"))
     scripted.tell(scripted.brokers(1, 3))
@@ -25,20 +25,20 @@ def after_a_death() -> ScriptedCluster:
     return scripted
 
 
-def test_what_a_story_set_off_in_its_own_order() -> None:
-    shown = lines(after_a_death(), 20)
+def test_event_group_details_list_the_cause_before_its_effects() -> None:
+    shown = lines(after_broker_failure(), 20)
     assert shown[0] == "─ broker 2 left  1 leader moved, 3 ISR shrinks, ongoing for 41s"
     assert shown[1] == "   ≈00:16:40.000  broker 2        left"
     assert shown[2] == "   ≈00:16:40.000  orders-1        leader 2 → 1  epoch 1"
     assert len(shown) == 6
 
 
-def test_no_more_lines_than_there_is_room_for() -> None:
-    shown = lines(after_a_death(), 4)
+def test_event_group_details_are_truncated_to_the_available_height() -> None:
+    shown = lines(after_broker_failure(), 4)
     assert (len(shown), shown[-1]) == (4, "   and 3 more")
 
 
-def test_nothing_below_what_is_said_in_one_line() -> None:
+def test_single_event_has_no_detail_lines() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("orders"))
     scripted.wait(30)
@@ -46,16 +46,16 @@ def test_nothing_below_what_is_said_in_one_line() -> None:
     assert lines(scripted, 20) == []
 
 
-def test_what_the_table_cuts_stands_whole_below_it() -> None:
+def test_event_details_wrap_text_that_the_table_truncates() -> None:
     scripted, name = ScriptedCluster(), "long." * 20 + "end"
     scripted.load(topic("orders"))
     scripted.tell(scripted.topics(topic(name)))
-    shown = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), LOOK, 80)
+    shown = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), TIME_FORMAT, 80)
     assert max(len(plain(line)) for line in shown) <= 80
     assert name in "".join(plain(line).strip() for line in shown)
 
 
-def test_only_kraft_has_a_past_that_nobody_recorded() -> None:
+def test_metadata_log_hint_is_shown_only_for_kraft() -> None:
     hints = {mode: " ".join(map(plain, earlier_events_hint(mode, is_recorded=False))) for mode in Mode}
     assert "--metadata-log" in hints[Mode.KRAFT]
     assert "--metadata-log" not in hints[Mode.ZOOKEEPER]

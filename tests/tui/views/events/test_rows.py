@@ -25,11 +25,11 @@ from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
-LOOK = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 5_000.0)
+TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 5_000.0)
 
 
-def eventful(stories: int = 6) -> ScriptedCluster:
-    """Topics come, brokers go and return: stories of one entry and of many."""
+def cluster_with_events(stories: int = 6) -> ScriptedCluster:
+    """Create topics and restart a broker, which gives event groups with one entry and with many."""
     scripted = ScriptedCluster()
     scripted.load(topic("a"), topic("b"))
     for number in range(stories):
@@ -45,7 +45,7 @@ def eventful(stories: int = 6) -> ScriptedCluster:
 
 def rows(view: TimelineSnapshot, text: str = "", opened: set[int] | None = None) -> EventRows:
     search = EventGroupFilter(NameFilter(text))
-    return EventRows(_result(search.select(view, opened or set())), LOOK)
+    return EventRows(_result(search.select(view, opened or set())), TIME_FORMAT)
 
 
 def _result(steps: Steps[object]):  # type: ignore[no-untyped-def]
@@ -64,8 +64,8 @@ def texts(model: EventRows) -> list[str]:
     ]
 
 
-def test_the_newest_story_comes_first_in_one_line() -> None:
-    model = rows(eventful(4).reducer.timeline.view)
+def test_event_groups_are_listed_newest_first_on_one_line_each() -> None:
+    model = rows(cluster_with_events(4).reducer.timeline.view)
     assert texts(model)[2:] == [
         "new-2|topic created  3 partitions, RF 3",
         "new-1|topic created  3 partitions, RF 3",
@@ -74,8 +74,8 @@ def test_the_newest_story_comes_first_in_one_line() -> None:
     ]
 
 
-def test_an_open_story_is_followed_by_its_entries_the_cause_first() -> None:
-    view = eventful(1).reducer.timeline.view
+def test_expanded_event_group_lists_its_entries_with_the_cause_first() -> None:
+    view = cluster_with_events(1).reducer.timeline.view
     model = rows(view, opened={view.stories[0].id})
     assert texts(model)[:4] == [
         "broker 2|joined",
@@ -86,7 +86,7 @@ def test_an_open_story_is_followed_by_its_entries_the_cause_first() -> None:
     assert model.count == 2 + view.stories[0].size
 
 
-def test_a_source_that_is_stale_says_why_in_the_wide_cell() -> None:
+def test_stale_source_event_includes_the_reason() -> None:
     scripted = ScriptedCluster(SourceName.ZOOKEEPER, Mode.ZOOKEEPER)
     scripted.load(topic("a"))
     for reason in ("it does not answer", None):
@@ -100,7 +100,7 @@ def test_a_source_that_is_stale_says_why_in_the_wide_cell() -> None:
 @pytest.mark.parametrize("seed", range(20))
 def test_every_row_is_found_again_by_its_key(seed: int) -> None:
     random = Random(seed)
-    view = eventful(9).reducer.timeline.view
+    view = cluster_with_events(9).reducer.timeline.view
     opened = {story.id for story in view if is_expandable(story) and random.random() < 0.6}
     model = rows(view, random.choice(["", "a", "!new"]), opened)
     keys = [model.row(index).key for index in range(model.count)]
@@ -110,8 +110,8 @@ def test_every_row_is_found_again_by_its_key(seed: int) -> None:
     assert model.index_of((keys[-1], 10_000)) is None
 
 
-def test_a_filter_keeps_the_stories_and_entries_that_name_a_topic() -> None:
-    view = eventful(3).reducer.timeline.view
+def test_event_filter_keeps_the_groups_and_entries_that_name_a_topic() -> None:
+    view = cluster_with_events(3).reducer.timeline.view
     storm = view.stories[0].id
     assert texts(rows(view, "new-1")) == ["new-1|topic created  3 partitions, RF 3"]
     assert [line.split("|")[0] for line in texts(rows(view, "~^b$", {storm}))][1:] == [
@@ -125,32 +125,34 @@ def test_a_filter_keeps_the_stories_and_entries_that_name_a_topic() -> None:
     assert len(texts(rows(view, "broker 2", {storm}))) == 2 + view.stories[0].size
 
 
-def test_the_stories_of_one_broker() -> None:
-    view = eventful(3).reducer.timeline.view
+def test_broker_filter_keeps_only_that_brokers_event_groups() -> None:
+    view = cluster_with_events(3).reducer.timeline.view
     chosen = _result(EventGroupFilter(NameFilter(), broker=2).select(view, set()))
     assert [story.head for story in chosen.stories] == [view.stories[0].head, view.stories[0].back]
     assert _result(EventGroupFilter(NameFilter(), broker=3).select(view, set())).stories == []
 
 
-def test_the_title_says_how_much_is_kept_and_what_was_dropped() -> None:
+def test_events_title_counts_kept_and_dropped_events() -> None:
     view = TimelineSnapshot(kept=1_204, dropped=3, since=4_000.0)
     assert (
-        plain(title_line(view, LOOK.times, LOOK.now))
+        plain(title_line(view, TIME_FORMAT.times, TIME_FORMAT.now))
         == "Events  1,204 changes since 01:06:40  3 older events dropped"
     )
-    assert "not loaded" in plain(title_line(TimelineSnapshot(), LOOK.times, LOOK.now))
+    assert "not loaded" in plain(title_line(TimelineSnapshot(), TIME_FORMAT.times, TIME_FORMAT.now))
 
 
-def test_a_time_finds_what_began_then_and_a_number_is_no_time() -> None:
-    view = eventful(3).reducer.timeline.view
+def test_event_filter_matches_a_start_time_but_not_a_bare_number() -> None:
+    view = cluster_with_events(3).reducer.timeline.view
     story = view.stories[-1]
-    clock = LOOK.times.clock(story.started_at)
-    assert _result(EventGroupFilter(NameFilter(clock[:8])).select(view, set(), LOOK.times)).stories == [story]
-    assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), LOOK.times)).stories
+    clock = TIME_FORMAT.times.clock(story.started_at)
+    assert _result(
+        EventGroupFilter(NameFilter(clock[:8])).select(view, set(), TIME_FORMAT.times)
+    ).stories == [story]
+    assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), TIME_FORMAT.times)).stories
 
 
 def test_one_column_shows_the_whole_text_at_eighty_columns() -> None:
-    model = rows(eventful(1).reducer.timeline.view)
+    model = rows(cluster_with_events(1).reducer.timeline.view)
     text = plain(model.row(1).cells[1])
     _, event, _ = lay_out(COLUMNS, 76)
     assert text == "broker 2 left  2 leaders moved, 6 ISR shrinks"

@@ -19,7 +19,7 @@ async def test_all_actions_of_every_numbered_screen_fit_on_one_page():
             await ui.press("escape")
 
 
-async def test_the_page_names_the_users_own_keys():
+async def test_action_menu_shows_custom_key_bindings():
     async with console(small(), keymap={"chart": "f5"}) as ui:
         await ui.press("3", "question_mark")
         words = " ".join(ui.text.split())
@@ -52,7 +52,7 @@ async def test_a_search_without_matches_runs_nothing_and_esc_clears_it():
 
 
 @pytest.mark.parametrize("key", ["q", "question_mark", "f1", "escape"])
-async def test_the_released_keys_close_the_page(key):
+async def test_action_menu_closes_with_q_question_mark_f1_or_escape(key):
     async with console(small()) as ui:
         await ui.press("3", "question_mark", key)
         assert ui.lines[2].startswith("Topics")
@@ -74,7 +74,7 @@ async def test_a_change_is_refused_if_the_selection_moved_behind_the_page():
         assert not ui.app.has_dialog
 
 
-async def test_the_legend_and_the_palette_are_one_key_further():
+async def test_action_menu_leads_to_the_legend_and_the_palette():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", "tab")
         assert "Legend" in ui.text

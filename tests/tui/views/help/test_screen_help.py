@@ -13,7 +13,7 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize("screen", [screen.name for screen in SCREENS])
-def test_every_screen_says_what_it_answers_in_eighty_columns(screen: str) -> None:
+def test_help_text_of_every_screen_fits_80_columns(screen: str) -> None:
     page = load_view_class(screen).ABOUT
     assert page.answers.endswith(("?", "."))
     assert {name for name, _ in page.next} <= set(BY_NAME)
@@ -21,7 +21,7 @@ def test_every_screen_says_what_it_answers_in_eighty_columns(screen: str) -> Non
         assert len(plain(line)) <= 78, plain(line)
 
 
-async def test_the_help_begins_with_the_screen_and_the_users_own_keys() -> None:
+async def test_help_starts_with_the_screen_description_and_custom_keys() -> None:
     async with console(small(), size=(80, 40), keymap={"chart": "f5"}) as shown:
         await shown.press("3", "question_mark", "tab")
         assert "Topics with their health, throughput, size and consumer groups." in shown.lines[2]

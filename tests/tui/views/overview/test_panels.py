@@ -1,4 +1,4 @@
-"""What each panel says, and that together they fill every terminal."""
+"""The content of each Overview panel, and their layout at every terminal size."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def lines(panel: Panel) -> list[str]:
     return [" ".join(plain(row.line).split()) for row in panel.rows]
 
 
-def moving(snapshot: ClusterSnapshot) -> OverviewFacts:
+def facts_with_traffic(snapshot: ClusterSnapshot) -> OverviewFacts:
     now = busy()
     busiest = run_steps_sync(busiest_topics(now, 30))
     return facts(snapshot, rates=now, busiest=busiest, curve=now.history(CLUSTER, 300))
@@ -101,8 +101,10 @@ def moving(snapshot: ClusterSnapshot) -> OverviewFacts:
     ],
     ids=["healthy", "broker gone", "nothing known", "empty", "quorum", "no brokers yet"],
 )
-def test_panels_fill_the_terminal_and_no_two_rows_are_the_same(size: Size, snapshot: ClusterSnapshot) -> None:
-    for made in (facts(snapshot), moving(snapshot)):
+def test_panels_fill_the_terminal_without_overlap_or_duplicate_rows(
+    size: Size, snapshot: ClusterSnapshot
+) -> None:
+    for made in (facts(snapshot), facts_with_traffic(snapshot)):
         placed = lay_out_panels(made, size)
         cells = [(x, y) for each in placed for x in range(*each.region.column_span) for y in spanned(each)]
         assert len(cells) == len(set(cells)), "one panel lies over another"
@@ -121,14 +123,14 @@ def inside(placed: PlacedPanel) -> Sequence[object]:
     return placed.panel.rows[: placed.row_count]
 
 
-def test_all_is_well_in_one_line() -> None:
+def test_health_panel_of_a_healthy_cluster_is_one_line() -> None:
     panel = health_panel(facts(small()), 156)
     assert plain(panel.title) == "● No problems found: 5 topics, 30 partitions, all in sync."
     assert panel.rows == ()
     assert plain(health_panel(facts(ClusterSnapshot()), 76).title) == "Loading…"
 
 
-def test_a_dead_broker_says_what_it_costs_by_topic_and_what_to_press() -> None:
+def test_health_panel_shows_a_dead_brokers_impact_by_topic_and_the_next_step() -> None:
     panel = health_panel(facts(without_broker_2(small())), 150)
     assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z  10.0.0.12:9092, rack b"
     assert plain(panel.notes) == "ongoing for 41s"
@@ -141,7 +143,7 @@ def test_a_dead_broker_says_what_it_costs_by_topic_and_what_to_press() -> None:
     ]
 
 
-def test_one_copy_left_is_not_the_same_as_writes_at_risk() -> None:
+def test_impact_scan_distinguishes_last_replica_from_writes_at_risk() -> None:
     risky = topic("a", [partition(0, [1, 2, 3], [1, 3])])
     last = replace(topic("b", [partition(0, [1, 2], [1])]), settings=replace(risky.settings, min_isr=1))
     fine = replace(topic("c", [partition(0, [1, 2, 3], [1, 3])]), settings=last.settings)
@@ -160,7 +162,7 @@ def test_many_topics_are_counted_where_they_do_not_fit() -> None:
     assert row.endswith("38 more topics")
 
 
-def test_the_worst_says_what_it_does_and_the_others_have_a_line_each() -> None:
+def test_health_panel_details_the_worst_problem_and_gives_the_others_one_line() -> None:
     groups = [
         Problem(
             ProblemKind.GROUP_BEHIND,
@@ -193,7 +195,7 @@ def test_the_worst_says_what_it_does_and_the_others_have_a_line_each() -> None:
     ]
 
 
-def test_a_cluster_that_does_not_answer_has_the_whole_box() -> None:
+def test_unreachable_cluster_takes_the_whole_health_panel() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     panel = health_panel(facts(replace(small(), faults=(silence,))), 100)
     assert plain(panel.title) == "✕ All 3 brokers unreachable since 13:58:59"
@@ -205,11 +207,11 @@ def test_a_cluster_that_does_not_answer_has_the_whole_box() -> None:
     ]
 
 
-def test_a_cluster_to_which_no_broker_has_come_yet_is_told_as_such() -> None:
+def test_broker_panel_reports_a_cluster_without_brokers() -> None:
     assert lines(broker_panel(facts(kraft([], brokers=())), 60, 12))[0] == "no brokers yet"
 
 
-def test_brokers_with_what_they_lead_and_how_full_they_are() -> None:
+def test_broker_panel_shows_leader_counts_and_disk_usage() -> None:
     assert lines(broker_panel(facts(without_broker_2(small())), 60, 5)) == [
         "● 1 a up 14 ? 41%",
         "✕ 2 b missing 41s 30 out of sync",
@@ -220,7 +222,7 @@ def test_brokers_with_what_they_lead_and_how_full_they_are() -> None:
     assert "◆ 2, epoch 12" in lines(broker_panel(facts(zookeeper([])), 60, 12))[-3]
 
 
-def test_in_a_narrow_box_blanks_and_racks_go_before_words() -> None:
+def test_narrow_broker_panel_drops_spaces_and_racks_before_words() -> None:
     shown = broker_panel(facts(without_broker_2(small())), 36, 5).rows
     assert "missing 41s   30 out of sync" in plain(shown[1].line)
     assert plain(shown[3].line) == "Controllers ◆ 101 leader ● 102 ● 103"
@@ -245,14 +247,14 @@ def test_the_headings_fit_beside_a_title_that_names_the_controller() -> None:
         assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
 
 
-def test_of_many_brokers_those_that_are_not_up_come_first() -> None:
+def test_broker_panel_lists_down_brokers_first_when_not_all_fit() -> None:
     brokers = tuple(broker(at, BrokerState.MISSING if at == 50 else BrokerState.UP) for at in range(1, 61))
     shown = lines(broker_panel(facts(kraft([topic("a", 60)], brokers=brokers)), 60, 8))
     assert shown[0].startswith("✕ 50")
     assert shown[-1] == "and 53 more"
 
 
-def test_long_ids_keep_a_blank_before_the_rack() -> None:
+def test_long_broker_ids_keep_a_space_before_the_rack() -> None:
     brokers = tuple(replace(broker(at), rack="r1") for at in (1, 1001, 10_001))
     shown = lines(broker_panel(facts(kraft([topic("a", 3)], brokers=brokers)), 60, 8))
     assert [line.split()[1:3] for line in shown[:3]] == [["1", "r1"], ["1001", "r1"], ["10001", "r1"]]
@@ -270,7 +272,7 @@ def test_denied_disk_usage_keeps_a_gap_before_it(width: int) -> None:
 
 
 @pytest.mark.parametrize(("trend", "said"), [(0.9, "lagging"), (-0.9, "catching up")])
-def test_a_late_group_catches_up_only_while_its_lag_shrinks(trend: float, said: str) -> None:
+def test_lagging_group_is_catching_up_only_while_its_lag_shrinks(trend: float, said: str) -> None:
     late = detail("billing", part(0, 0, 50, status=LagStatus.OK, trend=trend, behind_s=90))
     groups = view(listed("billing"), details={"billing": late})
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [f"billing {said} 50 1m"]
@@ -298,7 +300,7 @@ def test_a_group_stays_listed_while_its_leader_does_not_respond() -> None:
     ]
 
 
-def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up() -> None:
+def test_group_panel_lists_lagging_groups_before_those_that_keep_up() -> None:
     groups = view(
         listed("billing"), listed("calm"), listed("report", "Empty"), listed("unread"),
         details={
@@ -323,14 +325,14 @@ def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up(
     assert plain(group_panel(facts(small(), groups=many), 70, 8).title) == "Consumer groups  1,000"
 
 
-def test_the_largest_topics() -> None:
+def test_largest_topics_are_ranked_by_size_and_exclude_empty_topics() -> None:
     many = DiskSizes(1, {f"t{i:05d}": i * GIB for i in range(5_000)})
     assert run_steps_sync(find_largest_topics(many, 2)) == (("t04999", 4_999 * GIB), ("t04998", 4_998 * GIB))
     assert run_steps_sync(find_largest_topics(DiskSizes(1, {"empty": 0}))) == ()
 
 
-def test_the_curve_and_the_busiest_with_how_much_they_wrote_before() -> None:
-    made = moving(small())
+def test_traffic_panels_show_the_rate_chart_busiest_topics_and_surges() -> None:
+    made = facts_with_traffic(small())
     chart = chart_panel(made, 70, 6)
     assert plain(chart.title) == "Messages per second  12.0k"
     assert plain(chart.notes) == "1.7 MB/s est."
@@ -349,7 +351,7 @@ def test_the_curve_and_the_busiest_with_how_much_they_wrote_before() -> None:
     )
 
 
-def test_the_headline_is_what_applications_write() -> None:
+def test_headline_rate_excludes_internal_topics() -> None:
     now = rates({"orders": (14.5,) * 4, "__consumer_offsets": (24.0,) * 4, CLUSTER: (38.5,) * 4})
     chart = chart_panel(facts(small(), rates=now, curve=message_rate_history(now, ())), 70, 6)
     assert plain(chart.title) == "Messages per second  14"
@@ -391,7 +393,7 @@ def test_broker_sparklines_share_one_scale() -> None:
     assert ["█" in row for row in traffic] == [True, False, False]
 
 
-def test_what_stopped_and_began_stands_among_what_happened() -> None:
+def test_event_panel_lists_topics_that_went_idle_or_became_active() -> None:
     changed = busy(
         stopped=(ActivityChange("orders", NOW - 30, 402.0), ActivityChange("old", NOW - 301, 1.0)),
         began=(ActivityChange("payments", NOW - 5, 0.0), ActivityChange("__consumer_offsets", NOW - 5, 0.0)),
@@ -402,7 +404,7 @@ def test_what_stopped_and_began_stands_among_what_happened() -> None:
     ]
 
 
-def test_nothing_is_made_up_of_a_broker_that_left_before_ktui_came() -> None:
+def test_broker_that_left_before_startup_has_no_address_or_rack() -> None:
     snapshot = without_broker_2(small())
     unknown = [
         replace(each, host=None, port=None, rack=None) if each.id == 2 else each for each in snapshot.brokers
@@ -411,7 +413,7 @@ def test_nothing_is_made_up_of_a_broker_that_left_before_ktui_came() -> None:
     assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z"
 
 
-def test_groups_of_which_nothing_can_be_said_are_not_read_for_ever() -> None:
+def test_group_panel_explains_unknown_lag_instead_of_loading_forever() -> None:
     def said(*details: GroupDetail) -> str:
         groups = view(listed("secret"), listed("new"), details={one.name: one for one in details})
         return plain(group_panel(facts(small(), groups=groups), 70, 8).rows[0].line)
@@ -425,7 +427,7 @@ def test_groups_of_which_nothing_can_be_said_are_not_read_for_ever() -> None:
     assert said(new, detail("secret", part(0, 5, None))) == "2 groups, loading…"
 
 
-def test_a_broker_whose_id_is_0_is_told_like_any_other() -> None:
+def test_missing_broker_0_is_reported_like_any_other_broker() -> None:
     gone = broker(0, BrokerState.MISSING, since=NOW - 41)
     held = topic("a", 3, brokers=(0, 1, 2))
     panel = health_panel(facts(kraft([held], brokers=(gone, broker(1), broker(2)))), 150)
@@ -434,7 +436,7 @@ def test_a_broker_whose_id_is_0_is_told_like_any_other() -> None:
     )
 
 
-def test_what_is_out_of_sync_is_not_called_none_before_the_topics_are_read() -> None:
+def test_out_of_sync_count_is_omitted_until_topics_are_loaded() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING, since=NOW - 41))
     shown = lines(broker_panel(facts(kraft([], brokers=brokers, is_loaded=False)), 60, 5))
     assert "✕ 2 b missing 41s" in shown

@@ -8,20 +8,20 @@ from tests.tui.builders import kraft, partition, topic, without_broker_2
 
 
 def holding(**topics: tuple[tuple[int, ...], int]) -> ClusterSnapshot:
-    """Of three brokers: the replicas of each topic's one partition, and its bytes on broker 2."""
+    """Build a three-broker cluster from each topic's replicas and its size on broker 2."""
     made = kraft([topic(name, [partition(0, replicas)]) for name, (replicas, _) in topics.items()])
     return replace(
         made, sizes=DiskSizes(replicas={2: {name: {0: size} for name, (_, size) in topics.items()}})
     )
 
 
-def test_the_largest_that_another_broker_can_take_goes_first() -> None:
+def test_largest_movable_topic_skips_topics_that_no_other_broker_can_take() -> None:
     cluster = holding(everywhere=((1, 2, 3), 900), images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) == ("images", 50)
     assert largest_movable_topic(without_broker_2(cluster), 2, is_full=True) is None
 
 
-def test_a_broker_that_can_be_emptied_is_emptied_unless_its_disk_is_full() -> None:
+def test_drainable_broker_suggests_a_single_topic_only_when_its_disk_is_full() -> None:
     cluster = holding(images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) is None
     assert largest_movable_topic(cluster, 2, is_full=True) == ("images", 50)

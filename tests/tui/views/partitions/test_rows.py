@@ -23,15 +23,15 @@ from ktui.widgets.text.cells import Tone, as_line, plain
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 
 STATES = BrokerStates(frozenset({1, 3}))
-LOOK = PartitionRowContext(STATES)
+CONTEXT = PartitionRowContext(STATES)
 UNREAD = Partition(0, NOT_LOADED, NOT_LOADED, (), (), (), -1)
 
 
-def texts(row: Partition, context: PartitionRowContext = LOOK) -> list[str]:
+def texts(row: Partition, context: PartitionRowContext = CONTEXT) -> list[str]:
     return [plain(cell).rstrip() for cell in partition_row(topic("orders", [row]), row, context).cells]
 
 
-def test_a_partition_that_is_well() -> None:
+def test_healthy_partition_row_shows_all_its_values() -> None:
     all_up = PartitionRowContext(BrokerStates(frozenset({1, 2, 3})))
     shown = texts(partition(0, [1, 2, 3]), all_up)
     assert shown == ["orders", "0", "1", "1 2 3", "3/3", "2", "5", "?", "?", "ok"]
@@ -42,32 +42,34 @@ def test_replicas_out_of_sync_are_marked_by_whether_their_broker_is_up() -> None
     assert texts(partition(0, [1, 2, 3], [1]), PartitionRowContext())[3] == "1 2! 3!"
 
 
-def test_no_leader_not_read_and_not_known_look_different() -> None:
+def test_leaderless_unloaded_and_unknown_partition_values_look_different() -> None:
     assert texts(partition(0, [1, 2], [], leader=-1))[2] == "none"
     assert texts(UNREAD) == ["orders", "0", "?", "?", "?", "2", "?", "?", "?", "not loaded"]
     assert texts(partition(0, [1], epoch=-1))[6] == "?"
 
 
-def test_moving_is_planned_and_not_red() -> None:
+def test_reassigning_partition_is_not_shown_as_an_error() -> None:
     row = partition(0, [1, 2, 3])
-    cell = partition_row(topic("orders", [row], moving=(0,)), row, LOOK).cells[-1]
+    cell = partition_row(topic("orders", [row], moving=(0,)), row, CONTEXT).cells[-1]
     assert plain(cell) == "reassigning"
     assert as_line(cell)[0].tone is Tone.MUTED
 
 
 def test_a_partition_of_a_topic_that_is_being_deleted_is_not_called_offline() -> None:
     row = partition(0, [1, 2], [], leader=-1)
-    assert plain(partition_row(topic("a", [row], is_deleting=True), row, LOOK).cells[-1]) == "being deleted"
+    assert (
+        plain(partition_row(topic("a", [row], is_deleting=True), row, CONTEXT).cells[-1]) == "being deleted"
+    )
 
 
-def test_what_changed_is_marked_in_the_row() -> None:
+def test_changed_cells_are_marked_in_the_partition_row() -> None:
     changed = RecentChanges({("orders", 0): frozenset({ChangedPart.LEADER})})
     row = partition_row(topic("orders", 1), partition(0, [1, 2, 3]), PartitionRowContext(STATES, changed))
     assert row.sign == "~"
     assert as_line(row.cells[2])[0].tone is Tone.CHANGED
 
 
-def test_the_parts_that_differ() -> None:
+def test_changed_parts_detects_leader_isr_and_epoch_but_ignores_isr_order() -> None:
     before = partition(0, [1, 2, 3])
     assert changed_parts(before, replace(before, isr=(3, 2, 1))) == frozenset()
     assert changed_parts(before, replace(before, isr=(1,), leader=2, leader_epoch=9)) == {
@@ -89,23 +91,25 @@ def test_the_parts_that_differ() -> None:
         (partition(0, [], [], leader=-1), PartitionClass.OFFLINE, "no replica left"),
     ],
 )
-def test_who_is_to_blame(row: Partition, which: PartitionClass, words: str) -> None:
+def test_describe_cause_names_the_responsible_brokers(
+    row: Partition, which: PartitionClass, words: str
+) -> None:
     assert describe_cause(row, which, STATES) == words
 
 
-def test_brokers_that_are_not_known_are_not_down() -> None:
+def test_brokers_are_not_considered_down_before_they_are_loaded() -> None:
     assert not BrokerStates.from_brokers([], is_loaded=False).is_down(2)
     assert BrokerStates.from_brokers([broker(1)], is_loaded=True).is_down(2)
 
 
-def test_two_hundred_thousand_rows_without_a_list_of_rows() -> None:
+def test_partition_rows_index_200_000_partitions_in_both_directions() -> None:
     snapshot = large(66_667, 3)
-    model = PartitionRows(AllPartitions(snapshot.topics), LOOK)
+    model = PartitionRows(AllPartitions(snapshot.topics), CONTEXT)
     assert model.count == 200_001
     row = model.row(123_456)
     assert row.key == ("topic-041152", 0)
     assert model.index_of(row.key) == 123_456
-    backwards = PartitionRows(AllPartitions(snapshot.topics), LOOK, is_reversed=True)
+    backwards = PartitionRows(AllPartitions(snapshot.topics), CONTEXT, is_reversed=True)
     assert backwards.row(0).key == ("topic-066666", 2)
     assert backwards.index_of(("topic-000000", 0)) == 200_000
 
@@ -114,7 +118,7 @@ def test_two_hundred_thousand_rows_without_a_list_of_rows() -> None:
     ("column", "first"),
     [("health", ("orders", 0)), ("isr", ("orders", 0)), ("leader", ("__consumer_offsets", 0))],
 )
-def test_orders(column: str, first: tuple[str, int]) -> None:
+def test_partitions_are_sorted_by_the_chosen_column(column: str, first: tuple[str, int]) -> None:
     topics = without_broker_2(small()).topics
     found = run_steps_sync(sort_partitions(AllPartitions(topics), topics, column, is_reversed=False))
     assert found.count == 30
@@ -123,7 +127,7 @@ def test_orders(column: str, first: tuple[str, int]) -> None:
     assert found.row_of(first) == 0
 
 
-def test_an_order_of_some_of_them_and_what_is_gone_by_then() -> None:
+def test_sorted_partition_subset_keeps_the_rows_of_a_deleted_topic() -> None:
     topics = small().topics
     some = run_steps_sync(PartitionSelector(lambda one: (0,)).select(topics))
     found = run_steps_sync(sort_partitions(some, topics, "epoch", is_reversed=True))
@@ -134,7 +138,7 @@ def test_an_order_of_some_of_them_and_what_is_gone_by_then() -> None:
     assert later.at(row)[0].name == "audit.log"
 
 
-def test_the_first_ten_thousand_of_many_in_short_slices() -> None:
+def test_partition_sort_runs_in_slices_and_keeps_the_first_10_000() -> None:
     snapshot = kraft(large(5_000, 4).topics)
     run = SlicedRun(
         sort_partitions(AllPartitions(snapshot.topics), snapshot.topics, "leader", is_reversed=True)
@@ -146,9 +150,9 @@ def test_the_first_ten_thousand_of_many_in_short_slices() -> None:
     assert run.result.count == 10_000  # type: ignore[attr-defined]
 
 
-def test_the_columns_have_a_cell_each() -> None:
+def test_partition_row_has_one_cell_per_column() -> None:
     row = partition(0, [1])
-    assert len(COLUMNS) == len(partition_row(topic("a", [row]), row, LOOK).cells)
+    assert len(COLUMNS) == len(partition_row(topic("a", [row]), row, CONTEXT).cells)
 
 
 @pytest.mark.parametrize(("isr", "eligible", "last_known"), [([2], (), ()), ([], (2,), (3,)), ([], (), (2,))])

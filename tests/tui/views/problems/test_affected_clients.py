@@ -1,4 +1,4 @@
-"""Who feels a problem."""
+"""The clients that a problem affects."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from tests.tui.builders import kraft, partition, small, topic, without_broker_2
 from tests.tui.group_builders import detail, listed, part, view
 
 STUCK = part(2, 55, 2_648, topic="payments", status=LagStatus.STALLED)
-WELL = part(0, 60, 60, status=LagStatus.OK)
-DETAILS = {one.name: one for one in (detail("billing", WELL), detail("reports", STUCK, WELL))}
+HEALTHY = part(0, 60, 60, status=LagStatus.OK)
+DETAILS = {one.name: one for one in (detail("billing", HEALTHY), detail("reports", STUCK, HEALTHY))}
 GROUPS = view(*map(listed, DETAILS), details=DETAILS)
 SINK = Connector("to-warehouse", "sink", "FAILED", "w", class_name="JdbcSink", topics=("orders",), trace="x")
 CONNECTORS = ConnectorsSnapshot((SINK,))
 
 
-def felt(
+def affected_lines(
     about: ProblemSubject,
     kind: ProblemKind = ProblemKind.BROKER_MISSING,
     effect: ProblemImpact = NO_EFFECT,
@@ -49,38 +49,44 @@ def felt(
     ]
 
 
-def test_those_who_use_what_is_stopped() -> None:
-    result = felt(ProblemSubject(topic="orders"), ProblemKind.PARTITIONS_OFFLINE, ProblemImpact(offline=1))
+def test_blocked_topic_names_its_producers_and_consumer_groups() -> None:
+    result = affected_lines(
+        ProblemSubject(topic="orders"), ProblemKind.PARTITIONS_OFFLINE, ProblemImpact(offline=1)
+    )
     assert result == ["Affects  its producers (consumed by billing and reports)"]
-    result = felt(ProblemSubject(topic="clicks"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1))
+    result = affected_lines(
+        ProblemSubject(topic="clicks"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1)
+    )
     assert result == ["Affects  its producers (no consumer groups)"]
 
 
-def test_whom_kafkas_own_topics_serve() -> None:
+def test_internal_topic_outage_affects_offset_commits_and_transactions() -> None:
     own = [
         topic(f"__{name}", [partition(0, [2])], is_internal=True)
         for name in ("consumer_offsets", "transaction_state")
     ]
     snapshot = kraft([*own, topic("clicks", [partition(0, [2, 3, 1])])])
-    (result,) = felt(ProblemSubject(broker=2), snapshot=snapshot)
+    (result,) = affected_lines(ProblemSubject(broker=2), snapshot=snapshot)
     assert result == "Affects  offset commits and transactions"
-    result = felt(
+    result = affected_lines(
         ProblemSubject(topic="__consumer_offsets"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1)
     )
     assert result == ["Affects  offset commits"]
-    (result,) = felt(ProblemSubject(broker=2), snapshot=kraft([own[0], topic("orders", [partition(0, [2])])]))
+    (result,) = affected_lines(
+        ProblemSubject(broker=2), snapshot=kraft([own[0], topic("orders", [partition(0, [2])])])
+    )
     assert result == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
 
 
-def test_what_a_broker_stops_is_found_by_its_topics() -> None:
-    (result,) = felt(ProblemSubject(broker=2))
+def test_broker_outage_names_the_clients_of_its_topics() -> None:
+    (result,) = affected_lines(ProblemSubject(broker=2))
     assert result.startswith("Affects  producers to ")
     assert "orders" in result
     assert result.endswith("(consumed by billing and reports)")
 
 
-def test_nobody_feels_yet_what_only_the_next_loss_stops() -> None:
-    (result,) = felt(
+def test_topic_at_min_isr_affects_no_clients_yet() -> None:
+    (result,) = affected_lines(
         ProblemSubject(topic="orders"), ProblemKind.UNDER_REPLICATED, ProblemImpact(one_from_refusing=1)
     )
     assert result.startswith(
@@ -88,12 +94,12 @@ def test_nobody_feels_yet_what_only_the_next_loss_stops() -> None:
     )
 
 
-def test_where_a_group_does_not_get_on() -> None:
-    (result,) = felt(ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK)
+def test_stuck_group_shows_its_partition_offset_and_lag() -> None:
+    (result,) = affected_lines(ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK)
     assert result.startswith("At  payments-2 offset 55, lag 2,593")
-    assert felt(ProblemSubject(group="unknown"), ProblemKind.GROUP_STUCK) == []
+    assert affected_lines(ProblemSubject(group="unknown"), ProblemKind.GROUP_STUCK) == []
 
 
-def test_what_a_failed_connector_does_not_bring() -> None:
-    (result,) = felt(ProblemSubject(connector="to-warehouse"), ProblemKind.CONNECTOR_FAILED)
+def test_failed_sink_connector_names_its_undelivered_topics() -> None:
+    (result,) = affected_lines(ProblemSubject(connector="to-warehouse"), ProblemKind.CONNECTOR_FAILED)
     assert result == "Affects  JdbcSink is delivering no records from orders"

@@ -1,4 +1,4 @@
-"""What led to a problem: its own story, or what happened shortly before it."""
+"""The events related to a problem: its own event group, or those shortly before it."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def stuck(since: float | None, **changes: bool) -> Problem:
     return Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED, since, **changes)
 
 
-def after_a_death(source: SourceName = SourceName.POLL) -> ScriptedCluster:
+def after_broker_failure(source: SourceName = SourceName.POLL) -> ScriptedCluster:
     scripted = ScriptedCluster(source)
     scripted.load(topic("orders"), topic("payments"))
     scripted.tell(scripted.brokers(1, 3))
@@ -33,13 +33,13 @@ def after_a_death(source: SourceName = SourceName.POLL) -> ScriptedCluster:
     return scripted
 
 
-def told(scripted: ScriptedCluster, problem: Problem) -> list[str]:
+def event_texts(scripted: ScriptedCluster, problem: Problem) -> list[str]:
     lines = related_event_lines(problem, scripted.reducer.timeline.view, TIMES, 1_041.0, 100)
     return [" ".join(plain(line).rstrip(" ─").split()) for line in lines]
 
 
-def test_what_followed_is_counted_and_told_with_the_new_leaders() -> None:
-    assert told(after_a_death(), BROKER_2) == [
+def test_related_events_count_the_effects_and_name_the_new_leaders() -> None:
+    assert event_texts(after_broker_failure(), BROKER_2) == [
         "─ Events",
         "≈00:16:40.000 broker 2 left",
         "≈00:16:40.000 2 leaders moved 2 to broker 1",
@@ -48,39 +48,39 @@ def test_what_followed_is_counted_and_told_with_the_new_leaders() -> None:
 
 
 @pytest.mark.parametrize(("has_led", "word"), [(True, " crashed or lost its connection"), (False, "")])
-def test_only_of_a_broker_that_led_something_it_is_known_that_it_crashed(has_led: bool, word: str) -> None:
-    """One that leads nothing is fenced at once when it is shut down."""
+def test_fenced_broker_is_reported_as_crashed_only_if_it_led_partitions(has_led: bool, word: str) -> None:
+    """A broker that leads no partition is fenced immediately, even on a controlled shutdown."""
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
     orders = topic("orders") if has_led else topic("orders", partition(0), partition(1, 3), partition(2))
     scripted.load(orders)
     scripted.tell(scripted.brokers(1, up(2, state=BrokerState.FENCED), 3))
     scripted.tell(scripted.topics(without(orders, 2)))
-    assert told(scripted, BROKER_2)[1].endswith(f"broker 2 fenced{word}")
+    assert event_texts(scripted, BROKER_2)[1].endswith(f"broker 2 fenced{word}")
 
 
-def test_what_was_forgotten_for_want_of_memory_is_still_counted() -> None:
+def test_events_dropped_by_the_memory_limit_are_still_counted() -> None:
     scripted = small_memory()
     large = topic("orders", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
-    assert told(scripted, BROKER_2)[1:] == [
+    assert event_texts(scripted, BROKER_2)[1:] == [
         "≈00:16:40.000 broker 2 left",
         "4,000 leaders moved",
         "4,000 ISR shrinks",
     ]
 
 
-def test_why_a_connector_failed() -> None:
+def test_related_events_show_why_a_connector_task_failed() -> None:
     scripted = Watched(sink("to-s3", "RUNNING"))
     scripted.see(sink("to-s3", "FAILED"))
     problem = Problem(ProblemKind.TASK_FAILED, ProblemSubject(connector="to-s3"), Severity.RED, 1_001.0)
-    (line,) = told(scripted, problem)[1:]
+    (line,) = event_texts(scripted, problem)[1:]
     assert line.endswith("task 0 of to-s3 failed no bucket (LoginException)")
 
 
-def test_what_happened_shortly_before_is_told_where_a_thing_has_no_story_of_its_own() -> None:
-    scripted = after_a_death()
-    shown = told(scripted, stuck(1_010.0))
+def test_problem_without_its_own_events_shows_those_shortly_before_it() -> None:
+    scripted = after_broker_failure()
+    shown = event_texts(scripted, stuck(1_010.0))
     assert shown == [
         "─ Events around that time",
         "≈00:16:40.000 broker 2 left 2 leaders moved, 6 ISR shrinks",
@@ -91,5 +91,5 @@ def test_what_happened_shortly_before_is_told_where_a_thing_has_no_story_of_its_
     "problem",
     [stuck(None), stuck(1_010.0, is_at_least=True), stuck(1_010.0 + LOOKBACK_S), stuck(900.0)],
 )
-def test_nothing_is_blamed_that_happened_at_another_time(problem: Problem) -> None:
-    assert told(after_a_death(), problem) == []
+def test_events_from_another_time_are_not_related_to_a_problem(problem: Problem) -> None:
+    assert event_texts(after_broker_failure(), problem) == []

@@ -26,7 +26,7 @@ from tests.tui.builders import (
     without_broker_2,
 )
 
-LOOK = PartitionProblemContext(BrokerStates(frozenset({1, 3})), {("b", 1): NOW - 41}, NOW)
+CONTEXT = PartitionProblemContext(BrokerStates(frozenset({1, 3})), {("b", 1): NOW - 41}, NOW)
 MIXED = [
     topic("a", [partition(0, [1, 2, 3]), partition(1, [1, 2, 3], [1, 3])], moving=(0,)),
     topic(
@@ -40,7 +40,7 @@ def find(topics: TopicMap) -> UnhealthyPartitions:
     return run_steps_sync(UnhealthyPartitionSearch().find(topics))
 
 
-def test_worst_first_and_moving_apart() -> None:
+def test_unhealthy_partitions_are_listed_worst_first_and_reassignments_last() -> None:
     found = find(TopicMap.of(MIXED))
     rows = [found.at(row) for row in range(found.count)]
     assert [(which, one.name, index) for which, one, index in rows] == [
@@ -53,8 +53,8 @@ def test_worst_first_and_moving_apart() -> None:
     assert found.row_of(("c", 0)) is None
 
 
-def test_a_row_says_since_when_and_why() -> None:
-    model = PartitionProblemRows(find(TopicMap.of(MIXED)), LOOK)
+def test_partition_problem_row_shows_duration_and_cause() -> None:
+    model = PartitionProblemRows(find(TopicMap.of(MIXED)), CONTEXT)
     assert [plain(cell) for cell in model.row(0).cells] == [
         "offline", "b", "1", "2✕ 1! 3!", "0/3", "2", "41s", "needs an eligible leader",
     ]  # fmt: skip
@@ -64,7 +64,7 @@ def test_a_row_says_since_when_and_why() -> None:
     assert model.index_of(("b", 2)) == 1
 
 
-def test_topics_that_are_well_are_not_looked_at() -> None:
+def test_unhealthy_partition_search_skips_healthy_topics() -> None:
     class Trap(bytes):
         pass
 
@@ -74,7 +74,7 @@ def test_topics_that_are_well_are_not_looked_at() -> None:
     assert [found.at(row)[1].name for row in range(found.count)] == ["topic-000700"]
 
 
-def test_the_worst_ten_thousand() -> None:
+def test_unhealthy_partition_search_stops_at_10_000() -> None:
     snapshot = large(6_000, 3)
     short = topic("m", [partition(i, [1, 2, 3], [1]) for i in range(3)])
     topics = TopicMap.of(replace(short, name=one.name) for one in snapshot.topics)
@@ -84,7 +84,7 @@ def test_the_worst_ten_thousand() -> None:
     assert not find(TopicMap.of(MIXED)).is_full
 
 
-def test_what_did_not_change_is_not_searched_again() -> None:
+def test_repeated_search_of_unchanged_topics_gives_the_same_partitions() -> None:
     search = UnhealthyPartitionSearch()
     topics = without_broker_2(small()).topics
     first = run_steps_sync(search.find(topics))
@@ -94,7 +94,7 @@ def test_what_did_not_change_is_not_searched_again() -> None:
     ]
 
 
-def test_what_could_not_be_read_is_a_sentence_each() -> None:
+def test_read_failures_get_one_line_each_up_to_the_limit() -> None:
     faults = [
         ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW - 60),
         ReadFailure("zookeeper", "z:2181", "connection lost\x1b[2J", NOW - 5, blocks=True),
@@ -108,7 +108,7 @@ def test_what_could_not_be_read_is_a_sentence_each() -> None:
     assert len(read_failure_lines(faults, NOW, 3)) == 3
 
 
-def test_no_right_is_not_unknown() -> None:
+def test_missing_value_text_distinguishes_denied_from_unknown() -> None:
     faults = (
         ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW),
         ReadFailure("log dirs", "broker 2", "did not answer in 2 s", NOW),

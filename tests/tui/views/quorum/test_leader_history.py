@@ -11,22 +11,22 @@ UTC = TimeFormatter(is_utc=True)
 KNOWN = (LeaderTerm(101, None, NOW - 720), LeaderTerm(102, NOW - 720, NOW - 12), LeaderTerm(None, NOW - 12))
 
 
-def test_who_led_follows_from_the_timeline() -> None:
+def test_leader_terms_are_derived_from_the_timeline() -> None:
     state = no_quorum()
     assert tuple(leader_terms(state.timeline, state.snapshot)) == KNOWN
 
 
-def test_without_a_move_it_is_the_controller_of_now() -> None:
+def test_without_a_leader_change_the_only_term_is_the_current_controllers() -> None:
     assert leader_terms(EMPTY_TIMELINE, small()) == [LeaderTerm(101, None)]
     assert leader_history_lines([LeaderTerm(101, None)], None, UTC, NOW, 80, 9) == ()
 
 
-def test_a_narrow_window_lists_the_newest_first_as_far_as_there_is_room() -> None:
+def test_narrow_leader_history_lists_the_newest_terms_that_fit() -> None:
     lines = [plain(line).split() for line in leader_history_lines(KNOWN, NOW - 900, UTC, NOW, 80, 3)]
     assert lines[1:] == [["13:59:48Z", "none", "12s"], ["13:48:00Z", "102", "11m"]]
 
 
-def test_a_wide_window_draws_them_to_scale() -> None:
+def test_wide_leader_history_draws_the_terms_to_scale() -> None:
     _, first, second, nobody, times = map(plain, leader_history_lines(KNOWN, NOW - 900, UTC, NOW, 120, 9))
     assert [line.count("━") for line in (first, second, nobody)] == [20, 80, 1]
     assert nobody.index("━") == 12 + 20 + 80

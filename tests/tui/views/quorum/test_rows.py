@@ -29,7 +29,7 @@ def texts(lines: tuple[quorum.Line, ...]) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def test_caught_up_by_age_or_by_records() -> None:
+def test_quorum_replica_is_caught_up_by_age_or_else_by_record_lag() -> None:
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 5_000, 0.4)) is True
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 0, 60.0)) is False
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 3, None)) is True
@@ -37,7 +37,7 @@ def test_caught_up_by_age_or_by_records() -> None:
     assert quorum_lag.is_caught_up(QuorumReplica(1, None, None, None)) is None
 
 
-def test_the_majority() -> None:
+def test_majority_status_counts_caught_up_voters() -> None:
     assert quorum.majority_status(made()).text == "3/3 voters caught up"
     lost = made(behind_s=90)
     assert quorum.majority_status(lost).text == "NO MAJORITY caught up: 0 of 3"
@@ -46,7 +46,7 @@ def test_the_majority() -> None:
     assert quorum.majority_status(one_left).tone is Tone.BAD
 
 
-def test_voters_then_observers_with_their_lag() -> None:
+def test_quorum_rows_list_voters_then_observers_with_their_lag() -> None:
     rows = quorum.rows(BEHIND)
     assert [row.key for row in rows] == [101, 102, 103, 1, 2, 3]
     assert [row.sign for row in rows[:2]] == ["◆", ""]
@@ -55,12 +55,12 @@ def test_voters_then_observers_with_their_lag() -> None:
     ]  # fmt: skip
 
 
-def test_a_broker_that_is_gone_is_not_only_behind() -> None:
+def test_missing_observer_is_shown_as_missing_rather_than_lagging() -> None:
     rows = quorum.rows(without_broker_2(small()))
     assert [plain(row.cells[2]) for row in rows if row.key in (1, 2)] == ["caught up", "missing"]
 
 
-def test_facts_in_kraft() -> None:
+def test_kraft_summary_shows_leader_majority_offset_and_metadata_version() -> None:
     assert texts(quorum.summary_lines(small(), UTC, NOW)) == [
         "Leader      ◆ 101   epoch 7",
         "Quorum      3/3 voters caught up",
@@ -72,7 +72,7 @@ def test_facts_in_kraft() -> None:
     )
 
 
-def test_facts_in_zookeeper_mode() -> None:
+def test_zookeeper_summary_shows_the_controller_and_its_source() -> None:
     assert texts(quorum.summary_lines(zookeeper([]), UTC, NOW)) == [
         "Controller  ◆ 2   epoch 12",
         "Address     10.0.0.12:9092",
@@ -84,7 +84,7 @@ def test_facts_in_zookeeper_mode() -> None:
     assert "--bootstrap-controller" in quorum.no_quorum_message(migrating)
 
 
-def test_no_controller_and_why() -> None:
+def test_quorum_summary_explains_why_there_is_no_controller() -> None:
     lost = kraft(
         [],
         quorum=None,
@@ -100,7 +100,7 @@ def test_no_controller_and_why() -> None:
     )
 
 
-def test_without_a_leader_each_controller_stands_there_by_its_own_word() -> None:
+def test_leaderless_quorum_shows_the_state_that_each_controller_reports() -> None:
     rows = quorum.rows(no_quorum().snapshot, UTC, NOW)
     assert [[plain(cell) for cell in row.cells[:-1]] for row in rows[:4]] == [
         ["101", "voter", "down for 12s", "5,000", "?", "13:59:48Z", "10.0.1.101:9093", "connection refused"],
@@ -110,7 +110,7 @@ def test_without_a_leader_each_controller_stands_there_by_its_own_word() -> None
     ]
 
 
-def test_a_silent_voter_is_gone_and_the_facts_say_what_to_start() -> None:
+def test_unreachable_voter_is_down_and_the_summary_advises_starting_it() -> None:
     seen = unheard(small())
     probes = (
         ControllerProbe(101, "10.0.1.101:9093", True),
@@ -125,13 +125,13 @@ def test_a_silent_voter_is_gone_and_the_facts_say_what_to_start() -> None:
 
 
 def unheard(snapshot: ClusterSnapshot) -> ClusterSnapshot:
-    """The same, 103 never heard of by the leader."""
+    """Return the snapshot with a voter 103 that has never fetched from the leader."""
     assert snapshot.quorum is not None
     silent = QuorumReplica(103, None, None, None)
     return replace(snapshot, quorum=replace(snapshot.quorum, voters=(*snapshot.quorum.voters[:2], silent)))
 
 
-def test_those_behind_in_words() -> None:
+def test_lagging_voters_are_described_with_time_and_record_lag() -> None:
     assert quorum_lag.lagging_voters(small()) == ()
     assert [*map(quorum_lag.describe_replica_lag, quorum_lag.lagging_voters(BEHIND))] == [
         "102 lagging 1m, 400 records",
@@ -140,7 +140,7 @@ def test_those_behind_in_words() -> None:
     assert "102 lagging" in plain(brokers.controllers_line(BEHIND))
 
 
-def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() -> None:
+def test_voter_that_never_fetched_is_lagging_unless_the_leader_is_new() -> None:
     gone = unheard(small())
     assert [*map(quorum_lag.describe_replica_lag, quorum_lag.lagging_voters(gone))] == [
         "103 is not responding"
@@ -152,14 +152,14 @@ def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() 
     assert quorum_lag.lagging_voters(elected) == ()
 
 
-def test_a_majority_of_voters_that_are_not_known_is_not_called_none() -> None:
+def test_majority_is_unknown_rather_than_lost_when_voter_lag_is_unknown() -> None:
     first, *others = made().voters
     silent = [replace(voter, lag_records=None, caught_up_age_s=None) for voter in others]
     status = quorum.majority_status(replace(made(), voters=(first, *silent)))
     assert status == TextRun("majority unknown: 1 of 3 confirmed caught up", Tone.WARN)
 
 
-def test_brokers_that_do_not_answer_are_not_said_to_wait() -> None:
+def test_unresponsive_brokers_are_not_shown_as_waiting() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     seen = replace(no_quorum().snapshot, faults=(silence,))
     observers = [row for row in quorum.rows(seen, UTC, NOW) if plain(row.cells[1]) == "observer"]

@@ -24,7 +24,7 @@ def cells(one: ReassignmentProgress, pace: CopyRateTracker) -> list[str]:
     return [plain(cell) for cell in row.cells]
 
 
-def test_how_far_and_how_fast_by_two_looks() -> None:
+def test_reassignment_rate_and_eta_need_two_samples() -> None:
     pace = CopyRateTracker()
     pace.update([move(100)], 10.0)
     assert cells(move(100), pace)[2:] == ["2", "3", "10%", "100", "1000", "?", "?"]
@@ -33,7 +33,7 @@ def test_how_far_and_how_fast_by_two_looks() -> None:
     assert summary([move(300)], pace) == "1 partition, 30% done, 100 B/s"
 
 
-def test_what_brokers_do_not_tell_is_not_zero() -> None:
+def test_unreported_reassignment_progress_is_unknown_rather_than_zero() -> None:
     pace = CopyRateTracker()
     pace.update([move(None)], 10.0)
     assert cells(move(None), pace)[4:] == ["?", "?", "1000", "?", "?"]
@@ -41,29 +41,29 @@ def test_what_brokers_do_not_tell_is_not_zero() -> None:
     assert summary([], pace) == "none"
 
 
-def test_a_copy_that_begins_anew_has_no_negative_rate() -> None:
+def test_restarted_replica_copy_has_no_negative_rate() -> None:
     pace = CopyRateTracker()
     pace.update([move(500)], 10.0)
     pace.update([move(5)], 12.0)
     assert pace.rate_for(move(5)) is None
 
 
-def test_an_empty_partition_is_through_at_once() -> None:
+def test_reassignment_of_an_empty_partition_is_100_percent_done() -> None:
     assert cells(move(0, 0), CopyRateTracker())[4] == "100%"
 
 
-def test_the_throttle_is_told_by_the_slowest_broker() -> None:
+def test_throttle_remark_shows_the_lowest_broker_rate() -> None:
     assert plain(throttle_remark(ThrottleStatus({1: 5000, 2: 1000}, ()))) == "throttled to 1 kB/s"
     assert plain(throttle_remark(ThrottleStatus({1: None}, ()))) == "throttled to an unknown rate"
     assert throttle_remark(ThrottleStatus({}, ("orders",))) == ()
 
 
-def test_marked_rows() -> None:
+def test_marked_reassignment_has_a_marked_row() -> None:
     (row,) = reassignment_rows([move(1)], CopyRateTracker(), frozenset({("orders", 0)}))
     assert row.marked
 
 
-def test_the_rate_is_by_when_brokers_told_the_bytes_however_late_the_screen_is() -> None:
+def test_copy_rate_uses_the_read_time_rather_than_the_display_time() -> None:
     pace = CopyRateTracker()
     pace.update([replace(move(100), read_at=10.0)], 10.1)
     pace.update([replace(move(300), read_at=12.0)], 14.0)

@@ -1,4 +1,4 @@
-"""`t` on a partition of a group: its show records, starting at the committed offset."""
+"""`t` on a group's partition shows its records, starting at the committed offset."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def _offset_here(ui: Console) -> int | None:
     return None if found is None else found.offset
 
 
-async def test_the_first_unread_record_is_shown_and_stays_while_others_come(tails: Tails) -> None:
+async def test_first_unconsumed_record_stays_selected_while_others_arrive(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await _open_group(ui)
         await ui.press("t")
@@ -44,7 +44,7 @@ async def test_the_first_unread_record_is_shown_and_stays_while_others_come(tail
 
 
 @pytest.mark.thorough
-async def test_it_begins_again_when_the_group_has_gone_on(tails: Tails) -> None:
+async def test_tail_restarts_when_the_committed_offset_has_advanced(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await _open_group(ui)
         await ui.press("t")

@@ -1,4 +1,4 @@
-"""Exports of the record list, and what `ktui produce --json` makes of them."""
+"""Exports of the record list, and how `ktui produce --json` imports them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Fields that records share stand in columns, as far as there is room, and nothing of a value is lost."""
+"""Shared JSON fields become columns if they fit, and the other fields are shown as text."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ from ktui.widgets.text.cells import plain
 VALUE = '{"id":"k%d","amount":%d.50,"state":"ok","note":"%s"}'
 
 
-def of(count: int, room: int, note: str = "some words that are longer than any column may be") -> JsonColumns:
+def columns_for(
+    count: int, room: int, note: str = "some words that are longer than any column may be"
+) -> JsonColumns:
     return choose_columns([(f"k{n}", parse_json_object(VALUE % (n, n, note))) for n in range(count)], room)
 
 
@@ -18,21 +20,21 @@ def shown(columns: JsonColumns, text: str) -> str:
     return plain(columns.cells(content, "k3"))
 
 
-def test_numbers_stay_as_they_are_written_and_the_rest_is_text() -> None:
-    columns = of(4, 80)
+def test_json_columns_keep_number_formatting_and_show_other_fields_as_text() -> None:
+    columns = columns_for(4, 80)
     assert [column.title for column in columns.columns] == ["amount", "state"]
     assert shown(columns, VALUE % (3, 3, "n")) == '  3.50  ok     {note: "n"}'
     assert shown(columns, VALUE % (4, 4, "n")) == '  4.50  ok     {id: "k4", note: "n"}'
 
 
-def test_records_that_share_nothing_have_no_columns() -> None:
+def test_records_without_shared_fields_have_no_columns() -> None:
     assert not choose_columns(
         [("a", parse_json_object("plain")), ("b", None), ("c", parse_json_object('{"a":1}'))], 80
     )
 
 
-def test_columns_that_grow_make_room() -> None:
-    columns = of(4, 15)
+def test_widened_json_column_displaces_the_columns_that_no_longer_fit() -> None:
+    columns = columns_for(4, 15)
     wide = columns.widened([parse_json_object('{"amount":123456789,"state":"delivered"}') or {}], 15)
     assert [column.title for column in wide.columns] == ["amount"]
     assert shown(wide, VALUE % (3, 3, "n")).split() == ["3.50"]

@@ -11,12 +11,12 @@ from ktui.tui.views.tail.read_options import parse_rate_limit
     ("text", "budget"),
     [("20", 20_000_000), ("0.5", 500_000), ("500k", 500_000), ("20 MB", 20_000_000), ("none", None)],
 )
-def test_a_budget_is_in_megabytes_unless_a_unit_is_given(text: str, budget: int | None) -> None:
+def test_rate_limit_is_in_megabytes_unless_a_unit_is_given(text: str, budget: int | None) -> None:
     assert parse_rate_limit(text) == budget
 
 
 @pytest.mark.parametrize("text", ["", "much", "0.01", "5000", "-1"])
-def test_no_budgets(text: str) -> None:
+def test_invalid_rate_limit_is_refused(text: str) -> None:
     with pytest.raises(CommandError, match=":rate-limit accepts a rate from"):
         parse_rate_limit(text)
 

@@ -25,11 +25,11 @@ def tails(monkeypatch: pytest.MonkeyPatch) -> Tails:
     return take_over(monkeypatch)
 
 
-def written_in(folder: Path) -> str:
+def only_file_text(folder: Path) -> str:
     return next(folder.iterdir()).read_text()
 
 
-async def test_a_record_in_three_ways(tails: Tails) -> None:
+async def test_record_page_cycles_through_formatted_raw_and_hex_views(tails: Tails) -> None:
     headers = (("trace", b"abc"), ("trace", None), ("bytes", b"\xff"))
     async with tail_of(tails, "tail orders c42") as ui:
         one = record(17, value=b'{"id":1,"list":[1.50]}', partition=4, headers=headers)
@@ -52,7 +52,7 @@ async def test_a_record_in_three_ways(tails: Tails) -> None:
 
 
 @pytest.mark.thorough
-async def test_neighbours_whatever_the_filter_says(tails: Tails) -> None:
+async def test_arrow_keys_open_adjacent_records_regardless_of_the_filter(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await open_record(ui, tails.last, record(17))
         tails.last.neighbours = (record(16, b"other"), record(17))
@@ -68,7 +68,7 @@ async def test_neighbours_whatever_the_filter_says(tails: Tails) -> None:
         assert tails.last.asked == [(0, 17, 1, 0), (0, 16, 1, 0), (0, 16, 0, 1)]
 
 
-async def test_long_values_are_cut_until_asked_for(tails: Tails) -> None:
+async def test_long_value_is_truncated_until_the_user_shows_all(tails: Tails) -> None:
     whole = b"x" * 40_000 + b"END"
     async with tail_of(tails) as ui:
         tails.last.neighbours = (record(17, value=whole),)
@@ -87,7 +87,7 @@ def files_in(folder: Path) -> list[Path]:
 
 
 @pytest.mark.thorough
-async def test_a_long_record_that_cannot_be_read_whole_is_not_written_and_that_is_said(
+async def test_record_export_reports_an_error_if_the_full_value_cannot_be_fetched(
     tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -103,9 +103,7 @@ async def test_a_long_record_that_cannot_be_read_whole_is_not_written_and_that_i
 
 
 @pytest.mark.thorough
-async def test_what_else_fails_on_the_page_of_a_record_is_said_too(
-    tails: Tails, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_record_page_reports_an_unexpected_error(tails: Tails, monkeypatch: pytest.MonkeyPatch) -> None:
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17))
 
@@ -117,14 +115,14 @@ async def test_what_else_fails_on_the_page_of_a_record_is_said_too(
         await ui.until(lambda: "Unexpected OSError" in " ".join(ui.text.split()))
 
 
-async def test_numbers_in_keys_are_read_and_their_other_forms_named(tails: Tails) -> None:
+async def test_numeric_key_is_decoded_and_its_other_interpretations_are_listed(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17, (7).to_bytes(8, "big"), b"plain"))
         assert ui.line_with(" key  ").split() == ["key", "int64"]
         assert "or float64 3.5e-323  hex 00 00 00 00 00 00 00 07" in ui.text
 
 
-async def test_a_schema_that_is_asked_for_again_when_all_is_to_be_seen(tails: Tails) -> None:
+async def test_show_all_requests_a_missing_schema_again(tails: Tails) -> None:
     with StubRegistry() as stub:
         async with tail_of(tails, schema_registry=stub.url) as ui:
             await open_record(ui, tails.last, record(17, value=framed(7, b'{"id":1}')))
@@ -135,7 +133,7 @@ async def test_a_schema_that_is_asked_for_again_when_all_is_to_be_seen(tails: Ta
             await ui.until(lambda: '"id": 1' in ui.text)
 
 
-async def test_a_schema_of_a_file(tails: Tails, tmp_path: Path) -> None:
+async def test_record_is_decoded_with_a_schema_file(tails: Tails, tmp_path: Path) -> None:
     (tmp_path / "order.avsc").write_text(
         '{"type": "record", "name": "A", "fields": [{"name": "id", "type": "int"}]}'
     )
@@ -145,7 +143,9 @@ async def test_a_schema_of_a_file(tails: Tails, tmp_path: Path) -> None:
         assert "schema order.avsc" in ui.text
 
 
-async def test_copy_and_export(tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_records_are_copied_and_exported_from_the_list_and_the_record_page(
+    tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.chdir(tmp_path)
     async with tail_of(tails) as ui:
         one = record(17, value=b'{"id":1}', headers=(("a", None), ("b", b"\xff")))
@@ -154,7 +154,7 @@ async def test_copy_and_export(tails: Tails, tmp_path: Path, monkeypatch: pytest
         assert ui.app.clipboard == '{"id":1}'
         await ui.press("ctrl+e")
         await ui.until(lambda: "Written to" in ui.text)
-        lines = [json.loads(line) for line in written_in(tmp_path).splitlines()]
+        lines = [json.loads(line) for line in only_file_text(tmp_path).splitlines()]
         assert lines[0]["key"] is lines[0]["value"] is None
         assert lines[1] == {
             "topic": "orders", "partition": 0, "offset": 17, "timestamp": AT_MS, "timestamp_type": "CreateTime",
@@ -166,7 +166,7 @@ async def test_copy_and_export(tails: Tails, tmp_path: Path, monkeypatch: pytest
         await ui.until(lambda: len(list(tmp_path.glob("ktui-orders-0-17-*.jsonl"))) == 1)
 
 
-async def test_records_are_exported_decoded_whose_schema_nobody_has_asked_for(
+async def test_export_fetches_the_schemas_needed_to_decode_records(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -174,11 +174,11 @@ async def test_records_are_exported_decoded_whose_schema_nobody_has_asked_for(
         stub.add(7, {}, "JSON")
         records = [record(n, value=framed(7, b'{"id":%d}' % n)) for n in range(2)]
         assert "2 records" in await export_records(records, "orders", Decoder(SchemaRegistry(stub.url)), NOW)
-    lines = [json.loads(line) for line in written_in(tmp_path).splitlines()]
+    lines = [json.loads(line) for line in only_file_text(tmp_path).splitlines()]
     assert [line["decoded"]["value"] for line in lines] == [{"id": 0}, {"id": 1}]
 
 
-async def test_what_is_masked_is_seen_nowhere(
+async def test_masked_data_is_absent_from_screen_clipboard_and_export(
     tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -198,14 +198,14 @@ async def test_what_is_masked_is_seen_nowhere(
             await ui.press("y")
             seen.append(ui.app.clipboard)
             await ui.press("tab")
-        seen.append(written_in(tmp_path))
+        seen.append(only_file_text(tmp_path))
         assert ["kind" in text for text in (seen[0], seen[1], seen[-1])] == [True, True, True], seen
         for text in seen:
             assert "4711" not in text
             assert "alice" not in text
 
 
-async def test_nothing_of_a_record_steers_the_terminal(tails: Tails) -> None:
+async def test_control_characters_in_a_record_are_escaped(tails: Tails) -> None:
     evil = "\x1b]0;owned\x07\x9b2J\u202egnp.exe\u2066\r\n\x00".encode()
     async with tail_of(tails) as ui:
         one = record(17, evil, evil + b"\xff\xfe", headers=((evil.decode(), evil),))

@@ -1,4 +1,4 @@
-"""`P` on a record."""
+"""Resending a record with `P`."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[NewRecord | None]:
     return records
 
 
-async def test_it_is_whole_marked_and_says_who_sees_it_twice(
+async def test_resend_form_marks_edits_and_names_the_groups_that_get_a_duplicate(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -67,7 +67,7 @@ async def test_it_is_whole_marked_and_says_who_sees_it_twice(
 
 
 @pytest.mark.thorough
-async def test_on_its_page_it_is_the_neighbour_that_is_shown(
+async def test_resend_from_the_record_page_uses_the_displayed_record(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
@@ -90,7 +90,7 @@ async def test_no_empty_form_opens_before_the_first_record_is_read(tails: Tails)
 
 
 @pytest.mark.thorough
-async def test_newer_records_count_only_on_its_own_partition(
+async def test_newer_records_warning_applies_only_to_the_original_partition(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -103,7 +103,7 @@ async def test_newer_records_count_only_on_its_own_partition(
 
 
 @pytest.mark.thorough
-async def test_records_that_come_while_the_form_is_open_count(
+async def test_resend_form_counts_records_that_arrive_while_it_is_open(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     answers = {
@@ -142,7 +142,7 @@ async def test_the_palette_keeps_its_record_while_newer_ones_arrive(
         await ui.until(lambda: f"orders-1 @ {PAID.offset}" in ui.text)
 
 
-async def test_while_lines_are_followed_it_is_the_record_that_is_shown(
+async def test_resend_while_following_uses_the_displayed_record(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -157,7 +157,7 @@ async def test_while_lines_are_followed_it_is_the_record_that_is_shown(
         await ui.until(lambda: "orders-1 @ 480" in ui.text)
 
 
-async def test_the_cursor_goes_from_value_to_value(tails: Tails, sent: list[NewRecord | None]) -> None:
+async def test_resend_cursor_moves_between_json_values(tails: Tails, sent: list[NewRecord | None]) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, [PAID._replace(value=b'{"id":7,"customer":"c42","sum":1}')])
         await ui.press("P")
@@ -176,7 +176,7 @@ async def test_the_cursor_goes_from_value_to_value(tails: Tails, sent: list[NewR
         f'"a":"{"漢" * 40}","b":%b'.encode(),
     ],
 )
-async def test_the_cursor_begins_at_a_value_that_is_in_sight(
+async def test_resend_cursor_starts_at_a_visible_value(
     tails: Tails, sent: list[NewRecord | None], before: bytes
 ) -> None:
     async with tail_of(tails) as ui:
@@ -201,7 +201,7 @@ async def test_from_the_brace_the_cursor_goes_to_the_end_of_a_long_value(
 
 
 @pytest.mark.usefixtures("sent")
-async def test_an_edited_key_that_would_miss_its_partition_needs_one(
+async def test_edited_key_that_would_be_misrouted_requires_an_explicit_partition(
     tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     admin = FakeAdmin()

@@ -1,4 +1,4 @@
-"""A tail behind a screen that tells something before its maker has it in hand."""
+"""A tail run that reports a result before its constructor has returned."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from ktui.tui.console.feed import FeedPort
 from ktui.tui.views.tail.run import TailRun
 
 
-class AtOnce:
-    """A feed whose thread is quicker than the screen's."""
+class ImmediateFeed:
+    """A feed that responds before `submit` returns."""
 
     def submit(self, work: Callable[[LiveCluster], Awaitable[Any]]) -> Future[Any]:
         answer: Future[Any] = Future()
@@ -24,10 +24,10 @@ class AtOnce:
         return answer
 
 
-def test_the_first_word_may_come_while_the_run_is_made() -> None:
+def test_tail_run_can_report_a_failure_during_construction() -> None:
     woken: list[str | None] = []
     run = TailRun(
-        cast(FeedPort, AtOnce()),
+        cast(FeedPort, ImmediateFeed()),
         TailSpec("orders", LastRecords(20), MATCH_ALL),
         lambda run: woken.append(run.failure),
     )

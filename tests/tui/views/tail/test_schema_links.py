@@ -1,4 +1,4 @@
-"""From a record to the schema that it was written by, and from there to other topics with such records."""
+"""Navigation from a record to its writer schema, and from the schema to the topics that use it."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ def server() -> Iterator[StatefulRegistry]:
         yield running
 
 
-async def test_the_version_that_it_was_written_by(tails: Tails, server: StatefulRegistry) -> None:
+async def test_v_opens_the_schema_version_that_a_record_was_written_with(
+    tails: Tails, server: StatefulRegistry
+) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
         await give(ui, tails.last, [record(17, value=framed(1, b'{"id":1}')), record(18)])
         await ui.press("up", "up")
@@ -39,7 +41,7 @@ async def test_the_version_that_it_was_written_by(tails: Tails, server: Stateful
 
 
 @pytest.mark.thorough
-async def test_a_subject_of_another_name_leads_back_to_the_topic(
+async def test_subject_not_named_after_the_topic_still_links_back_to_it(
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
@@ -51,7 +53,7 @@ async def test_a_subject_of_another_name_leads_back_to_the_topic(
 
 
 @pytest.mark.thorough
-async def test_a_schema_that_is_nowhere(tails: Tails, server: StatefulRegistry) -> None:
+async def test_schema_missing_from_the_registry_is_reported(tails: Tails, server: StatefulRegistry) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
         await give(ui, tails.last, [record(17, value=framed(9, b'{"id":1}'))])
         await ui.press("v")
@@ -59,7 +61,9 @@ async def test_a_schema_that_is_nowhere(tails: Tails, server: StatefulRegistry) 
 
 
 @pytest.mark.thorough
-async def test_records_without_a_schema_have_no_such_key(tails: Tails, server: StatefulRegistry) -> None:
+async def test_record_without_a_schema_id_offers_no_schema_key(
+    tails: Tails, server: StatefulRegistry
+) -> None:
     async with tail_of(tails, schema_registry=server.url, size=(200, 40)) as ui:
         await give(ui, tails.last, [record(17)])
         assert "v schema" not in ui.keys

@@ -1,4 +1,4 @@
-"""Several topics on the screen, and `F` on a record."""
+"""Searching several topics, and `F` on a record."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ FOUND = (record(7), record(7, at=AT_MS + 1_250)._replace(topic="payments"))
 TOPICS = (topic("orders", 1), topic("payments", 1), topic("invoices", 0))
 
 
-async def test_one_list_with_the_topic_the_time_between_and_the_gap(tails: Tails) -> None:
+async def test_multi_topic_search_shows_topic_time_delta_and_topics_without_matches(tails: Tails) -> None:
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
         spec = tails.last.spec
         assert (spec.topic, spec.filter.exact_key, spec.start) == ("order*,pay*,invoices", b"c42", EARLIEST)
@@ -37,7 +37,7 @@ async def test_one_list_with_the_topic_the_time_between_and_the_gap(tails: Tails
         assert tails.last.spec.start == LastRecords(20), "without its filter it does not read everything"
 
 
-async def test_a_long_search_says_so_and_keeps_what_it_has_when_it_is_stopped(tails: Tails) -> None:
+async def test_long_search_shows_its_size_and_keeps_its_matches_when_stopped(tails: Tails) -> None:
     async with tail_of(tails, "tail * c42") as ui:
         await give(ui, tails.last, FOUND, topics=TOPICS, state=TailState.READING, progress=LONG.progress)
         assert "Up to 5,000 records (about 3.0 GiB) to read" in ui.text
@@ -48,7 +48,7 @@ async def test_a_long_search_says_so_and_keeps_what_it_has_when_it_is_stopped(ta
 
 
 @pytest.mark.thorough
-async def test_from_the_page_of_a_record_to_its_trace_in_other_topics(tails: Tails) -> None:
+async def test_record_page_searches_other_topics_for_the_records_trace_id(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(
             ui, tails.last, [record(7, headers=(("traceparent", f"00-{TRACE}-{'1' * 16}-01".encode()),))]
@@ -68,16 +68,16 @@ async def test_from_the_page_of_a_record_to_its_trace_in_other_topics(tails: Tai
 @pytest.mark.parametrize(
     "key", [b"c42", b"null", b'a "b" \\ or', b"*", b"\0\0\0\7", b"\xff", b"", "ü".encode()]
 )
-def test_the_filter_finds_exactly_that_key(key: bytes) -> None:
+def test_trace_filter_matches_exactly_the_records_key(key: bytes) -> None:
     ((_, text),) = trace_filters(record(1, key), Decoder())
     assert parse_filter(text, 0).exact_key == key
 
 
-def test_a_masked_key_is_not_given_away() -> None:
+def test_masked_key_is_not_offered_as_a_trace_filter() -> None:
     assert not list(trace_filters(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
 
 
-async def test_a_record_that_comes_late_is_earlier_and_has_no_negative_time(tails: Tails) -> None:
+async def test_out_of_order_record_shows_earlier_instead_of_a_negative_delta(tails: Tails) -> None:
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
         await give(ui, tails.last, FOUND[::-1], topics=TOPICS, places=())
         assert ui.lines[5].startswith("  14:00:00.000  earlier  orders")

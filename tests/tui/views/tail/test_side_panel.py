@@ -1,4 +1,4 @@
-"""The selected record stands beside the list, and what records share in columns."""
+"""The side panel shows the selected record, and shared fields become columns."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ def numbered(first: int, end: int) -> list[Record]:
 
 
 @pytest.mark.thorough
-async def test_the_record_beside_the_list_is_one_of_this_topic(tails: Tails) -> None:
-    """Also where the newest one of the topic before has the same partition and offset."""
+async def test_side_panel_shows_a_record_of_the_current_topic(tails: Tails) -> None:
+    """This holds even if the previous topic's newest record has the same partition and offset."""
     async with tail_of(tails, size=(160, 45)) as ui:
         await give(ui, tails.last, [record(0, b"k-orders", b'{"from":"orders"}')])
         assert '"from": "orders"' in ui.text
@@ -34,7 +34,7 @@ async def test_the_record_beside_the_list_is_one_of_this_topic(tails: Tails) -> 
 
 
 @pytest.mark.thorough
-async def test_the_record_beside_the_list_goes_with_its_filter(tails: Tails) -> None:
+async def test_side_panel_is_cleared_when_the_filter_changes(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
         await give(ui, tails.last, [record(0, b"c46", b'{"of":"c46"}')])
         assert '"of": "c46"' in ui.text
@@ -43,7 +43,7 @@ async def test_the_record_beside_the_list_goes_with_its_filter(tails: Tails) -> 
 
 
 @pytest.mark.thorough
-async def test_the_record_beside_the_list_is_decoded_when_its_schema_comes(tails: Tails) -> None:
+async def test_side_panel_decodes_the_record_when_its_schema_arrives(tails: Tails) -> None:
     with StubRegistry() as stub:
         stub.add(7, {}, "JSON")
         stub.pause.clear()
@@ -54,7 +54,7 @@ async def test_the_record_beside_the_list_is_decoded_when_its_schema_comes(tails
             await ui.until(lambda: '"id": 1' in ui.text)
 
 
-async def test_fields_that_records_share_are_columns_and_the_selected_one_stands_beside(tails: Tails) -> None:
+async def test_shared_fields_become_columns_and_the_side_panel_shows_the_selection(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
         payments = [record(n, b"c%d" % n, PAYMENT % (n, n, b"ok" if n % 2 else b"failed")) for n in range(30)]
         await give(ui, tails.last, payments)
@@ -76,7 +76,7 @@ async def test_fields_that_records_share_are_columns_and_the_selected_one_stands
         assert "29 of 30 records" in ui.text
 
 
-async def test_what_is_masked_is_in_no_column_and_not_beside_the_list(tails: Tails) -> None:
+async def test_masked_fields_are_absent_from_columns_and_side_panel(tails: Tails) -> None:
     masks = (MaskRule("*", ".card.number"), MaskRule("*", ".customer.id"))
     async with tail_of(tails, size=(160, 45), mask_rules=masks) as ui:
         await give(ui, tails.last, [record(n, b"c%d" % n, PAYMENT % (n, n, b"ok")) for n in range(30)])

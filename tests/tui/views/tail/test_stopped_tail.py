@@ -1,4 +1,4 @@
-"""A tail that stands still: out of sight for a minute, or since nothing can be read."""
+"""A tail that has stopped after a minute in the background, or because nothing can be read."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
-async def test_one_that_followed_shows_the_newest_again_when_it_is_looked_at(tails: Tails) -> None:
+async def test_stopped_tail_that_was_following_restarts_when_shown_again(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 3))
         first, view = tails.last.spec, screen_of(ui)
@@ -34,7 +34,7 @@ async def test_one_that_followed_shows_the_newest_again_when_it_is_looked_at(tai
 
 
 @pytest.mark.thorough
-async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails: Tails) -> None:
+async def test_stopped_tail_that_was_paused_resumes_at_its_offsets_on_request(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         places = (
             PartitionPosition(0, 0, 17, 17, is_read=True),
@@ -54,8 +54,8 @@ async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails:
         assert "Stopped after" not in ui.text
 
 
-async def stopped_out_of_sight(ui: Console) -> TailView:
-    """The screen, in sight again."""
+async def stop_in_background(ui: Console) -> TailView:
+    """Stop the tail in the background, then show and return its view."""
     view = screen_of(ui)
     await ui.press("f", "1")
     view._stop_if_hidden()
@@ -64,10 +64,10 @@ async def stopped_out_of_sight(ui: Console) -> TailView:
 
 
 @pytest.mark.thorough
-async def test_what_is_asked_of_a_tail_that_is_stopped_holds_when_it_goes_on(tails: Tails) -> None:
+async def test_filter_and_rate_limit_set_on_a_stopped_tail_apply_when_it_resumes(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, places=(PartitionPosition(0, 0, 17, 17, is_read=True),))
-        view = await stopped_out_of_sight(ui)
+        view = await stop_in_background(ui)
         view.set_filter("key=c7")
         view.run_with_argument("budget", "20")
         view.run_command("follow")
@@ -81,17 +81,17 @@ async def test_what_is_asked_of_a_tail_that_is_stopped_holds_when_it_goes_on(tai
 
 
 @pytest.mark.thorough
-async def test_from_sets_a_tail_going_that_is_stopped(tails: Tails) -> None:
+async def test_from_command_restarts_a_stopped_tail(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 3))
-        view = await stopped_out_of_sight(ui)
+        view = await stop_in_background(ui)
         assert "Stopped after" in ui.text
         view.run_with_argument("from", "earliest")
         await give(ui, tails.last, numbered(0, 3))
         assert "Stopped after" not in ui.text
 
 
-async def test_a_filter_typed_while_nothing_can_be_read_is_used_when_it_can(tails: Tails) -> None:
+async def test_filter_typed_while_disconnected_applies_after_reconnecting(tails: Tails) -> None:
     tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")

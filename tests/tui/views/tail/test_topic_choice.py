@@ -17,7 +17,7 @@ from tests.tui.views.tailing import give
 
 
 @pytest.mark.thorough
-async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_read(tails: Tails) -> None:
+async def test_8_opens_the_topic_picker_and_then_returns_to_the_last_tail(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
         await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
@@ -37,7 +37,7 @@ async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_rea
         assert tails.count == 1
 
 
-async def test_t_reads_the_topic_in_the_list_as_everywhere(tails: Tails) -> None:
+async def test_t_tails_the_topic_selected_in_the_picker(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
         await ui.until(lambda: ui.app.pages.view.current_topic() is not None)
@@ -47,7 +47,7 @@ async def test_t_reads_the_topic_in_the_list_as_everywhere(tails: Tails) -> None
         assert tails.last.spec.topic == chosen
 
 
-async def test_a_topic_and_a_key_in_one_line_take_three_keys(tails: Tails) -> None:
+async def test_topic_picker_accepts_a_topic_and_a_key_in_one_filter(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type("ord c42")
@@ -65,7 +65,7 @@ async def test_a_topic_and_a_key_in_one_line_take_three_keys(tails: Tails) -> No
         assert tails.last.spec.filter.exact_key == b"c7"
 
 
-async def test_the_busiest_come_first_also_where_not_all_topics_can_be_listed(
+async def test_topic_picker_lists_the_busiest_first_even_beyond_the_row_limit(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(rows, "LIMIT", 2)
@@ -77,7 +77,7 @@ async def test_the_busiest_come_first_also_where_not_all_topics_can_be_listed(
         assert ui.app.pages.view.current_topic() == "audit.log"
 
 
-async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(tails: Tails) -> None:
+async def test_topic_picker_keeps_the_users_selection_when_rates_arrive(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
         await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
@@ -93,13 +93,13 @@ async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(ta
         assert ui.lines[4].split()[0] in busy().busiest(1), "the rows keep their places"
 
 
-async def test_numbers_go_on_switching_screens_while_a_topic_is_chosen(tails: Tails) -> None:
+async def test_digit_keys_switch_screens_from_the_topic_picker(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "9")
         assert ui.app.page_stack.here.screen == "quorum"
 
 
-async def test_t_keeps_the_key_that_was_typed_behind_the_name(tails: Tails) -> None:
+async def test_t_keeps_the_key_typed_after_the_topic_name(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type("s c7")
@@ -110,7 +110,7 @@ async def test_t_keeps_the_key_that_was_typed_behind_the_name(tails: Tails) -> N
         assert tails.last.spec.filter.exact_key == b"c7"
 
 
-async def test_a_whole_name_is_read_at_once_and_the_way_back_stays_in_the_list(tails: Tails) -> None:
+async def test_exact_topic_name_is_tailed_at_once_and_back_returns_to_the_picker(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type("orders")

@@ -27,7 +27,7 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
-async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
+async def test_key_search_fits_an_80_by_24_terminal(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         spec = tails.last.spec
         assert (spec.topic, spec.filter.exact_key, spec.start) == (
@@ -57,7 +57,7 @@ async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
         assert ui.keys.startswith("/ search  b from  f follow  enter open  _ pin  8 topics")
 
 
-async def test_title_and_lines_answer_f_in_the_same_frame(tails: Tails) -> None:
+async def test_follow_toggle_updates_the_title_in_the_same_frame(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 9))
         for word in ("Paused", "following"):
@@ -65,7 +65,7 @@ async def test_title_and_lines_answer_f_in_the_same_frame(tails: Tails) -> None:
             assert word in ui.lines[2]
 
 
-async def test_t_on_a_topic(tails: Tails) -> None:
+async def test_t_tails_the_selected_topic(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("3")
         await ui.until(lambda: "orders" in ui.text)
@@ -75,7 +75,7 @@ async def test_t_on_a_topic(tails: Tails) -> None:
         assert ui.app.pages.view.current_topic() == tails.last.spec.topic
 
 
-async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
+async def test_new_tail_discards_the_previous_search(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen = ui.app.dispatch
         await screen.go(Location(ScreenName.TAIL, "orders"))
@@ -122,7 +122,7 @@ async def test_no_matches_does_not_wait_for_a_topic_that_has_failed(tails: Tails
         assert "Reading…" not in ui.text
 
 
-async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: Tails) -> None:
+async def test_search_without_matches_suggests_the_field_syntax(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
         await give(ui, tails.last, counts=TailCounts(seen=12))
@@ -141,12 +141,12 @@ async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: 
         ("tail orders a.b-c", "key=a.b-c"),
     ],
 )
-async def test_what_stands_behind_the_topic(tails: Tails, command: str, text: str) -> None:
+async def test_text_after_the_topic_becomes_the_tail_filter(tails: Tails, command: str, text: str) -> None:
     async with tail_of(tails, command):
         assert tails.last.spec.filter.text == text
 
 
-async def test_a_reader_stands_still_while_records_come(tails: Tails) -> None:
+async def test_paused_record_list_does_not_scroll_when_records_arrive(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 100))
         await ui.press("up", "up")
@@ -160,7 +160,7 @@ async def test_a_reader_stands_still_while_records_come(tails: Tails) -> None:
         assert ui.lines[2].endswith("following")
 
 
-async def test_a_filter_is_tried_while_typed_and_used_when_kept(tails: Tails) -> None:
+async def test_tail_filter_is_validated_while_typed_and_applied_on_enter(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 50))
         await ui.press("g", "down", "down")
@@ -186,7 +186,7 @@ async def test_a_filter_is_tried_while_typed_and_used_when_kept(tails: Tails) ->
         assert tails.last.asked[2:] == [""]
 
 
-async def test_keys_and_words_that_steer_the_reading(tails: Tails) -> None:
+async def test_keys_and_commands_set_tail_partitions_rate_limit_and_start(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, numbered(0, 3), evidence=EVIDENCE)
         await ui.press("w")
@@ -221,7 +221,7 @@ async def test_keys_and_words_that_steer_the_reading(tails: Tails) -> None:
         assert ui.line_with(":from")
 
 
-async def test_words_of_a_tail_elsewhere_are_explained(tails: Tails) -> None:
+async def test_tail_command_on_another_screen_explains_where_it_works(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")
         await ui.type("from earliest")
@@ -229,7 +229,7 @@ async def test_words_of_a_tail_elsewhere_are_explained(tails: Tails) -> None:
         assert ":from works only on the Records screen." in ui.text
 
 
-async def test_states(tails: Tails) -> None:
+async def test_records_screen_shows_each_tail_state_and_its_warnings(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         tail = tails.last
         await give(ui, tail, state=TailState.SAMPLING)
@@ -258,7 +258,7 @@ async def test_states(tails: Tails) -> None:
         assert "▲ The topic was deleted." in ui.text
 
 
-async def test_a_tail_that_cannot_be_started(tails: Tails) -> None:
+async def test_tail_that_cannot_start_shows_the_error(tails: Tails) -> None:
     tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")
@@ -267,20 +267,20 @@ async def test_a_tail_that_cannot_be_started(tails: Tails) -> None:
         await ui.until(lambda: "▲ one:9092: connect: connection refused" in ui.text)
 
 
-async def test_another_topic_ends_the_first(tails: Tails) -> None:
+async def test_tailing_another_topic_stops_the_previous_tail(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await ui.press("colon")
         await ui.type("tail payments")
         await ui.press("enter")
         await ui.until(lambda: tails.count == 2)
         assert tails.started[0].is_stopped
-        # What the first one still says is not shown.
+        # Late records from the first tail are not shown.
         tails.started[0].give(numbered(0, 3))
         await ui.settle()
         assert "no 2;" not in ui.text
 
 
-async def test_a_paused_screen_holds_still(tails: Tails) -> None:
+async def test_paused_console_shows_no_new_records(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 3))
         await ui.press("p")
@@ -291,7 +291,7 @@ async def test_a_paused_screen_holds_still(tails: Tails) -> None:
         assert "no 8;" in ui.text
 
 
-async def test_produce_is_hidden_where_nothing_may_be_changed(tails: Tails) -> None:
+async def test_produce_is_not_offered_in_a_read_only_console(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         assert "produce" in ui.app.dispatch.offered()
     async with console(small(), cluster=object(), is_read_only=True) as ui:
@@ -299,7 +299,7 @@ async def test_produce_is_hidden_where_nothing_may_be_changed(tails: Tails) -> N
         assert "produce" not in ui.app.dispatch.offered()
 
 
-async def test_records_of_yesterday_are_written_with_their_day(tails: Tails) -> None:
+async def test_records_from_yesterday_show_their_weekday(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 1))
         assert ui.lines[4].startswith("  14:00:00.000 ")
@@ -307,7 +307,7 @@ async def test_records_of_yesterday_are_written_with_their_day(tails: Tails) -> 
         assert ui.lines[4].startswith("  Mon 14:00:0")
 
 
-async def test_views_do_not_pile_up(tails: Tails) -> None:
+async def test_rapid_tail_updates_are_coalesced_into_one_redraw(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         screen = screen_of(ui)
         await give(ui, tails.last, numbered(0, 30))
@@ -322,7 +322,7 @@ async def test_views_do_not_pile_up(tails: Tails) -> None:
         assert replace(screen._tail.counts, bytes_per_s=0.0) == screen._tail.counts
 
 
-async def test_the_header_stays_above_a_whole_record(tails: Tails) -> None:
+async def test_header_stays_above_the_record_page(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 3))
         above = ui.lines[:2]
@@ -332,7 +332,7 @@ async def test_the_header_stays_above_a_whole_record(tails: Tails) -> None:
         assert "esc back" in ui.keys
 
 
-async def test_nothing_is_drawn_while_nothing_comes(tails: Tails) -> None:
+async def test_records_screen_does_not_change_while_no_records_arrive(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
         await give(ui, tails.last, numbered(0, 3))
         await ui.pass_time(120)

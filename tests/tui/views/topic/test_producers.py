@@ -1,4 +1,4 @@
-"""The tab of who writes to a topic."""
+"""The producers tab of a topic's page."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.tui.harness import Console, console
 from tests.tui.views.topic.sample_producers import AT_MS, WRITER
 
 
-def answer(monkeypatch: pytest.MonkeyPatch, result: TopicProducers | AdapterError) -> None:
+def set_response(monkeypatch: pytest.MonkeyPatch, result: TopicProducers | AdapterError) -> None:
     async def fetch(*_: Any, **__: Any) -> TopicProducers:
         if isinstance(result, AdapterError):
             raise result
@@ -38,8 +38,8 @@ async def show(ui: Console) -> None:
     await ui.until(lambda: "[producers]" in ui.text and "Querying the partition leaders" not in ui.text)
 
 
-async def test_open_transactions_are_told_with_their_age_and_offset(monkeypatch: pytest.MonkeyPatch) -> None:
-    answer(monkeypatch, TopicProducers((WRITER,)))
+async def test_open_transactions_are_shown_with_their_age_and_offset(monkeypatch: pytest.MonkeyPatch) -> None:
+    set_response(monkeypatch, TopicProducers((WRITER,)))
     async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
         line = ui.line_with("payer")
@@ -58,7 +58,7 @@ async def test_a_large_start_offset_is_not_cut_off(
     width: int, text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     on = {123: ActiveProducer(7, 2, 0, AT_MS, 1_234_567_890)}
-    answer(monkeypatch, TopicProducers((replace(WRITER, on=on, verdicts={123: WRITER.verdicts[1]}),)))
+    set_response(monkeypatch, TopicProducers((replace(WRITER, on=on, verdicts={123: WRITER.verdicts[1]}),)))
     async with console(small(), size=(width, 24), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
         assert text in ui.line_with("payer")
@@ -68,7 +68,7 @@ async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     hanging = replace(WRITER, verdicts={1: TransactionVerdict(TransactionStatus.HANGING)})
-    answer(monkeypatch, TopicProducers((hanging,)))
+    set_response(monkeypatch, TopicProducers((hanging,)))
     async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
         assert "hanging: p1 from 1,234" in ui.line_with("payer")
@@ -81,10 +81,10 @@ async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
         (NotSupportedError("Brokers before Kafka 2.8 do not tell."), "Brokers before Kafka 2.8 do not tell."),
     ],
 )
-async def test_nothing_is_said_in_a_sentence(
+async def test_empty_producers_tab_explains_the_reason(
     monkeypatch: pytest.MonkeyPatch, told: TopicProducers | AdapterError, sentence: str
 ) -> None:
-    answer(monkeypatch, told)
+    set_response(monkeypatch, told)
     async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
         assert sentence in ui.text

@@ -20,7 +20,7 @@ def texts(lines: Any) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def test_title_and_facts_of_a_topic_that_is_well() -> None:
+def test_healthy_topic_has_a_title_and_a_summary() -> None:
     snapshot = small()
     orders = snapshot.topics.get("orders")
     assert orders is not None
@@ -31,7 +31,7 @@ def test_title_and_facts_of_a_topic_that_is_well() -> None:
     ]
 
 
-def test_no_retention_where_no_record_is_deleted_for_its_age() -> None:
+def test_summary_omits_retention_for_a_compact_only_topic() -> None:
     for policy, kept in {
         "compact": "cleanup compact",
         "compact,delete": "retention 7d   cleanup compact,delete",
@@ -41,7 +41,7 @@ def test_no_retention_where_no_record_is_deleted_for_its_age() -> None:
         assert plain(summary_lines(kraft([one]), one)[0]).endswith(f"size ?   {kept}")
 
 
-def test_settings_also_in_words() -> None:
+def test_config_values_are_formatted_with_readable_units() -> None:
     expected = {
         ("retention.ms", "604800000"): "7d",
         ("retention.ms", "-1"): "no limit",
@@ -58,11 +58,11 @@ def test_settings_also_in_words() -> None:
     } == expected
 
 
-def test_facts_of_a_topic_in_trouble() -> None:
+def test_summary_counts_the_unhealthy_partitions() -> None:
     assert plain(summary_lines(kraft([SHORT]), SHORT)[1]) == "1 offline   1 at min ISR   2 under-replicated"
 
 
-def test_what_is_not_known_of_a_topic() -> None:
+def test_summary_shows_unknown_values_as_question_marks() -> None:
     bare = topic("a\x07", 1, settings=TopicSettings(), id=None, is_deleting=True)
     assert plain(title(bare, kraft([bare]))) == "a\\x07  being deleted"
     assert plain(summary_lines(kraft([bare]), bare)[0]) == (
@@ -70,7 +70,7 @@ def test_what_is_not_known_of_a_topic() -> None:
     )
 
 
-def test_partitions_with_offsets_once_they_are_known() -> None:
+def test_partition_rows_show_offsets_once_they_are_known() -> None:
     context = PartitionRowContext(with_topic=False)
     keys = [spec.key for spec in COLUMNS]
     before = TopicPartitionRows(SHORT, context, None)

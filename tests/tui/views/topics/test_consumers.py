@@ -16,7 +16,7 @@ from tests.tui.builders import NOW, topic
 from tests.tui.group_builders import detail, listed, part, view
 
 STUCK = part(0, 10, 60, topic="payments", status=LagStatus.STALLED)
-WELL = part(0, 60, 60, status=LagStatus.OK)
+HEALTHY = part(0, 60, 60, status=LagStatus.OK)
 
 
 def groups(*details: GroupDetail, **changes: object) -> GroupsSnapshot:
@@ -30,45 +30,45 @@ def problems(**kinds: tuple[ProblemKind, Severity]) -> ProblemsSnapshot:
     )
 
 
-REPORTS = detail("reports", STUCK, WELL)
-BILLING = detail("billing", replace(WELL, topic="payments"))
-WRONG = problems(reports=(ProblemKind.GROUP_STUCK, Severity.RED))
+REPORTS = detail("reports", STUCK, HEALTHY)
+BILLING = detail("billing", replace(HEALTHY, topic="payments"))
+PROBLEMS = problems(reports=(ProblemKind.GROUP_STUCK, Severity.RED))
 
 
-def look(book: ConsumerIndexer, known: GroupsSnapshot, wrong: ProblemsSnapshot) -> ConsumerIndex:
+def update_index(book: ConsumerIndexer, known: GroupsSnapshot, wrong: ProblemsSnapshot) -> ConsumerIndex:
     return run_steps_sync(book.update(known, wrong))
 
 
-def read_by(name: str, known: GroupsSnapshot, wrong: ProblemsSnapshot = WRONG) -> str:
-    return plain(look(ConsumerIndexer(), known, wrong).cell(topic(name)))
+def consumers_cell(name: str, known: GroupsSnapshot, wrong: ProblemsSnapshot = PROBLEMS) -> str:
+    return plain(update_index(ConsumerIndexer(), known, wrong).cell(topic(name)))
 
 
-def test_the_worst_reader_comes_first_with_its_sign_where_it_is_in_trouble() -> None:
+def test_worst_consumer_group_is_listed_first_with_its_severity_symbol() -> None:
     known = groups(BILLING, REPORTS)
-    assert read_by("payments", known) == "✕ reports stuck, billing"
-    assert read_by("orders", known) == "reports"
+    assert consumers_cell("payments", known) == "✕ reports stuck, billing"
+    assert consumers_cell("orders", known) == "reports"
     slow = problems(
         billing=(ProblemKind.GROUP_BEHIND, Severity.AMBER), reports=(ProblemKind.GROUP_STUCK, Severity.RED)
     )
-    assert read_by("payments", known, slow) == "✕ reports stuck, ▲ billing falling behind"
+    assert consumers_cell("payments", known, slow) == "✕ reports stuck, ▲ billing falling behind"
     left = problems(billing=(ProblemKind.GROUP_BEHIND, Severity.NOTE))
-    assert read_by("payments", known, left) == "billing, reports"
+    assert consumers_cell("payments", known, left) == "billing, reports"
 
 
 def test_a_short_cell_keeps_the_name() -> None:
-    cell = look(ConsumerIndexer(), groups(REPORTS), WRONG).cell(topic("payments"))
+    cell = update_index(ConsumerIndexer(), groups(REPORTS), PROBLEMS).cell(topic("payments"))
     assert isinstance(cell, tuple)
     assert plain(cut_line(cell, 10)) == "✕ reports"
 
 
-def test_many_readers_are_counted() -> None:
-    many = groups(*(detail(f"g{number}", WELL) for number in range(9)))
-    assert read_by("orders", many) == "g0, g1, g2, g3 and 5 more"
+def test_consumer_groups_beyond_the_first_four_are_counted() -> None:
+    many = groups(*(detail(f"g{number}", HEALTHY) for number in range(9)))
+    assert consumers_cell("orders", many) == "g0, g1, g2, g3 and 5 more"
 
 
-def test_nobody_is_known_only_where_all_groups_are() -> None:
+def test_topic_has_no_consumers_only_if_all_groups_are_known() -> None:
     known = groups(REPORTS)
-    assert read_by("clicks", known) == "none"
+    assert consumers_cell("clicks", known) == "none"
     hidden = replace(REPORTS, is_partial=True)
     for unsure in (
         EMPTY_GROUPS,
@@ -79,33 +79,33 @@ def test_nobody_is_known_only_where_all_groups_are() -> None:
         groups(replace(REPORTS, parts=None)),
         view(listed("reports"), listed("new"), details={"reports": REPORTS}),
     ):
-        assert read_by("clicks", unsure) == "?"
-    assert plain(look(ConsumerIndexer(), known, WRONG).cell(topic("__x", is_internal=True))) == ""
+        assert consumers_cell("clicks", unsure) == "?"
+    assert plain(update_index(ConsumerIndexer(), known, PROBLEMS).cell(topic("__x", is_internal=True))) == ""
 
 
-def test_what_is_new_is_seen_and_the_rest_is_kept() -> None:
+def test_consumer_index_is_rebuilt_only_when_its_inputs_change() -> None:
     book = ConsumerIndexer()
-    first = look(book, groups(REPORTS), WRONG)
+    first = update_index(book, groups(REPORTS), PROBLEMS)
     known = groups(REPORTS, BILLING)
-    later = look(book, known, WRONG)
+    later = update_index(book, known, PROBLEMS)
     assert [reader.name for reader in later.for_topic("payments")] == ["reports", "billing"]
     assert [reader.name for reader in first.for_topic("payments")] == ["reports"]
-    assert look(book, known, WRONG) is later
-    assert look(book, known, ProblemsSnapshot()).for_topic("payments")[0].problem is None
+    assert update_index(book, known, PROBLEMS) is later
+    assert update_index(book, known, ProblemsSnapshot()).for_topic("payments")[0].problem is None
 
 
-def test_many_groups_are_looked_at_in_slices() -> None:
+def test_consumer_index_processes_many_groups_in_slices() -> None:
     large = [part(index, 5, 5) for index in range(BATCH_SIZE)]
     known = groups(*(detail(f"g{number}", *large) for number in range(3)))
     book = ConsumerIndexer()
-    assert len(list(book.update(known, WRONG))) == 3
-    assert len(look(book, known, WRONG).for_topic("orders")) == 3
+    assert len(list(book.update(known, PROBLEMS))) == 3
+    assert len(update_index(book, known, PROBLEMS).for_topic("orders")) == 3
 
 
-def test_a_sink_that_failed_is_a_reader_in_trouble_whether_or_not_it_ever_read() -> None:
+def test_failed_sink_is_listed_as_a_consumer_even_without_offsets() -> None:
     sink = Connector("to-s3", "sink", FAILED, "w", topics=("orders",), group="connect-to-s3")
     failed = Problem(ProblemKind.CONNECTOR_FAILED, ProblemSubject(connector="to-s3"), Severity.RED)
-    known = groups(BILLING, detail("connect-to-s3", WELL))
+    known = groups(BILLING, detail("connect-to-s3", HEALTHY))
     for seen in (known, groups(BILLING)):
         readers = run_steps_sync(
             ConsumerIndexer().update(seen, ProblemsSnapshot((failed,)), ConnectorsSnapshot((sink,)))
@@ -114,8 +114,8 @@ def test_a_sink_that_failed_is_a_reader_in_trouble_whether_or_not_it_ever_read()
         assert plain(readers.cell(topic("payments"))) == "billing"
 
 
-def test_the_group_of_connects_workers_leaves_no_doubt_about_who_reads() -> None:
-    known = {"billing": detail("billing", WELL), "connect": GroupDetail("connect")}
+def test_connect_worker_group_does_not_make_consumers_unknown() -> None:
+    known = {"billing": detail("billing", HEALTHY), "connect": GroupDetail("connect")}
     assert has_all_group_offsets(
         view(listed("billing"), listed("connect", protocol="connect"), details=known)
     )

@@ -28,16 +28,16 @@ READ = view(
     },
 )
 STUCK = ProblemsSnapshot((Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="d"), Severity.RED),))
-AROUND = TopicDetailContext(
+CONTEXT = TopicDetailContext(
     STATES, run_steps_sync(ConsumerIndexer().update(READ, STUCK)), READ, RateRenderer(busy())
 )
 
 
-def texts(of: Topic, width: int, height: int, around: TopicDetailContext = AROUND) -> Sequence[str]:
+def texts(of: Topic, width: int, height: int, around: TopicDetailContext = CONTEXT) -> Sequence[str]:
     return [plain(line).rstrip() for line in topic_lines(of, around, width, height)]
 
 
-def test_all_partitions_in_trouble_are_counted_also_those_that_were_not_looked_at() -> None:
+def test_unhealthy_partitions_beyond_the_scan_limit_are_counted() -> None:
     lost = topic(
         "orders", [partition(index, [2], [2], leader=-1) for index in range(3 * MAX_UNHEALTHY_SCANNED)]
     )
@@ -47,7 +47,7 @@ def test_all_partitions_in_trouble_are_counted_also_those_that_were_not_looked_a
     assert lines[-1].strip() == f"and {3 * MAX_UNHEALTHY_SCANNED - 9:,} more"
 
 
-def test_who_reads_a_topic_that_is_well_and_how_far_behind() -> None:
+def test_healthy_topic_details_list_consumer_groups_with_their_lag() -> None:
     lines = texts(topic("orders", 3), 80, 14)
     assert lines[0].startswith("─ orders  3 partitions, retention 7d, min ISR 2 ─")
     assert lines[1].split()[:2] == ["GROUP", "STATE"]
@@ -58,14 +58,14 @@ def test_who_reads_a_topic_that_is_well_and_how_far_behind() -> None:
     assert len(lines) == 12
 
 
-def test_readers_and_partitions_that_do_not_fit_are_counted() -> None:
+def test_groups_and_partitions_that_do_not_fit_are_counted() -> None:
     lines = texts(topic("orders", 60), 80, 10)
     assert lines[5].strip() == "and 2 more groups"
     assert len(lines) <= 10
     assert lines[-1].strip() == "and 59 more"
 
 
-def test_a_wide_window_has_a_chart_beside_the_readers() -> None:
+def test_wide_window_has_a_chart_beside_the_consumer_groups() -> None:
     lines = texts(topic("orders", 3), 160, 30)
     assert "Messages per second" in lines[1]
     assert lines[1].index("GROUP") > 80
@@ -73,14 +73,14 @@ def test_a_wide_window_has_a_chart_beside_the_readers() -> None:
     assert idle[1].strip() == "No consumer groups."
 
 
-def test_who_reads_may_not_be_known() -> None:
+def test_topic_details_report_unknown_consumer_groups() -> None:
     assert "Consumer groups unknown." in texts(topic("orders"), 80, 12, TopicDetailContext(STATES))[1]
 
 
-def test_a_connector_that_writes_is_named_and_says_so_when_it_failed() -> None:
+def test_topic_details_name_source_connectors_and_their_failures() -> None:
     source = Connector("from-db", "source", "RUNNING", "w", topics=("orders",))
     failed = replace(source, name="from-erp", state=FAILED)
     sink = replace(source, name="to-s3", kind="sink")
-    around = replace(AROUND, connectors=ConnectorsSnapshot((source, failed, sink)))
+    around = replace(CONTEXT, connectors=ConnectorsSnapshot((source, failed, sink)))
     lines = [line.strip() for line in texts(topic("orders", 3), 80, 20, around) if "Written" in line]
     assert lines == ["Written by connector from-erp, which has failed", "Written by connector from-db"]

@@ -1,4 +1,4 @@
-"""When topics were written to last: asked of those in sight that stand still, and of no other."""
+"""The time of the last write is queried only for visible idle topics."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ HALF_A_MINUTE_AGO = int((NOW - 30) * 1_000)
 
 
 class Leaders:
-    """Tell of every topic that they are asked for."""
+    """A stand-in for `fetch_last_writes` that records the requested topics."""
 
     def __init__(self, error: Exception | None = None) -> None:
         self.asked: list[list[str]] = []
@@ -46,7 +46,7 @@ def leaders(monkeypatch: pytest.MonkeyPatch) -> Leaders:
 CLUSTER = type("Cluster", (), {"pool": None})()
 
 
-async def test_only_what_stands_still_is_asked_for(leaders: Leaders) -> None:
+async def test_last_write_is_queried_only_for_idle_topics(leaders: Leaders) -> None:
     async with console(small(), size=WIDE) as ui:
         ui.feed.cluster = CLUSTER
         await ui.move(rates({"payments": (8.0,) * 8, "orders": (0.0,) * 8, "invoices": (0.0,) * 8}))
@@ -59,7 +59,7 @@ async def test_only_what_stands_still_is_asked_for(leaders: Leaders) -> None:
         assert len(leaders.asked) == 1
 
 
-async def test_in_a_narrow_window_the_selected_topic_is_asked_for_alone(leaders: Leaders) -> None:
+async def test_narrow_window_queries_the_last_write_of_the_selected_topic_only(leaders: Leaders) -> None:
     async with console(small()) as ui:
         ui.feed.cluster = CLUSTER
         await ui.press("3")
@@ -67,7 +67,7 @@ async def test_in_a_narrow_window_the_selected_topic_is_asked_for_alone(leaders:
         assert leaders.asked == [["audit.log"]]
 
 
-async def test_a_topic_that_moves_now_and_then_is_asked_for_alone_and_not_at_each_stop(
+async def test_intermittent_topic_is_queried_alone_at_the_minimum_interval(
     leaders: Leaders,
 ) -> None:
     still = {"payments": (0.0,) * 8, "orders": (0.0,) * 8, "invoices": (0.0,) * 8}

@@ -21,13 +21,13 @@ def errors(**values: str) -> dict[str, str]:
     return check({**GOOD, **values}, small())
 
 
-def test_good_values() -> None:
+def test_valid_topic_form_is_parsed_without_errors() -> None:
     assert errors() == {}
     spec = parse_topic_form(GOOD, default_min_isr=2)
     assert (spec.name, spec.partitions, spec.replication_factor, dict(spec.configs)) == ("fresh", 6, 3, {})
 
 
-def test_what_differs_from_the_defaults_is_sent() -> None:
+def test_topic_form_sends_the_configs_that_differ_from_the_defaults() -> None:
     values = {
         **GOOD, "min_isr": "3", "retention": "36h", "cleanup": "compact,delete", "partitions": "",
         "configs": "max.message.bytes=9\n\n a = b ",
@@ -56,14 +56,16 @@ def test_what_differs_from_the_defaults_is_sent() -> None:
         ({"configs": "cleanup.policy=compact", "cleanup": "delete"}, "configs", "in its own field"),
     ],
 )
-def test_each_mistake_is_told_at_its_field(values: dict[str, str], field: str, part: str) -> None:
+def test_each_topic_form_error_is_reported_at_its_field(
+    values: dict[str, str], field: str, part: str
+) -> None:
     found = errors(**values)
     assert set(found) == {field}
     assert part in found[field]
 
 
 @pytest.mark.parametrize(("release", "is_refused"), [("3.6", True), ("3.7", False), (None, False)])
-def test_more_replicas_in_sync_than_there_are_is_a_mistake_before_kafka_3_7(
+def test_min_isr_above_the_replication_factor_is_refused_before_kafka_3_7(
     release: str | None, is_refused: bool
 ) -> None:
     snapshot = small()
@@ -73,7 +75,7 @@ def test_more_replicas_in_sync_than_there_are_is_a_mistake_before_kafka_3_7(
     assert found == (expected if is_refused else {})
 
 
-def test_only_brokers_that_are_up_count() -> None:
+def test_replication_factor_is_checked_against_the_running_brokers() -> None:
     assert (
         "only 2 brokers are up"
         in check({**GOOD, "min_isr": ""}, without_broker_2(small()))["replication_factor"]
@@ -93,32 +95,32 @@ def test_only_brokers_that_are_up_count() -> None:
         ("forever", "-1"),
     ],
 )
-def test_durations(text: str, milliseconds: str) -> None:
+def test_parse_duration_converts_units_to_milliseconds(text: str, milliseconds: str) -> None:
     assert parse_duration(text) == milliseconds
 
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7x", "-7d", "\u0667d"])
-def test_durations_that_are_none(text: str) -> None:
+def test_parse_duration_refuses_invalid_text(text: str) -> None:
     with pytest.raises(ValueError, match="expected a duration such as 7d"):
         parse_duration(text)
 
 
-def test_a_retention_in_months_is_not_one_in_minutes() -> None:
+def test_retention_in_months_is_not_mistaken_for_minutes() -> None:
     with pytest.raises(ValueError, match="use 5m for five minutes, or 30d for a month"):
         parse_duration("6M")
 
 
-def test_bad_lines_are_refused_when_sent_all_the_same() -> None:
+def test_invalid_config_lines_are_also_refused_on_submission() -> None:
     with pytest.raises(ConfigError):
         parse_topic_form({**GOOD, "configs": "nonsense"})
 
 
-def test_a_name_beside_many_others_is_checked_quickly() -> None:
+def test_name_collision_is_found_among_many_topics() -> None:
     snapshot = kraft([topic(f"some.{i:05d}", 1) for i in range(1_000)])
     assert "collides" in check({**GOOD, "name": "some_00007"}, snapshot)["name"]
 
 
-def test_replicas_by_hand_take_the_place_of_both_numbers() -> None:
+def test_manual_assignment_replaces_partition_count_and_replication_factor() -> None:
     spec = parse_topic_form({**GOOD, "assignment": "1:2, 2:3"})
     assert (spec.assignment, spec.partitions, spec.replication_factor) == (((1, 2), (2, 3)), None, None)
     assert errors(assignment="1:2") == {}
@@ -127,7 +129,7 @@ def test_replicas_by_hand_take_the_place_of_both_numbers() -> None:
     assert errors(assignment="1:77") == {"assignment": "broker 77 does not exist"}
 
 
-def test_two_copies_need_no_other_minimum_than_the_brokers_have() -> None:
+def test_min_isr_override_is_offered_only_with_three_replicas() -> None:
     defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     offered = {up: create_topic._InitialValues.choose(defaults, up, None, None) for up in (1, 2, 3)}
     assert [(offer.replicas, dict(offer.overrides)) for offer in offered.values()] == [

@@ -1,4 +1,4 @@
-"""The newest records below the topics: read where the cursor rests, masked, and never pressed for."""
+"""The newest records below the topic list: read for the selected topic, masked, and not retried if denied."""
 
 from __future__ import annotations
 

@@ -18,14 +18,14 @@ from tests.tui.builders import DAY_MS, NOW, kraft, large, partition, small, topi
 from tests.tui.rate_builders import busy
 
 RATE_UNKNOWN = "?"
-LOOK = rows.TopicRowContext({"orders": 12 * 1024**3, "invoices": 0})
+CONTEXT = rows.TopicRowContext({"orders": 12 * 1024**3, "invoices": 0})
 
 
-def texts(one: rows.Topic, context: rows.TopicRowContext = LOOK) -> list[str]:
+def texts(one: rows.Topic, context: rows.TopicRowContext = CONTEXT) -> list[str]:
     return [plain(cell) for cell in rows.topic_row(one, context).cells]
 
 
-def test_a_row() -> None:
+def test_topic_row_shows_all_its_values() -> None:
     assert texts(topic("orders", 6)) == [
         "orders",
         "6",
@@ -42,7 +42,7 @@ def test_a_row() -> None:
     ]
 
 
-def test_what_a_day_brings_at_this_rate() -> None:
+def test_daily_growth_is_projected_from_the_current_rate() -> None:
     day, context = (
         [spec.key for spec in rows.COLUMNS].index("day"),
         rows.TopicRowContext(rates=RateRenderer(busy())),
@@ -62,7 +62,7 @@ def test_unknown_empty_and_forbidden_sizes_look_different() -> None:
     assert texts(topic("payments"), rows.TopicRowContext({}, "denied"))[size] == "denied"
 
 
-def test_marks_and_words_of_a_row() -> None:
+def test_topic_row_labels_internal_deleting_compacted_and_unhealthy_topics() -> None:
     marked = topic("a", is_internal=True, is_deleting=True)
     assert (texts(marked)[0], texts(marked)[4]) == ("a internal", " being deleted")
     queued = "deletion queued: broker 3 is down"
@@ -77,7 +77,7 @@ def test_marks_and_words_of_a_row() -> None:
     assert texts(short)[4] == " 1 under min ISR"
 
 
-def test_one_copy_is_said_where_there_could_be_more() -> None:
+def test_rf_1_is_flagged_only_if_the_cluster_has_more_brokers() -> None:
     alone = topic("audit", [partition(0, [1])])
     snapshot = kraft([alone, topic("orders")])
     context = rows.TopicRowContext.from_snapshot(snapshot, ProblemDetector().check(snapshot, now=NOW))
@@ -88,7 +88,7 @@ def test_one_copy_is_said_where_there_could_be_more() -> None:
     assert texts(alone, context)[2:5] == ["1", "2", " ok"]
 
 
-def test_one_copy_that_the_list_of_problems_does_not_tell_has_no_sign() -> None:
+def test_rf_1_has_no_warning_symbol_unless_it_is_a_listed_problem() -> None:
     snapshot = kraft([topic("audit", [partition(0, [1])])])
     context = rows.TopicRowContext.from_snapshot(snapshot, ProblemsSnapshot())
     assert texts(topic("audit", [partition(0, [1])]), context)[2:5] == ["1", "2", " RF 1"]
@@ -116,7 +116,7 @@ def test_topics_by_name_need_no_list(is_reversed: bool) -> None:
 
 
 def test_a_model_finds_rows_by_name() -> None:
-    model = rows.TopicRows(rows.TopicsByName(small().topics), LOOK)
+    model = rows.TopicRows(rows.TopicsByName(small().topics), CONTEXT)
     assert model.count == 5
     assert model.index_of("orders") == 2
     assert model.row(2).key == "orders"
@@ -133,7 +133,7 @@ def test_a_model_finds_rows_by_name() -> None:
         ("rf", False, ["__consumer_offsets", "audit.log", "invoices", "orders", "payments"]),
     ],
 )
-def test_orders(column: str, is_reversed: bool, names: list[str]) -> None:
+def test_topics_are_sorted_by_the_chosen_column(column: str, is_reversed: bool, names: list[str]) -> None:
     snapshot = without_broker_2(small())
     key = rows.sort_key(column, snapshot.sizes.by_topic)
     index = run_steps_sync(sort_topics(snapshot.topics, key, is_reversed=is_reversed))
@@ -141,23 +141,23 @@ def test_orders(column: str, is_reversed: bool, names: list[str]) -> None:
     assert index.row_of(names[2]) == 2
 
 
-def test_an_order_stays_while_topics_change_and_shows_what_is_gone() -> None:
+def test_sorted_index_keeps_its_order_and_labels_deleted_topics() -> None:
     topics = small().topics
     index = run_steps_sync(sort_topics(topics, rows.sort_key("partitions", {}), is_reversed=False))
     moved = index.over(topics.updated([topic("orders", 50)], ["payments"]))
     assert moved.name_at(0) == "payments"
-    assert [plain(cell) for cell in rows.TopicRows(moved, LOOK).row(0).cells][4] == " deleted"
+    assert [plain(cell) for cell in rows.TopicRows(moved, CONTEXT).row(0).cells][4] == " deleted"
     assert moved.row_of("orders") == 2
 
 
-def test_an_order_is_cut_at_ten_thousand() -> None:
+def test_sorted_index_is_limited_to_10_000_topics() -> None:
     index = run_steps_sync(
         sort_topics(large(12_000, 1).topics, rows.sort_key("partitions", {}), is_reversed=False)
     )
     assert index.count == 10_000
 
 
-def test_whether_topics_came_or_went() -> None:
+def test_have_same_names_detects_added_and_removed_topics() -> None:
     topics = large(600, 3).topics
     changed = topics.updated([replace(topic("topic-000003"), is_internal=True)])
     assert run_steps_sync(have_same_names(topics, topics))
