@@ -1,4 +1,4 @@
-"""Another cluster, chosen from inside the console."""
+"""Switching to another cluster from the console."""
 
 from __future__ import annotations
 
@@ -22,7 +22,8 @@ TYPED = ConnectionConfig(bootstrap_servers=(Address("other", 9092),))
 
 @pytest.fixture
 def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker | None]:
-    """How a console that is started with these words lets another cluster be chosen; TYPED is."""
+    """Return a function that starts a console with the given arguments and returns its picker, which picks
+    TYPED."""
     form = SimpleNamespace(run=lambda: UseTarget(TYPED), failure=None)
     monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
     given: list[ClusterPicker | None] = []
@@ -45,7 +46,7 @@ def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker | Non
     return started
 
 
-def test_what_guards_the_first_cluster_guards_a_typed_one(
+def test_guards_of_the_first_cluster_apply_to_a_typed_cluster(
     ask_of: Callable[..., ClusterPicker | None],
 ) -> None:
     ask = ask_of("--read-only", "--expect-cluster-id", "abc")
@@ -55,7 +56,7 @@ def test_what_guards_the_first_cluster_guards_a_typed_one(
     assert (chosen.is_read_only, chosen.expect_cluster_id) == (True, "abc")
 
 
-def test_the_metadata_log_of_a_typed_cluster_is_followed_where_that_is_asked_for(
+def test_live_log_applies_to_a_typed_cluster_only_when_requested(
     ask_of: Callable[..., ClusterPicker | None],
 ) -> None:
     asks = [ask_of("--live-log"), ask_of()]
@@ -74,7 +75,7 @@ expect_cluster_id = "of prod"
 
 
 @pytest.mark.parametrize("typed", ["--allow-writes", "--expect-cluster-id=abc", "--live-log"])
-def test_what_was_typed_for_one_cluster_does_not_count_for_the_next(
+def test_options_for_one_cluster_do_not_carry_over_to_the_next(
     ask_of: Callable[..., ClusterPicker | None], typed: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     file = user_config_path("ktui", appauthor=False) / "config.toml"
@@ -94,7 +95,7 @@ def test_what_was_typed_for_one_cluster_does_not_count_for_the_next(
     assert prod.expect_cluster_id == "of prod"
 
 
-def test_a_page_is_for_one_cluster(
+def test_browser_session_cannot_switch_clusters(
     ask_of: Callable[..., ClusterPicker | None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")

@@ -1,4 +1,5 @@
-"""Standard output or error is closed, full, or read by nobody any more: codes and outcomes are told all the same."""
+"""Exit codes and outcomes are still reported when standard output or error is closed, full or a broken
+pipe."""
 
 from __future__ import annotations
 
@@ -18,13 +19,13 @@ COMMANDS = ("--version", "--help", "completion bash")
 
 @pytest.mark.parametrize("command", COMMANDS)
 @pytest.mark.parametrize("lost", [">&-", "2>&-", "<&- >&- 2>&-", "2>/dev/full", "| true"])
-def test_what_nobody_reads_changes_no_exit_code(command: str, lost: str) -> None:
+def test_closed_output_does_not_change_the_exit_code(command: str, lost: str) -> None:
     done = shell(f"ktui {command} {lost}")
     assert (done.returncode, done.stderr.count("Traceback")) == (0, 0), done.stderr
 
 
 @pytest.mark.parametrize("command", COMMANDS)
-def test_an_answer_that_a_full_disk_does_not_take_is_an_error(command: str) -> None:
+def test_output_to_a_full_disk_is_an_error(command: str) -> None:
     done = shell(f"ktui {command} >{FULL}")
     assert done.returncode == 2
     assert done.stderr == "ktui: cannot write the output: No space left on device\n"
@@ -32,7 +33,7 @@ def test_an_answer_that_a_full_disk_does_not_take_is_an_error(command: str) -> N
 
 @contextmanager
 def standard_output(monkeypatch: pytest.MonkeyPatch, number: int) -> Iterator[None]:
-    """What is left in its buffer goes nowhere at the end."""
+    """Redirect standard output to the descriptor, and discard any buffered output afterwards."""
     with os.fdopen(number, "w") as stream, monkeypatch.context() as patch:
         patch.setattr(sys, "stdout", stream)
         yield
@@ -41,7 +42,7 @@ def standard_output(monkeypatch: pytest.MonkeyPatch, number: int) -> Iterator[No
         os.close(nowhere)
 
 
-def test_an_outcome_that_nobody_reads_goes_to_standard_error(
+def test_outcome_goes_to_standard_error_after_a_broken_pipe(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     reader, writer = os.pipe()
@@ -52,7 +53,7 @@ def test_an_outcome_that_nobody_reads_goes_to_standard_error(
     assert capfd.readouterr().err == "ktui: Created orders.\n"
 
 
-def test_an_outcome_is_told_when_the_disk_is_full(
+def test_outcome_goes_to_standard_error_when_the_disk_is_full(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     with standard_output(monkeypatch, os.open(FULL, os.O_WRONLY)):

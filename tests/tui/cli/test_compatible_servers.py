@@ -1,4 +1,4 @@
-"""Servers that speak Kafka and lack parts of it: each missing thing has its words, and the rest is shown."""
+"""Kafka-compatible servers that lack some APIs: each gap is explained, and the rest is shown."""
 
 from __future__ import annotations
 
@@ -47,23 +47,23 @@ def target(server: Foreign) -> ConnectionConfig:
     return ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=600)
 
 
-def says(how: int | None, request: str, right: str = "Describe on Cluster") -> str:
-    """How a reason begins."""
+def reason_prefix(how: int | None, request: str, right: str = "Describe on Cluster") -> str:
+    """Return the expected start of the reason."""
     if how == CLUSTER_AUTHORIZATION_FAILED:
         return f"needs {right}"
     return f"the server does not support {request}"
 
 
-async def picture(server: Foreign) -> ClusterSnapshot:
+async def read_snapshot(server: Foreign) -> ClusterSnapshot:
     async with open_cluster(target(server), with_log_dirs=True) as cluster:
         return await cluster.snapshot()
 
 
 @each_way
-async def test_the_status_has_a_reason_for_each_thing_that_is_missing(how: int | None) -> None:
+async def test_status_gives_a_reason_for_each_unavailable_api(how: int | None) -> None:
     with refusing(how) as server:
         began = time.monotonic()
-        snapshot = await picture(server)
+        snapshot = await read_snapshot(server)
         assert time.monotonic() - began < target(server).timeout_s
     assert snapshot.cluster_id == CLUSTER_ID
     assert [topic.name for topic in snapshot.topics] == [TOPIC]
@@ -71,11 +71,13 @@ async def test_the_status_has_a_reason_for_each_thing_that_is_missing(how: int |
     document = status_document(snapshot, limit=None)
     reasons = {(fault["what"], fault["where"]): fault["reason"] for fault in document["faults"]}
     kind = "the brokers do not report whether the cluster uses KRaft or ZooKeeper"
-    controller = kind if how is MISSING else says(how, "DescribeQuorum")
+    controller = kind if how is MISSING else reason_prefix(how, "DescribeQuorum")
     assert reasons.pop(("controller", "cluster")).startswith(controller)
-    assert reasons.pop(("reassignments", "cluster")).startswith(says(how, "ListPartitionReassignments"))
+    assert reasons.pop(("reassignments", "cluster")).startswith(
+        reason_prefix(how, "ListPartitionReassignments")
+    )
     assert sorted(where for what, where in reasons if what == "log dirs") == [f"broker {b}" for b in BROKERS]
-    assert all(reason.startswith(says(how, "DescribeLogDirs")) for reason in reasons.values())
+    assert all(reason.startswith(reason_prefix(how, "DescribeLogDirs")) for reason in reasons.values())
     assert snapshot.mode is (Mode.UNKNOWN if how is MISSING else Mode.KRAFT)
     assert document["controller"] is None
     assert any("Controller  unknown: " + controller in line for line in status_lines(snapshot, limit=None))
@@ -84,7 +86,7 @@ async def test_the_status_has_a_reason_for_each_thing_that_is_missing(how: int |
 
 
 @each_way
-async def test_what_is_asked_for_by_name_is_refused_by_name(how: int | None) -> None:
+async def test_acl_user_and_quota_errors_name_the_api_or_permission(how: int | None) -> None:
     with refusing(how) as server:
         async with open_cluster(target(server)) as cluster:
             requests = {
@@ -96,13 +98,13 @@ async def test_what_is_asked_for_by_name_is_refused_by_name(how: int | None) -> 
                 with pytest.raises(AdapterError) as caught:
                     await answer
                 right = "DescribeConfigs on Cluster" if "Quotas" in request else "Describe on Cluster"
-                assert str(caught.value).startswith(says(how, request, right))
+                assert str(caught.value).startswith(reason_prefix(how, request, right))
                 kind = AuthorizationError if how == CLUSTER_AUTHORIZATION_FAILED else NotSupportedError
                 assert isinstance(caught.value, kind)
                 assert exit_code_for(caught.value) == ExitCode.REFUSED
 
 
-async def test_eligible_leaders_are_refused_by_name() -> None:
+async def test_eligible_leaders_error_names_the_unsupported_api() -> None:
     with refusing(UNSUPPORTED_VERSION) as server:
         async with open_cluster(target(server)) as cluster:
             link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=10)
@@ -122,14 +124,14 @@ async def test_the_doctor_reaches_every_broker_at_the_one_address(how: int | Non
     assert all(finding.is_ok for finding in found)
 
 
-async def test_what_is_not_refused_is_shown_beside_what_is() -> None:
-    """Only the disks can tell whether there are hidden topics; nothing else is lost with them."""
+async def test_denied_log_dirs_affect_only_disks_and_the_hidden_topic_check() -> None:
+    """Hidden topics can be detected only from the log directories. Nothing else depends on them."""
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
-        snapshot = await picture(server)
+        snapshot = await read_snapshot(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_disks_that_refuse_after_the_topics_were_told_count_as_well(
+async def test_log_dirs_denied_after_the_topics_loaded_still_affect_hidden_topics(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     ask, counted = LogDirsPoller.poll, asyncio.Event()
@@ -146,13 +148,13 @@ async def test_disks_that_refuse_after_the_topics_were_told_count_as_well(
     monkeypatch.setattr(HiddenTopics, "check", look_first)
     monkeypatch.setattr(LogDirsPoller, "poll", ask_later)
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
-        snapshot = await picture(server)
+        snapshot = await read_snapshot(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_a_server_that_throttles_is_slow_and_whole() -> None:
+async def test_throttling_server_still_gives_a_complete_snapshot() -> None:
     with Foreign(dict.fromkeys(OPTIONAL, MISSING), throttle_ms=100) as server:
-        snapshot = await picture(server)
+        snapshot = await read_snapshot(server)
         assert [topic.name for topic in snapshot.topics] == [TOPIC]
         assert len(snapshot.brokers) == len(BROKERS)
 
@@ -169,7 +171,7 @@ def shell(address: Address, *words: str) -> subprocess.CompletedProcess[str]:
     )
 
 
-def test_commands_say_it_in_one_line_and_exit_1() -> None:
+def test_unsupported_api_is_a_one_line_error_with_exit_code_1() -> None:
     with refusing(INVALID_REQUEST) as server:
         result = shell(server.address, "acl", "list")
         status = shell(server.address, "status", "--json")
@@ -181,7 +183,7 @@ def test_commands_say_it_in_one_line_and_exit_1() -> None:
 
 
 @pytest.mark.thorough
-def test_the_console_says_it_in_its_place() -> None:
+def test_console_reports_each_unsupported_api_on_its_screen() -> None:
     messages = {
         "9": "The quorum state is unknown: the server does not support DescribeQuorum",
         ":acls": "ACLs could not be read: the server does not support DescribeAcls",

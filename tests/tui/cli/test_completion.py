@@ -1,4 +1,4 @@
-"""Completion in shells: the scripts, and what they ask the program."""
+"""Shell completion: the scripts and the completions that they request."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.tui.cli.ktui_runner import ktui
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
-def test_the_script_is_one_that_the_shell_can_read(shell: str) -> None:
+def test_completion_script_is_valid_for_its_shell(shell: str) -> None:
     done = ktui("completion", shell)
     assert (done.returncode, done.stderr) == (0, "")
     assert f"_KTUI_COMPLETE={shell}_complete" in done.stdout
@@ -37,7 +37,7 @@ def test_names_of_profiles_are_completed() -> None:
     assert done.stdout.split() == ["plain,prod-eu"]
 
 
-def test_another_shell_is_refused_with_those_that_are_known() -> None:
+def test_unknown_shell_is_refused_with_the_supported_ones() -> None:
     done = ktui("completion", "tcsh")
     assert done.returncode == 2
     assert "bash" in done.stderr

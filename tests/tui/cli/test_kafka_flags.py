@@ -85,7 +85,7 @@ def test_connection_flags_also_work_before_the_command() -> None:
         ("group --reset-offsets --group g", "'ktui group reset'"),
     ],
 )
-def test_what_has_no_equivalent_is_refused(line: str, message: str) -> None:
+def test_kafka_flag_without_an_equivalent_is_refused(line: str, message: str) -> None:
     assert message in usage_error(line)
 
 

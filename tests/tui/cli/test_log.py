@@ -31,7 +31,9 @@ def restored() -> Iterator[None]:
 @pytest.mark.parametrize(
     ("level", "expected"), [("debug", ["d", "i", "w", "e"]), ("info", ["i", "w", "e"]), ("error", ["e"])]
 )
-def test_levels(tmp_path: Path, level: str, expected: list[str]) -> None:
+def test_log_level_filters_messages_and_the_file_is_private(
+    tmp_path: Path, level: str, expected: list[str]
+) -> None:
     start_log(str(tmp_path / "log"), level)
     log = logging.getLogger("ktui.some.place")
     log.debug("d")
@@ -43,7 +45,7 @@ def test_levels(tmp_path: Path, level: str, expected: list[str]) -> None:
     assert (tmp_path / "log").stat().st_mode & 0o077 == 0
 
 
-def test_no_secret_is_written_however_it_comes(tmp_path: Path) -> None:
+def test_secrets_are_redacted_from_every_kind_of_log_message(tmp_path: Path) -> None:
     start_log(str(tmp_path / "log"), "debug")
     log = logging.getLogger("ktui")
     log.info("password %s", Secret("hunter2"))
@@ -62,7 +64,7 @@ def test_no_secret_is_written_however_it_comes(tmp_path: Path) -> None:
 
 
 def test_a_library_that_was_silenced_stays_silent(tmp_path: Path) -> None:
-    """What it raises is told in ktui's own words, and may hold what a server was sent."""
+    """ktui reports the library's errors itself, and the library's log may contain request data."""
     from ktui.adapters.client.connections import connection  # noqa: F401
 
     start_log(str(tmp_path / "log"), "debug")
@@ -70,7 +72,7 @@ def test_a_library_that_was_silenced_stays_silent(tmp_path: Path) -> None:
     assert "Unexpected" not in (tmp_path / "log").read_text()
 
 
-def test_a_file_that_was_named_must_be_writable(tmp_path: Path) -> None:
+def test_explicit_log_file_must_be_writable(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="--log-file"):
         start_log(str(tmp_path / "no" / "log"))
 
@@ -89,7 +91,7 @@ def test_a_command_with_a_password_writes_what_it_does_but_not_the_password(tmp_
     assert "hunter2" not in written + done.stdout + done.stderr
 
 
-def test_a_level_that_does_not_exist_is_told() -> None:
+def test_unknown_log_level_is_reported() -> None:
     done = subprocess.run(
         ktui("status", "-b", "x:1"),
         env={"KTUI_LOG": "loud", "PATH": ""} | {"PYTHONPATH": str(Path(__file__).parents[3] / "src")},

@@ -1,4 +1,4 @@
-"""Standard output that nobody reads for the moment, as `ktui events | less`."""
+"""Standard output with a blocked reader, as in `ktui events | less`."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ run_command(work)
     "work", ["await AsyncStdout().write(['x' * 1_000_000])", "print_lines(['x' * 1_000_000])"]
 )
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_signal_ends_a_command_whose_reader_stands_still(work: str, number: signal.Signals) -> None:
+def test_signal_ends_a_command_whose_output_is_blocked(work: str, number: signal.Signals) -> None:
     with subprocess.Popen(
         [sys.executable, "-c", PROGRAM.format(work=work)], stdout=subprocess.PIPE, stderr=subprocess.PIPE
     ) as command:
@@ -39,7 +39,7 @@ def test_a_signal_ends_a_command_whose_reader_stands_still(work: str, number: si
             command.kill()
 
 
-def test_what_the_locale_cannot_write_is_written_as_its_number() -> None:
+def test_unencodable_output_is_written_as_an_escape_sequence() -> None:
     command = subprocess.run(
         [sys.executable, "-c", PROGRAM.format(work="await AsyncStdout().write(['a→b'])")],
         env={"PYTHONIOENCODING": "latin-1"},

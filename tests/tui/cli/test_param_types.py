@@ -15,7 +15,7 @@ def test_durations_have_a_unit_or_are_seconds(text: str, seconds: float) -> None
     ("text", "why"),
     [("5M", "use 5m for five minutes"), ("3h", "not in the range"), ("soon", "not a valid duration")],
 )
-def test_no_durations(text: str, why: str) -> None:
+def test_invalid_or_out_of_range_duration_is_refused(text: str, why: str) -> None:
     with pytest.raises(click.BadParameter, match=why):
         Seconds(min=0.1, max=7_200).convert(text, None, None)
 
@@ -28,11 +28,11 @@ def test_sizes_have_a_unit_or_are_bytes(text: str, size: int) -> None:
 @pytest.mark.parametrize(
     ("text", "why"), [("0", "not in the range"), ("much", "not a valid size"), ("1.5", "valid")]
 )
-def test_no_sizes(text: str, why: str) -> None:
+def test_invalid_or_out_of_range_size_is_refused(text: str, why: str) -> None:
     with pytest.raises(click.BadParameter, match=why):
         Bytes(min=1).convert(text, None, None)
 
 
 @pytest.mark.parametrize(("text", "speed"), [("8", 8.0), ("8x", 8.0), (" 0.5X ", 0.5)])
-def test_a_speed_is_typed_as_it_is_shown(text: str, speed: float) -> None:
+def test_speed_accepts_an_x_suffix(text: str, speed: float) -> None:
     assert Speed(0.25, 1024).convert(text, None, None) == speed

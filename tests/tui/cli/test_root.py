@@ -1,4 +1,4 @@
-"""The command line as a process: sentences, exit codes, nothing else."""
+"""The command line as a process: its messages and exit codes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.tui.cli.ktui_runner import ktui
 
 
 @pytest.mark.parametrize("arguments", [["--version"], ["-V"]])
-def test_the_version_is_answered(arguments: list[str]) -> None:
+def test_version_option_prints_the_version(arguments: list[str]) -> None:
     done = ktui(*arguments)
     assert (done.returncode, done.stderr) == (0, "")
     assert done.stdout.startswith("ktui ")
@@ -66,7 +66,7 @@ def test_an_unreachable_cluster_is_named_with_the_step_that_failed() -> None:
     assert done.stderr.count("\n") == 1
 
 
-def test_a_name_that_does_not_resolve_is_told_as_such() -> None:
+def test_unresolvable_host_is_reported_at_the_name_step() -> None:
     done = ktui("status", "-b", "no-such-host.invalid:9092", "--timeout", "5")
     assert done.returncode == 2
     assert "no-such-host.invalid:9092: name: " in done.stderr
@@ -74,7 +74,7 @@ def test_a_name_that_does_not_resolve_is_told_as_such() -> None:
 
 @pytest.mark.thorough_except("-b")
 @pytest.mark.parametrize("option", ["-b", "-z"])
-def test_a_port_that_accepts_and_says_nothing_is_named(option: str) -> None:
+def test_port_that_accepts_but_never_responds_is_reported(option: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = f"127.0.0.1:{silent.getsockname()[1]}"
         done = ktui("status", option, address, "--timeout", "2")
@@ -85,13 +85,13 @@ def test_a_port_that_accepts_and_says_nothing_is_named(option: str) -> None:
 
 
 @pytest.mark.thorough
-def test_a_zookeeper_that_is_not_there_is_named() -> None:
+def test_unreachable_zookeeper_is_reported() -> None:
     done = ktui("status", "-z", "127.0.0.1:1", "--timeout", "2")
     assert (done.returncode, done.stdout) == (2, "")
     assert "127.0.0.1:1: connect: " in done.stderr
 
 
-def test_options_before_the_command_and_in_the_environment_count() -> None:
+def test_options_before_the_command_and_in_the_environment_apply() -> None:
     for done in (
         ktui("-b", "127.0.0.1:1", "status", "--timeout", "2"),
         ktui("status", "--timeout", "2", KTUI_BOOTSTRAP_SERVER="127.0.0.1:1"),
@@ -132,7 +132,7 @@ def test_json_is_the_only_thing_on_standard_output() -> None:
     assert done.stdout == "" or json.loads(done.stdout)
 
 
-def test_a_user_without_a_home_needs_none() -> None:
+def test_ktui_runs_for_a_user_without_a_home_directory() -> None:
     unknown = (
         "import os, pwd; pwd.getpwuid = {}.__getitem__; del os.environ['HOME'], os.environ['XDG_CONFIG_HOME']"
     )
@@ -144,7 +144,7 @@ def test_a_user_without_a_home_needs_none() -> None:
     assert "/.config/ktui/config.toml" in done.stderr
 
 
-def test_what_the_locale_cannot_write_is_escaped() -> None:
+def test_characters_that_the_locale_cannot_encode_are_escaped() -> None:
     done = ktui("sandbox", "status", "--data-dir", "/nowhere/→", PYTHONIOENCODING="latin-1")
     assert (done.returncode, done.stderr) == (0, "")
     assert "/nowhere/\\u2192" in done.stdout
@@ -152,7 +152,7 @@ def test_what_the_locale_cannot_write_is_escaped() -> None:
 
 @pytest.mark.thorough
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="only Linux has /dev/full")
-def test_a_full_disk_is_one_sentence() -> None:
+def test_full_disk_is_a_one_line_error() -> None:
     with Path("/dev/full").open("w") as full:
         done = subprocess.run(
             [sys.executable, "-m", "ktui", "sandbox", "status"],
@@ -187,7 +187,7 @@ def test_a_second_parser_has_each_option_once() -> None:
         (["completion", "bash"], ""),
     ],
 )
-def test_an_option_before_a_command_that_can_do_without_it(arguments: list[str], sentence: str) -> None:
+def test_unused_option_before_a_command_is_ignored_with_a_note(arguments: list[str], sentence: str) -> None:
     done = ktui(*arguments)
     assert done.returncode == 0
     assert sentence in done.stderr
@@ -197,7 +197,7 @@ def test_an_option_before_a_command_that_can_do_without_it(arguments: list[str],
 @pytest.mark.parametrize(
     "command", [["group", "delete", "g"], ["group", "delete-offsets", "g", "--topic", "t"]]
 )
-def test_no_more_is_changed_than_the_topic_that_was_named(command: list[str]) -> None:
+def test_topic_option_before_a_group_deletion_is_refused(command: list[str]) -> None:
     done = ktui("--topic", "orders", *command, "-b", "127.0.0.1:1")
     assert done.returncode == 2
     name = " ".join(command[:2])
@@ -207,7 +207,7 @@ def test_no_more_is_changed_than_the_topic_that_was_named(command: list[str]) ->
     )
 
 
-def test_an_option_before_a_command_counts_more_than_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_option_before_a_command_overrides_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     calls: list[object] = []
     monkeypatch.setattr(schemas, "_create_registry", lambda typed, _: calls.append(typed) or sys.exit())
     monkeypatch.setenv("KTUI_SCHEMA_REGISTRY", "http://other")
@@ -217,7 +217,7 @@ def test_an_option_before_a_command_counts_more_than_the_environment(monkeypatch
     assert calls == ["http://r", "http://other"]
 
 
-def test_an_option_before_a_command_that_has_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_option_before_a_command_applies_unless_it_is_repeated_after(monkeypatch: pytest.MonkeyPatch) -> None:
     shown: list[dict[str, object]] = []
     monkeypatch.setattr(demo.demo, "callback", lambda **given: shown.append(given))
     command_line().main(["--utc", "--screen", "topics", "demo", "--screen", "brokers"], standalone_mode=False)

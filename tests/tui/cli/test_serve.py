@@ -41,12 +41,12 @@ client = { "security.protocol" = "SASL_SSL", "sasl.username" = "u", "sasl.passwo
     [("127.0.0.1", True), ("127.9.9.9", True), ("::1", True), ("[::1]", True), ("localhost", True)]
     + [(host, False) for host in ("0.0.0.0", "::", "10.0.0.1", "example.org", "")],
 )
-def test_what_only_this_machine_reaches(host: str, expected: bool) -> None:
+def test_is_loopback_accepts_only_loopback_hosts(host: str, expected: bool) -> None:
     assert is_loopback(host) is expected
 
 
 @pytest.mark.parametrize("arguments", [("--host", "0.0.0.0"), ("--host", "example.org")])
-def test_other_addresses_are_refused(arguments: tuple[str, ...]) -> None:
+def test_non_loopback_host_is_refused_without_allow_remote(arguments: tuple[str, ...]) -> None:
     done = run("serve", "-b", "b1:9092", *arguments)
     assert done.returncode == 2
     assert "--allow-remote" in done.stderr
@@ -60,7 +60,7 @@ def test_a_file_that_only_this_process_can_read_is_refused(tmp_path: Path) -> No
     assert "--command-config: must be a file, not a pipe" in done.stderr
 
 
-def test_an_address_that_is_taken_is_no_error_of_the_program() -> None:
+def test_port_in_use_is_a_usage_error() -> None:
     pytest.importorskip("textual_serve")
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = str(taken.getsockname()[1])
@@ -69,7 +69,7 @@ def test_an_address_that_is_taken_is_no_error_of_the_program() -> None:
     assert f"--port {port}: address already in use" in done.stderr
 
 
-def test_a_profile_that_asks_for_its_password_is_refused_before_anybody_comes(tmp_path: Path) -> None:
+def test_profile_that_prompts_for_its_password_is_refused_at_startup(tmp_path: Path) -> None:
     (tmp_path / "ktui").mkdir()
     (tmp_path / "ktui" / "config.toml").write_text(PROMPTING)
     env = {"XDG_CONFIG_HOME": str(tmp_path), "PYTHONPATH": str(ROOT / "src")}
@@ -88,12 +88,16 @@ def run(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 @contextmanager
 def serving(*words: str, **variables: str) -> Iterator[tuple[str, int]]:
-    """Address and process of a page."""
+    """Run `ktui serve` and yield its address and PID."""
     pytest.importorskip("textual_serve")
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = str(free.getsockname()[1])
     env = {**os.environ, "PYTHONPATH": os.pathsep.join([str(ROOT / "src"), *sys.path])}
-    env |= {"NO_COLOR": "1", "TERM": "linux", "LC_ALL": "C"}  # of whoever started it, not of browsers
+    env |= {
+        "NO_COLOR": "1",
+        "TERM": "linux",
+        "LC_ALL": "C",
+    }  # These describe the server's terminal, not the browser.
     command = ktui("serve", *words, "--port", port, "--allow-writes")
     with subprocess.Popen(
         command, env=env | variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
@@ -106,13 +110,13 @@ def serving(*words: str, **variables: str) -> Iterator[tuple[str, int]]:
 
 @pytest.fixture
 def served() -> Iterator[tuple[str, int]]:
-    """For a cluster that is not there."""
+    """Serve a console for an unreachable cluster."""
     with serving("-b", non_kafka_servers.closed_port()) as page:
         yield page
 
 
 @pytest.mark.parametrize("part", ["_make_app", "_process_messages", "handle_index", "handle_websocket"])
-def test_a_textual_serve_that_would_not_ask_who_visits_is_refused(
+def test_textual_serve_without_the_hooks_for_visitor_checks_is_refused(
     part: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server = pytest.importorskip("textual_serve.server")
@@ -124,8 +128,8 @@ def test_a_textual_serve_that_would_not_ask_who_visits_is_refused(
         ConsoleServer("true", host="127.0.0.1").serve()
 
 
-async def test_no_console_is_started_for_a_visitor_whose_name_was_not_looked_at() -> None:
-    """However a newer textual-serve may come to the handler."""
+async def test_no_console_is_started_without_the_host_check() -> None:
+    """This holds however a newer textual-serve reaches the handler."""
     server = pytest.importorskip("textual_serve.server")
     from aiohttp import web
     from aiohttp.test_utils import TestClient, TestServer
@@ -137,11 +141,11 @@ async def test_no_console_is_started_for_a_visitor_whose_name_was_not_looked_at(
         assert (await visitor.get("/ws")).status == web.HTTPForbidden.status_code
 
 
-async def test_the_page_answers_and_the_console_behind_it_offers_no_change(served: tuple[str, int]) -> None:
+async def test_served_page_responds_and_its_console_is_read_only(served: tuple[str, int]) -> None:
     import aiohttp
 
     address, pid = served
-    page = await asyncio.to_thread(answer_of, f"http://{address}/")
+    page = await asyncio.to_thread(fetch_page, f"http://{address}/")
     assert "data-session-websocket-url" in page
     assert "--bootstrap-server" not in page
     drawn, url = b"", ""
@@ -166,8 +170,8 @@ async def test_the_page_answers_and_the_console_behind_it_offers_no_change(serve
     await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
-async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password() -> None:
-    """Not to those either who look at what runs on this machine."""
+async def test_visitor_console_uses_the_same_proxy_and_exposes_no_password() -> None:
+    """The password must not appear in the process list either."""
     import aiohttp
 
     port = non_kafka_servers.closed_port().partition(":")[2]
@@ -178,7 +182,7 @@ async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password(
             pid,
         ),
     ):
-        await asyncio.to_thread(answer_of, f"http://{address}/")
+        await asyncio.to_thread(fetch_page, f"http://{address}/")
         async with (
             aiohttp.ClientSession() as session,
             session.ws_connect(f"http://{address}/ws?width=100&height=30") as page_socket,
@@ -198,7 +202,7 @@ async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password(
 
 @pytest.mark.thorough
 async def test_a_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) -> None:
-    """Nor is the terminal in which the page was started: nobody may be there."""
+    """The server's terminal is not prompted either, because it may be unattended."""
     pytest.importorskip("textual_serve")
     if (reason := sshd.skip_reason()) is not None:
         pytest.skip(reason)
@@ -210,7 +214,7 @@ async def test_a_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) 
         gate.lock_key("open sesame")
         command = ktui("serve", "-b", "b1:9092", "--via", gate.via, "--port", address.partition(":")[2])
         with Terminal(command, env={"PATH": gate.path, "SSH_AUTH_SOCK": None}) as terminal:
-            await asyncio.to_thread(answer_of, f"http://{address}/")
+            await asyncio.to_thread(fetch_page, f"http://{address}/")
             drawn = b""
             async with (
                 aiohttp.ClientSession() as session,
@@ -226,7 +230,7 @@ async def test_a_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) 
 
 @pytest.fixture
 async def page() -> AsyncIterator[TestClient[Any, Any]]:
-    """Of a server that listens everywhere."""
+    """Return a client of a server that is configured for all interfaces."""
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
@@ -236,14 +240,16 @@ async def page() -> AsyncIterator[TestClient[Any, Any]]:
         yield client
 
 
-async def test_the_page_finds_its_parts_where_the_browser_found_it(page: TestClient[Any, Any]) -> None:
+async def test_page_urls_use_the_host_of_the_request(page: TestClient[Any, Any]) -> None:
     answer = await page.get("/", headers={"Host": "kafka.example:8000"})
     text = await answer.text()
     assert 'src="http://kafka.example:8000/static/' in text
     assert 'data-session-websocket-url="ws://kafka.example:8000/ws"' in text
 
 
-async def test_the_page_has_a_title_and_an_icon_and_asks_no_other_host(page: TestClient[Any, Any]) -> None:
+async def test_page_has_a_title_and_an_icon_and_loads_nothing_from_other_hosts(
+    page: TestClient[Any, Any],
+) -> None:
     answer = await page.get("/", headers={"Host": "kafka.example:8000"})
     text = await answer.text()
     assert "<title>ktui</title>" in text
@@ -258,7 +264,7 @@ async def test_the_page_has_a_title_and_an_icon_and_asks_no_other_host(page: Tes
         assert (await page.get(part, headers={"Host": "kafka.example:8000"})).status == 200
 
 
-async def test_a_screen_and_a_thing_have_an_address(page: TestClient[Any, Any]) -> None:
+async def test_screens_and_resources_have_urls(page: TestClient[Any, Any]) -> None:
     assert "width=device-width" in await (await page.get("/topics/orders")).text()
     assert (await page.get("/?screen=groups")).url.path == "/groups"
     for path in ("/nothing", "/brokers/one", "/ws/nothing", "/?screen=nothing"):
@@ -300,14 +306,16 @@ async def test_pages_of_other_sites_get_no_console(
         ("0.0.0.0", "kafka.example:8000", True), ("::", "kafka.example:8000", True),
     ],
 )  # fmt: skip
-def test_which_names_mean_the_page(listens: str, asked: str, expected: bool) -> None:
+def test_is_allowed_host_accepts_only_names_of_the_listening_address(
+    listens: str, asked: str, expected: bool
+) -> None:
     pytest.importorskip("textual_serve")
     from ktui.tui.cli.web_server import is_allowed_host
 
     assert is_allowed_host(listens, asked) is expected
 
 
-async def test_a_name_of_another_site_that_leads_here_shows_nothing() -> None:
+async def test_request_with_a_foreign_host_header_is_forbidden() -> None:
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
@@ -341,7 +349,7 @@ async def test_the_terminal_of_a_visitor_is_bounded(
             assert await sizes.get() == given
 
 
-def answer_of(address: str) -> str:
+def fetch_page(address: str) -> str:
     until = time.monotonic() + PROCESS_PATIENCE_S
     while True:
         try:
@@ -354,6 +362,6 @@ def answer_of(address: str) -> str:
 
 
 def consoles_of(pid: int) -> list[psutil.Process]:
-    """What runs for visitors; a shell may stand between."""
+    """Return the visitors' console processes, which may be children of a shell."""
     children = psutil.Process(pid).children(recursive=True)
     return [child for child in children if child.cmdline()[1:3] == ["-m", "ktui"]]

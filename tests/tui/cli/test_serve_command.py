@@ -1,4 +1,4 @@
-"""The command by which the page starts the console of a visitor, and how that console ends."""
+"""The command that starts a visitor's console, and how that console exits."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def test_a_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
     assert words[words.index("--expect-cluster-id") + 1] == "abc"
 
 
-def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_names(
+def test_named_profile_is_served_regardless_of_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     pytest.importorskip("textual_serve")

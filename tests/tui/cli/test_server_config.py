@@ -88,7 +88,7 @@ def test_only_the_command_line_redirects_the_brokers_credentials(monkeypatch: py
         ),
     ],
 )
-def test_the_inter_broker_address(settings: str, address: str) -> None:
+def test_inter_broker_listener_gives_the_bootstrap_address(settings: str, address: str) -> None:
     assert list(map(str, server(settings).bootstrap_servers)) == [address]
 
 
@@ -100,7 +100,9 @@ def test_the_inter_broker_address(settings: str, address: str) -> None:
         ("zookeeper.metadata.migration.enable=true", (True, True)),
     ],
 )
-def test_zookeeper_and_controllers_through_a_migration(settings: str, expected: tuple[bool, bool]) -> None:
+def test_zookeeper_and_controller_addresses_follow_the_migration_phase(
+    settings: str, expected: tuple[bool, bool]
+) -> None:
     quorum = "controller.quorum.voters=1@[::1]:2 controller.listener.names=C"
     found = server(f"zookeeper.connect=[::1]:3/kafka {quorum} {settings}")
     assert (bool(found.zookeeper), bool(found.bootstrap_controllers)) == expected

@@ -1,4 +1,4 @@
-"""Connection options, profile and environment: which counts more."""
+"""The precedence of connection options, the profile and the environment."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def target(*arguments: str, **environment: str) -> ConnectionConfig:
     return taken[0]
 
 
-def test_a_profile_gives_addresses_and_what_is_allowed(config: Path) -> None:
+def test_profile_supplies_addresses_and_guards(config: Path) -> None:
     resolved = target("-p", "prod")
     assert resolved.bootstrap_servers == (Address("prod", 9092),)
     assert (resolved.zookeeper, resolved.name, resolved.environment) == ("zk:2181", "prod", "production")
@@ -65,20 +65,20 @@ def test_a_profile_gives_addresses_and_what_is_allowed(config: Path) -> None:
     assert (resolved.is_read_only, resolved.allows_writes) == (False, False)
 
 
-def test_addresses_that_were_typed_take_the_place_of_all_of_the_profile() -> None:
+def test_address_option_replaces_all_addresses_of_the_profile() -> None:
     resolved = target("-p", "prod", "-b", "other:1")
     assert resolved.bootstrap_servers == (Address("other", 1),)
     assert resolved.zookeeper is None
     assert resolved.environment == "production"
 
 
-def test_a_profile_that_was_typed_counts_more_than_the_environment() -> None:
+def test_profile_option_overrides_the_environment() -> None:
     resolved = target("-p", "prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1", KTUI_ZOOKEEPER="elsewhere:2")
     assert resolved.bootstrap_servers == (Address("prod", 9092),)
     assert resolved.zookeeper == "zk:2181"
 
 
-def test_of_two_in_the_environment_the_address_counts_more() -> None:
+def test_address_variable_overrides_the_profile_variable() -> None:
     resolved = target(KTUI_PROFILE="prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1")
     assert resolved.bootstrap_servers == (Address("elsewhere", 1),)
     assert resolved.name == "prod"
@@ -91,25 +91,25 @@ def test_encryption_comes_from_the_profile_unless_a_file_was_typed() -> None:
     assert target("-p", "safe", "-c", "x.properties").security is None
 
 
-def test_the_rack_comes_from_where_the_encryption_does() -> None:
+def test_client_rack_comes_from_the_same_source_as_the_security_settings() -> None:
     assert target("-p", "safe").rack == "r3"
     assert target("-p", "safe", "-c", "other.properties").rack is None
     assert target("-p", "prod").rack is None
 
 
-def test_locks_that_were_typed_are_added_to_the_profile() -> None:
+def test_read_only_and_allow_writes_options_apply_to_a_profile() -> None:
     assert target("-p", "prod", "--read-only").is_read_only
     assert target("-p", "prod", "--allow-writes").allows_writes
 
 
-def test_an_id_is_the_same_with_the_line_end_of_its_file() -> None:
+def test_expected_cluster_id_ignores_a_trailing_line_ending() -> None:
     assert target("-b", "h:1", "--expect-cluster-id", "7qXcPf2uQ4Gd1xkzJw9s3A\r").expect_cluster_id == (
         "7qXcPf2uQ4Gd1xkzJw9s3A"
     )
 
 
-def test_what_leads_to_a_cluster_that_is_not_reached_directly() -> None:
-    """What was typed counts more than the profile, and never shows a password."""
+def test_via_comes_from_the_option_profile_or_environment() -> None:
+    """The option overrides the profile, and the password is never shown."""
     resolved = target("-p", "far")
     assert resolved.via is not None
     assert resolved.via.label == "socks5://***@gate:1080"
@@ -137,7 +137,7 @@ def test_what_leads_to_a_cluster_that_is_not_reached_directly() -> None:
         ("addresses = { b1 = 3 }", "profiles.x.addresses.b1: must be a non-empty string"),
     ],
 )
-def test_ways_of_a_profile_that_cannot_be_used(config: Path, setting: str, reason: str) -> None:
+def test_invalid_via_or_addresses_in_a_profile_are_refused(config: Path, setting: str, reason: str) -> None:
     config.write_text(f'[profiles.x]\nbootstrap_servers = "a:1"\n{setting}\n')
     command = click.command(connection_options(lambda target: None))
     error = CliRunner().invoke(command, ["-p", "x"]).exception

@@ -19,5 +19,5 @@ def test_only_the_last_cell_is_coloured() -> None:
     assert lines[1] == "x  \x1b[31mbad\x1b[0m"
 
 
-def test_no_rows() -> None:
+def test_table_without_rows_has_only_its_header() -> None:
     assert list(table_lines(("A", "B"), [])) == ["A  B"]

@@ -17,7 +17,7 @@ from tests.tui.cli.topics.topic_stage import Stage, stage
 
 __all__ = ["stage"]
 
-TOLD = ThroughputMeasurement(
+MEASUREMENT = ThroughputMeasurement(
     {
         "orders": MeasuredRate(402.5, 2_048.0, RateMethod.LOG_GROWTH),
         "short": MeasuredRate(None, None, None),
@@ -35,13 +35,15 @@ def seconds(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 
     async def measure(pool: Any, snapshot: ClusterSnapshot, seconds: float) -> ThroughputMeasurement:
         durations.append(seconds)
-        return TOLD
+        return MEASUREMENT
 
     monkeypatch.setattr("ktui.adapters.rates.sampling.measure.measure_rates", measure)
     return durations
 
 
-async def test_as_json(stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_list_json_includes_the_measured_rates(
+    stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]
+) -> None:
     await list_topics(stage.target, TopicListOptions(as_json=True, rates_s=2.0, exclude_internal=True))
     document = json.loads(capsys.readouterr().out)
     assert seconds == [2.0]
@@ -52,7 +54,9 @@ async def test_as_json(stage: Stage, seconds: list[float], capsys: pytest.Captur
     assert [fault["what"] for fault in document["faults"]] == ["throughput", "log dirs"]
 
 
-async def test_for_people(stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_list_text_includes_the_measured_rates(
+    stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]
+) -> None:
     await list_topics(stage.target, TopicListOptions(rates_s=1.0, exclude_internal=True))
     captured = capsys.readouterr()
     assert [line.split() for line in captured.out.splitlines()] == [
@@ -66,5 +70,5 @@ async def test_for_people(stage: Stage, seconds: list[float], capsys: pytest.Cap
 @pytest.mark.parametrize(
     "given", [["--rates", "0"], ["--rates", "x"], ["--rates", "1", "--unavailable-partitions"]]
 )
-def test_what_cannot_be_measured(given: list[str]) -> None:
+def test_invalid_rates_option_is_a_usage_error(given: list[str]) -> None:
     assert CliRunner().invoke(topic, ["list", "-b", "h:1", *given]).exit_code == 2

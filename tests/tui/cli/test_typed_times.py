@@ -1,4 +1,4 @@
-"""In the shell a time without a zone is UTC, wherever the machine stands: so are the times that ktui writes there."""
+"""The CLI reads a time without a zone as UTC, and prints UTC, whatever the local time zone."""
 
 from __future__ import annotations
 
@@ -27,28 +27,28 @@ def in_new_york(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     time.tzset()
 
 
-def of_a_change(text: str) -> int:
+def parse_change_time(text: str) -> int:
     return parse_zoned_timestamp(text, FieldTimeContext(lambda: AT_MS)).ms
 
 
-def of_a_tail(text: str) -> int:
+def parse_tail_time(text: str) -> int:
     start = parse_start(text, AT_MS)
     assert isinstance(start, Since)
     return start.at_ms
 
 
-def of_a_group(text: str) -> int:
+def parse_reset_time(text: str) -> int:
     where = dict.fromkeys(("to_earliest", "to_latest", "to_offset", "shift_by", "skip_record", "from_file"))
     return build_resets(["billing"], **where, to_time=text, only=())[0].value
 
 
 @pytest.mark.usefixtures("in_new_york")
-@pytest.mark.parametrize("read", [of_a_change, of_a_tail, of_a_group])
-def test_without_a_zone_it_is_utc(read: Callable[[str], int]) -> None:
+@pytest.mark.parametrize("read", [parse_change_time, parse_tail_time, parse_reset_time])
+def test_time_without_a_zone_is_utc(read: Callable[[str], int]) -> None:
     assert read(AT) == read(f"{AT}Z") == AT_MS
 
 
 @pytest.mark.usefixtures("in_new_york")
-def test_a_filter_reads_it_so_too() -> None:
+def test_filter_time_without_a_zone_is_utc() -> None:
     since = parse_filter(f"time>={AT}", AT_MS)
     assert [since.matches(record(timestamp=at)) for at in (AT_MS - 1, AT_MS)] == [False, True]

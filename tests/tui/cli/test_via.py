@@ -1,4 +1,4 @@
-"""`--via` as it is typed: every kind of server is reached through it, and what is said names the hop that failed."""
+"""`--via` reaches every kind of server, and errors name the hop that failed."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class Tokens(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def tokens() -> Iterator[int]:
-    """The port of who gives them."""
+    """Run an OAuth token endpoint and return its port."""
     server = ThreadingHTTPServer(("127.0.0.1", 0), Tokens)
     threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     yield server.server_address[1]
@@ -50,7 +50,7 @@ def tokens() -> Iterator[int]:
     server.server_close()
 
 
-def test_a_schema_registry_and_a_worker_of_kafka_connect() -> None:
+def test_schema_registry_and_connect_worker_are_reached_through_the_proxy() -> None:
     with Socks() as proxy, StubRegistry() as registry, StubWorker() as worker:
         registry.add_subject("orders-value", "int")
         worker.put("to-s3", "RUNNING")
@@ -62,7 +62,7 @@ def test_a_schema_registry_and_a_worker_of_kafka_connect() -> None:
         assert {host for host, _ in proxy.asked} == {"registry.invalid", "connect.invalid"}
 
 
-async def test_who_gives_tokens(tokens: int, tmp_path: Path) -> None:
+async def test_oauth_token_endpoint_is_reached_through_the_proxy(tokens: int, tmp_path: Path) -> None:
     config = tmp_path / "client.properties"
     config.write_text(LOGIN.format(port=tokens))
     broker = Stub(answers={HANDSHAKE: OFFERS_TOKENS}, closes_at=AUTHENTICATE)
@@ -95,8 +95,8 @@ def test_doctor_names_the_hop_that_failed() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_broker_cannot_say_what_is_run(tmp_path: Path) -> None:
-    """By the name that it gives itself in an answer."""
+async def test_advertised_host_cannot_inject_options_into_the_via_command(tmp_path: Path) -> None:
+    """The broker advertises a host name that looks like an option."""
     heard = tmp_path / "heard"
     note = tmp_path / "note"
     note.write_text(f'#!/bin/sh\necho "$@" >> {heard}\nexec "$@"\n')
@@ -112,7 +112,7 @@ async def test_a_broker_cannot_say_what_is_run(tmp_path: Path) -> None:
     assert host not in heard.read_text()
 
 
-def test_a_password_is_neither_said_nor_logged(tmp_path: Path) -> None:
+def test_proxy_password_is_neither_printed_nor_logged(tmp_path: Path) -> None:
     log, broker = tmp_path / "log", f"b1.invalid:{closed_port().partition(':')[2]}"
     with Socks(wants_login=True) as proxy:
         for login in ("ann:hunter%202", "ann:hunter3"):

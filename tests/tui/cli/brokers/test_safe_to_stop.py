@@ -35,8 +35,8 @@ from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)
-WELL = (T("orders", (P(0), P(1)), id=None), AUDIT)
-SHORT = (T("orders", (P(0, isr=(1, 2)), P(1, isr=(1, 2))), id=None), AUDIT)
+HEALTHY = (T("orders", (P(0), P(1)), id=None), AUDIT)
+AT_MIN_ISR = (T("orders", (P(0, isr=(1, 2)), P(1, isr=(1, 2))), id=None), AUDIT)
 
 
 @dataclass
@@ -44,9 +44,9 @@ class Cluster:
     brokers: FakeBrokers
     known: ClusterSnapshot
     looks: list[Any] = field(default_factory=list)
-    """What the brokers say from one look to the next."""
+    """The topics that the brokers report on successive checks."""
     failures: list[AdapterError] = field(default_factory=list)
-    """Of the first attempts to connect."""
+    """The errors of the first connection attempts."""
 
     async def snapshot(self) -> ClusterSnapshot:
         return self.known
@@ -61,7 +61,7 @@ class Cluster:
 def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     orders = topic("orders", 2, id=None)
     audit = topic("audit", [partition(0, (3,))], id=None)
-    made = Cluster(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), kraft([orders, audit]))
+    made = Cluster(FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY)), kraft([orders, audit]))
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[SimpleNamespace]:
@@ -82,7 +82,9 @@ async def may_stop(*ids: int, **options: Any) -> int:
     return await command.check_safe_to_stop(ConnectionConfig(), ids, **given)
 
 
-async def test_each_node_by_itself(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_safe_to_stop_without_ids_checks_each_node_separately(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert await may_stop() == 0
     assert capsys.readouterr().out.splitlines() == [
         "broker 1: yes",
@@ -95,10 +97,10 @@ async def test_each_node_by_itself(cluster: Cluster, capsys: pytest.CaptureFixtu
     ]
 
 
-async def test_a_no_names_the_partitions_and_whom_to_wait_for(
+async def test_unsafe_verdict_names_the_partitions_and_the_broker_to_wait_for(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
     assert await may_stop(1) == 1
     assert capsys.readouterr().out.splitlines() == [
         "broker 1: no",
@@ -112,7 +114,9 @@ async def test_a_no_names_the_partitions_and_whom_to_wait_for(
     assert await may_stop(3) == 0
 
 
-async def test_several_together_and_a_rack(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_safe_to_stop_checks_several_brokers_or_a_rack_together(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert await may_stop(1, 2) == 1
     assert capsys.readouterr().out.splitlines() == [
         "brokers 1 and 2 together: no",
@@ -127,8 +131,10 @@ async def test_several_together_and_a_rack(cluster: Cluster, capsys: pytest.Capt
     assert capsys.readouterr().out == "broker 2: yes\n"
 
 
-async def test_the_document(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
-    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+async def test_safe_to_stop_json_has_the_verdict_preconditions_and_blockers(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
     assert await may_stop(1, as_json=True) == 1
     assert json.loads(capsys.readouterr().out) == {
         "may_stop": False,
@@ -170,8 +176,10 @@ async def test_the_document(cluster: Cluster, capsys: pytest.CaptureFixture[str]
     }
 
 
-async def test_a_wait_ends_with_the_first_yes(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
-    cluster.looks = [SHORT] * 6 + [WELL] * 6
+async def test_wait_ends_with_the_first_safe_verdict(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.looks = [AT_MIN_ISR] * 6 + [HEALTHY] * 6
     assert await may_stop(1, wait_s=60) == 0
     captured = capsys.readouterr()
     assert captured.out == "broker 1: yes\n"
@@ -182,8 +190,8 @@ async def test_a_wait_ends_with_the_first_yes(cluster: Cluster, capsys: pytest.C
     )
 
 
-async def test_a_wait_ends_with_a_no_when_its_time_is_over(cluster: Cluster) -> None:
-    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+async def test_wait_exits_1_when_it_times_out(cluster: Cluster) -> None:
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
     assert await may_stop(1, wait_s=0) == 1
 
 
@@ -194,12 +202,14 @@ async def test_a_wait_ends_with_a_no_when_its_time_is_over(cluster: Cluster) -> 
         ({"rack": "z"}, "no broker is in rack z. Known racks: a, b, c"),
     ],
 )
-async def test_nodes_that_do_not_exist(cluster: Cluster, asked: dict[str, Any], sentence: str) -> None:
+async def test_unknown_node_or_rack_is_refused_with_the_known_ones(
+    cluster: Cluster, asked: dict[str, Any], sentence: str
+) -> None:
     with pytest.raises(ConfigError, match=sentence):
         await may_stop(*asked.pop("ids", ()), **asked)
 
 
-async def test_who_could_not_look_says_neither_yes_nor_no(
+async def test_verdict_is_unknown_when_metadata_cannot_be_read(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     late = ReadFailure("settings", "topics", "timed out after 10 s", NOW)
@@ -219,11 +229,11 @@ async def test_who_could_not_look_says_neither_yes_nor_no(
     assert await may_stop() == 2
 
 
-async def test_a_yes_from_incomplete_metadata_is_checked_again(
+async def test_safe_verdict_from_incomplete_metadata_is_checked_again(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The list of reassignments arrives only after the first two checks."""
-    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
     early = [replace(cluster.known, is_partial=True)]
 
     async def snapshot() -> ClusterSnapshot:
@@ -236,7 +246,7 @@ async def test_a_yes_from_incomplete_metadata_is_checked_again(
     assert await may_stop(3) == 1
 
 
-async def test_a_missing_broker_gets_no_yes_from_incomplete_metadata(
+async def test_missing_broker_is_not_safe_to_stop_with_incomplete_metadata(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     brokers = (broker(1, BrokerState.MISSING), broker(2), broker(3))
@@ -246,7 +256,7 @@ async def test_a_missing_broker_gets_no_yes_from_incomplete_metadata(
 
 
 @pytest.mark.parametrize("place", [HIDDEN_TOPICS, NO_TOPICS_RETURNED])
-async def test_who_may_not_see_all_topics_gets_no_answer(
+async def test_verdict_is_unknown_when_topics_may_be_hidden(
     cluster: Cluster, place: tuple[str, str], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, faults=(ReadFailure(*place, "needs Describe on Topic", NOW),))
@@ -278,13 +288,13 @@ async def test_a_wait_outlasts_the_restart_of_the_only_address(
         await may_stop(1)
 
 
-async def test_a_wait_does_not_try_a_refused_login_again(cluster: Cluster) -> None:
+async def test_wait_does_not_retry_failed_authentication(cluster: Cluster) -> None:
     cluster.failures = [AuthenticationError("k:9092", ConnectStep.SASL, "the login was refused")]
     with pytest.raises(AuthenticationError):
         await may_stop(1, wait_s=60)
 
 
-async def test_a_controller_gets_a_no_amid_an_election(
+async def test_controller_is_not_safe_to_stop_during_an_election(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, quorum=None, controller=None)
@@ -297,7 +307,7 @@ async def test_a_controller_gets_a_no_amid_an_election(
     ]
 
 
-async def test_no_wait_brings_a_right_that_is_missing(
+async def test_wait_ends_at_once_when_a_permission_is_missing(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, quorum=None, controller=None)

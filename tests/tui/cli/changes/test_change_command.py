@@ -1,4 +1,4 @@
-"""Options that are made from the fields of a change take what is typed behind them, whatever it is."""
+"""Options generated from a change's fields accept any value that follows them."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ WITH_FIELDS = [operation.name for operation in OPERATIONS if operation.fields]
 
 
 @pytest.mark.parametrize("name", WITH_FIELDS)
-def test_an_option_without_its_value_is_refused_and_one_below_zero_is_a_value(name: str) -> None:
+def test_option_requires_a_value_and_accepts_a_negative_one(name: str) -> None:
     """`--partition $NONE` must not mean all partitions."""
     command = ChangeCommand("x", name, "")
     context = click.Context(command)
@@ -30,7 +30,7 @@ def test_an_option_without_its_value_is_refused_and_one_below_zero_is_a_value(na
             assert (given[option.name], rest) == (["-5"] if option.multiple else "-5", [])
 
 
-def test_offsets_go_back_by_a_number_below_zero() -> None:
+def test_shift_by_accepts_a_negative_number() -> None:
     context = group.commands["reset"].make_context("reset", ["billing", "--shift-by", "-5"])
     assert context.params["shift_by"] == "-5"
 
@@ -42,7 +42,7 @@ def test_offsets_go_back_by_a_number_below_zero() -> None:
         ("delete-schema", {"subject": "orders-value", "version": " "}),
     ],
 )
-def test_an_empty_argument_does_not_stand_for_all(operation: str, given: dict[str, str]) -> None:
+def test_empty_argument_is_refused_rather_than_meaning_all(operation: str, given: dict[str, str]) -> None:
     with pytest.raises(click.UsageError, match=r"^\[(SUBJECT|VERSION)\]: must not be empty"):
         parse_field_values(OPERATIONS_BY_NAME[operation], given)
 
@@ -52,7 +52,7 @@ def test_a_broker_id_may_have_a_plus() -> None:
     assert parse_field_values(OPERATIONS_BY_NAME["alter-configs"], given)["whose"] == ("broker", 1)
 
 
-def test_a_topic_without_a_name_is_refused_in_a_sentence() -> None:
+def test_empty_topic_name_is_refused_with_a_clear_message() -> None:
     operation = OPERATIONS_BY_NAME["create-topic"]
     with pytest.raises(ConfigError, match="A topic name is required"):
         operation.check(operation.build_change(parse_field_values(operation, {"name": ""})))

@@ -1,4 +1,4 @@
-"""What stands beside a cluster is changed without the cluster's address, behind the same guards."""
+"""The Schema Registry and Kafka Connect can be changed without a broker address, under the same guards."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def audited(folder: Path) -> list[tuple[str, str | None, str | None]]:
 
 
 @pytest.mark.thorough
-def test_a_registry_alone_is_enough(run: Run, tmp_path: Path) -> None:
+def test_schema_changes_need_only_a_registry_address(run: Run, tmp_path: Path) -> None:
     file = tmp_path / "order.avsc"
     file.write_text('"int"')
     with StatefulRegistry() as registry:
@@ -72,7 +72,7 @@ def test_a_registry_alone_is_enough(run: Run, tmp_path: Path) -> None:
 
 @pytest.mark.thorough_except("other-3")
 @pytest.mark.parametrize(("expected", "code"), [(CLUSTER, 0), ("other", 3)])
-def test_a_worker_alone_is_enough_and_tells_of_its_cluster(
+def test_connector_change_needs_only_a_worker_and_checks_its_cluster_id(
     run: Run, tmp_path: Path, expected: str, code: int
 ) -> None:
     with StubWorker() as worker:

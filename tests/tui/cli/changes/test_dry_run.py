@@ -195,7 +195,7 @@ def test_a_value_that_looks_like_the_flag_can_follow_an_equals_sign(admin: FakeA
         ("topic delete missing --confirm missing", "--if-exists"),
     ],
 )
-def test_an_unmet_condition_is_a_success(admin: FakeAdmin, line: str, flag: str) -> None:
+def test_if_exists_and_if_not_exists_succeed_without_a_change(admin: FakeAdmin, line: str, flag: str) -> None:
     assert (run(line), run(f"{line} {flag}")) == (1, 0)
     assert (admin.sent, admin.link.changes) == ([], [])
 

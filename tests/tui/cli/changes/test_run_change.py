@@ -1,4 +1,4 @@
-"""A change in the shell waits for the whole cluster only where its plan looks at it."""
+"""A CLI change waits for the full snapshot only if its plan reads the snapshot."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ async def test_brokers_are_reached_while_the_topics_are_still_being_read(
             assert (cluster.newest().brokers_loaded, cluster.newest().is_loaded) == (True, False)
 
 
-async def test_another_cluster_than_the_expected_one_is_refused() -> None:
+async def test_unexpected_cluster_id_is_refused() -> None:
     with Foreign() as brokers:
         async with open_cluster(
             replace(target(str(brokers.address)), expect_cluster_id="another")

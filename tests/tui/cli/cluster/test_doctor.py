@@ -1,4 +1,4 @@
-"""`ktui doctor`: each step by name, nothing secret in the bundle."""
+"""`ktui doctor` names each step, and its bundle contains no secrets."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.tui.cli.ktui_runner import ktui
 from tests.tui.clusters.known_clusters import profile
 
 
-def test_an_address_that_refuses_is_told_with_its_step_and_what_to_try() -> None:
+def test_doctor_reports_a_refused_connection_with_its_step_and_advice() -> None:
     address = closed_port()
     done = ktui("doctor", "-b", address)
     assert done.returncode == 2
@@ -33,14 +33,14 @@ def test_an_address_that_refuses_is_told_with_its_step_and_what_to_try() -> None
     assert done.stdout.startswith("ktui ")
 
 
-def test_without_an_address_the_installation_is_looked_at() -> None:
+def test_doctor_without_an_address_checks_the_installation() -> None:
     done = ktui("doctor")
     assert done.returncode == 0
     for word in ("libraries", "textual", "extras", "terminal", "\n  config ", "log"):
         assert word in done.stdout
 
 
-def test_controllers_alone_are_not_called_well() -> None:
+def test_doctor_fails_with_only_a_controller_address() -> None:
     done = ktui("doctor", "--bootstrap-controller", "127.0.0.1:1")
     assert done.returncode == 2
     assert "Add -b HOST:PORT" in done.stdout
@@ -69,7 +69,7 @@ async def test_a_listener_without_tls_fails_at_that_step() -> None:
     assert (check.failed, check.steps) == (ConnectStep.TLS, (ConnectStep.NAME, ConnectStep.CONNECT))
 
 
-def test_rights_are_told_and_what_is_not_told_is_said() -> None:
+def test_doctor_lists_permissions_or_says_that_they_are_not_reported() -> None:
     lines = list(
         finding_lines(
             ClusterPermissionsCheck("abc", 3, frozenset({AclOperation.DESCRIBE})), is_coloured=False
@@ -117,7 +117,7 @@ via = "socks5://me:hunter2@gate:1080"
 """
 
 
-def test_what_guards_a_profile_is_told_and_what_guards_less_than_it_seems() -> None:
+def test_doctor_lists_a_profiles_guards_and_warns_about_a_narrow_pattern() -> None:
     rules = (MaskRule("users", ".name"), MaskRule("users", ".mail"))
     target = ConnectionConfig(
         name="a", environment="Prod", protected_topics=("audit*", "payments.*"), mask_rules=rules
@@ -164,7 +164,7 @@ def test_no_secret_is_left_in_a_redacted_file() -> None:
         'profiles.a.client."sasl.pass" = "hunter2"',
     ],
 )
-def test_a_name_with_a_slip_in_it_hides_its_value_wherever_it_stands(text: str) -> None:
+def test_value_of_a_misspelled_key_is_redacted_in_every_toml_form(text: str) -> None:
     assert "hunter2" not in redact_config(text)
     assert (
         redact_config(text.replace("sasl.pass", "sasl.username"))
@@ -186,7 +186,7 @@ def test_the_bundle_holds_what_was_printed_and_the_settings_redacted(tmp_path: P
         assert b"hunter2" not in bundle.read("config.toml")
 
 
-def test_the_settings_in_a_bundle_are_redacted_however_they_were_saved(tmp_path: Path) -> None:
+def test_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
     from ktui.tui.cli.cluster.doctor import _write_bundle
     from ktui.tui.profiles.config import config_path
 
@@ -198,13 +198,13 @@ def test_the_settings_in_a_bundle_are_redacted_however_they_were_saved(tmp_path:
             assert "hunter2" not in bundle.read("config.toml").decode().replace("\0", "")
 
 
-def test_a_bundle_that_cannot_be_written_is_told() -> None:
+def test_doctor_reports_an_unwritable_bundle_path() -> None:
     done = ktui("doctor", "--bundle", "/nowhere/at/all.zip")
     assert done.returncode == 2
     assert "--bundle /nowhere/at/all.zip: No such file or directory" in done.stderr
 
 
-def test_the_address_of_a_webhook_is_a_secret_also_where_it_must_not_stand() -> None:
+def test_inline_webhook_url_is_redacted() -> None:
     for value in ('"https://hooks.example/hunter2"', '[\n  "https://hooks.example/hunter2",\n]'):
         assert redact_config(f"alerts = {value}\nutc = true") == "alerts = ***\nutc = true\n"
     assert "HOOK" in redact_config('alerts = { env = "HOOK" }')

@@ -16,7 +16,7 @@ from tests.support.patience import PATIENCE_S
 A = topic("a")
 
 
-class Paper:
+class CapturedOutput:
     def __init__(self) -> None:
         self.lines: list[str] = []
         self.is_written = asyncio.Event()
@@ -26,13 +26,15 @@ class Paper:
         self.is_written.set()
 
 
-async def written(write: Callable[[Paper], Awaitable[None]], paper: Paper, count: int) -> None:
-    """Until so many lines stand there."""
-    task = asyncio.ensure_future(write(paper))
+async def write_until(
+    write: Callable[[CapturedOutput], Awaitable[None]], output: CapturedOutput, count: int
+) -> None:
+    """Run the printer until it has written `count` lines."""
+    task = asyncio.ensure_future(write(output))
     async with asyncio.timeout(PATIENCE_S):
-        while len(paper.lines) < count:
-            await paper.is_written.wait()
-            paper.is_written.clear()
+        while len(output.lines) < count:
+            await output.is_written.wait()
+            output.is_written.clear()
     task.cancel()
 
 
@@ -41,13 +43,13 @@ def dead_broker(scripted: ScriptedCluster) -> None:
     scripted.tell(scripted.brokers(1, 3))
 
 
-async def test_every_entry_is_a_line_the_cause_first() -> None:
-    scripted, paper = ScriptedCluster(), Paper()
+async def test_json_events_are_one_line_each_with_the_cause_first() -> None:
+    scripted, output = ScriptedCluster(), CapturedOutput()
     scripted.load(A)
     lines = JsonEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
-    await written(lines.write, paper, 5)
-    documents = [json.loads(line) for line in paper.lines]
+    await write_until(lines.write, output, 5)
+    documents = [json.loads(line) for line in output.lines]
     assert [document["seq"] for document in documents] == [1, 2, 3, 4, 5]
     assert documents[0]["kind"] == "broker-left"
     assert {document["cause"]["seq"] for document in documents[1:]} == {1}
@@ -63,27 +65,27 @@ def in_kolkata(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("in_kolkata")
-async def test_times_are_in_utc_as_those_of_a_tail() -> None:
-    scripted, paper = ScriptedCluster(), Paper()
+async def test_event_times_are_printed_in_utc() -> None:
+    scripted, output = ScriptedCluster(), CapturedOutput()
     scripted.load(A)
     lines = GroupedEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
-    await written(lines.write, paper, 1)
-    assert paper.lines[0].startswith(f"{iso_utc(round(START * 1000))}≈ ")
+    await write_until(lines.write, output, 1)
+    assert output.lines[0].startswith(f"{iso_utc(round(START * 1000))}≈ ")
 
 
-async def test_a_story_is_a_line_and_another_when_it_ends() -> None:
-    scripted, paper = ScriptedCluster(), Paper()
+async def test_event_group_is_printed_when_it_starts_and_when_it_resolves() -> None:
+    scripted, output = ScriptedCluster(), CapturedOutput()
     scripted.load(A)
     lines = GroupedEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
-    await written(lines.write, paper, 1)
+    await write_until(lines.write, output, 1)
     scripted.wait(20)
     scripted.tell(scripted.brokers(1, 2, 3))
     scripted.wait(1)
     scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
-    await written(lines.write, paper, 2)
-    assert [line.split("≈ ")[1] for line in paper.lines] == [
+    await write_until(lines.write, output, 2)
+    assert [line.split("≈ ")[1] for line in output.lines] == [
         "broker 2 left: 1 leader moved, 3 ISR shrinks, ongoing",
         "broker 2 left: 1 leader moved, 3 ISR shrinks, resolved after 21s",
     ]

@@ -1,4 +1,4 @@
-"""`ktui status`: what cannot be known is not a zero, and what was true before is not shown again."""
+"""`ktui status` never shows unknown values as zero, or stale data as current."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.tui.builders import NOW, kraft, large, partition, small, topic, witho
 REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
 
 
-def test_topics_that_may_not_be_seen_are_not_counted_as_none() -> None:
+def test_invisible_topics_are_not_counted_as_zero() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     document = status_document(blind, limit=None)
     assert set(document["counts"].values()) == {None}
@@ -40,12 +40,12 @@ def test_counts_that_need_replica_lists_are_unknown_without_them() -> None:
     assert unknown == ["under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader", "stalled"]
 
 
-def test_one_topic_is_one() -> None:
+def test_status_uses_the_singular_for_one_topic() -> None:
     one = kraft([topic("orders", [partition(0, (1, 2, 3))])])
     assert "Partitions  1 in 1 topic" in status_lines(one, limit=None)
 
 
-def test_brokers_that_do_not_answer_are_not_called_up() -> None:
+def test_unresponsive_brokers_are_not_reported_as_up() -> None:
     unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     lines = status_lines(unanswered, limit=None)
     assert "Brokers     0 of 3 responding; the details below may be out of date" in lines
@@ -54,7 +54,7 @@ def test_brokers_that_do_not_answer_are_not_called_up() -> None:
     assert health_exit_code(unanswered) == 1
 
 
-def test_a_picture_that_is_not_whole_proves_only_what_is_bad() -> None:
+def test_partial_snapshot_can_prove_a_problem_but_not_health() -> None:
     partial = replace(
         small(), is_partial=True, faults=(ReadFailure("reassignments", "cluster", "late", NOW),)
     )
@@ -68,7 +68,7 @@ def test_a_picture_that_is_not_whole_proves_only_what_is_bad() -> None:
     assert health_exit_code(replace(without_broker_2(small()), is_partial=True)) == 1
 
 
-def test_a_cluster_that_died_is_not_shown_as_it_was(
+def test_status_watch_does_not_repeat_the_last_state_of_an_unreachable_cluster(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     silences: list[AdapterError | None] = [None, REFUSED]
@@ -80,8 +80,8 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
         cluster.connection_error = silences.pop(0)
         return kraft([])
 
-    async def nobody_asked(_: ConnectionConfig) -> None:
-        """There is no such broker."""
+    async def skip_prefetch(_: ConnectionConfig) -> None:
+        """Do nothing, because the broker does not exist."""
 
     @asynccontextmanager
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
@@ -96,7 +96,7 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
         with_reachability,
     )
     monkeypatch.setattr("ktui.adapters.live.oneshot.open_cluster", open_cluster)
-    monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", nobody_asked)
+    monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", skip_prefetch)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))
     with pytest.raises(asyncio.CancelledError):
         status.status.main(["-b", "one:9092", "--json", "--watch", "0.2"], standalone_mode=False)
@@ -105,7 +105,7 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
     assert captured.err.startswith("ktui: one:9092: connect: connection refused")
 
 
-def test_problems_are_told_worst_first_and_all_of_them_counted() -> None:
+def test_unhealthy_partitions_are_listed_worst_first_and_all_counted() -> None:
     replicas = (1, 2, 3)
     rows = [
         partition(0, replicas),
@@ -124,7 +124,7 @@ def test_problems_are_told_worst_first_and_all_of_them_counted() -> None:
     assert "Problems    6 partitions, showing the worst 2" in status_lines(snapshot, limit=2)
 
 
-def test_the_worst_twenty_of_many_problems_cost_no_look_at_all_partitions() -> None:
+def test_listing_the_worst_twenty_does_not_visit_every_partition() -> None:
     snapshot = without_broker_2(large(1_000, 20))
-    assert snapshot.topics.health.troubled  # counted once, for every reader
+    assert snapshot.topics.health.troubled  # Cache the count, which all callers share.
     assert calls_of(lambda: status_lines(snapshot, limit=20)) < snapshot.topics.partition_count

@@ -73,7 +73,7 @@ def test_running_out_of_files_is_not_blamed_on_the_brokers(tmp_path: Path) -> No
     assert "ulimit -n" in cluster["error"]
 
 
-def test_each_is_asked_as_its_profile_says_and_nobody_for_a_password(tmp_path: Path) -> None:
+def test_all_profiles_uses_each_profiles_settings_and_never_prompts(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as untouched:
         config = (
             profile("a", server.address, 'environment = "production"')
@@ -103,7 +103,7 @@ def test_each_is_asked_as_its_profile_says_and_nobody_for_a_password(tmp_path: P
     )
 
 
-def test_an_ill_cluster_stands_first_and_makes_the_exit_code(tmp_path: Path) -> None:
+def test_unhealthy_cluster_is_listed_first_and_sets_the_exit_code(tmp_path: Path) -> None:
     with (
         Foreign(NOTHING_OPTIONAL) as well,
         Foreign({ApiKey.DESCRIBE_QUORUM: MISSING}, free_percent=1) as full,
@@ -142,7 +142,7 @@ def test_a_cluster_with_unreachable_advertised_addresses_is_not_reachable(tmp_pa
         (("status",), "no profiles are defined"),
     ],
 )
-def test_what_cannot_be_meant_is_refused(
+def test_all_profiles_refuses_single_cluster_options_and_an_empty_config(
     words: tuple[str, ...], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
@@ -151,7 +151,7 @@ def test_what_cannot_be_meant_is_refused(
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
 
 
-def test_watch_with_groups_goes_on_beside_a_cluster_that_hangs(tmp_path: Path) -> None:
+def test_watch_with_groups_continues_while_another_cluster_hangs(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as hung:
         (tmp_path / "ktui").mkdir()
         (tmp_path / "ktui" / "config.toml").write_text(

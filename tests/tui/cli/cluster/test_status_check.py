@@ -24,7 +24,7 @@ def without_broker_3(replicas: tuple[int, ...], state: BrokerState = BrokerState
     return kraft([topic("orders", [partition(0, replicas, in_sync)])], brokers=(*UP[:2], broker(3, state)))
 
 
-def look_at(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
+def report_for(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
     watch = ProblemDetector()
     watch.limits = ProblemLimits(ignore=ignore)
     return StatusReport(snapshot, None, EMPTY_GROUPS, watch.check(snapshot, now=NOW))
@@ -47,7 +47,7 @@ def look_at(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
 def test_only_listed_problems_fail_the_check(
     snapshot: ClusterSnapshot, ignore: str, code: int, is_strict: bool
 ) -> None:
-    check = look_at(snapshot, ignore)
+    check = report_for(snapshot, ignore)
     assert check.code(is_strict=is_strict) == code
     assert next(problem_list_lines(check.wrong, NOW, limit=None)).startswith("No problems found") == (
         code == 0
@@ -65,7 +65,7 @@ def test_only_listed_problems_fail_the_check(
 def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
     snapshot: ClusterSnapshot, code: int
 ) -> None:
-    check = look_at(snapshot, "cluster-unreachable")
+    check = report_for(snapshot, "cluster-unreachable")
     assert check.code(is_strict=False) == code
     headline = next(problem_list_lines(check.wrong, NOW, limit=None, passes=False))
     assert headline.startswith("Health could not be confirmed; unknown: ")

@@ -1,4 +1,4 @@
-"""`ktui status --groups` watches the groups that are late, and no others."""
+"""`ktui status --groups` observes only the lagging groups."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ MEMBER = {"member_id": "m", "client_id": "app", "client_host": "/h"}
 
 
 class WithMembers(Coordinator):
-    """Those in `live` have one, who reads the first partition."""
+    """A coordinator whose `live` groups have one member, which is assigned the first partition."""
 
     def __init__(self, names: list[str], live: frozenset[str]) -> None:
         super().__init__(names)
@@ -66,7 +66,9 @@ class WithMembers(Coordinator):
         return NO_TAGS + response(DESCRIBE, asked.version, {"groups": groups})
 
 
-async def test_a_stuck_group_and_one_that_nobody_reads(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_check_distinguishes_a_stuck_group_from_one_without_members(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.1)
     coordinator = WithMembers(["left", "read"], frozenset({"read"}))
     async with running(coordinator):

@@ -1,4 +1,4 @@
-"""`ktui status` begins with what is wrong; `--strict` exits 1 for whatever is red."""
+"""`ktui status` lists problems first, and `--strict` exits 1 for any critical problem."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def lines_of(snapshot: ClusterSnapshot, limit: int | None = None, now: float = N
     return list(problem_list_lines(ProblemDetector().check(snapshot, now=now), now, limit=limit))
 
 
-def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
+def test_each_problem_shows_its_duration_impact_and_next_step() -> None:
     first, titles, row, end = lines_of(without_broker_2(small()))
     assert (first, end) == ("1 problem", "")
     assert [*map(str.strip, filter(str.strip, titles.split("  ")))] == [
@@ -56,7 +56,7 @@ def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
     ]
 
 
-def test_nothing_is_called_well_that_is_not_known() -> None:
+def test_no_problems_headline_names_what_is_unknown() -> None:
     assert lines_of(small()) == ["No problems found", ""]
     silent = ReadFailure("ZooKeeper", "cluster", "silent", NOW, blocks=True)
     known = lines_of(replace(small(), faults=(silent,)))
@@ -73,7 +73,7 @@ def test_many_problems_are_counted_where_they_are_not_shown() -> None:
 
 
 async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
-    """Its cluster still names it as leader and in sync."""
+    """The metadata still lists the broker as a leader and in sync."""
 
     async def refusing() -> frozenset[int]:
         return frozenset({2})
@@ -94,7 +94,7 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
 
 @pytest.fixture
 def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A red problem that leaves the cluster healthy enough for the exit code."""
+    """Simulate a critical problem that does not affect the default exit code."""
     lost = DiskSizes(1, {}, {1: (LogDirUsage("/a", "KafkaStorageException", None, None),)})
     cluster = SimpleNamespace(connection_error=None)
 
@@ -117,7 +117,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("failed_disk")
-async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_strict_exits_1_for_any_critical_problem(capsys: pytest.CaptureFixture[str]) -> None:
     target = ConnectionConfig()
     assert await _run_status(target, as_json=True, limit=None, watch_s=None) == 0
     document = json.loads(capsys.readouterr().out)
@@ -146,16 +146,16 @@ def test_zookeeper_is_not_checked_without_its_address(
 
 
 @pytest.mark.usefixtures("failed_disk")
-async def test_groups_are_looked_at_for_as_long_as_was_said(
+async def test_groups_are_observed_for_the_requested_duration(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     durations_s: list[float] = []
 
-    async def look_at_groups(_: object, __: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
+    async def fake_check_groups(_: object, __: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
         durations_s.append(seconds)
         return EMPTY_GROUPS
 
-    monkeypatch.setattr(status_groups, "check_groups", look_at_groups)
+    monkeypatch.setattr(status_groups, "check_groups", fake_check_groups)
     assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
     assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
     assert durations_s == [45.0]
@@ -163,15 +163,15 @@ async def test_groups_are_looked_at_for_as_long_as_was_said(
 
 @pytest.mark.usefixtures("failed_disk")
 @pytest.mark.parametrize(("what", "code"), [("groups", 2), ("lag", 0)])
-async def test_strict_calls_nothing_well_that_no_broker_tells(
+async def test_strict_exits_2_when_groups_cannot_be_listed(
     monkeypatch: pytest.MonkeyPatch, what: str, code: int
 ) -> None:
-    """Groups that this principal may not describe are another thing: that stays so."""
+    """This does not apply to groups that the principal may not describe, which is a permanent condition."""
 
-    async def look_at_groups(*_: object) -> GroupsSnapshot:
+    async def fake_check_groups(*_: object) -> GroupsSnapshot:
         return GroupsSnapshot(faults=(ReadFailure(what, "broker 1", "no answer", NOW),))
 
-    monkeypatch.setattr(status_groups, "check_groups", look_at_groups)
+    monkeypatch.setattr(status_groups, "check_groups", fake_check_groups)
     monkeypatch.setattr(ProblemsSnapshot, "has_red", False)
     for is_strict, expected in ((True, code), (False, 0)):
         given = {"as_json": True, "limit": None, "watch_s": None, "groups_s": 1.0}
@@ -182,5 +182,5 @@ async def test_strict_calls_nothing_well_that_no_broker_tells(
     ("typed", "seconds"),
     [([], None), (["--groups", "--json"], DEFAULT_OBSERVATION_S), (["--groups", "2m"], 120.0)],
 )
-def test_the_time_for_groups_may_be_left_out(typed: list[str], seconds: float | None) -> None:
+def test_groups_option_has_a_default_duration(typed: list[str], seconds: float | None) -> None:
     assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds

@@ -1,4 +1,4 @@
-"""What `ktui status` says of servers that answer it: text, JSON and exit code agree."""
+"""`ktui status` against stub servers: text, JSON and exit code agree."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.network.non_kafka_servers import black_hole
 
 INVALID_REQUEST = 42
-"""Nobody tells of the quorum; that is not a trouble."""
+"""The stubs do not report the quorum, which is not a problem."""
 
 
 @pytest.fixture
 def closed_port() -> Iterator[int]:
-    """Nobody listens there, and nobody else will."""
+    """Reserve a port that refuses connections."""
     with socket.socket() as bound:
         bound.bind(("127.0.0.1", 0))
         yield bound.getsockname()[1]
 
 
 async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tuple[int, dict[str, Any], str]:
-    """Exit code, document and text."""
+    """Return the exit code, the JSON document and the text output."""
     target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
     code = await _run_status(target, as_json=True, limit=None, watch_s=None)
     document = json.loads(capsys.readouterr().out)
@@ -52,10 +52,10 @@ async def test_a_broker_that_refuses_connections_is_missing_before_its_cluster_k
 
 
 @pytest.mark.thorough
-async def test_where_no_broker_is_reached_at_its_own_address_none_is_called_missing(
+async def test_brokers_are_not_missing_when_no_advertised_address_is_reachable(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """As from outside of a network: the way there is missing, and not the brokers."""
+    """This happens outside the cluster's network: the route is missing, not the brokers."""
     with refusing(INVALID_REQUEST, elsewhere=dict.fromkeys((1, 2, 3), closed_port)) as server:
         code, document, text = await status_of(server, capsys)
     assert {broker["state"] for broker in document["brokers"]} == {"up"}
@@ -73,7 +73,7 @@ async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.
     assert code == ExitCode.NO_CONNECTION
 
 
-async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(
+async def test_full_disks_are_reported_if_brokers_report_disk_usage(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     with refusing(INVALID_REQUEST, keys=(ApiKey.DESCRIBE_QUORUM,), free_percent=4) as server:

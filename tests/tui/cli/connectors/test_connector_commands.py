@@ -1,4 +1,4 @@
-"""`ktui connector` as people and scripts see it."""
+"""The text and JSON output of `ktui connector`."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def ktui(*words: str, home: Path | None = None) -> subprocess.CompletedProcess[s
     )
 
 
-def test_the_list_for_people_and_for_scripts(stub: StubWorker) -> None:
+def test_connector_list_prints_text_and_json(stub: StubWorker) -> None:
     done = ktui("connector", "list", "--kafka-connect", stub.url)
     assert done.returncode == 0, done.stderr
     _, first, second = done.stdout.splitlines()
@@ -58,7 +58,7 @@ def test_the_list_for_people_and_for_scripts(stub: StubWorker) -> None:
 
 
 @pytest.mark.thorough
-def test_scripts_get_their_json_where_nothing_is_to_be_done(stub: StubWorker, tmp_path: Path) -> None:
+def test_restart_prints_json_even_when_nothing_has_failed(stub: StubWorker, tmp_path: Path) -> None:
     done = ktui("connector", "restart", "good", "--json", "--kafka-connect", stub.url, home=tmp_path)
     assert (done.returncode, done.stderr) == (
         0,
@@ -68,7 +68,7 @@ def test_scripts_get_their_json_where_nothing_is_to_be_done(stub: StubWorker, tm
 
 
 @pytest.mark.thorough
-def test_a_new_one_begins_as_its_file_says(stub: StubWorker, tmp_path: Path) -> None:
+def test_new_connector_starts_in_the_initial_state_from_its_file(stub: StubWorker, tmp_path: Path) -> None:
     file = tmp_path / "mine.json"
     file.write_text('{"name": "mine", "initial_state": "STOPPED", "config": {"connector.class": "A"}}')
     done = ktui("connector", "create", "mine", str(file), "--kafka-connect", stub.url, home=tmp_path)
@@ -82,7 +82,7 @@ def test_a_sink_that_has_committed_nothing_has_no_lag() -> None:
     assert lag_texts(GroupDetail("connect-good", parts=(read,))) == ("2", "1m")
 
 
-def test_one_says_why_it_failed_and_no_secret(stub: StubWorker) -> None:
+def test_connector_describe_shows_the_failure_cause_and_no_secret(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "bad", "--kafka-connect", stub.url)
     assert done.stdout.splitlines()[1] == "task 1 failed: no bucket orders (LoginException)"
     as_json = ktui("connector", "describe", "bad", "--json", "--kafka-connect", stub.url).stdout
@@ -109,7 +109,7 @@ def test_a_profile_names_the_worker(stub: StubWorker, tmp_path: Path) -> None:
 
 
 @pytest.mark.thorough
-def test_several_clusters_are_one_list(stub: StubWorker, tmp_path: Path) -> None:
+def test_connector_list_merges_several_connect_clusters(stub: StubWorker, tmp_path: Path) -> None:
     with StubWorker() as other:
         other.login = "Basic bWU6aHVudGVyMg=="
         other.put("there", "RUNNING")
@@ -135,7 +135,7 @@ def test_several_clusters_are_one_list(stub: StubWorker, tmp_path: Path) -> None
 
 
 @pytest.mark.thorough
-def test_what_goes_wrong_is_one_sentence(stub: StubWorker) -> None:
+def test_connector_errors_are_one_line(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "nope", "--kafka-connect", stub.url)
     assert (done.returncode, done.stderr) == (1, f"ktui: There is no connector nope at {stub.url}.\n")
     done = ktui("connector", "list", "--kafka-connect", "host:8083")
@@ -145,7 +145,7 @@ def test_what_goes_wrong_is_one_sentence(stub: StubWorker) -> None:
     )
 
 
-def test_a_configuration_is_checked_before_it_is_used(stub: StubWorker, tmp_path: Path) -> None:
+def test_connector_validate_reports_config_errors_without_secrets(stub: StubWorker, tmp_path: Path) -> None:
     stub.required = {"bucket": "Where it writes."}
     file = tmp_path / "c.json"
     config = {"connector.class": "S3Sink", "password": "***", "tasks.max": "hunter2"}
@@ -166,7 +166,7 @@ def test_a_configuration_is_checked_before_it_is_used(stub: StubWorker, tmp_path
     assert ktui("connector", "validate", "new", str(tmp_path / "none"), *at).returncode == 2
 
 
-def test_offsets_are_shown_as_they_are_set(stub: StubWorker) -> None:
+def test_connector_offsets_prints_sink_and_source_offsets_without_secrets(stub: StubWorker) -> None:
     stub.offsets = [
         {"partition": {"kafka_topic": "a", "kafka_partition": 3}, "offset": {"kafka_offset": 42}},
         {"partition": {"url": "jdbc:x://me:hunter2@db"}, "offset": {"id": 7}},

@@ -34,13 +34,13 @@ def stub() -> Iterator[StubWorker]:
 
 @pytest.fixture
 def members() -> RespondingLink:
-    """What brokers tell of the workers' groups; nothing at first."""
+    """Return the brokers' responses about the Connect workers' groups, initially empty."""
     return RespondingLink()
 
 
 @pytest.fixture
 def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str, ClusterSnapshot]:
-    """The cluster's part, healthy at first."""
+    """Return a holder of the cluster snapshot, initially healthy."""
     current = {"snapshot": small()}
 
     async def snapshot() -> ClusterSnapshot:
@@ -69,7 +69,7 @@ async def status(url: str | None, *, as_json: bool = False) -> int:
     return await _run_status(target, as_json=as_json, limit=None, watch_s=None)
 
 
-async def test_a_failed_task_is_named_and_makes_it_unhealthy(
+async def test_failed_task_is_named_and_makes_the_status_unhealthy(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await status(stub.url) == 0
@@ -84,13 +84,13 @@ async def test_a_failed_task_is_named_and_makes_it_unhealthy(
     assert json.loads(capsys.readouterr().out)["connectors"] == expected
 
 
-async def test_what_ran_on_a_worker_that_is_gone_does_not_run(
+async def test_connector_on_a_departed_worker_is_reported_as_failed(
     stub: StubWorker,
     shown: dict[str, ClusterSnapshot],
     members: RespondingLink,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Kafka Connect says for minutes that it does."""
+    """Kafka Connect keeps reporting the connector as running for minutes."""
     members.answers |= connect_group(WORKER)
     assert await status(stub.url) == 0
     members.answers |= connect_group(stub.url.removeprefix("http://"))
@@ -101,7 +101,7 @@ async def test_what_ran_on_a_worker_that_is_gone_does_not_run(
     assert message in capsys.readouterr().out.splitlines()
 
 
-async def test_a_worker_that_hangs_leaves_the_cluster_s_part_whole(
+async def test_hanging_worker_does_not_hide_the_cluster_status(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     stub.goes_on.clear()
@@ -113,7 +113,7 @@ async def test_a_worker_that_hangs_leaves_the_cluster_s_part_whole(
     assert await status(stub.url) == 1
 
 
-async def test_without_a_worker_nothing_is_said(
+async def test_status_omits_connectors_without_a_worker_address(
     shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await status(None) == 0
@@ -123,7 +123,7 @@ async def test_without_a_worker_nothing_is_said(
 async def test_the_log_is_read_once_for_each_failure(
     stub: StubWorker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """`--watch` looks every few seconds, and the failure may be a week old."""
+    """`--watch` polls every few seconds, and the failure may be a week old."""
     looked_up: list[list[str]] = []
 
     async def with_states_since(
@@ -147,7 +147,7 @@ async def test_the_log_is_read_once_for_each_failure(
     assert looked_up == [["to-s3"], [], ["to-gcs"]]
 
 
-async def test_connectors_of_one_name_are_told_apart(
+async def test_connectors_with_the_same_name_are_distinguished_by_worker(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     with StubWorker() as other:

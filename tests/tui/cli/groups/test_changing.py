@@ -27,7 +27,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
 
-NOWHERE = {
+NO_TARGET = {
     "to_earliest": False, "to_latest": False, "to_offset": None, "to_time": None, "shift_by": None,
     "skip_record": False, "from_file": None, "only": (),
 }  # fmt: skip
@@ -35,7 +35,7 @@ NOWHERE = {
 
 @pytest.fixture
 def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
-    """`billing` and `audit`, both at 3 and 4."""
+    """Return the groups `billing` and `audit`, both at offsets 3 and 4."""
     admin = FakeAdmin()
     made = with_groups(admin)
     made.offsets["audit"] = dict(made.offsets["billing"])
@@ -56,35 +56,35 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
 @pytest.mark.parametrize(
     "given", [{"to_offset": 0}, {"shift_by": 0}, {"to_latest": True}, {"from_file": "a"}]
 )
-def test_zero_is_an_aim_too(given: dict[str, object]) -> None:
-    assert has_reset_target({**NOWHERE, **given})
-    assert not has_reset_target(NOWHERE)
+def test_zero_counts_as_a_reset_target(given: dict[str, object]) -> None:
+    assert has_reset_target({**NO_TARGET, **given})
+    assert not has_reset_target(NO_TARGET)
 
 
-def test_one_aim_only(tmp_path: Path) -> None:
+def test_reset_requires_exactly_one_target(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("orders,0,1\n")
     for given in ({}, {"to_offset": 0, "to_latest": True}, {"from_file": str(file), "to_offset": 0}):
         with pytest.raises(click.UsageError, match="Specify exactly one of"):
-            build_resets(["billing"], **{**NOWHERE, **given})
+            build_resets(["billing"], **{**NO_TARGET, **given})
 
 
-async def test_offsets_of_now_and_as_they_would_be(
+async def test_export_prints_current_or_planned_offsets_without_changing_them(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.members["billing"] = [MEMBER]
     assert await export_offsets(ConnectionConfig(), ["billing"], ["orders:1"]) == 0
     assert capsys.readouterr().out == "orders,1,4\n"
-    changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 4})
+    changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 4})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=False) == 0
     assert capsys.readouterr().out == "orders,0,4\norders,1,4\n"
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
 
 
-async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
+async def test_export_reports_offsets_that_it_is_not_authorized_to_read(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Whoever sets them again from the file would lose them."""
+    """A reset from the incomplete file would lose those offsets."""
     groups.members["billing"], groups.hidden = [MEMBER], {"orders"}
     assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == ExitCode.REFUSED
     assert "some offsets of billing are unknown: its committed offsets on orders" in capsys.readouterr().err
@@ -94,10 +94,10 @@ async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
         await export_offsets(ConnectionConfig(), ["audit"], ["orders"])
 
 
-async def test_that_some_offsets_may_not_be_told_is_said(
+async def test_export_and_reset_warn_that_offsets_may_be_hidden(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Nobody tells of those on hidden topics: it looks as if these were all."""
+    """Brokers omit the offsets of hidden topics, so the result looks complete."""
     groups.hidden = {"__consumer_offsets"}
     assert await export_offsets(ConnectionConfig(), ["audit"], []) == 0
     captured = capsys.readouterr()
@@ -106,29 +106,29 @@ async def test_that_some_offsets_may_not_be_told_is_said(
         "the export for audit omits any offsets on topics that you are not authorized to describe"
         in captured.err
     )
-    changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
     assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err
 
 
-async def test_offsets_that_are_exported_while_they_are_set_can_be_set_again(
+async def test_export_of_an_executed_reset_can_be_read_back(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     printed = capsys.readouterr()
     assert printed.out == "orders,0,9\norders,1,9\n"
     assert printed.err.startswith("ktui: Reset the offsets of audit")
     saved = tmp_path / "saved.csv"
     saved.write_text(printed.out)
-    (again,) = build_resets(["audit"], **{**NOWHERE, "from_file": str(saved)})
+    (again,) = build_resets(["audit"], **{**NO_TARGET, "from_file": str(saved)})
     assert again.listed == {("orders", 0): 9, ("orders", 1): 9}
 
 
-async def test_no_group_is_set_when_one_has_members(
+async def test_no_group_is_reset_when_one_has_members(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    changes = build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit", "billing"], **{**NO_TARGET, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=False) == 0
     assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   new lag 1"]
     groups.members["billing"] = [MEMBER]
@@ -140,25 +140,25 @@ async def test_no_group_is_set_when_one_has_members(
     assert groups.offsets["audit"] == groups.offsets["billing"] == {("orders", 0): 9, ("orders", 1): 9}
 
 
-async def test_no_group_is_set_when_a_guard_refuses_one(
+async def test_no_group_is_reset_when_one_is_not_authorized(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
-    changes = build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit", "billing"], **{**NO_TARGET, "to_offset": 9})
     with pytest.raises(AuthorizationError, match="billing"):
         await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
     assert capsys.readouterr().err.endswith("ktui: not changed: audit\n")
 
 
-async def test_groups_that_are_left_when_one_fails_are_named(
+async def test_failed_reset_names_the_groups_left_unchanged(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.errors[ApiKey.OFFSET_COMMIT] = [ErrorCode.GROUP_AUTHORIZATION_FAILED]
     with pytest.raises(AuthorizationError):
         await reset_groups(
             ConnectionConfig(),
-            build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9}),
+            build_resets(["audit", "billing"], **{**NO_TARGET, "to_offset": 9}),
             exports=False,
             executes=True,
         )
@@ -172,7 +172,7 @@ async def test_partitions_of_one_topic_may_be_named_one_by_one(
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
 
 
-async def test_the_offsets_that_are_set_are_those_that_were_printed(
+async def test_reset_commits_the_offsets_that_it_printed(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def print_and_move_on(lines: Iterable[str]) -> None:
@@ -180,7 +180,7 @@ async def test_the_offsets_that_are_set_are_those_that_were_printed(
         groups.offsets["audit"] = {("orders", 0): 5, ("orders", 1): 6}
 
     monkeypatch.setattr(changing, "print_lines", print_and_move_on)
-    changes = build_resets(["audit"], **{**NOWHERE, "shift_by": -1})
+    changes = build_resets(["audit"], **{**NO_TARGET, "shift_by": -1})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     assert capsys.readouterr().out == "orders,0,2\norders,1,3\n"
     assert groups.offsets["audit"] == {("orders", 0): 2, ("orders", 1): 3}

@@ -24,7 +24,7 @@ FAULT = ReadFailure("list of groups", "broker 2", "no response within 5 s", NOW)
 
 
 class Reader:
-    """Knows the made-up groups."""
+    """A fake group reader that returns the sample groups."""
 
     faults: tuple[ReadFailure, ...] = ()
     known = view().by_name
@@ -68,7 +68,7 @@ def document(capsys: pytest.CaptureFixture[str]) -> Any:
     return json.loads(capsys.readouterr().out)
 
 
-async def test_a_line_a_group(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_group_list_prints_one_line_per_group(capsys: pytest.CaptureFixture[str]) -> None:
     assert await list_groups(ConnectionConfig(), with_lag=False, as_json=False) == 0
     assert capsys.readouterr().out.splitlines() == [
         "GROUP      TYPE     COORDINATOR  STATE",
@@ -83,7 +83,9 @@ async def test_a_line_a_group(capsys: pytest.CaptureFixture[str]) -> None:
     ]
 
 
-async def test_the_list_as_json(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_list_json_includes_lag_and_faults(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))
     await list_groups(ConnectionConfig(), with_lag=True, as_json=True)
     report = document(capsys)
@@ -97,7 +99,9 @@ async def test_the_list_as_json(capsys: pytest.CaptureFixture[str], monkeypatch:
     assert report["faults"][0]["where"] == "broker 2"
 
 
-async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_group_describe_prints_known_groups_and_reports_unknown_ones(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     assert await describe_groups(ConnectionConfig(), ["billing", "nope"], over_s=None, as_json=False) == 1
     captured = capsys.readouterr()
     assert captured.err == "ktui: Group nope does not exist, or you are not authorized to describe it.\n"
@@ -110,7 +114,9 @@ async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFix
     ]  # fmt: skip
 
 
-async def test_described_as_json(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_group_describe_json_includes_partitions_and_members(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     assert await describe_groups(ConnectionConfig(), ["billing"], over_s=30.0, as_json=True) == 0
     assert Reader.watched_s == 30.0
     (described,) = document(capsys)["groups"]
@@ -125,7 +131,7 @@ async def test_described_as_json(capsys: pytest.CaptureFixture[str]) -> None:
     }  # fmt: skip
 
 
-async def test_committed_beyond_the_end(
+async def test_offset_beyond_the_end_has_a_status_and_no_lag(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
@@ -151,7 +157,7 @@ async def test_committed_beyond_the_end(
     ]  # fmt: skip
 
 
-async def test_a_lag_that_may_not_be_told_is_null_and_refused(
+async def test_unauthorized_lag_is_null_and_describe_exits_1(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     hidden = replace(part(0, None, None), topic="secret", is_hidden=True)
@@ -186,7 +192,9 @@ async def test_a_lag_that_may_not_be_told_is_null_and_refused(
     ]
 
 
-async def test_silence_is_no_empty_list(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unresponsive_broker_is_an_error_rather_than_an_empty_list(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))
     monkeypatch.setattr(Reader, "known", {})
     with pytest.raises(NoResponseError, match="broker 2: no response"):

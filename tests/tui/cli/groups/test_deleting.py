@@ -69,7 +69,7 @@ async def test_every_group_must_be_confirmed(groups: InMemoryGroups, confirmed: 
     assert len(groups.offsets) == 2
 
 
-async def test_one_obstacle_keeps_all_groups(groups: InMemoryGroups) -> None:
+async def test_no_group_is_deleted_if_any_is_refused(groups: InMemoryGroups) -> None:
     with pytest.raises(GuardError, match="others is protected"):
         await delete_groups(ConnectionConfig(protected_topics=("others",)), BOTH, BOTH)
     with pytest.raises(RequestError, match="Group typo does not exist"):

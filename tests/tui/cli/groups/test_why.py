@@ -22,7 +22,7 @@ STUCK = group(
 
 @pytest.fixture
 def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
-    """Puts these in the place of a cluster's."""
+    """Return a function that makes the inspection report the given facts."""
 
     class Cluster:
         pool = None
@@ -53,7 +53,9 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
     return put
 
 
-async def test_json(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]) -> None:
+async def test_group_why_json_has_the_cause_and_what_is_unknown(
+    capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
+) -> None:
     facts(STUCK)
     assert await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=True) == 0
     captured = capsys.readouterr()
@@ -69,7 +71,9 @@ async def test_json(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFa
     assert document["unknown"] == ["the past: needs Read on topic __consumer_offsets"]
 
 
-async def test_text(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]) -> None:
+async def test_group_why_text_has_the_cause_and_what_is_unknown(
+    capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
+) -> None:
     facts(STUCK)
     await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
     lines = capsys.readouterr().out.splitlines()
@@ -91,7 +95,9 @@ async def test_a_group_that_may_have_hidden_offsets_is_refused(
     ]
 
 
-async def test_no_cause(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]) -> None:
+async def test_group_why_reports_a_group_that_is_not_lagging(
+    capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
+) -> None:
     facts(group(part(end=5, committed=5)))
     await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=True)
     assert json.loads(capsys.readouterr().out) == {

@@ -252,7 +252,9 @@ def test_bad_options_are_usage_errors(options: tuple[str, ...], message: str) ->
         run(*options)
 
 
-def test_what_the_cluster_lacks_is_named(cluster: UnevenCluster, capsys: Capture, tmp_path: Path) -> None:
+def test_balance_reports_an_unknown_broker_a_bad_path_and_unknown_capacity(
+    cluster: UnevenCluster, capsys: Capture, tmp_path: Path
+) -> None:
     assert run("--to-broker", "9") == 2
     assert "Broker 9 does not exist" in capsys.readouterr().err
     assert run("--execute", "--save-plan", str(tmp_path)) == 2

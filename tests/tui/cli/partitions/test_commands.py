@@ -1,4 +1,4 @@
-"""`ktui partition cancel` and `reassign`: which partitions are meant."""
+"""Which partitions `ktui partition cancel` and `reassign` apply to."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> InMemoryCluster:
 
 
 @pytest.mark.parametrize("named", [("orders",), ("orders:0",), ()])
-async def test_a_partition_that_has_arrived_is_left_out(
+async def test_cancel_skips_partitions_that_are_not_being_reassigned(
     cluster: InMemoryCluster, named: tuple[str, ...], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
@@ -62,7 +62,7 @@ async def test_a_partition_that_has_arrived_is_left_out(
 
 
 @pytest.mark.parametrize("named", [("orders", "orders:1"), ("orders:1", "orders")])
-async def test_a_topic_that_is_named_as_a_whole_is_meant_as_a_whole(
+async def test_whole_topic_argument_takes_precedence_over_its_partitions(
     cluster: InMemoryCluster, named: tuple[str, ...]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}
@@ -70,7 +70,7 @@ async def test_a_topic_that_is_named_as_a_whole_is_meant_as_a_whole(
     assert cluster.moving == {}
 
 
-async def test_a_topic_that_stands_still_and_one_that_is_not_there(
+async def test_cancel_ignores_an_idle_topic_and_refuses_an_unknown_one(
     cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
@@ -81,7 +81,7 @@ async def test_a_topic_that_stands_still_and_one_that_is_not_there(
     assert cluster.moving
 
 
-async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
+async def test_election_fails_when_no_topic_is_visible(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def snapshot() -> ClusterSnapshot:
@@ -100,7 +100,7 @@ async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
 
 
 @pytest.mark.parametrize("is_in_a_file", [True, False])
-async def test_of_told_moves_only_those_of_the_topic_are_made(
+async def test_reassign_applies_only_the_assignments_of_the_named_topic(
     is_in_a_file: bool, cluster: InMemoryCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "moves.json"
@@ -122,7 +122,7 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
         ReassignmentRequest(("orders", "Orders"), moves=("orders:0=3:1",)),
     ],
 )
-async def test_a_topic_that_no_move_is_about(wanted: ReassignmentRequest) -> None:
+async def test_reassign_refuses_a_topic_without_an_assignment(wanted: ReassignmentRequest) -> None:
     with pytest.raises(ConfigError, match=r"No assignment matches topic Orders.*topics: orders\."):
         await partition_changing.reassign(
             ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
@@ -130,18 +130,18 @@ async def test_a_topic_that_no_move_is_about(wanted: ReassignmentRequest) -> Non
 
 
 @pytest.mark.parametrize("word", ["", " ", ":0"])
-def test_an_empty_word_names_no_topic(word: str) -> None:
-    """A variable of the shell that is not set."""
+def test_empty_topic_argument_is_refused(word: str) -> None:
+    """An unset shell variable produces such an argument."""
     with pytest.raises(ConfigError, match="has no topic name"):
         parse_partitions((word,))
 
 
-def test_a_partition_is_moved_once() -> None:
+def test_partition_assigned_twice_is_refused() -> None:
     with pytest.raises(ConfigError, match="orders-0 is assigned twice"):
         parse_assignments(("orders:0=1", "orders:1=1", "orders:0=2"))
 
 
-async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_done(
+async def test_partly_rejected_reassignment_exits_4_without_waiting(
     cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     slow = SlowCluster(cluster.admin, kept={("others", 0)})
@@ -158,7 +158,7 @@ async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_d
     assert "Could not reassign others-0" in output
 
 
-async def test_a_file_without_moves_moves_nothing(
+async def test_empty_reassignment_file_changes_nothing(
     cluster: InMemoryCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "moves.json"
@@ -173,7 +173,7 @@ async def test_a_file_without_moves_moves_nothing(
     assert "No reassignment is needed" in capsys.readouterr().out
 
 
-def test_every_throttle_is_told_and_what_cannot_be_known_of_it() -> None:
+def test_throttle_report_lists_known_and_unknown_throttles() -> None:
     throttled = ThrottleStatus({2: 5000, 1: None}, ("mv",), unread=(3,), down=(4,), damaged={"mv": ",0:1"})
     assert reassignments_document((), throttled) == {
         "reassignments": [],

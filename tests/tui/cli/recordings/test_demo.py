@@ -1,4 +1,4 @@
-"""`ktui demo` shows its incident to whoever only watches."""
+"""`ktui demo` plays its incident without any input."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ async def test_the_suggested_filter_fits_the_topic() -> None:
         await ui.until(lambda: "/shop/" in ui.text and "laptop" not in ui.text)
 
 
-async def test_the_same_file_has_no_records_as_an_ordinary_replay() -> None:
+async def test_demo_file_has_no_records_in_an_ordinary_replay() -> None:
     async with replay(DEMO) as ui:
         await ui.command("tail payments")
         await ui.until(lambda: "Not available in a replay" in ui.text)

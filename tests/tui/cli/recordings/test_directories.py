@@ -1,4 +1,4 @@
-"""Folders on the command line, and the way from a live console into one and back."""
+"""Recording directories on the command line, and switching between a live console and a replay."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.tui.cli.ktui_runner import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
 
-def test_a_moment_of_a_folder_is_printed_with_what_was_wrong_with_groups_and_connectors(
+def test_directory_replay_prints_group_and_connector_problems(
     tmp_path: Path,
 ) -> None:
     incident(tmp_path, store=RecordingDirectory(tmp_path / "prod", RecordingRetention()))
@@ -32,13 +32,13 @@ def test_a_moment_of_a_folder_is_printed_with_what_was_wrong_with_groups_and_con
     assert "warehouse" in done.stdout
 
 
-def test_a_file_is_not_kept_by_age(tmp_path: Path) -> None:
+def test_keep_option_is_refused_for_a_single_file(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", "127.0.0.1:1")
     assert (done.returncode != 0, list(tmp_path.iterdir())) == (True, [])
     assert "--keep requires a directory" in done.stderr
 
 
-def test_the_console_comes_back_from_its_past_with_the_same_feed(
+def test_console_returns_from_a_replay_with_the_same_feed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     incident(tmp_path / "r")
@@ -59,7 +59,7 @@ def test_the_console_comes_back_from_its_past_with_the_same_feed(
     assert last.theme == "nord"
 
 
-def test_the_past_of_another_cluster_at_the_same_address_is_not_shown_as_ours(tmp_path: Path) -> None:
+def test_recording_of_another_cluster_at_the_same_address_is_refused(tmp_path: Path) -> None:
     for cluster_id, now in (("theirs", BEGAN), ("ours", BEGAN + 600)):
         cluster = RecordedCluster(tmp_path, store=RecordingDirectory(tmp_path, RecordingRetention()), now=now)
         cluster.studio.reducer.apply([ClusterIdentified(Stamp(SourceName.POLL, now), cluster_id, None)])

@@ -1,4 +1,4 @@
-"""What a recorder says while nobody looks."""
+"""The messages of an unattended recorder."""
 
 from __future__ import annotations
 
@@ -11,15 +11,13 @@ from ktui.adapters.recordings.writer import RecordingFile
 from ktui.tui.cli.recordings.record import _RecordingReporter
 
 
-def test_a_login_that_is_not_tried_again_is_told_once(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_abandoned_authentication_is_reported_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     messages: list[str] = []
     monkeypatch.setattr("ktui.tui.cli.recordings.record._print_timestamped", messages.append)
     file = RecordingFile(tmp_path / "r", limit_bytes=1_000_000)
-    herald = _RecordingReporter(file)
+    reporter = _RecordingReporter(file)
     for _ in range(3):
-        herald.update(RecorderProgress(0, 0, 0, None), "b1: SASL: refused", has_given_up=True)
+        reporter.update(RecorderProgress(0, 0, 0, None), "b1: SASL: refused", has_given_up=True)
     file.close()
     assert messages == [
         "b1: SASL: refused; retrying",

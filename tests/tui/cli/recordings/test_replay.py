@@ -1,4 +1,4 @@
-"""`ktui record` and `ktui replay` without a cluster and without a terminal: sentences and exit codes."""
+"""The messages and exit codes of `ktui record` and `ktui replay`, without a cluster or a terminal."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def test_without_a_terminal_the_end_is_printed_in_utc(path: Path) -> None:
 
 
 @pytest.mark.thorough
-def test_a_moment_of_which_nothing_was_recorded_is_not_printed_as_known(tmp_path: Path) -> None:
+def test_replay_of_a_gap_says_that_no_data_was_received(tmp_path: Path) -> None:
     path = tmp_path / "interrupted.ktui"
     for begins_s in (0, 10_000):
         studio = Studio(path)
@@ -75,12 +75,12 @@ def test_a_moment_of_which_nothing_was_recorded_is_not_printed_as_known(tmp_path
 
 
 @pytest.mark.thorough
-def test_a_moment_is_read_in_utc_too(path: Path) -> None:
+def test_replay_from_time_is_parsed_as_utc(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "22:14", TZ="America/New_York")
     assert ", showing 2023-11-14T22:14:00+00:00\n" in done.stdout
 
 
-def test_a_moment_outside_the_recording_is_told(path: Path) -> None:
+def test_replay_reports_a_time_outside_the_recording(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "-1h", TZ="UTC")
     assert (
         "2023-11-14 21:16:40 UTC is before the start of the recording (2023-11-14 22:13:21 UTC)."
@@ -89,7 +89,7 @@ def test_a_moment_outside_the_recording_is_told(path: Path) -> None:
     assert ", showing 2023-11-14T22:13:21+00:00\n" in done.stdout
 
 
-def test_a_folder_of_the_metadata_log_is_told_how_to_play(tmp_path: Path) -> None:
+def test_replay_of_a_metadata_log_directory_suggests_the_option(tmp_path: Path) -> None:
     for folder in (tmp_path, tmp_path / "__cluster_metadata-0"):
         folder.mkdir(exist_ok=True)
     for folder in (tmp_path, tmp_path / "__cluster_metadata-0"):
@@ -101,13 +101,13 @@ def test_a_folder_of_the_metadata_log_is_told_how_to_play(tmp_path: Path) -> Non
         )
 
 
-def test_any_moment_can_be_printed(path: Path) -> None:
+def test_replay_prints_the_state_at_a_given_time(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "+30s")
     assert (done.returncode, done.stderr) == (0, "")
     assert "3 of 3 up" in done.stdout
 
 
-def test_an_end_that_is_cut_short_is_told_and_is_ordinary(path: Path, recorded: bytes) -> None:
+def test_truncated_recording_is_reported_and_exits_0(path: Path, recorded: bytes) -> None:
     path.write_bytes(recorded[:-10])
     done = ktui("replay", str(path), "--from", "start")
     assert done.returncode == 0
@@ -115,7 +115,7 @@ def test_an_end_that_is_cut_short_is_told_and_is_ordinary(path: Path, recorded: 
     assert "3 of 3 up" in done.stdout
 
 
-def test_damage_is_told_with_where_and_exits_with_1(path: Path, recorded: bytes) -> None:
+def test_corrupt_recording_is_reported_with_its_position_and_exits_1(path: Path, recorded: bytes) -> None:
     chapters = Recording(path).index.chapters
     damaged = bytearray(recorded)
     damaged[chapters[1].offset + 1_500] ^= 0xFF
@@ -130,7 +130,9 @@ def test_damage_is_told_with_where_and_exits_with_1(path: Path, recorded: bytes)
     ("content", "sentence"),
     [(b"", "is empty"), (b"#!/bin/sh", "is not a ktui recording"), (None, "No such file")],
 )
-def test_nothing_to_play_is_one_sentence(path: Path, content: bytes | None, sentence: str) -> None:
+def test_empty_invalid_or_missing_recording_is_a_one_line_error(
+    path: Path, content: bytes | None, sentence: str
+) -> None:
     if content is None:
         path.unlink()
     else:
@@ -154,13 +156,13 @@ def test_nothing_to_play_is_one_sentence(path: Path, content: bytes | None, sent
         (["record", "-b", "h:1"], "FILE"),
     ],
 )
-def test_bad_usage_is_one_sentence(path: Path, arguments: list[str], sentence: str) -> None:
+def test_record_and_replay_usage_errors_exit_2(path: Path, arguments: list[str], sentence: str) -> None:
     done = ktui(*(str(path) if each == "PATH" else each for each in arguments))
     assert (done.returncode, done.stdout) == (2, "")
     assert sentence in done.stderr
 
 
-def test_a_file_that_is_no_recording_is_not_written_to(tmp_path: Path) -> None:
+def test_record_does_not_overwrite_a_file_that_is_not_a_recording(tmp_path: Path) -> None:
     thesis = tmp_path / "thesis.txt"
     thesis.write_text("my thesis")
     done = ktui("record", str(thesis), "-b", "127.0.0.1:1")
@@ -184,7 +186,7 @@ def test_the_demo_is_printed_where_there_is_no_terminal() -> None:
 
 
 @pytest.mark.thorough
-def test_a_reader_that_has_gone_does_not_make_it_healthy(path: Path) -> None:
+def test_closed_pipe_does_not_change_the_replay_exit_code(path: Path) -> None:
     assert ktui("replay", str(path)).returncode == 1
     assert shell(f"ktui replay '{path}' | true").returncode == 1
 

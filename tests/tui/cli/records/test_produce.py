@@ -29,7 +29,7 @@ DEFAULTS = {
 }  # fmt: skip
 
 
-def test_options_become_a_way_to_read_lines() -> None:
+def test_produce_options_select_the_line_parser() -> None:
     assert build_line_parser(**DEFAULTS) == TextLineParser()  # type: ignore[arg-type]
     given = {**DEFAULTS, "key": "k\udcff", "headers": ("a=1", "a="), "partition": 3}
     assert build_line_parser(**given) == TextLineParser(b"k\xff", None, (("a", b"1"), ("a", b"")), 3)  # type: ignore[arg-type]
@@ -53,13 +53,13 @@ def test_options_become_a_way_to_read_lines() -> None:
         {"headers": ("a",)},
     ],
 )
-def test_options_that_exclude_each_other(given: dict[str, object]) -> None:
+def test_conflicting_or_invalid_produce_options_are_refused(given: dict[str, object]) -> None:
     with pytest.raises(ConfigError):
         build_line_parser(**{**DEFAULTS, **given})  # type: ignore[arg-type]
 
 
 class Chunks:
-    """A stream that gives these pieces and then ends."""
+    """A stream that returns the given chunks and then ends."""
 
     def __init__(self, pieces: Iterable[bytes]) -> None:
         self._pieces = iter(pieces)
@@ -72,7 +72,7 @@ async def values(records: InputRecords) -> list[bytes | None]:
     return [record.value async for record in records if record is not None]
 
 
-async def test_lines_are_found_wherever_the_pieces_end() -> None:
+async def test_lines_are_split_regardless_of_chunk_boundaries() -> None:
     text = b"\xef\xbb\xbfone\ntwo\r\n\nfour\xff\nlast"
     expected = [b"one", b"two", b"", b"four\xff", b"last"]
     for size in range(1, len(text) + 1):
@@ -82,7 +82,7 @@ async def test_lines_are_found_wherever_the_pieces_end() -> None:
     assert await values(InputRecords(TextLineParser(), Chunks([]))) == []
 
 
-async def test_numbers_count_lines_that_are_passed_over() -> None:
+async def test_line_numbers_include_skipped_lines() -> None:
     records = InputRecords(JsonLineParser(), Chunks([b'\n{"value":"a"}\n\n{"value":"b"}']))
     assert [r.number async for r in records if r is not None] == [2, 4]
 
@@ -110,7 +110,7 @@ async def test_a_signal_that_ends_the_input_is_handled_before_the_truncated_last
     assert (task.cancelled(), seen) == (True, [b"whole"])
 
 
-async def test_no_more_is_read_of_a_line_than_a_record_may_have() -> None:
+async def test_reading_stops_once_a_line_exceeds_the_record_size_limit() -> None:
     pieces = iter([b"one\n", *[b"x" * (MAX_DECOMPRESSED_BYTES * 3 // 5)] * 9])
     records = InputRecords(
         TextLineParser(), lambda _: next(pieces), ProduceProgress(limit=record_size_limit("t", 100, 0))
@@ -120,12 +120,12 @@ async def test_no_more_is_read_of_a_line_than_a_record_may_have() -> None:
         match=r"^line 2: a line of more than 67,108,868 bytes is too large: t accepts at most 100 ",
     ):
         await values(records)
-    assert len([*pieces]) == 6  # one is read ahead
+    assert len([*pieces]) == 6  # One chunk is read ahead.
 
 
 @pytest.mark.thorough
-async def test_a_long_line_is_not_copied_for_each_of_its_pieces() -> None:
-    """That took half a minute."""
+async def test_long_line_is_not_copied_for_each_chunk() -> None:
+    """Repeated copying took half a minute."""
     pieces = [b"x" * 16_384] * 2_000
     before = time.process_time()
     (value,) = await values(InputRecords(TextLineParser(), Chunks(pieces)))
@@ -133,7 +133,7 @@ async def test_a_long_line_is_not_copied_for_each_of_its_pieces() -> None:
     assert time.process_time() - before < 10
 
 
-async def test_tells_when_nothing_is_waiting() -> None:
+async def test_input_yields_none_when_no_complete_line_is_available() -> None:
     source, sink = os.pipe()
     request_seen = threading.Event()
 
@@ -163,7 +163,7 @@ async def test_tells_when_nothing_is_waiting() -> None:
         os.close(source)
 
 
-async def test_a_stream_that_cannot_be_read() -> None:
+async def test_unreadable_standard_input_is_reported() -> None:
     def read(most: int) -> bytes:
         raise OSError(5, "Input/output error")
 
@@ -179,10 +179,10 @@ async def test_a_stream_that_cannot_be_read() -> None:
         (["-p", "a", "--schema-registry", "http://r:2", "produce", "t"], "http://r:2"),
     ],
 )
-def test_only_a_registry_that_was_typed_is_written_by(
+def test_produce_uses_only_a_registry_from_the_command_line(
     monkeypatch: pytest.MonkeyPatch, words: list[str], url: str | None
 ) -> None:
-    """Not one of the profile or of a variable, which are there for reading."""
+    """A registry from the profile or the environment is used only for reading."""
     config_path().parent.mkdir(parents=True)
     config_path().write_text("[profiles.a]\nbootstrap_servers = 'h:1'\nschema_registry = 'http://r:3'\n")
     monkeypatch.setenv("KTUI_SCHEMA_REGISTRY", "http://r:4")
@@ -197,7 +197,7 @@ def test_only_a_registry_that_was_typed_is_written_by(
     assert calls == [None if url is None else RegistryOptions(url)]
 
 
-def test_a_marker_stands_for_null() -> None:
+def test_null_marker_produces_a_null_key_or_value() -> None:
     lines = build_line_parser(**{**DEFAULTS, "key_separator": ":", "null_marker": "null"})  # type: ignore[arg-type]
     assert [lines.parse_line(line, 1) for line in (b"null:nulls", b"k:null")] == [
         NewRecord(b"nulls", None),

@@ -42,7 +42,7 @@ def spec(**given: Any) -> TailSpec:
     return build_tail_spec(**{**DEFAULTS, **given})
 
 
-def test_defaults() -> None:
+def test_tail_starts_at_earliest_by_default_and_at_latest_when_following() -> None:
     plain, following = spec(), spec(follows=True)
     assert (plain.start, plain.bytes_per_s, plain.follows) == (EARLIEST, None, False)
     assert (following.start, following.bytes_per_s) == (LATEST, DEFAULT_BYTES_PER_S)
@@ -50,7 +50,7 @@ def test_defaults() -> None:
     assert plain.isolation is Isolation.READ_COMMITTED
 
 
-def test_each_time_that_was_typed_is_told_with_its_zone() -> None:
+def test_tail_echoes_each_given_time_with_its_zone() -> None:
     typed = spec(start="2026-01-31 12:00", where=("time>=2026-01-31 13:00+01:00 time<2026-02-01",))
     assert list(time_range_notes(typed)) == [
         "reading from 2026-01-31 12:00:00 UTC",
@@ -60,7 +60,7 @@ def test_each_time_that_was_typed_is_told_with_its_zone() -> None:
     assert list(time_range_notes(spec(start="-5"))) == []
 
 
-def test_options() -> None:
+def test_tail_options_are_mapped_to_the_spec() -> None:
     given = spec(
         key="5",
         key_format="int32",
@@ -97,7 +97,7 @@ def test_options() -> None:
         ({"partitions": ("1",), "where": ("partition=2",)}, "A record is in only one partition"),
     ],
 )
-def test_refused(given: dict[str, Any], said: str) -> None:
+def test_invalid_or_conflicting_tail_options_are_refused(given: dict[str, Any], said: str) -> None:
     with pytest.raises(click.UsageError, match=said):
         spec(**given)
 
@@ -112,12 +112,12 @@ def test_refused(given: dict[str, Any], said: str) -> None:
         [],
     ],
 )
-def test_usage_errors(arguments: list[str]) -> None:
+def test_tail_usage_errors_exit_2(arguments: list[str]) -> None:
     topic = ["orders"] if arguments else []
     assert CliRunner().invoke(tail, ["-b", "h:1", *topic, *arguments]).exit_code == 2
 
 
-def test_a_record_for_people() -> None:
+def test_record_line_formats_time_key_headers_and_value() -> None:
     assert tail_text.record_line(record(), None) == (
         '2023-11-14T22:13:20.123Z  p4  182711  c42  {trace=abc, none=<null>}  {"id": 1}\n'
     )
@@ -137,7 +137,7 @@ def test_a_record_for_people() -> None:
     assert tail_text.record_line(last, None).startswith("9999-12-31T23:59:59.999Z  ")
 
 
-def test_lines_are_safe_and_fit() -> None:
+def test_record_lines_are_escaped_and_truncated_to_the_width() -> None:
     hostile = record(key="\x1b[2J\u202e".encode(), value=b"a\nb\x9b" * 10, headers=(("\x07", b"\r"),))
     line = tail_text.record_line(hostile, None)
     assert line[:-1].isprintable()
@@ -161,7 +161,7 @@ def view(**given: Any) -> TailSnapshot:
     return TailSnapshot(**whole)
 
 
-def test_the_summary_as_json() -> None:
+def test_json_tail_summary_has_counts_partitions_and_completeness() -> None:
     document = tail_json.summary_document(view(), StopReason.END)
     assert list(document)[:10] == [
         "seen", "matched", "dropped", "bytes", "partitions_read", "partitions", "partitioner", "samples", "complete",
@@ -183,7 +183,7 @@ def test_the_summary_of_a_single_partition_is_singular() -> None:
     assert " of 1 partition, " in tail_text.tail_summary(single, StopReason.END)
 
 
-def test_the_summary_for_people() -> None:
+def test_text_tail_summary_has_counts_partitions_and_the_stop_reason() -> None:
     assert tail_text.tail_summary(view(), StopReason.END) == (
         "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples; use "
         "--all-partitions to be certain), 4.9 KiB. All records were read."

@@ -1,4 +1,4 @@
-"""`ktui sandbox`: what is asked, which sandbox is meant, and what is said of it. No server is started."""
+"""`ktui sandbox`: its options, which sandbox it selects, and its output. No server is started."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from ktui.tui.cli.sandboxes.commands import sandbox
 GONE = ProcessIdentity(pid=2**22 + 1, started="never")
 
 
-def put(
+def save_sandbox(
     mode: SandboxMode,
     folder: Path | None = None,
     *,
@@ -38,7 +38,7 @@ def put(
     brokers: int = 2,
     kafka_version: str | None = None,
 ) -> SandboxState:
-    """A state file as an earlier `up` left it; "running" is this very process."""
+    """Write the state file of an earlier `up`. A running node gets the PID of this process."""
     data_dir = folder or default_data_dir(mode)
     spec = SandboxSpec(mode, data_dir, brokers, 1, {"a.b": "c"}, kafka_version=kafka_version)
     state = new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
@@ -53,21 +53,21 @@ def quiet(_: str) -> None:
     return
 
 
-def test_by_default_three_brokers_on_kraft() -> None:
+def test_default_sandbox_has_three_brokers_on_kraft() -> None:
     spec = build_sandbox_spec(SandboxOptions())
     assert (spec.mode, spec.brokers, spec.coordinators) == (SandboxMode.KRAFT, 3, 3)
     assert spec.data_dir == default_data_dir(SandboxMode.KRAFT)
     assert build_sandbox_spec(SandboxOptions(mode="zookeeper")).coordinators == 1
 
 
-def test_what_is_not_said_is_as_it_was() -> None:
-    put(SandboxMode.KRAFT)
+def test_omitted_sandbox_options_keep_their_previous_values() -> None:
+    save_sandbox(SandboxMode.KRAFT)
     spec = build_sandbox_spec(SandboxOptions(brokers=5))
     assert (spec.brokers, spec.coordinators, dict(spec.properties)) == (5, 1, {"a.b": "c"})
     assert dict(build_sandbox_spec(SandboxOptions(properties=("d=e = f",))).properties) == {"d": "e = f"}
 
 
-def test_a_version_is_kept_and_brings_its_mode_along() -> None:
+def test_kafka_version_is_remembered_and_implies_the_mode() -> None:
     assert (
         build_sandbox_spec(SandboxOptions(kafka_version="2.4")).mode,
         build_sandbox_spec(SandboxOptions(kafka_version="3.6")).mode,
@@ -75,15 +75,15 @@ def test_a_version_is_kept_and_brings_its_mode_along() -> None:
         SandboxMode.ZOOKEEPER,
         SandboxMode.KRAFT,
     )
-    put(SandboxMode.ZOOKEEPER, kafka_version="2.8.2")
+    save_sandbox(SandboxMode.ZOOKEEPER, kafka_version="2.8.2")
     assert build_sandbox_spec(SandboxOptions(mode="zookeeper")).kafka_version == "2.8.2"
     assert build_sandbox_spec(SandboxOptions(mode="zookeeper", kafka_version="3.9")).kafka_version == "3.9.2"
     assert build_sandbox_spec(SandboxOptions()).kafka_version is None
 
 
-def test_the_mode_of_a_folder_is_kept_where_the_version_has_it(tmp_path: Path) -> None:
+def test_data_directory_keeps_its_mode_if_the_version_supports_it(tmp_path: Path) -> None:
     folder = tmp_path / "z"
-    put(SandboxMode.ZOOKEEPER, folder)
+    save_sandbox(SandboxMode.ZOOKEEPER, folder)
     assert (
         build_sandbox_spec(SandboxOptions(data_dir=folder, kafka_version="3.6")).mode is SandboxMode.ZOOKEEPER
     )
@@ -96,18 +96,18 @@ def test_a_property_without_a_name_or_value_is_refused(text: str) -> None:
         build_sandbox_spec(SandboxOptions(properties=(text,)))
 
 
-def test_the_running_one_is_meant() -> None:
-    put(SandboxMode.KRAFT)
-    put(SandboxMode.ZOOKEEPER, running=True)
+def test_running_sandbox_is_selected_by_default() -> None:
+    save_sandbox(SandboxMode.KRAFT)
+    save_sandbox(SandboxMode.ZOOKEEPER, running=True)
     assert [box.status().mode for box in sandboxes_to_show(SandboxOptions(), quiet)] == [
         SandboxMode.ZOOKEEPER
     ]
     assert find_sandbox_with_node(SandboxOptions(), "broker-1", quiet).status().mode is SandboxMode.ZOOKEEPER
 
 
-def test_a_name_in_both_needs_a_mode() -> None:
-    put(SandboxMode.KRAFT, running=True)
-    put(SandboxMode.ZOOKEEPER, running=True)
+def test_node_name_in_both_sandboxes_requires_a_mode() -> None:
+    save_sandbox(SandboxMode.KRAFT, running=True)
+    save_sandbox(SandboxMode.ZOOKEEPER, running=True)
     with pytest.raises(click.UsageError, match="--mode kraft or --mode zookeeper"):
         find_sandbox_with_node(SandboxOptions(), "broker-1", quiet)
     assert (
@@ -119,7 +119,7 @@ def test_a_name_in_both_needs_a_mode() -> None:
     )
 
 
-def test_without_a_sandbox_everything_has_an_answer() -> None:
+def test_status_down_and_fault_handle_a_missing_sandbox() -> None:
     runner = CliRunner()
     status = runner.invoke(sandbox, ["status"])
     assert (status.exit_code, "No sandbox found" in status.stdout) == (0, True)
@@ -132,15 +132,15 @@ def test_without_a_sandbox_everything_has_an_answer() -> None:
 
 
 def test_status_shows_every_node(tmp_path: Path) -> None:
-    put(SandboxMode.ZOOKEEPER, tmp_path / "z", running=True)
+    save_sandbox(SandboxMode.ZOOKEEPER, tmp_path / "z", running=True)
     shown = CliRunner().invoke(sandbox, ["status", "--data-dir", str(tmp_path / "z")]).stdout
     assert f"broker-1     running  127.0.0.1:20000  pid {os.getpid()}" in shown
     assert "broker-2     stopped  127.0.0.1:20001" in shown
     assert "ktui -b 127.0.0.1:20000,127.0.0.1:20001 -z 127.0.0.1:20002" in shown
 
 
-def test_the_document_of_status(tmp_path: Path) -> None:
-    put(SandboxMode.KRAFT, tmp_path / "k", running=True)
+def test_sandbox_status_json_lists_nodes_and_addresses(tmp_path: Path) -> None:
+    save_sandbox(SandboxMode.KRAFT, tmp_path / "k", running=True)
     document = json.loads(
         CliRunner().invoke(sandbox, ["status", "--json", "--data-dir", str(tmp_path / "k")]).stdout
     )
@@ -156,8 +156,8 @@ def test_the_document_of_status(tmp_path: Path) -> None:
     assert document["data_dir"] == str(tmp_path / "k")
 
 
-def test_options_count_before_and_after_the_command(tmp_path: Path) -> None:
-    put(SandboxMode.ZOOKEEPER, tmp_path / "z")
+def test_sandbox_options_apply_before_and_after_the_subcommand(tmp_path: Path) -> None:
+    save_sandbox(SandboxMode.ZOOKEEPER, tmp_path / "z")
     runner = CliRunner()
     before = runner.invoke(sandbox, ["--data-dir", str(tmp_path / "z"), "status"]).stdout
     after = runner.invoke(sandbox, ["status", "--data-dir", str(tmp_path / "z")]).stdout
@@ -165,11 +165,11 @@ def test_options_count_before_and_after_the_command(tmp_path: Path) -> None:
     assert "zookeeper sandbox" in before
 
 
-def test_what_a_ktui_that_is_gone_left_running_is_named(
+def test_status_reports_a_sandbox_orphaned_by_its_ktui_process(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     folder = tmp_path / "k"
-    state = put(SandboxMode.KRAFT, folder, running=True)
+    state = save_sandbox(SandboxMode.KRAFT, folder, running=True)
     save_state(folder, replace(state, owner=GONE))
     with pytest.raises(SystemExit) as ended:
         sandbox.main(["status", "--data-dir", str(folder)])
@@ -178,7 +178,7 @@ def test_what_a_ktui_that_is_gone_left_running_is_named(
     assert load_state(folder) is not None
 
 
-def test_without_the_extra_one_sentence_names_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_sandbox_extra_gets_an_install_command(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "jgo.config", None)
     monkeypatch.setattr(jars, "locked_jars", lambda release: locked_jars.locked_jars(release)[:1])
     result = CliRunner().invoke(sandbox, ["up"], standalone_mode=False)

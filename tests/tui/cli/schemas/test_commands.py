@@ -1,4 +1,4 @@
-"""`ktui schema` as it is typed, on a registry that answers as Confluent's does."""
+"""`ktui schema` against a stub that responds like Confluent's Schema Registry."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def document(stub: StubRegistry | StatefulRegistry, *words: str) -> object:
     return json.loads(done.stdout)
 
 
-def test_the_list(stub: StubRegistry) -> None:
+def test_schema_list_prints_text_json_and_csv(stub: StubRegistry) -> None:
     stub.answers["/subjects"].append("gone-meanwhile")
     assert run(stub, "list").stdout.splitlines() == [
         "SUBJECT         TYPE      VERSIONS  COMPATIBILITY        TOPIC",
@@ -68,7 +68,7 @@ def test_the_list(stub: StubRegistry) -> None:
     ]
 
 
-def test_names_are_one_question(stub: StubRegistry) -> None:
+def test_schema_list_with_names_needs_one_request(stub: StubRegistry) -> None:
     assert run(stub, "list", "--names").stdout.splitlines() == ["orders-value", "shop.Item"]
     unknown = {"type": None, "versions": None, "compatibility": None}
     assert document(stub, "list", "--names") == {
@@ -81,7 +81,7 @@ def test_names_are_one_question(stub: StubRegistry) -> None:
 
 
 def test_numbers_of_a_schema_are_shown_as_they_were_registered() -> None:
-    """The file is registered again somewhere, and would be another schema."""
+    """Reformatted numbers would make a different schema when the output is registered again."""
     version = SchemaVersion("s", 1, 1, "JSON", '{"maximum":12345678901234567.89,"default":1.10}')
     assert list(schema_lines(version, is_coloured=False)) == [
         "{",
@@ -118,7 +118,7 @@ def test_a_schema_has_colours_at_a_terminal() -> None:
 
 
 @pytest.mark.thorough
-def test_references_are_told_beside_the_schema() -> None:
+def test_schema_show_prints_references_on_standard_error() -> None:
     with StatefulRegistry() as server:
         server.add("item", order())
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
@@ -138,7 +138,7 @@ def test_references_are_told_beside_the_schema() -> None:
 
 
 @pytest.mark.thorough
-def test_the_rule_in_force(stub: StubRegistry) -> None:
+def test_schema_compatibility_prints_the_effective_level(stub: StubRegistry) -> None:
     assert run(stub, "compatibility").stdout == "BACKWARD\n"
     assert run(stub, "compatibility", "orders-value").stdout == "FULL\n"
     assert run(stub, "compatibility", "shop.Item").stdout == "BACKWARD\n"
@@ -146,7 +146,7 @@ def test_the_rule_in_force(stub: StubRegistry) -> None:
     assert (wrong.returncode, "STRICT" in wrong.stderr) == (2, True)
 
 
-def test_one_that_may_not_be_seen_does_not_hide_the_others(stub: StubRegistry) -> None:
+def test_forbidden_subject_does_not_hide_the_others(stub: StubRegistry) -> None:
     stub.answers["/subjects/shop.Item/versions/latest"] = 403
     done = run(stub, "list")
     assert [line.split()[1:] for line in done.stdout.splitlines()[1:]] == [
@@ -159,8 +159,8 @@ def test_one_that_may_not_be_seen_does_not_hide_the_others(stub: StubRegistry) -
     )
 
 
-def test_one_whose_name_gets_lost_on_the_way_does_not_either(stub: StubRegistry) -> None:
-    """Protobuf's clients call subjects as the files that are imported."""
+def test_unreadable_subject_with_a_slash_does_not_hide_the_others(stub: StubRegistry) -> None:
+    """Protobuf clients name subjects after the imported files."""
     stub.add_subject("shop/item.proto", "", kind="PROTOBUF")
     stub.answers["/subjects/shop/item.proto/versions/latest"] = 404
     done = run(stub, "list")
@@ -188,7 +188,7 @@ def test_the_first_rows_do_not_wait_for_the_last() -> None:
             process.terminate()
 
 
-def test_the_difference(stub: StubRegistry) -> None:
+def test_schema_diff_lists_added_and_removed_fields(stub: StubRegistry) -> None:
     assert run(stub, "diff", "orders-value").stdout == "+ currency: string, default EUR\n"
     assert run(stub, "diff", "orders-value", "2", "1").stdout == "- currency: string, default EUR\n"
     assert run(stub, "diff", "orders-value", "2").stdout == "Versions 2 and 2 have the same fields.\n"
@@ -199,7 +199,7 @@ def test_the_difference(stub: StubRegistry) -> None:
     assert "only one version" in run(stub, "diff", "shop.Item").stderr
 
 
-def test_a_file_is_checked(stub: StubRegistry, tmp_path: Path) -> None:
+def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, tmp_path: Path) -> None:
     file = tmp_path / "order.avsc"
     file.write_text(json.dumps(order(CURRENCY, {"name": "shop", "type": "string"})), encoding="utf-16")
     path = "/compatibility/subjects/orders-value/versions/2"
@@ -224,7 +224,7 @@ def test_a_file_is_checked(stub: StubRegistry, tmp_path: Path) -> None:
 
 
 @pytest.mark.thorough
-def test_a_registry_that_hangs_or_is_none(stub: StubRegistry) -> None:
+def test_registry_timeout_bad_response_and_http_error_are_reported(stub: StubRegistry) -> None:
     stub.pause.clear()
     done = run(stub, "list", "--timeout", "0.2")
     assert (done.returncode, done.stderr) == (2, "ktui: no response from the registry: timed out\n")
@@ -236,7 +236,7 @@ def test_a_registry_that_hangs_or_is_none(stub: StubRegistry) -> None:
     assert (done.returncode, done.stderr) == (2, "ktui: the registry returned HTTP 401\n")
 
 
-def test_no_registry_is_named() -> None:
+def test_schema_command_requires_a_registry() -> None:
     done = subprocess.run(
         ktui("schema", "list"), capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
     )
@@ -245,7 +245,9 @@ def test_no_registry_is_named() -> None:
 
 
 @pytest.mark.thorough
-def test_what_is_registered_has_a_type(stub: StubRegistry, tmp_path: Path) -> None:
+def test_schema_register_requires_a_known_type_and_a_readable_file(
+    stub: StubRegistry, tmp_path: Path
+) -> None:
     done = run(stub, "register", "new-value", str(tmp_path / "order.txt"), "-b", "127.0.0.1:1")
     assert done.returncode == 2
     assert "Specify the schema type with --type" in done.stderr
@@ -254,7 +256,7 @@ def test_what_is_registered_has_a_type(stub: StubRegistry, tmp_path: Path) -> No
 
 
 @pytest.mark.thorough
-def test_avro_in_a_file_that_is_called_json(tmp_path: Path) -> None:
+def test_avro_schema_in_a_json_file_is_registered_as_avro(tmp_path: Path) -> None:
     file = tmp_path / "order.json"
     file.write_text(json.dumps(order()))
     with StatefulRegistry() as registry:

@@ -20,7 +20,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 
-async def test_the_document_holds_a_value_as_it_is(
+async def test_config_json_keeps_special_characters_in_values(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     value = "no\u00a0break, joined\u200d, \x1b[1m"

@@ -39,7 +39,9 @@ __all__ = ["stage"]
 ROOT = Path(__file__).resolve().parents[4]
 
 
-async def test_list_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_list_json_has_topics_and_faults(
+    stage: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert await list_topics(stage.target, TopicListOptions(as_json=True)) == 0
     document = json.loads(capsys.readouterr().out)
     assert [topic["name"] for topic in document["topics"]] == ["__consumer_offsets", "orders", "short"]
@@ -67,7 +69,9 @@ async def test_list_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) ->
     ]
 
 
-async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_list_prints_a_table_and_faults_on_standard_error(
+    stage: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert await list_topics(stage.target, TopicListOptions(exclude_internal=True)) == 0
     captured = capsys.readouterr()
     assert captured.out.splitlines() == [
@@ -95,7 +99,7 @@ async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str])
         (TopicListOptions(at_min_isr=True, under_min_isr=True), [("short", 1), ("short", 2)]),
     ],
 )
-async def test_partitions_by_class(
+async def test_topic_list_filters_partitions_by_health_class(
     stage: Stage, capsys: pytest.CaptureFixture[str], question: TopicListOptions, found: list[tuple[str, int]]
 ) -> None:
     await list_topics(stage.target, question)
@@ -103,7 +107,9 @@ async def test_partitions_by_class(
     assert [(line.split()[0], int(line.split()[1])) for line in lines] == found
 
 
-async def test_partitions_by_class_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_filtered_topic_list_json_has_the_matching_partitions(
+    stage: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     await list_topics(stage.target, TopicListOptions(under_min_isr=True, as_json=True))
     document = json.loads(capsys.readouterr().out)
     assert [topic["name"] for topic in document["topics"]] == ["short"]
@@ -124,7 +130,7 @@ async def fake_details(pool: object, topics: list[Topic], *, timeout_s: float) -
     return [details] * len(topics)
 
 
-async def test_describe_as_json(
+async def test_topic_describe_json_has_partitions_configs_and_faults(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
@@ -153,7 +159,7 @@ async def test_describe_as_json(
     assert [fault["what"] for fault in document["faults"]] == ["log dirs", "offsets"]
 
 
-async def test_describe_for_people_lets_nothing_through_to_the_terminal(
+async def test_topic_describe_escapes_control_characters_and_hides_secrets(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
@@ -194,31 +200,35 @@ async def test_describe_names_the_users_and_keeps_failed_checks_off_standard_out
 
 
 async def create(stage: Stage, words: str) -> int:
-    """`ktui topic create` with these words."""
+    """Run `ktui topic create` with these arguments."""
     operation, given = CreateTopicOperation(), create_topic.make_context("create", words.split()).params
     change = operation.build_change(parse_field_values(operation, given))
     return await run_change.change_cluster(stage.target, change, is_tried=given["validate_only"])
 
 
-async def test_create(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_create_sends_the_request_and_prints_the_outcome(
+    stage: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert await create(stage, "new --partitions 2 --replication-factor 3 --config a=b") == 0
     assert stage.admin.sent == [CreateTopic("new", 2, 3, {"a": "b"})]
     assert capsys.readouterr().out == "Created new: 2 partitions, replication factor 3.\n"
 
 
-async def test_create_validate_only(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_create_with_validate_only_creates_nothing(
+    stage: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     stage.admin.answer = ChangeResult(partitions=6, replication_factor=3)
     assert await create(stage, "new --validate-only") == 0
     assert stage.admin.sent == []
     assert "can be created with 6 partitions and replication factor 3. Nothing" in capsys.readouterr().out
 
 
-async def test_create_checks_collisions_with_the_topics_there_are(stage: Stage) -> None:
+async def test_topic_create_refuses_a_name_that_collides_with_an_existing_topic(stage: Stage) -> None:
     with pytest.raises(RequestError, match="collides"):
         await create(stage, "..consumer.offsets")
 
 
-async def test_create_with_leaders_missing_is_not_done(
+async def test_topic_create_exits_4_while_leaders_are_missing(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     stage.admin.takes_effect = False
@@ -245,7 +255,9 @@ def two(stage: Stage) -> Stage:
     return stage
 
 
-async def test_delete_with_each_name_confirmed(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_delete_succeeds_when_each_name_is_confirmed(
+    two: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert await delete_topics(two.target, ["a", "b"], ["b", "a"]) == 0
     assert two.admin.topics == {}
     assert capsys.readouterr().out == "Deleted a.\nDeleted b.\n"
@@ -271,7 +283,9 @@ async def test_delete_with_a_backup_prints_the_restore_command(
     ]
 
 
-async def test_topics_that_were_not_come_to_are_named(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_failed_deletion_names_the_topics_not_attempted(
+    two: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     two.admin.put("c", ((1, 2),))
     delete = two.admin.delete
 
@@ -311,7 +325,9 @@ async def test_delete_asks_for_each_name_on_a_terminal(
 
 
 @pytest.mark.parametrize("typed", ["a\nbb\n", "a\n", "", "a\nyes\n"])
-async def test_one_wrong_name_refuses_all(two: Stage, typed: str, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_no_topic_is_deleted_if_one_name_is_mistyped(
+    two: Stage, typed: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(sys, "stdin", io.StringIO(typed))
     monkeypatch.setattr(run_change, "is_interactive", lambda: True)
     with pytest.raises(GuardError):
@@ -319,19 +335,19 @@ async def test_one_wrong_name_refuses_all(two: Stage, typed: str, monkeypatch: p
     assert two.admin.sent == []
 
 
-async def test_one_protected_topic_refuses_all(two: Stage) -> None:
+async def test_no_topic_is_deleted_if_one_is_protected(two: Stage) -> None:
     with pytest.raises(GuardError, match="b is protected"):
         await delete_topics(ConnectionConfig(protected_topics=("b",)), ["a", "b"], ["a", "b"])
     assert two.admin.sent == []
 
 
-async def test_one_topic_that_is_not_there_refuses_all(two: Stage) -> None:
+async def test_no_topic_is_deleted_if_one_does_not_exist(two: Stage) -> None:
     with pytest.raises(RequestError, match="Topic c does not exist"):
         await delete_topics(two.target, ["a", "c"], ["a", "c"])
     assert two.admin.sent == []
 
 
-async def test_a_queued_deletion_is_not_done(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_queued_deletion_exits_4(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
     two.admin.mode = Mode.ZOOKEEPER
     two.admin.marked["a"] = True
     assert await delete_topics(two.target, ["a"], ["a"]) == 4
@@ -341,7 +357,7 @@ async def test_a_queued_deletion_is_not_done(two: Stage, capsys: pytest.CaptureF
     assert "definition was saved to" in captured.err
 
 
-def test_details_of_a_topic_seen_hold_its_leaders() -> None:
+def test_topic_description_lists_its_leaderless_partitions() -> None:
     seen = TopicDescription("a", ID, False, (Partition(0, -1, 0, (1,), (), (), -1),))
     assert seen.leaderless == (0,)
 
@@ -366,7 +382,9 @@ def test_details_of_a_topic_seen_hold_its_leaders() -> None:
         (["topic", "list", "-b", "127.0.0.1:1", "--timeout", "3"], 2, "127.0.0.1:1"),
     ],
 )
-def test_the_command_ends_with_one_sentence_and_its_code(words: list[str], code: int, sentence: str) -> None:
+def test_topic_command_errors_are_one_line_with_their_exit_code(
+    words: list[str], code: int, sentence: str
+) -> None:
     done = subprocess.run(
         [sys.executable, "-m", "ktui", *words],
         env={**os.environ, "PYTHONPATH": str(ROOT / "src")},

@@ -17,7 +17,9 @@ NOW_MS: Final = 1_800_000_000_000
     ("since", "step_s", "length_s", "step_ms"),
     [("1h", None, 3_600, 60_000), ("1d", None, 86_400, 900_000), ("7d", 60, 604_800, 60_000)],
 )
-def test_periods(since: str, step_s: float | None, length_s: int, step_ms: int) -> None:
+def test_parse_period_returns_the_start_and_the_step(
+    since: str, step_s: float | None, length_s: int, step_ms: int
+) -> None:
     assert parse_period(since, step_s, NOW_MS) == (NOW_MS - 1000 * length_s, step_ms)
 
 

@@ -1,4 +1,4 @@
-"""`ktui user set` and `delete`: where the password comes from, and what is refused before anybody is asked."""
+"""`ktui user set` and `delete`: password sources, and what is refused before prompting."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ WHERE = ("-b", "127.0.0.1:9092")
 
 @pytest.fixture
 def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryUsers:
-    """`ann` has a password for SHA-256."""
+    """Return users in which `ann` has a SCRAM-SHA-256 password."""
     admin = FakeAdmin()
     made = with_users(admin)
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
@@ -52,7 +52,7 @@ def run(*words: str) -> object:
 
 @pytest.fixture
 def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
-    """Somebody at a terminal who types these; what was asked."""
+    """Return a function that queues the answers typed at a terminal and returns the list of prompts."""
 
     def types(*texts: str) -> list[str]:
         prompts: list[str] = []
@@ -69,7 +69,7 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
     return types
 
 
-def test_a_password_from_a_file_or_a_command(users: InMemoryUsers, tmp_path: Path) -> None:
+def test_password_is_read_from_a_private_file_or_a_command(users: InMemoryUsers, tmp_path: Path) -> None:
     file = tmp_path / "password"
     file.write_text(f"{NEW}\n")
     file.chmod(0o600)
@@ -109,7 +109,7 @@ def test_a_password_is_typed_twice(users: InMemoryUsers, typing: Callable[..., l
         (("--password", "secret"), "No such option"),
     ],
 )
-def test_what_is_wrong_is_said_before_a_password_is_asked_for(
+def test_invalid_options_are_refused_before_the_password_prompt(
     users: InMemoryUsers, typing: Callable[..., list[str]], words: tuple[str, ...], why: str
 ) -> None:
     prompts = typing()
@@ -118,7 +118,9 @@ def test_what_is_wrong_is_said_before_a_password_is_asked_for(
     assert prompts == []
 
 
-def test_without_a_terminal_nothing_is_asked(users: InMemoryUsers, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_password_is_not_prompted_for_without_a_terminal(
+    users: InMemoryUsers, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: False)
     with pytest.raises(click.UsageError, match="Use --password-file or --password-command"):
         run("set", "bob")

@@ -1,4 +1,4 @@
-"""What `ktui watch` makes of its options and of config.toml."""
+"""How `ktui watch` interprets its options and config.toml."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ Choose = Callable[..., Sequence[WatchTarget]]
 
 @pytest.fixture
 def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
-    """From the words after `ktui` to what would be watched; nothing is connected."""
+    """Return a function that maps arguments to the clusters to watch, without connecting."""
     config_path().parent.mkdir(parents=True)
     config_path().write_text(CONFIG)
     found: list[WatchTarget] = []
@@ -73,13 +73,15 @@ def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
         ("-b 127.0.0.1:5 watch -p a", {"a": 5}),
     ],
 )
-def test_which_clusters(chosen: Choose, words: str, watched: dict[str, int]) -> None:
+def test_watch_selects_clusters_from_profiles_and_options(
+    chosen: Choose, words: str, watched: dict[str, int]
+) -> None:
     assert {
         one.name: one.open_target().bootstrap_servers[0].port for one in chosen(*words.split())
     } == watched
 
 
-def test_the_environment_does_not_count_for_profiles_that_are_named(
+def test_environment_does_not_override_named_profiles(
     chosen: Choose, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("KTUI_BOOTSTRAP_SERVER", "127.0.0.1:9")
@@ -100,12 +102,14 @@ def test_the_environment_does_not_count_for_profiles_that_are_named(
         (["--alert-command", "'open"], "the command has an unclosed quote"),
     ],
 )
-def test_what_cannot_be_used_is_refused_at_once(chosen: Choose, words: list[str], complaint: str) -> None:
+def test_invalid_watch_options_are_refused_at_startup(
+    chosen: Choose, words: list[str], complaint: str
+) -> None:
     with pytest.raises(ConfigError, match=complaint):
         chosen("watch", *words)
 
 
-def test_the_receivers_of_a_profile_are_its_own(chosen: Choose) -> None:
+def test_alert_receivers_apply_only_to_their_own_profile(chosen: Choose) -> None:
     hook = config_path().with_name("hook")
     hook.touch(0o600)
     hook.write_text("https://127.0.0.1:7/s3cret\n")
@@ -117,14 +121,16 @@ def test_the_receivers_of_a_profile_are_its_own(chosen: Choose) -> None:
 @pytest.mark.parametrize(
     "value", ['["https://h/s3cret"]', '"http://me:s3cret@h/api/v2/alerts"', "[{ prompt = true }]", "[3]"]
 )
-def test_no_token_stands_in_the_configuration(value: str, tmp_path: Path) -> None:
+def test_inline_secrets_and_invalid_alert_receivers_are_refused_in_the_config(
+    value: str, tmp_path: Path
+) -> None:
     (tmp_path / "config.toml").write_text(f'[profiles.a]\nzookeeper = "z:1"\nalerts = {value}')
     with pytest.raises(ConfigError, match=r"line 3: profiles\.a\.alerts: ") as raised:
         read_config(tmp_path / "config.toml")
     assert "s3cret" not in str(raised.value)
 
 
-def test_an_alert_says_what_it_is_what_it_does_and_what_helps() -> None:
+def test_alert_annotations_have_summary_impact_and_next_step() -> None:
     stuck = Problem(
         ProblemKind.GROUP_STUCK,
         ProblemSubject(group="a b"),
@@ -155,7 +161,7 @@ async def test_a_test_alert_goes_once_to_each_receiver(
     assert [one["error"] for one in reported] == ["connection refused", "it exited with status 1"]
 
 
-def test_a_dead_cluster_and_one_that_needs_a_person_are_told_of_and_end_nothing(tmp_path: Path) -> None:
+def test_watch_reports_and_survives_a_dead_cluster_and_a_password_prompt(tmp_path: Path) -> None:
     at = f'bootstrap_servers = ["{closed_port()}"]'
     login = '{ "security.protocol" = "SASL_SSL", "sasl.username" = "u", "sasl.password" = { prompt = true } }'
     with WatchProcess(

@@ -1,4 +1,4 @@
-"""A reader that stands still does not stop the watchers."""
+"""A blocked output reader does not stop the watchers."""
 
 from __future__ import annotations
 
