@@ -48,7 +48,7 @@ def test_help_names_every_command_and_the_connection_options() -> None:
         (["sandbox", "fault", "break", "broker-1"], "break"),
     ],
 )
-def test_bad_usage_is_one_sentence_and_exit_code_2(arguments: list[str], sentence: str) -> None:
+def test_usage_error_is_one_line_with_exit_code_2(arguments: list[str], sentence: str) -> None:
     done = ktui(*arguments)
     assert done.returncode == 2
     assert done.stdout == ""
@@ -100,7 +100,7 @@ def test_options_before_the_command_and_in_the_environment_apply() -> None:
         assert "127.0.0.1:1: connect: " in done.stderr
 
 
-def test_without_a_terminal_the_console_refuses_with_a_sentence() -> None:
+def test_console_refuses_to_start_without_a_terminal() -> None:
     done = ktui("-b", "127.0.0.1:1")
     assert (done.returncode, done.stdout) == (2, "")
     assert "terminal" in done.stderr

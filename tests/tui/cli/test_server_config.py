@@ -124,7 +124,7 @@ def test_kerberos_for_zookeeper_is_left_out_with_a_note() -> None:
         ("listeners=SASL_SSL://:1 security.inter.broker.protocol=SASL_SSL", "sasl_ssl.gssapi.*KAFKA_OPTS"),
     ],
 )
-def test_errors_name_the_cause(settings: str, cause: str) -> None:
+def test_unusable_server_config_error_names_the_cause(settings: str, cause: str) -> None:
     with pytest.raises(ConfigError, match=cause):
         server(settings)
 

@@ -110,7 +110,7 @@ async def test_an_export_has_the_rows_beyond_the_limit_of_a_sorted_list(screen: 
         ("mark-all", "Cannot mark 1,001 rows, because the limit is 1,000."),
     ],
 )
-async def test_bad_input_is_refused(command: str, message: str) -> None:
+async def test_invalid_sort_export_and_mark_commands_are_refused(command: str, message: str) -> None:
     async with console(large(1_001, 1), first_screen="topics") as ui:
         await ui.until(lambda: "1,001 of 1,001" in ui.text)
         await ui.command(command)

@@ -239,7 +239,7 @@ async def test_topic_create_exits_4_while_leaders_are_missing(
     assert "no leader" in captured.err
 
 
-async def test_bad_options_are_one_sentence(stage: Stage) -> None:
+async def test_topic_create_refuses_invalid_options(stage: Stage) -> None:
     with pytest.raises(ConfigError, match="NAME=VALUE"):
         await create(stage, "new --config a")
     with pytest.raises(ConfigError, match="cannot be combined with a partition count"):
