@@ -39,6 +39,7 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import (
+    NO_BROKER,
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -314,7 +315,7 @@ class SnapshotReducer:
         registered = self._sources.brokers_of(brokers_owner) if brokers_owner else None
         if brokers_owner is SourceName.METADATA_LOG and registered is not None:
             registered = merge_polled_brokers(registered, self._sources.registered.get(SourceName.POLL))
-        if brokers_owner is SourceName.POLL and registered is not None and self._sources.is_unanswered:
+        if brokers_owner is SourceName.POLL and registered is not None and self._are_all_brokers_down(before):
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
         brokers = self._brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
         missing = {broker.id for broker in brokers if broker.state is BrokerState.MISSING}
@@ -345,6 +346,14 @@ class SnapshotReducer:
         if is_same_snapshot(candidate, before):
             return before
         return replace(candidate, revision=before.revision + 1, taken_at=seen_at)
+
+    def _are_all_brokers_down(self, before: ClusterSnapshot) -> bool:
+        """Return whether no broker responds, and this outage has shown that the network is not the cause."""
+        if not self._sources.is_unanswered:
+            return False
+        kind = self._sources.faults[(SourceName.POLL, *NO_BROKER)].kind
+        was_down = before.is_unanswered and all(each.state is BrokerState.MISSING for each in before.brokers)
+        return was_down or kind is None or not kind._is_inconclusive
 
     def _resolve_controller(self, mode: Mode, brokers: Sequence[Broker], seen_at: float) -> _ControllerReport:
         """Return the active controller, the reason if it is unknown, and whether there is known to be none."""

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
 def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> frozenset[str]:
     """Return the names of the commands to offer while the topic, or else the cluster, has an offline partition."""
     scope = snapshot.topics if topic is None else snapshot.topics.get(topic)
-    return frozenset({"elect-unclean"} if scope is not None and scope.health.offline else ())
+    is_needed = scope is not None and scope.health.offline and not snapshot.is_unanswered
+    return frozenset({"elect-unclean"} if is_needed else ())
 
 
 def _read_access() -> tuple[DataAccess, ...]:

@@ -92,7 +92,9 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         broker.state is not BrokerState.MISSING for broker in snapshot.brokers
     ):
         return  # with no address to query, the registrations show whether any broker is up
-    effect = ProblemImpact(offline=snapshot.topics.partition_count, count=len(snapshot.brokers) or None)
+    # While the network may be the cause, other clients may be unaffected.
+    offline = 0 if kind is not None and kind._is_inconclusive else snapshot.topics.partition_count
+    effect = ProblemImpact(offline=offline, count=len(snapshot.brokers) or None)
     yield Problem(
         ProblemKind.CLUSTER_UNREACHABLE,
         ProblemSubject(),

@@ -333,3 +333,16 @@ def test_rejected_credentials_take_nothing_offline_but_a_refused_connection_does
 
     reducer.apply([SourceState(stamp(), *NO_BROKER, "failed", blocks=True, kind=FailureKind.REFUSED)])
     assert reducer.snapshot.topics.health.offline == reducer.snapshot.topics.partition_count > 0
+
+
+def test_a_timeout_of_all_brokers_takes_nothing_offline_until_a_connection_is_refused() -> None:
+    reducer = loaded("a")
+
+    def offline_after(kind: FailureKind) -> tuple[int, int]:
+        reducer.apply([SourceState(stamp(), *NO_BROKER, str(kind), blocks=True, kind=kind)])
+        [problem] = ProblemDetector().check(reducer.snapshot, now=0).counted_problems
+        return reducer.snapshot.topics.health.offline, problem.effect.offline
+
+    assert offline_after(FailureKind.TIMEOUT) == (0, 0)
+    assert offline_after(FailureKind.REFUSED) == (1, 1)
+    assert offline_after(FailureKind.TIMEOUT)[0] == 1

@@ -195,6 +195,8 @@ class ProblemListRows:
             return (TextRun(f"start {','.join(map(str, first[:1] if is_order else first))} first"),)
         if problem.kind is ProblemKind.NO_CONTROLLER:
             return (TextRun("restore quorum"),)
+        if problem.may_be_network:
+            return (TextRun("check network"),)
         if problem.may_be_running:
             return (TextRun("check it"),)
         return (TextRun("start brokers" if problem.kind is ProblemKind.CLUSTER_UNREACHABLE else "start it"),)
