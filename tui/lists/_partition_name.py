@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
 
-_NAME: Final = re.compile(r"(\S+)[- :]([0-9]{1,9})")
+_NAME: Final = re.compile(r"(\S+)[- :/]([0-9]{1,9})")
 
 
 def split_partition_name(text: str, topics: TopicMap) -> tuple[Topic, int] | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Hashable, Sequence
 from pathlib import Path
 from typing import Final
@@ -80,16 +81,24 @@ class TableScreen(View):
         return tuple(filter(None, (self.mark_remark(), self.sort_remark())))
 
     def clipboard_text(self) -> str | None:
-        """Return the selected row as tab-separated text, or None if no row is selected."""
+        """Return the marked rows, or else the selected row, as tab-separated text. Return None if there is none."""
         table = self.active_table
         if table.cursor_key is None:
             return None
-        cells = table.model.row(table.cursor_index).cells
-        return "\t".join(map(_without_drawing, cells))
+        marked = (index for key in self.effective_marks if (index := table.model.index_of(key)) is not None)
+        rows = (
+            zip(table.model.row(index).cells, table.columns, strict=False)
+            for index in sorted(marked) or [table.cursor_index]
+        )
+        # A column that is never displayed exists only for exports, and repeats part of another.
+        return "\n".join(
+            "\t".join(_without_drawing(cell) for cell, column in row if column.leaves < sys.maxsize)
+            for row in rows
+        )
 
     def _clipboard_name(self) -> str | None:
         table = self.active_table
-        match table.cursor_key:
+        match None if self.effective_marks else table.cursor_key:
             case str(name) if name in plain(table.model.row(table.cursor_index).cells[0]):
                 return name
             case (str(topic), int(index)) if self.state.snapshot.topics.get(topic) is not None:
@@ -380,11 +389,8 @@ class TableScreen(View):
 
 
 def _without_drawing(cell: Cell) -> str:
-    """Return a cell's text without the sparkline or gauge that follows its number."""
+    """Return a cell's text without its sparkline or gauge."""
     runs = as_line(cell)
-    if runs and runs[0].value is not NO_VALUE:
-        runs = (
-            runs[0],
-            *(run for run in runs[1:] if any(each.isalnum() or each == "," for each in run.text)),
-        )
+    if runs[1:] and runs[0].value is not NO_VALUE:
+        runs = tuple(run for run in runs if any(each.isalnum() or each in ",?" for each in run.text))
     return plain(runs).strip()

@@ -191,7 +191,7 @@ def listed_partitions(ui):
     return [(found.name, index) for found, index in map(model.at, range(model.count))]
 
 
-@pytest.mark.parametrize("text", ["orders-3", "orders 3"])
+@pytest.mark.parametrize("text", ["orders-3", "orders 3", "orders/3"])
 async def test_a_partition_is_found_by_its_name(text):
     async with console(kraft([topic("orders", 40), topic("old-orders", 6)])) as ui:
         await ui.press("4", "slash", *text, "enter")

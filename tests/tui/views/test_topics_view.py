@@ -279,3 +279,9 @@ async def test_change_clears_the_marks_on_the_topic_page() -> None:
         ui.app.state.changes_done += 1
         await ui.pass_time(1)
         assert not ui.app.pages.view.current_selection().is_marked
+
+
+async def test_copy_takes_the_marked_rows_in_their_listed_order() -> None:
+    async with console(small()) as ui:
+        await ui.press("3", "G", "space", "g", "space", "y")
+        assert [row.split("\t")[0] for row in ui.app.clipboard.splitlines()] == ["audit.log", "payments"]

@@ -561,9 +561,12 @@ class TailView(View):
         self.show_title()
 
     def set_filter(self, text: str) -> None:
-        """Replace all filters with one, if it is valid."""
+        """Replace all filters with one, if it is valid. Clearing first discards only a rejected filter."""
+        is_dismissal = not text and bool(self._filter_error)
         record_filter = self._parse_filter(text)
-        self._apply_filters(self._filters if record_filter is None else FilterStack().add(record_filter))
+        self._apply_filters(
+            self._filters if record_filter is None or is_dismissal else FilterStack().add(record_filter)
+        )
 
     def submit_filter(self, text: str) -> None:
         """Add a filter to the others if it is valid, or else keep it for editing."""

@@ -339,3 +339,13 @@ async def test_records_screen_does_not_change_while_no_records_arrive(tails: Tai
         before = ui.lines[1:]
         await ui.pass_time(600)
         assert ui.lines[1:] == before
+
+
+async def test_escape_discards_a_rejected_filter_before_the_applied_one(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, numbered(0, 5))
+        await ui.press("slash", *"key=c1", "enter", "slash", *"partition=x", "enter", "escape")
+        assert ui.app.pages.view.filter_text == "key=c1"
+        assert "invalid" not in ui.lines[2]
+        await ui.press("escape")
+        assert ui.app.pages.view.filter_text == ""
