@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
-from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
@@ -12,7 +11,7 @@ from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.events import QuorumObserved
 from ktui.adapters.cluster.model import Quorum
-from ktui.adapters.cluster.problems._quorum_replicas import has_vacancy
+from ktui.adapters.cluster.problems._quorum_replicas import has_vacancy, with_combined_observers
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
@@ -52,13 +51,7 @@ class ControllerRolesPoller(Poller):
 
     def with_roles(self, quorum: Quorum) -> Quorum:
         """Return the quorum with the observers marked that are known to be controllers."""
-        if not any(self._is_controller.values()):
-            return quorum
-        observers = (
-            replace(each, is_combined=self._is_controller.get((each.id, each.directory_id), False))
-            for each in quorum.observers
-        )
-        return replace(quorum, observers=tuple(observers))
+        return with_combined_observers(quorum, {key for key, is_one in self._is_controller.items() if is_one})
 
     async def poll(self) -> None:
         """Read the roles that are needed and unknown, and report the quorum again if they include a controller."""

@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode, QuorumReplica
-from ktui.adapters.cluster.problems._quorum_replicas import replaced_voters
+from ktui.adapters.cluster.problems._quorum_replicas import controllers_to_add, replaced_voters
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log
 from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, UnsafeReason
@@ -35,6 +35,8 @@ class ControllerQuorum:
     """Whether a node that is not in `voters` is certainly not a voter."""
     replaced: tuple[tuple[int, str], ...] = ()
     """The ID and directory ID of each voter whose node has returned with another disk."""
+    non_voters: tuple[int, ...] = ()
+    """The running controllers that do not vote, although the quorum lacks a voter."""
 
     def is_down(self, node: int) -> bool:
         """Return whether the node certainly runs no controller that the quorum depends on."""
@@ -55,13 +57,17 @@ class ControllerQuorum:
             return None
         others = self.voters - stopped
         behind = others - self.able
-        is_unavoidable = is_alone and not behind and len(self.voters) - 1 < needed
+        is_too_small = is_alone and not behind and len(self.voters) - 1 < needed
+        # Halfway through a disk replacement, the quorum is too small only until the controller is added again.
+        grown = len(self.voters) + len(self.non_voters)
+        if is_too_small and grown > quorum_majority(grown):
+            return UnsafeReason(ReasonKind.NO_MAJORITY, non_voters=self.non_voters), False
         awaited = behind if len(others) >= min(needed, len(self.voters) - 1) else ()
         replaced = tuple(voter for voter in self.replaced if voter[0] in awaited)
         reason = UnsafeReason(
             ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(awaited)), replaced_voters=replaced
         )
-        return reason, is_unavoidable
+        return reason, is_too_small
 
 
 def controller_quorum(snapshot: ClusterSnapshot) -> ControllerQuorum:
@@ -93,7 +99,15 @@ def controller_quorum(snapshot: ClusterSnapshot) -> ControllerQuorum:
     behind = tuple(sorted(voters - caught_up))
     lost = UnsafeReason(ReasonKind.NO_MAJORITY, waits_for=behind, is_so_now=True, replaced_voters=replaced)
     general = lost if len(caught_up) < quorum_majority(len(voters)) else None
-    return ControllerQuorum(voters, caught_up, gone - caught_up, quorum.leader_id, general, replaced=replaced)
+    return ControllerQuorum(
+        voters,
+        caught_up,
+        gone - caught_up,
+        quorum.leader_id,
+        general,
+        replaced=replaced,
+        non_voters=tuple(controllers_to_add(snapshot)),
+    )
 
 
 def _is_caught_up(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:

@@ -150,6 +150,8 @@ class UnsafeReason:
     """Whether waiting cannot help, as with a missing permission."""
     replaced_voters: tuple[tuple[int, str], ...] = ()
     """The ID and old directory ID of each voter in `waits_for` that has a new disk, and so cannot catch up."""
+    non_voters: tuple[int, ...] = ()
+    """The running controllers that would keep the quorum's majority if they were added to the voters."""
 
     @property
     def precondition(self) -> Precondition:

@@ -29,6 +29,7 @@ from ktui.adapters.cluster.partitions import (
     raw_column,
     with_leaders_and_isr,
 )
+from ktui.adapters.cluster.problems._quorum_replicas import with_combined_observers
 from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
@@ -219,7 +220,11 @@ class StopCheck:
             return snapshot, None if self._polls_controllers else _MIGRATION_HINT
         except AdapterError:
             return replace(snapshot, quorum=None), None
-        return replace(snapshot, quorum=response.quorum, has_no_controller=False), None
+        # DescribeQuorum does not say which brokers are controllers too, but the pollers have found out.
+        observers = () if snapshot.quorum is None else snapshot.quorum.observers
+        combined = {(each.id, each.directory_id) for each in observers if each.is_combined}
+        quorum = with_combined_observers(response.quorum, combined)
+        return replace(snapshot, quorum=quorum, has_no_controller=False), None
 
 
 def _with_quorum_refusal(assessment: StopAssessment, refusal: str) -> StopAssessment:

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.restarts.model import MissingEvidence, Precondition, ReasonKind, StopVerdict, UnsafeReason
-from ktui.tui.text._voter_steps import replace_voter_steps
+from ktui.tui.text._voter_steps import add_voter_step, replace_voter_steps
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 
@@ -74,6 +74,9 @@ def _warning_formatter(impact: str, singular: str, plural: str) -> Callable[[Uns
 
 def _describe_no_majority(reason: UnsafeReason) -> str:
     """Explain that there is no active controller, or that the quorum would lose its majority."""
+    if reason.non_voters:
+        steps = ", then ".join(map(add_voter_step, reason.non_voters))
+        return f"the quorum would lose its majority; first add {format_nodes(reason.non_voters, 'controller')}: {steps}"
     behind = [node for node in reason.waits_for if node not in dict(reason.replaced_voters)]
     replaced = "".join(
         f"; controller {node} has a new disk and no longer votes: {', then '.join(replace_voter_steps(node, old))}"

@@ -6,11 +6,12 @@ a new replica. The leader keeps listing the old one: an observer for five minute
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui.adapters.cluster.model import Quorum, QuorumReplica
+from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
 
 MAX_FETCH_AGE_S: Final = 5.0
 """The time within which a running node fetches the metadata log. It normally does so twice per second."""
@@ -51,6 +52,32 @@ def is_fetching(quorum: Quorum, node: int) -> bool | None:
     if newest is None or newest.fetch_age_s is None:
         return False if newest is None or newest.log_end_offset is None else None
     return newest.fetch_age_s <= MAX_FETCH_AGE_S
+
+
+def with_combined_observers(quorum: Quorum, combined: Collection[tuple[int, str | None]]) -> Quorum:
+    """Return the quorum with the observers that have these node IDs and directory IDs marked as combined nodes."""
+    if not combined:
+        return quorum
+    observers = (
+        replace(each, is_combined=(each.id, each.directory_id) in combined) for each in quorum.observers
+    )
+    return replace(quorum, observers=tuple(observers))
+
+
+def controllers_to_add(snapshot: ClusterSnapshot) -> Iterator[int]:
+    """Yield the running controllers that do not vote, although the quorum lacks a voter."""
+    quorum = snapshot.quorum
+    if quorum is None or not snapshot.brokers_loaded:
+        return
+    for node in sorted({each.id for each in quorum.observers} - {each.id for each in quorum.voters}):
+        current, *previous = replicas_of(quorum, node)
+        is_controller = current.is_combined or snapshot.broker(node) is None
+        if (
+            is_controller
+            and is_fetching(quorum, node)
+            and (has_vacancy(quorum) or (previous and is_dynamic(quorum)))
+        ):
+            yield node
 
 
 def _fetch_age_s(replica: QuorumReplica) -> float:

@@ -16,13 +16,7 @@ from ktui.adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui.adapters.cluster.problems._quorum_replicas import (
-    has_vacancy,
-    is_dynamic,
-    is_fetching,
-    replacement_of,
-    replicas_of,
-)
+from ktui.adapters.cluster.problems._quorum_replicas import controllers_to_add, replacement_of
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
@@ -211,27 +205,19 @@ def _check_non_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     too few to tolerate any failure. Beside more voters, the controller may be a spare, or about to be retired.
     """
     quorum = snapshot.quorum
-    if quorum is None or not snapshot.brokers_loaded:
+    if quorum is None:
         return
-    for node in sorted({each.id for each in quorum.observers} - {each.id for each in quorum.voters}):
-        current, *previous = replicas_of(quorum, node)
-        is_controller = current.is_combined or snapshot.broker(node) is None
-        if (
-            is_controller
-            and is_fetching(quorum, node)
-            and (has_vacancy(quorum) or (previous and is_dynamic(quorum)))
-        ):
-            majority = quorum_majority(len(quorum.voters))
-            may_fail = _count_caught_up(snapshot, quorum) - majority
-            yield Problem(
-                ProblemKind.CONTROLLER_MISSING,
-                ProblemSubject(controller=node),
-                Severity.AMBER if len(quorum.voters) == majority else Severity.NOTE,
-                effect=ProblemImpact(may_fail=max(0, may_fail)),
-                next=SuggestedAction.ADD_VOTER,
-                reason="it is only an observer: add it, or stop it if it was retired",
-                may_follow_from=_combined_node_keys(snapshot, node),
-            )
+    majority = quorum_majority(len(quorum.voters))
+    for node in controllers_to_add(snapshot):
+        yield Problem(
+            ProblemKind.CONTROLLER_MISSING,
+            ProblemSubject(controller=node),
+            Severity.AMBER if len(quorum.voters) == majority else Severity.NOTE,
+            effect=ProblemImpact(may_fail=max(0, _count_caught_up(snapshot, quorum) - majority)),
+            next=SuggestedAction.ADD_VOTER,
+            reason="it is only an observer: add it, or stop it if it was retired",
+            may_follow_from=_combined_node_keys(snapshot, node),
+        )
 
 
 def _replaced_voter_problem(

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.cluster.model import BrokerState, Quorum
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.restarts import stop_check
 from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssessment
@@ -15,6 +17,7 @@ from ktui.adapters.restarts.stop_check import StopCheck
 from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
+from tests.support.broker_faults import replica
 from tests.tui.builders import broker
 
 SHORT = (T("orders", (P(0), P(1, isr=(1, 2)))),)
@@ -154,3 +157,16 @@ async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
     assert await looks_taken(asking, brokers) == 2
     monkeypatch.setattr(stop_check, "MAX_CHECK_AGE_S", -1)
     assert await looks_taken(asking, brokers) == 2
+
+
+async def test_a_combined_node_that_does_not_vote_is_still_known_in_the_fresh_quorum(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    fresh = Quorum(1, 7, 5_000, (replica(1), replica(2)), (replica(3),))
+    polled = replace(fresh, observers=(replace(replica(3), is_combined=True),))
+    monkeypatch.setattr(stop_check, "describe_quorum", AsyncMock(return_value=QuorumResponse(fresh, {})))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
+
+    (verdict,) = (await check(brokers, 2, known=replace(snapshot(), quorum=polled)).check()).verdicts
+
+    assert [reason.non_voters for reason in verdict.blocks] == [(3,)]

@@ -88,6 +88,7 @@ def _reason_documents(reasons: Sequence[UnsafeReason]) -> list[dict[str, Any]]:
             "partitions": [f"{topic}-{index}" for topic, index in reason.partitions],
             "waits_for": list(reason.waits_for),
             "replaced_voters": [{"id": node, "directory_id": old} for node, old in reason.replaced_voters],
+            "non_voters": list(reason.non_voters),
             "ready_in_s": None if reason.ready_in_s is None else round(reason.ready_in_s, 1),
             "not_known": None if reason.unseen is None else str(reason.unseen),
             "detail": reason.detail,

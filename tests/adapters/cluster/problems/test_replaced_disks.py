@@ -12,6 +12,7 @@ from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_heal
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.restarts.judge import assess_stop
+from ktui.adapters.restarts.model import ReasonKind
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.text.stop_reasons import describe_stop_reason
 from tests.support.broker_faults import (
@@ -203,3 +204,26 @@ def test_responding_controllers_are_a_majority_only_if_a_leader_confirmed_their_
     (problem,) = ProblemDetector().check(leaderless, now=NOW).counted_problems
 
     assert shell_step(problem) == step
+
+
+@pytest.mark.parametrize(
+    ("voters", "observer", "to_add"),
+    [
+        ((101, 102), replica(103), (103,)),
+        ((1, 2), replace(replica(3), is_combined=True), (3,)),
+        ((1, 2), replica(3), ()),
+        ((101, 102), replica(103, age_s=90), ()),
+        ((101,), replica(103), ()),
+    ],
+    ids=["dedicated", "combined", "only a broker", "stopped", "too few either way"],
+)
+def test_a_voter_is_not_safe_to_stop_while_adding_a_controller_would_keep_the_majority(
+    voters: tuple[int, ...], observer: QuorumReplica, to_add: tuple[int, ...]
+) -> None:
+    quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))
+
+    (verdict,) = assess_stop(cluster(ORDERS, quorum=quorum), [voters[0]], answering={1, 2, 3}).verdicts
+
+    blocks = [reason for reason in verdict.blocks if reason.kind is ReasonKind.NO_MAJORITY]
+    assert [reason.non_voters for reason in blocks] == ([to_add] if to_add else [])
+    assert all(f"ktui quorum add {observer.id} --execute" in describe_stop_reason(each) for each in blocks)

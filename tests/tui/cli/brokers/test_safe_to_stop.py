@@ -162,6 +162,7 @@ async def test_safe_to_stop_json_has_the_verdict_preconditions_and_blockers(
                         "partitions": ["orders-0", "orders-1"],
                         "waits_for": [3],
                         "replaced_voters": [],
+                        "non_voters": [],
                         "ready_in_s": None,
                         "not_known": None,
                         "detail": None,
