@@ -21,7 +21,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode, Quorum
 from ktui.adapters.cluster.problems._quorum_replicas import is_dynamic, replicas_of
 from ktui.adapters.common._request_errors import kafka_error
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
 
@@ -103,7 +103,14 @@ class VoterOperation(Operation[V]):
             raise self._error(
                 change, ErrorCode.UNSUPPORTED_VERSION, "a ZooKeeper cluster has no KRaft quorum"
             )
-        response = await read_quorum(context.admin)
+        try:
+            response = await read_quorum(context.admin)
+        except NoResponseError as error:
+            # A broker holds DescribeQuorum while there is no leader to forward it to.
+            reason = (
+                f"{error}. The quorum may have no leader, which a change of voters needs. Run `ktui status`"
+            )
+            raise NoResponseError(self._failure(change, reason)) from error
         if not is_dynamic(response.quorum):
             raise self._error(change, ErrorCode.UNSUPPORTED_VERSION, STATIC_QUORUM)
         return await confirm_live_voters(context.admin, response)

@@ -149,7 +149,7 @@ class AddVoterOperation(VoterOperation[AddVoter]):
             # The observer can also be the node's previous disk. The voter is then healthy, and must stay.
             remove = f"ktui quorum remove {node} --directory-id {voter.directory_id} --execute"
             reason = (
-                f"its previous disk still votes. First run `{remove}`"
+                f"its previous disk is still listed as a voter. First run `{remove}`"
                 if replacement_of(state.quorum, voter) == chosen
                 else f"it is already a voter, with directory ID {voter.directory_id}"
             )

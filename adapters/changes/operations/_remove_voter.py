@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial
+from typing import Final
 
 from ktui.adapters.changes._quorum.voter_operation import (
     CONTROLLER_FIELD,
@@ -32,7 +33,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests._raft_voters import remove_raft_voter
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.cluster.model import QuorumReplica
-from ktui.adapters.cluster.problems._quorum_replicas import replacement_of
+from ktui.adapters.cluster.problems._quorum_replicas import replaced_voters, replacement_of
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.formats import plural
@@ -40,6 +41,8 @@ from ktui.adapters.parsing.fields import Field
 from ktui.adapters.polling.configured_controllers import _BOOTSTRAP, _VOTERS, configured_controllers
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
 from ktui.frozen import frozen
+
+_AUTO_JOIN: Final = "controller.quorum.auto.join.enable"
 
 
 @frozen
@@ -114,7 +117,11 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
                 f"directory ID         {voter.directory_id}",
                 *comparison_lines(before, after),
             ),
-            warnings=(*_quorum_warnings(state, node), *await _broker_warnings(context, remaining)),
+            warnings=(
+                *await _auto_join_warnings(context, state, node),
+                *_quorum_warnings(state, node),
+                *await _broker_warnings(context, remaining),
+            ),
             refusals=self._refusals(state, change),
         )
 
@@ -143,9 +150,15 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
         if after.tolerated_failures >= 0:
             return None
         behind = after.voters - after.live
+        replaced = behind & {voter.id for voter in replaced_voters(state.quorum)}
+        advice = (
+            f"replace {plural(len(replaced), 'voter')} {format_ids(replaced)}, as `ktui quorum describe` shows"
+            if replaced
+            else f"start or remove {plural(len(behind), 'controller')} {format_ids(behind)}"
+        )
         return (
             f"the quorum would lose its majority, with {len(after.live)} of {len(after.voters)} voters caught up. "
-            f"First start or remove {plural(len(behind), 'controller')} {format_ids(behind)}"
+            f"First {advice}"
         )
 
     def _voter(self, state: QuorumState, change: RemoveVoter) -> QuorumReplica:
@@ -166,6 +179,24 @@ def _quorum_warnings(state: QuorumState, node: int) -> Iterator[str]:
         yield f"Controller {node} is the leader. Metadata changes will pause until the other voters elect a new one."
     if state.voter_set.without(node).tolerated_failures == 0:
         yield "Afterwards, the quorum will lose its majority if one more voter fails."
+
+
+async def _auto_join_warnings(context: PlanContext, state: QuorumState, node: int) -> list[str]:
+    """Warn if the controller is running and is known to add itself to the voters (Kafka 4.2 or later)."""
+    address = next(iter(state.listeners.get(node, {}).values()), None)
+    if node not in state.voter_set.live or address is None:
+        return []
+    describe = partial(describe_broker_configs, broker_id=node, keys=(_AUTO_JOIN,))
+    reading = (
+        context.admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, node, describe)
+        if node in context.identity.brokers
+        else context.admin.controller_client.on_broker(ApiKey.DESCRIBE_CONFIGS, address, describe)
+    )
+    with optional_reads_timeout(QUICK_TIMEOUT_S):
+        configs = await best_effort(reading)
+    if configs is UNKNOWN or _AUTO_JOIN not in configs or configs[_AUTO_JOIN].value != "true":
+        return []
+    return [f"Controller {node} will rejoin the voters, because it has {_AUTO_JOIN}=true. Stop it first."]
 
 
 async def _broker_warnings(context: PlanContext, remaining: Collection[Address]) -> list[str]:

@@ -30,6 +30,7 @@ class InMemoryQuorum:
     """The time since a second replica of a node, which is an observer with another directory ID, last fetched."""
     high_watermark: int = LOG_END
     is_static: bool = False
+    auto_join: str = "false"
     bootstrap_servers: str = "c101:9093,c102:9093,c103:9093"
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
 
@@ -72,6 +73,7 @@ class InMemoryQuorum:
 
     def _describe_configs(self, _: Any) -> Mapping[str, Any]:
         configs = {"controller.quorum.bootstrap.servers": self.bootstrap_servers, "process.roles": "broker"}
+        configs["controller.quorum.auto.join.enable"] = self.auto_join
         return {"results": [{"configs": [{"name": name, "value": value} for name, value in configs.items()]}]}
 
     def _add(self, request: Any) -> Mapping[str, Any]:

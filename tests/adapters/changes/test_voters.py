@@ -18,7 +18,13 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError, UnknownOutcomeError
+from ktui.adapters.common.errors import (
+    GuardError,
+    NoResponseError,
+    NothingToDoError,
+    RequestError,
+    UnknownOutcomeError,
+)
 from ktui.adapters.parsing.fields import FieldTimeContext
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_quorum import LOG_END, OTHER_DISK, InMemoryQuorum
@@ -196,3 +202,35 @@ async def test_voter_change_is_refused_on_a_static_quorum(
 def test_a_listener_needs_a_name_a_host_and_a_port(text: str) -> None:
     with pytest.raises(ValueError, match="NAME://HOST:PORT"):
         parse_listener(text, FieldTimeContext(int))
+
+
+@pytest.mark.parametrize(
+    ("auto_join", "silent_ms", "rejoins"), [("true", 0, True), ("true", DOWN_MS, False), ("false", 0, False)]
+)
+async def test_a_removal_warns_if_the_controller_would_rejoin(
+    cluster: InMemoryQuorum, executor: ChangeExecutor, auto_join: str, silent_ms: int, *, rejoins: bool
+) -> None:
+    cluster.auto_join, cluster.silent_ms = auto_join, {103: silent_ms}
+
+    assert ("will rejoin" in " ".join((await executor.plan(RemoveVoter(103))).warnings)) is rejoins
+
+
+async def test_a_refused_removal_does_not_advise_starting_a_replaced_voter(
+    cluster: InMemoryQuorum, executor: ChangeExecutor
+) -> None:
+    cluster.silent_ms, cluster.other_disks = {103: DOWN_MS}, {103: 0}
+
+    with pytest.raises(GuardError, match="First replace voter 103"):
+        await executor.apply(await executor.plan(RemoveVoter(102)), typed="yes")
+
+
+async def test_a_quorum_that_does_not_respond_may_have_no_leader(
+    cluster: InMemoryQuorum, executor: ChangeExecutor
+) -> None:
+    def hang(_: object) -> dict[str, object]:
+        raise NoResponseError("no response within 10 s")
+
+    cluster.admin.link.answers[ApiKey.DESCRIBE_QUORUM] = hang
+
+    with pytest.raises(NoResponseError, match=r"103 was not removed: .*may have no leader"):
+        await executor.plan(RemoveVoter(103))

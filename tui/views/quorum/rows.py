@@ -222,8 +222,8 @@ def _replica_row(
     seconds, note = replica.caught_up_age_s, ""
     if health.condition is NodeCondition.REPLACED:
         note = _REPLACED_VOTER if role == "voter" else "its previous disk"
-    # A broker's address belongs to its current disk only.
-    address = replica.endpoint or (None if note else address)
+    # A broker's address belongs to its current disk only, and is not the listener of its controller.
+    address = replica.endpoint or (None if note or replica.is_combined else address)
     cells = (
         TextRun(str(replica.id)),
         TextRun(role, Tone.MUTED),

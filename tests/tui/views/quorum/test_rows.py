@@ -183,3 +183,9 @@ def test_the_previous_disk_of_a_broker_does_not_get_its_current_address() -> Non
     addresses = {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}
 
     assert (addresses[3, OLD_DISK], addresses[3, NEW_DISK]) == ("?", "10.0.0.13:9092")
+
+
+def test_the_address_of_a_broker_is_not_shown_as_that_of_its_controller() -> None:
+    snapshot = cluster(replicas=[replace(replica(3, NEW_DISK), is_combined=True)])
+
+    assert {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}[3, NEW_DISK] == "?"
