@@ -24,3 +24,9 @@ def test_no_reset_policy_is_promised_for_a_share_group_beyond_the_end() -> None:
     parts = [GroupPartition("jobs", 0, 500, 10, None, status=LagStatus.BEYOND_END)]
     (line,) = offset_warnings(parts, group_type=GroupType.SHARE)
     assert "auto.offset.reset" not in plain(line)
+
+
+def test_the_duration_of_a_share_group_stall_is_an_upper_bound() -> None:
+    evidence = StuckRecordEvidence(40, "worker")
+    finding = Finding(LagCause.STUCK_RECORD, evidence, "jobs", 0, 7, since=0, is_share_group=True)
+    assert "for up to 5m" in explain_finding(finding, 300)

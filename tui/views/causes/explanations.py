@@ -109,7 +109,8 @@ def explain_finding(finding: Finding, now: float) -> str:
             effect = "Its members get no tasks" if is_running else "It cannot start"
             return (
                 f"The application reads {safe(finding.topic or '')}, which does not exist. {effect} until you create"
-                " the topic or correct the name in the application."
+                " the topic. If the name is wrong, correct it in the application, export any offsets and"
+                " delete the group: Kafka rejects a changed topology for an existing Streams group."
             )
 
 
@@ -138,7 +139,9 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
         else ""
     )
     if finding.is_share_group:
-        return _explain_stuck_share_partition(backlog, duration)
+        # A share group's past is not logged, so the time can be the record's age, from before a reset.
+        at_most = "" if finding.since is None else f" for up to {age(now - finding.since)}"
+        return _explain_stuck_share_partition(backlog, at_most)
     if not observed.has_begun:
         offset_caveat = (
             ""

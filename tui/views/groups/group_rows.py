@@ -65,7 +65,6 @@ def summary_lines(
 ) -> tuple[Line, ...]:
     """Return two lines with a group's state and lag, followed by its topology, warnings and any missing data."""
     description = None if detail is None else detail.seen
-    lag = None if detail is None or not detail.parts else detail.lag
     assignor = (
         f"   assignor {safe(description.assignor)}"
         if description is not None and description.assignor
@@ -77,23 +76,31 @@ def summary_lines(
             state_cell(group_state(group, detail)),
             TextRun(f"   {members}{assignor}   coordinator: broker {group.coordinator}", Tone.MUTED),
         ),
-        (
-            TextRun("time lag ", Tone.MUTED),
-            time_lag_cell(detail),
-            TextRun("   lag ", Tone.MUTED),
-            lag_cell(detail),
-            TextRun("   trend ", Tone.MUTED),
-            trend_cell(None if detail is None else detail.trend, lag),
-            *((TextRun("   catch-up ", Tone.MUTED), catch_up_cell(detail)) if lag else ()),
-            TextRun("   status ", Tone.MUTED),
-            TextRun("unknown: coordinator unavailable", Tone.WARN) if is_stale else status_cell(detail),
-        ),
+        _lag_line(detail, is_stale=is_stale),
         *_topology_lines(None if description is None else description.topology),
         *offset_warnings(() if detail is None else detail.parts or (), kept_for, group_type=group.type),
     ]
     if detail is not None and detail.reason:
         lines.append((TextRun(f"▲ {safe(detail.reason)}", Tone.WARN),))
     return tuple(lines)
+
+
+def _lag_line(detail: GroupDetail | None, *, is_stale: bool) -> Line:
+    """Return the line with a group's time lag, lag, trend and status."""
+    if detail is not None and detail.parts == () and not detail.is_partial and not is_stale:
+        return (TextRun("no committed offsets", Tone.MUTED),)
+    lag = None if detail is None or not detail.parts else detail.lag
+    return (
+        TextRun("time lag ", Tone.MUTED),
+        time_lag_cell(detail),
+        TextRun("   lag ", Tone.MUTED),
+        lag_cell(detail),
+        TextRun("   trend ", Tone.MUTED),
+        trend_cell(None if detail is None else detail.trend, lag),
+        *((TextRun("   catch-up ", Tone.MUTED), catch_up_cell(detail)) if lag else ()),
+        TextRun("   status ", Tone.MUTED),
+        TextRun("unknown: coordinator unavailable", Tone.WARN) if is_stale else status_cell(detail),
+    )
 
 
 def _topology_lines(topology: Topology | None) -> Iterator[Line]:
