@@ -57,6 +57,8 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.frozen import frozen
 
 _MIN_ISR = "min.insync.replicas"
+_UNLISTED_KEYS = (*RATE_CONFIGS, "replica.alter.log.dirs.io.max.bytes.per.second")
+"""The valid configs that a broker may list only once they are set, as it does those of a single listener."""
 UNDO_CAUTION = "this can permanently delete records: "
 """The prefix of undo instructions that, for example, shorten the retention again."""
 _NormalizedValue = tuple[str | Decimal, ...] | None
@@ -416,6 +418,7 @@ def _plan_warnings(
     """Yield warnings about unreadable configs, risky new values and deletions that have no effect."""
     if current is None:
         yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
+    yield from _unknown_key_warnings(change, current)
     yield from format_risks(risks)
     for key in change.deletes:
         value = (current or {}).get(key)
@@ -433,6 +436,18 @@ def _plan_warnings(
         # The protected-topic guard does not check broker-level defaults.
         if protected and change.owner.kind is ConfigResourceType.BROKER:
             yield f"This also applies to protected topics ({', '.join(protected)}) that do not override this config."
+
+
+def _unknown_key_warnings(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> Iterator[str]:
+    """Warn about the configs that a broker does not list. Kafka accepts any name, because a plugin may read it."""
+    if not current or change.owner.own_source is not ConfigSource.BROKER:
+        return
+    for key in change.sets:
+        if key not in current and key not in _UNLISTED_KEYS and not key.startswith("listener.name."):
+            yield (
+                f"Broker {change.owner.name} does not list {key}, so it may store the value and ignore it. "
+                "Check the name, and that this Kafka version has the config."
+            )
 
 
 def _undo_text(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> str:

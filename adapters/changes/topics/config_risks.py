@@ -173,7 +173,9 @@ _RISKS: Final = {
         _lowered, "Producers that pause for longer may fail or write duplicates."
     ),
     "cordoned.log.dirs": _Risk(
-        _unless(""), "Cordoned directories get no new replicas, so creating topics or partitions may fail."
+        # Deleting the override is the usual way to uncordon.
+        lambda old, new: new is not None and _unless("")(old, new),
+        "Cordoned directories get no new replicas, so creating topics or partitions may fail.",
     ),
     "max.connections": _CONNECTION_LIMIT,
     "max.connections.per.ip": _CONNECTION_LIMIT,

@@ -113,7 +113,8 @@ class InMemoryCluster:
             entries = {"cleanup.policy": ("delete", 5), "retention.ms": ("604800000", 5), **entries}
         else:
             of_all = {name: (value, 3) for name, value in self.brokers.get("", {}).items()}
-            entries = {"node.id": ("1", 4), "sasl.password": ("", 4), **of_all, **entries}
+            defaults = {"log.retention.bytes": ("-1", 5), "unclean.leader.election.enable": ("false", 5)}
+            entries = {"node.id": ("1", 4), "sasl.password": ("", 4), **defaults, **of_all, **entries}
         configs = [
             {
                 "name": name,

@@ -43,7 +43,9 @@ async def show_configs(
         if owner.kind is ConfigResourceType.TOPIC:
             await require_topic(admin, owner.name)
         values = await read_configs(admin, owner, with_documentation=is_documented)
-    selected = [value for value in values.values() if _should_show(value, owner, keys, is_all=is_all)]
+    selected = [
+        values[key] for key in sorted(values) if _should_show(values[key], owner, keys, is_all=is_all)
+    ]
     missing = [key for key in keys if key not in values]
     if missing:
         raise kafka_error(

@@ -208,3 +208,21 @@ async def test_a_new_or_inherited_min_isr_is_compared_with_the_replication_facto
         plan = await operator_of().plan(change)
         assert f"→ {value}" in plan.facts[0]
         assert {"equals", "exceeds"} & set(plan.warnings[0].split()) == verbs
+
+
+@pytest.mark.parametrize(
+    ("key", "is_unknown"),
+    [
+        ("log.retention.mss", True),
+        ("cordoned.log.dirs", True),
+        ("log.retention.bytes", False),
+        ("replica.alter.log.dirs.io.max.bytes.per.second", False),
+        ("listener.name.internal.max.connections", False),
+    ],
+)
+async def test_plan_warns_about_a_config_that_the_broker_does_not_know(
+    admin: FakeAdmin, operator_of: Make, key: str, *, is_unknown: bool
+) -> None:
+    InMemoryCluster(admin)
+    plan = await operator_of().plan(AlterConfig(ConfigOwner.broker(1), {key: "5"}))
+    assert any(f"does not list {key}" in warning for warning in plan.warnings) is is_unknown

@@ -135,3 +135,9 @@ def test_a_new_cleanup_policy_names_the_limits_that_it_activates(
     (warning,) = config_warnings(current, {"cleanup.policy": new, **others})
     assert {"7d", "30d", "5,000"} & set(warning.text.split()) == limits
     assert ("inherited" in warning.text) == (new is None)
+
+
+def test_cordoning_gets_a_warning_and_uncordoning_does_not() -> None:
+    key = "cordoned.log.dirs"
+    assert [warning.key for warning in config_warnings({key: ""}, {key: "*"})] == [key]
+    assert config_warnings({key: "*"}, {key: None}) == config_warnings({key: "*"}, {key: ""}) == []

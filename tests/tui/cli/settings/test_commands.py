@@ -39,13 +39,14 @@ async def test_config_json_keeps_special_characters_in_values(
     await config_reading.show_configs(
         ConnectionConfig(),
         ConfigOwner.topic("orders"),
-        ("note",),
+        ("retention.ms", "note"),
         is_all=False,
         is_documented=False,
         as_json=True,
     )
-    (entry,) = json.loads(capsys.readouterr().out)["configs"]
-    assert entry["value"] == value
+    entries = json.loads(capsys.readouterr().out)["configs"]
+    assert [entry["name"] for entry in entries] == ["note", "retention.ms"]
+    assert entries[0]["value"] == value
 
 
 A, B = (AlterConfig(ConfigOwner.topic(name), {"retention.ms": "86400000"}) for name in ("a", "b"))
