@@ -178,6 +178,7 @@ def test_a_share_consumer_receives_exactly_the_records_after_a_reset(real: Real)
 @kraft
 def test_a_share_group_starts_over_after_its_offsets_are_deleted(real: Real) -> None:
     consume_all(real, "mails")
+    assert real.done("group", "reset", "mails", "--export").strip() == f"mails,0,{RECORDS}"
     delete = ("group", "delete-offsets", "mails", "--topic", "mails", "--confirm", "mails")
     member = ShareMember(port(real), "mails", "first")
     assert "1 active member" in real.refused(1, *delete)

@@ -18,6 +18,7 @@ from ktui.adapters.changes.groups.coordinators import (
     reject_active_group,
     require_group,
 )
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
@@ -83,6 +84,17 @@ async def current_offsets(
     """Return the offset before which all records are acknowledged, for these partitions. Raises AdapterError."""
     ranges = all_values(await admin.client.offset_ranges(list(keys)))
     return (await read_positions(admin, group, {key: found.end for key, found in ranges.items()})).offsets
+
+
+async def restorable_offsets(
+    admin: AdminClient, group: CurrentGroup, keys: Iterable[TopicPartition]
+) -> Mapping[TopicPartition, int]:
+    """Return the offsets that would restore any group's position. A share group's stored ones can trail it."""
+    stored = {key: group.offsets[key] for key in keys}
+    if not stored or not is_share_group(group):
+        return stored
+    current = await best_effort(current_offsets(admin, group, stored))
+    return stored if current is UNKNOWN else {**stored, **current}
 
 
 def reset_warnings(positions: SharePositions) -> Iterator[str]:

@@ -20,7 +20,6 @@ from ktui.adapters.changes.groups.coordinators import (
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -99,7 +98,8 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         prefix = f"{change.group} was not changed"
         _check_topics_not_consumed(state, change, prefix)
         await reject_hidden_topics(context.admin, state, change.topics, prefix)
-        offsets = await _offsets_on(context.admin, state, change.topics)
+        keys = (key for key in state.offsets if key[0] in change.topics)
+        offsets = await _share_groups.restorable_offsets(context.admin, state, keys)
         chosen = tuple((*key, offset) for key, offset in sorted(offsets.items()))
         if not chosen:
             text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
@@ -154,17 +154,6 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         """Return a failure reason if the group is still consuming the partition's topic, or None for other errors."""
         is_consumed = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
         return f"its members are consuming {key[0]}. Stop them first" if is_consumed else None
-
-
-async def _offsets_on(
-    admin: AdminClient, state: CurrentGroup, topics: Collection[str]
-) -> Mapping[TopicPartition, int]:
-    """Return the offsets that would restore the group's position. A share group's stored ones can trail it."""
-    stored = {key: offset for key, offset in state.offsets.items() if key[0] in topics}
-    if not stored or not _share_groups.is_share_group(state):
-        return stored
-    current = await best_effort(_share_groups.current_offsets(admin, state, stored))
-    return stored if current is UNKNOWN else {**stored, **current}
 
 
 def _check_topics_not_consumed(state: CurrentGroup, change: DeleteGroupOffsets, prefix: str) -> None:

@@ -9,6 +9,7 @@ import click
 
 from ktui.adapters.changes._user_sources import planned_together
 from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups._share_groups import restorable_offsets
 from ktui.adapters.changes.groups.coordinators import (
     may_have_hidden_offsets,
     reject_hidden_topics,
@@ -166,11 +167,12 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
                     f"the export for {group} omits any offsets on topics that you are not authorized to "
                     "describe"
                 )
-            by_group[group] = {
-                (topic, index): offset
-                for (topic, index), offset in description.offsets.items()
+            keys = (
+                (topic, index)
+                for topic, index in description.offsets
                 if not only
                 or any(name == topic and (indexes is None or index in indexes) for name, indexes in only)
-            }
+            )
+            by_group[group] = await restorable_offsets(admin, description, keys)
     _print_offsets(by_group)
     return code
