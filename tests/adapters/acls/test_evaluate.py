@@ -16,7 +16,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from tests.adapters.acls.sample_acls import ALICE, ALL_USERS, BOB, rule
 
 
-def answer(
+def decision(
     entries: list[AclEntry], operation: AclOperation, topic: str = "orders", **given: str
 ) -> AccessDecision:
     return evaluate_access(
@@ -24,18 +24,18 @@ def answer(
     ).answer  # type: ignore[arg-type]
 
 
-def test_without_any_rule_about_it_the_authorizers_setting_decides() -> None:
-    assert answer([], AclOperation.READ) is AccessDecision.NO_RULE
-    assert answer([rule(AclOperation.READ, name="other")], AclOperation.READ) is AccessDecision.NO_RULE
+def test_a_resource_without_acls_is_left_to_the_authorizer_default() -> None:
+    assert decision([], AclOperation.READ) is AccessDecision.NO_RULE
+    assert decision([rule(AclOperation.READ, name="other")], AclOperation.READ) is AccessDecision.NO_RULE
     assert (
-        answer([rule(AclOperation.READ, kind=ResourceKind.GROUP)], AclOperation.READ)
+        decision([rule(AclOperation.READ, kind=ResourceKind.GROUP)], AclOperation.READ)
         is AccessDecision.NO_RULE
     )
 
 
-def test_a_rule_for_somebody_else_closes_the_resource() -> None:
-    assert answer([rule(AclOperation.READ, principal=BOB)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
-    assert answer([rule(AclOperation.WRITE)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
+def test_an_acl_for_another_principal_or_operation_restricts_the_resource() -> None:
+    assert decision([rule(AclOperation.READ, principal=BOB)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
+    assert decision([rule(AclOperation.WRITE)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
 
 
 @pytest.mark.parametrize(
@@ -49,21 +49,21 @@ def test_a_rule_for_somebody_else_closes_the_resource() -> None:
         rule(AclOperation.READ, name="orders", pattern=AclPatternType.PREFIXED),
     ],
 )
-def test_names_prefixes_and_wildcards(entry: AclEntry) -> None:
+def test_literal_prefixed_and_wildcard_acls_allow_access(entry: AclEntry) -> None:
     verdict = evaluate_access([entry], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
     assert (verdict.answer, verdict.decided_by) == (AccessDecision.ALLOWED, (entry,))
     assert entry.text in verdict.explanation
 
 
-def test_a_prefix_that_is_a_star_and_a_name_that_is_one() -> None:
+def test_a_star_prefix_is_not_a_wildcard_and_a_literal_is_not_a_prefix() -> None:
     assert (
-        answer([rule(AclOperation.READ, name="*", pattern=AclPatternType.PREFIXED)], AclOperation.READ)
+        decision([rule(AclOperation.READ, name="*", pattern=AclPatternType.PREFIXED)], AclOperation.READ)
         is AccessDecision.NO_RULE
     )
-    assert answer([rule(AclOperation.READ, name="ord")], AclOperation.READ) is AccessDecision.NO_RULE
+    assert decision([rule(AclOperation.READ, name="ord")], AclOperation.READ) is AccessDecision.NO_RULE
 
 
-def test_a_denial_wins_over_everything_that_allows() -> None:
+def test_a_deny_acl_overrides_every_allow_acl() -> None:
     denial = rule(
         ALL_OPERATIONS,
         permission=Permission.DENY,
@@ -78,20 +78,20 @@ def test_a_denial_wins_over_everything_that_allows() -> None:
 
 
 @pytest.mark.parametrize(("implied", "by"), [(i, by) for i, many in IMPLIED_BY.items() for by in many])
-def test_what_is_implied_by_an_allowance_is_not_denied_by_a_denial(
+def test_operations_are_implied_by_allow_acls_but_not_by_deny_acls(
     implied: AclOperation, by: AclOperation
 ) -> None:
-    assert answer([rule(by)], implied) is AccessDecision.ALLOWED
-    assert answer([rule(implied)], by) is AccessDecision.NOT_ALLOWED
+    assert decision([rule(by)], implied) is AccessDecision.ALLOWED
+    assert decision([rule(implied)], by) is AccessDecision.NOT_ALLOWED
     denied = [rule(ALL_OPERATIONS), rule(by, permission=Permission.DENY)]
-    assert answer(denied, implied) is AccessDecision.ALLOWED
-    assert answer(denied, by) is AccessDecision.DENIED
+    assert decision(denied, implied) is AccessDecision.ALLOWED
+    assert decision(denied, by) is AccessDecision.DENIED
 
 
-def test_hosts() -> None:
+def test_a_host_specific_acl_applies_only_to_that_host() -> None:
     here = rule(AclOperation.READ, host="10.0.0.1")
-    assert answer([here], AclOperation.READ, host="10.0.0.1") is AccessDecision.ALLOWED
-    assert answer([here], AclOperation.READ, host="10.0.0.2") is AccessDecision.NOT_ALLOWED
+    assert decision([here], AclOperation.READ, host="10.0.0.1") is AccessDecision.ALLOWED
+    assert decision([here], AclOperation.READ, host="10.0.0.2") is AccessDecision.NOT_ALLOWED
     verdict = evaluate_access([here], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
     assert (verdict.answer, verdict.elsewhere) == (AccessDecision.NOT_ALLOWED, (here,))
     denied = rule(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
@@ -102,13 +102,13 @@ def test_hosts() -> None:
     assert "The result differs for some hosts" in verdict.explanation
 
 
-def test_every_operation_of_a_kind_is_judged() -> None:
+def test_every_operation_of_a_resource_type_is_evaluated() -> None:
     for kind in ResourceKind:
         assert list(evaluate_all_operations([], ALICE, kind, "x")) == list(OPERATIONS[kind])
 
 
-def plainly(entries: list[AclEntry], operation: AclOperation) -> AccessDecision:
-    """The same rules written another way: as loops over the rules, one after the other."""
+def reference_decision(entries: list[AclEntry], operation: AclOperation) -> AccessDecision:
+    """Evaluate the ACLs with a plain loop, as a reference implementation."""
     about = False
     allowed = False
     for entry in entries:
@@ -132,7 +132,7 @@ def plainly(entries: list[AclEntry], operation: AclOperation) -> AccessDecision:
     )
 
 
-def test_against_a_plain_reading_of_the_rules() -> None:
+def test_evaluate_access_agrees_with_a_reference_implementation() -> None:
     shapes = product(
         (ALICE, BOB, ALL_USERS),
         ("orders", "ord", "*", "other"),
@@ -147,4 +147,4 @@ def test_against_a_plain_reading_of_the_rules() -> None:
     for number, first in enumerate(every):
         pair = [first, every[(number * 37 + 11) % len(every)]]
         for operation in OPERATIONS[ResourceKind.TOPIC]:
-            assert answer(pair, operation) is plainly(pair, operation), (pair, operation)
+            assert decision(pair, operation) is reference_decision(pair, operation), (pair, operation)

@@ -1,4 +1,4 @@
-"""Which of several quotas holds; the order is that of `DefaultQuotaCallback` in Kafka."""
+"""Quota precedence, in the order of Kafka's `DefaultQuotaCallback`."""
 
 from __future__ import annotations
 
@@ -23,21 +23,21 @@ def quota(entity: Entity, key: str = KEY) -> Quota:
 
 
 @pytest.mark.parametrize(("one", "other"), [*combinations(CLOSEST_FIRST, 2)])
-def test_the_closer_one_wins(one: Entity, other: Entity) -> None:
+def test_the_more_specific_quota_takes_precedence(one: Entity, other: Entity) -> None:
     both = [quota(other), quota(one)]
     assert list(overriding_quotas(other, KEY, both)) == [quota(one)]
     assert list(overriding_quotas(one, KEY, both)) == []
     assert list(fallback_quotas(one, KEY, both)) == [quota(other)]
 
 
-def test_others_names_and_other_limits_do_not_matter() -> None:
+def test_quotas_of_other_entities_or_keys_do_not_affect_precedence() -> None:
     others = [quota({"user": "bob"}), quota({"ip": "10.0.0.1"}), quota({"user": None}, "request_percentage")]
     assert list(overriding_quotas({"user": "ann"}, KEY, others)) == []
     assert list(fallback_quotas({"user": "ann"}, KEY, others)) == []
     assert list(overriding_quotas({"ip": None}, KEY, others)) == [others[1]]
 
 
-def test_behind_one_for_all_of_them_nothing_holds() -> None:
+def test_fallback_quotas_end_at_the_first_that_covers_every_client() -> None:
     chain = [quota(entity) for entity in CLOSEST_FIRST]
     assert list(fallback_quotas({"user": "ann", "client-id": "app"}, KEY, chain)) == chain[1:2]
     assert list(fallback_quotas({"user": "ann"}, KEY, chain)) == chain[:2]
@@ -52,11 +52,11 @@ def test_behind_one_for_all_of_them_nothing_holds() -> None:
         ("controller_mutation_rate", 0.5, "0.5/s"), ("newer_limit", 1234, "1,234"),
     ],
 )  # fmt: skip
-def test_values_in_words_are_exact(key: str, value: float | None, text: str) -> None:
+def test_quota_values_are_formatted_exactly(key: str, value: float | None, text: str) -> None:
     assert value_text(key, value) == text
 
 
-def test_whose_and_which_in_the_order_in_which_people_say_them() -> None:
+def test_quota_entities_and_values_are_listed_in_conventional_order() -> None:
     assert entity_text({"client-id": None, "user": "ann "}) == 'user "ann ", client-id (default)'
     limits = {"request_percentage": 50.0, "newer": 1.0, KEY: 5e6}
     assert limits_text(limits) == "producer rate 5 MB/s, request percentage 50%, newer 1"

@@ -1,4 +1,4 @@
-"""What of a picture is worth an alert, and what must be seen before one is called over."""
+"""Which cluster states raise an alert, and what evidence resolves it."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ LONG_S = 100_000.0
 SILENT_WORKER = ConnectorsSnapshot(reason="No worker answers")
 
 
-def picture(
+def cluster_state(
     snapshot: ClusterSnapshot,
     groups: GroupsSnapshot = EMPTY_GROUPS,
     connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED,
@@ -51,7 +51,7 @@ def picture(
     return ClusterState(snapshot, groups=groups, connectors=connectors, problems=problems)
 
 
-def test_every_kind_has_a_hold_or_is_only_a_note() -> None:
+def test_every_problem_kind_has_a_pending_period_or_is_a_note() -> None:
     notes = {
         ProblemKind.ONE_COPY,
         ProblemKind.VERSIONS_DIFFER,
@@ -62,32 +62,34 @@ def test_every_kind_has_a_hold_or_is_only_a_note() -> None:
     assert set(ProblemKind) - PENDING_PERIODS_S.keys() == notes | {ProblemKind.GROUP_OFF_BY_ONE}
 
 
-def test_a_missing_broker_is_one_sighting_whatever_it_takes_along() -> None:
-    (seen,) = problem_sightings(picture(without_broker_2(small())), lambda problem: {"summary": problem.key})
+def test_a_missing_broker_is_one_sighting_including_its_effects() -> None:
+    (seen,) = problem_sightings(
+        cluster_state(without_broker_2(small())), lambda problem: {"summary": problem.key}
+    )
     assert (seen.key, seen.severity, seen.hold_s, seen.subject) == ("broker-missing:2", "red", 60, "2")
     assert seen.annotations == {"summary": "broker-missing:2"}
 
 
 def test_a_fenced_broker_is_the_same_cause_as_a_missing_one() -> None:
     fenced = replace(small(), brokers=(broker(1), broker(2, BrokerState.FENCED), broker(3)))
-    (seen,) = problem_sightings(picture(fenced), lambda _: {})
+    (seen,) = problem_sightings(cluster_state(fenced), lambda _: {})
     assert (seen.key, seen.cause) == ("broker-fenced:2", "broker-missing:2")
 
 
 @pytest.mark.parametrize("kind", PENDING_PERIODS_S)
-def test_nothing_is_well_before_anything_is_known(kind: ProblemKind) -> None:
+def test_recovery_is_not_confirmed_without_cluster_state(kind: ProblemKind) -> None:
     assert not is_confirmed_recovered(kind, "1", ClusterState(), LONG_S)
-    scanned = replace(picture(small(), view()), transactions=TransactionsSnapshot(scanned_at=NOW))
+    scanned = replace(cluster_state(small(), view()), transactions=TransactionsSnapshot(scanned_at=NOW))
     measured = replace(scanned, latency=LatencySnapshot(diagnosed(FAST)))
     assert is_confirmed_recovered(kind, "1", measured, LONG_S)
 
 
-def test_a_topic_is_not_well_because_its_trouble_is_listed_with_a_broker_now() -> None:
+def test_a_topic_has_not_recovered_when_its_problem_is_attributed_to_a_broker() -> None:
     assert not is_confirmed_recovered(
-        ProblemKind.UNDER_MIN_ISR, "orders", picture(without_broker_2(small())), LONG_S
+        ProblemKind.UNDER_MIN_ISR, "orders", cluster_state(without_broker_2(small())), LONG_S
     )
     assert is_confirmed_recovered(
-        ProblemKind.UNDER_MIN_ISR, "payments", picture(without_broker_2(small())), LONG_S
+        ProblemKind.UNDER_MIN_ISR, "payments", cluster_state(without_broker_2(small())), LONG_S
     )
 
 
@@ -95,28 +97,28 @@ def test_a_topic_is_not_well_because_its_trouble_is_listed_with_a_broker_now() -
     ("in_sync", "least", "is_well"),
     [((), 2, False), ((1,), None, False), ((1, 2), 2, True), ((1, 2, 3), None, True)],
 )
-def test_too_few_copies_in_sync_are_not_over_when_it_is_worse_or_the_minimum_is_not_known(
+def test_under_min_isr_has_not_recovered_when_offline_or_min_isr_is_unknown(
     in_sync: tuple[int, ...], least: int | None, is_well: bool
 ) -> None:
     orders = builders.topic(
         "orders", [partition(0, (1, 2, 3), in_sync)], settings=replace(SETTINGS, min_isr=least)
     )
     assert (
-        is_confirmed_recovered(ProblemKind.UNDER_MIN_ISR, "orders", picture(kraft([orders])), LONG_S)
+        is_confirmed_recovered(ProblemKind.UNDER_MIN_ISR, "orders", cluster_state(kraft([orders])), LONG_S)
         is is_well
     )
 
 
-def test_a_controller_is_not_back_while_the_quorum_is_not_known() -> None:
+def test_a_controller_has_not_recovered_while_the_quorum_is_unknown() -> None:
     assert not is_confirmed_recovered(
-        ProblemKind.CONTROLLER_MISSING, None, picture(replace(small(), quorum=None)), LONG_S
+        ProblemKind.CONTROLLER_MISSING, None, cluster_state(replace(small(), quorum=None)), LONG_S
     )
 
 
-def test_a_full_disk_is_not_well_because_it_failed() -> None:
+def test_a_full_disk_that_fails_has_not_recovered() -> None:
     failed = DiskSizes(directories={1: (LogDirUsage("/data", "KAFKA_STORAGE_ERROR", None, None),)})
     assert not is_confirmed_recovered(
-        ProblemKind.DISK_FULL, "1", picture(replace(small(), sizes=failed)), LONG_S
+        ProblemKind.DISK_FULL, "1", cluster_state(replace(small(), sizes=failed)), LONG_S
     )
 
 
@@ -131,56 +133,56 @@ def test_failed_tasks_are_the_same_cause_as_their_failed_connector() -> None:
     }
 
 
-def test_a_disk_is_not_well_while_its_broker_does_not_tell_or_its_growth_is_not_known() -> None:
+def test_a_full_disk_has_not_recovered_while_its_usage_or_growth_is_unknown() -> None:
     assert not is_confirmed_recovered(
-        ProblemKind.DISK_FULL, "1", picture(replace(small(), sizes=DiskSizes())), LONG_S
+        ProblemKind.DISK_FULL, "1", cluster_state(replace(small(), sizes=DiskSizes())), LONG_S
     )
-    assert not is_confirmed_recovered(ProblemKind.DISK_FULL, "1", picture(small()), 600)
+    assert not is_confirmed_recovered(ProblemKind.DISK_FULL, "1", cluster_state(small()), 600)
 
 
-def test_a_group_that_is_not_judged_yet_is_not_well() -> None:
+def test_a_group_has_not_recovered_before_it_is_evaluated() -> None:
     late = view(listed("g"), details={"g": detail("g", part(0, 5, 900))})
-    assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", picture(small(), late), 100)
-    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", picture(small(), late), 600)
-    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", picture(small(), view()), 1)
+    assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 100)
+    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 600)
+    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", cluster_state(small(), view()), 1)
 
 
 @pytest.mark.parametrize(("committed", "is_well"), [(5, False), (900, True)])
-def test_a_stuck_group_is_not_well_because_its_consumers_died(committed: int, is_well: bool) -> None:
+def test_a_stuck_group_has_not_recovered_when_its_consumers_die(committed: int, is_well: bool) -> None:
     left = part(0, committed, 900, member=None, status=LagStatus.OK if is_well else LagStatus.STOPPED)
-    empty = picture(small(), view(listed("g"), details={"g": detail("g", left, members=())}))
+    empty = cluster_state(small(), view(listed("g"), details={"g": detail("g", left, members=())}))
     assert not empty.problems.of(ProblemKind.GROUP_STUCK)
     assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", empty, LONG_S) is is_well
 
 
 @pytest.mark.parametrize("is_partial", [False, True])
-def test_a_group_without_members_and_offsets_is_well_at_once_unless_they_are_hidden(is_partial: bool) -> None:
+def test_a_group_without_members_or_offsets_recovers_unless_offsets_are_hidden(is_partial: bool) -> None:
     bare = replace(detail("g", members=()), is_partial=is_partial)
-    seen = picture(small(), view(listed("g"), details={"g": bare}))
+    seen = cluster_state(small(), view(listed("g"), details={"g": bare}))
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100) is not is_partial
 
 
-def test_a_group_without_members_is_not_well_because_its_offsets_could_not_be_read() -> None:
+def test_an_empty_group_with_unreadable_offsets_has_not_recovered() -> None:
     unread = replace(detail("g", members=()), reason="the coordinator is loading")
-    seen = picture(small(), view(listed("g"), details={"g": unread}))
+    seen = cluster_state(small(), view(listed("g"), details={"g": unread}))
     assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100)
 
 
 @pytest.mark.parametrize("behind_s", [None, 2.0])
-def test_a_group_whose_lag_dips_is_well_once_its_age_is_known(behind_s: float | None) -> None:
+def test_a_group_whose_lag_dips_recovers_once_its_time_lag_is_known(behind_s: float | None) -> None:
     dips = detail("g", part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s))
-    seen = picture(small(), view(listed("g"), details={"g": dips}))
+    seen = cluster_state(small(), view(listed("g"), details={"g": dips}))
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, LONG_S) is (behind_s is not None)
 
 
-def test_a_group_is_not_deleted_because_its_coordinator_is_silent() -> None:
-    silent = picture(small(), view(stale_coordinators=frozenset({1})))
+def test_a_group_is_not_considered_deleted_while_its_coordinator_is_unresponsive() -> None:
+    silent = cluster_state(small(), view(stale_coordinators=frozenset({1})))
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "unlisted", silent, LONG_S)
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", silent, LONG_S)
 
 
-def test_a_silent_worker_heals_no_connector_and_is_told_itself() -> None:
-    blind = picture(small(), connectors=SILENT_WORKER)
+def test_an_unresponsive_connect_worker_alerts_and_resolves_no_connector_alert() -> None:
+    blind = cluster_state(small(), connectors=SILENT_WORKER)
     assert not is_confirmed_recovered(ProblemKind.TASK_FAILED, None, blind, LONG_S)
     (seen,) = partly_blind_sightings(blind)
     assert (seen.key, seen.is_explained) == ("watcher-blind:connectors", False)
@@ -189,7 +191,7 @@ def test_a_silent_worker_heals_no_connector_and_is_told_itself() -> None:
 
 def test_topics_hidden_by_acls_raise_an_alert() -> None:
     hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 400 more topics", NOW)
-    (seen,) = partly_blind_sightings(picture(replace(small(), faults=(hidden,))))
+    (seen,) = partly_blind_sightings(cluster_state(replace(small(), faults=(hidden,))))
     assert (seen.key, seen.annotations["description"]) == ("watcher-blind:topics", hidden.reason)
 
 
@@ -198,7 +200,7 @@ def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
         "orders", [partition(0, (1, 2, 3), (1,))], settings=replace(SETTINGS, min_isr=None)
     )
     denied = ReadFailure(MIN_ISR, "topics", "needs DescribeConfigs", NOW)
-    (seen,) = partly_blind_sightings(picture(kraft([short], faults=(denied,))))
+    (seen,) = partly_blind_sightings(cluster_state(kraft([short], faults=(denied,))))
     assert (seen.key, seen.is_explained) == ("watcher-blind:topics", False)
     assert seen.annotations["description"] == "min.insync.replicas is unknown: needs DescribeConfigs"
 
@@ -209,7 +211,7 @@ def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
 def test_a_server_without_min_isr_raises_no_permanent_alert(reason: str) -> None:
     old = [replace(broker(number), version=KAFKA_COMPATIBLE) for number in (1, 2, 3)]
     absent = ReadFailure(MIN_ISR, "topics", reason, NOW)
-    healthy = picture(replace(small(), brokers=tuple(old), faults=(absent,)))
+    healthy = cluster_state(replace(small(), brokers=tuple(old), faults=(absent,)))
     assert unsupported_gaps(healthy) == {MIN_ISR}
     assert not list(partly_blind_sightings(healthy))
 
@@ -218,7 +220,7 @@ def test_a_missing_broker_explains_only_the_gap_in_groups() -> None:
     snapshot = replace(
         without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
     )
-    blind = picture(snapshot, view(stale_coordinators=frozenset({2})), SILENT_WORKER)
+    blind = cluster_state(snapshot, view(stale_coordinators=frozenset({2})), SILENT_WORKER)
     assert {one.key: one.is_explained for one in partly_blind_sightings(blind)} == {
         "watcher-blind:topics": False,
         "watcher-blind:groups": True,
@@ -227,19 +229,21 @@ def test_a_missing_broker_explains_only_the_gap_in_groups() -> None:
 
 
 @pytest.mark.parametrize("before", [BrokerState.SHUTTING_DOWN, BrokerState.UP])
-def test_the_timeline_tells_whether_a_broker_said_goodbye(before: BrokerState) -> None:
+def test_a_controlled_shutdown_in_the_timeline_marks_the_outage_as_planned(before: BrokerState) -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(topic("a"), brokers=())
     for state in (BrokerState.UP, before, BrokerState.FENCED):
         scripted.tell(scripted.brokers(up(1, 10), up(2, 11, state), up(3, 12)))
         scripted.wait(1)
-    gone = replace(picture(scripted.reducer.snapshot), timeline=scripted.reducer.timeline.view)
+    gone = replace(cluster_state(scripted.reducer.snapshot), timeline=scripted.reducer.timeline.view)
     (seen,) = problem_sightings(gone, lambda _: {})
     assert (seen.cause, seen.is_planned) == ("broker-missing:2", before is BrokerState.SHUTTING_DOWN)
 
 
 def test_the_alert_of_a_topic_ends_when_it_is_deleted_and_not_when_it_is_hidden() -> None:
-    assert is_confirmed_recovered(ProblemKind.UNDER_MIN_ISR, "deleted", picture(small()), LONG_S, {"secret"})
+    assert is_confirmed_recovered(
+        ProblemKind.UNDER_MIN_ISR, "deleted", cluster_state(small()), LONG_S, {"secret"}
+    )
     assert not is_confirmed_recovered(
-        ProblemKind.UNDER_MIN_ISR, "secret", picture(small()), LONG_S, {"secret"}
+        ProblemKind.UNDER_MIN_ISR, "secret", cluster_state(small()), LONG_S, {"secret"}
     )

@@ -52,26 +52,26 @@ def web(url: str) -> WebReceiver:
     return WebReceiver(Secret(url), "--alert")
 
 
-class Course:
-    """A book in which things break and heal."""
+class Scenario:
+    """An alert tracker whose problems appear and resolve."""
 
     def __init__(self) -> None:
         self.book, self._now = AlertTracker("prod"), BEGIN
 
     def wrong(self, *keys: str) -> None:
-        """These and no others, for long enough."""
+        """Report exactly these problems for longer than the pending period."""
         for _ in range(3):
             seen = [Sighting(key, key, "no-controller", Severity.RED, 30, {}) for key in keys]
             self.book.update(seen, lambda *_: True, self._now)
             self._now += 60
 
     async def deliver(self, receiver: Receiver) -> None:
-        """As a watcher that has just been started."""
+        """Deliver the alerts as a newly started watcher would."""
         self.book = AlertTracker.from_document("prod", json.loads(json.dumps(self.book.document())))
         await AlertSender(receiver, self.book, lambda: None, lambda _: None).deliver()
 
 
-def test_a_webhook_gets_the_document_of_version_4_at_its_whole_address(hook: Webhook) -> None:
+def test_a_webhook_receives_a_version_4_payload_at_its_full_url(hook: Webhook) -> None:
     receiver = web(f"http://me:p%40ss@{hook.place}/a/b?token=s3cret")
     receiver.send([ALERT, replace(ALERT, ends_at=BEGIN + 90.5)])
     first, second = hook.posted
@@ -95,14 +95,14 @@ def test_a_webhook_gets_the_document_of_version_4_at_its_whole_address(hook: Web
 @pytest.mark.parametrize(
     ("status", "error"), [(302, AlertRejectedError), (401, AlertRejectedError), (503, AlertDeliveryError)]
 )
-def test_only_an_answer_of_2xx_is_a_delivery(hook: Webhook, status: int, error: type[Exception]) -> None:
+def test_only_a_2xx_response_counts_as_delivered(hook: Webhook, status: int, error: type[Exception]) -> None:
     hook.status = status
     with pytest.raises(AlertDeliveryError, match=f"^it returned HTTP {status} [A-Za-z ]+$") as raised:
         web(f"{hook.url}?token=s3cret").send([ALERT])
     assert raised.type is error
 
 
-def test_a_refused_login_is_tried_seldom_and_never_given_up(
+def test_rejected_webhook_credentials_are_retried_indefinitely_with_backoff(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     now = 0.0
@@ -119,7 +119,7 @@ def test_a_refused_login_is_tried_seldom_and_never_given_up(
     receiver.send([ALERT])
 
 
-def test_nobody_listens(hook: Webhook) -> None:
+def test_an_unreachable_webhook_reports_connection_refused(hook: Webhook) -> None:
     with pytest.raises(AlertDeliveryError, match=r"^connection refused$"):
         web(f"http://{closed_port()}/s3cret").send([ALERT])
 
@@ -127,13 +127,13 @@ def test_nobody_listens(hook: Webhook) -> None:
 @pytest.mark.parametrize(
     "url", ["", "s3cret", "ftp://h/s3cret", "http://h:x/s3cret", "http://h/s3cret\nb", "http://ü/"]
 )
-def test_an_address_that_is_none_is_refused_and_not_repeated(url: str) -> None:
+def test_an_invalid_webhook_url_is_rejected_without_echoing_it(url: str) -> None:
     with pytest.raises(ConfigError, match="--alert: expected a URL") as raised:
         web(url)
     assert "s3cret" not in str(raised.value)
 
 
-def test_a_command_reads_the_alert_and_no_shell_does(tmp_path: Path) -> None:
+def test_an_alert_command_reads_stdin_and_runs_without_a_shell(tmp_path: Path) -> None:
     file = tmp_path / "$HOME; told"
     copies = "import sys; open(sys.argv[1], 'w').write(sys.stdin.read())"
     CommandReceiver(shlex.join((sys.executable, "-c", copies, str(file))), "-").send([ALERT])
@@ -141,12 +141,12 @@ def test_a_command_reads_the_alert_and_no_shell_does(tmp_path: Path) -> None:
     assert (document["status"], document["labels"]["key"]) == ("firing", ALERT.key)
 
 
-def test_what_a_command_prints_is_not_mixed_with_the_alerts(capfd: pytest.CaptureFixture[str]) -> None:
+def test_alert_command_output_goes_to_stderr(capfd: pytest.CaptureFixture[str]) -> None:
     CommandReceiver("echo sent", "-").send([ALERT])
     assert tuple(capfd.readouterr()) == ("", "sent\n")
 
 
-def test_a_command_that_fails_or_hangs_has_not_taken_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_alert_command_that_fails_or_hangs_is_a_failed_delivery(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(AlertRejectedError, match="it exited with status 1"):
         CommandReceiver("false", "-").send([ALERT])
     monkeypatch.setattr(receivers, "COMMAND_TIMEOUT_S", 0.05)
@@ -154,19 +154,19 @@ def test_a_command_that_fails_or_hangs_has_not_taken_it(monkeypatch: pytest.Monk
         CommandReceiver("sleep 1000", "-").send([ALERT])
 
 
-async def test_a_webhook_hears_each_change_once_and_in_order_however_long_it_was_away(hook: Webhook) -> None:
-    course, receiver = Course(), web(hook.url)
-    course.wrong("a")
-    await course.deliver(receiver)
-    await course.deliver(receiver)
+async def test_a_webhook_receives_each_change_once_and_in_order_after_an_outage(hook: Webhook) -> None:
+    scenario, receiver = Scenario(), web(hook.url)
+    scenario.wrong("a")
+    await scenario.deliver(receiver)
+    await scenario.deliver(receiver)
     hook.status = 503
-    course.wrong("b")
-    course.wrong("a")
+    scenario.wrong("b")
+    scenario.wrong("a")
     with pytest.raises(AlertDeliveryError):
-        await course.deliver(receiver)
+        await scenario.deliver(receiver)
     hook.status = 200
-    await course.deliver(receiver)
-    await course.deliver(receiver)
+    await scenario.deliver(receiver)
+    await scenario.deliver(receiver)
     assert hook.told == [
         ("firing", "a"),
         ("resolved", "a"),
@@ -179,17 +179,17 @@ async def test_a_webhook_hears_each_change_once_and_in_order_however_long_it_was
 async def test_an_alertmanager_is_sent_firing_and_resolved_alerts_again(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    course = Course()
-    brings = AlertSender(
-        web(f"http://{hook.place}/am/api/v2/alerts"), course.book, lambda: None, lambda _: None
+    scenario = Scenario()
+    alert_sender = AlertSender(
+        web(f"http://{hook.place}/am/api/v2/alerts"), scenario.book, lambda: None, lambda _: None
     )
-    course.wrong("a", "b")
-    await brings.deliver()
-    await brings.deliver()
-    course.wrong("a")
-    await brings.deliver()
+    scenario.wrong("a", "b")
+    await alert_sender.deliver()
+    await alert_sender.deliver()
+    scenario.wrong("a")
+    await alert_sender.deliver()
     monkeypatch.setattr(sender, "REPEAT_S", 0.0)
-    await brings.deliver()
+    await alert_sender.deliver()
     lasts = [
         {
             one["labels"]["key"]: datetime.fromisoformat(one["endsAt"]).timestamp() > posted.at
@@ -203,18 +203,18 @@ async def test_an_alertmanager_is_sent_firing_and_resolved_alerts_again(
 async def test_a_resolved_alert_is_repeated_for_five_minutes_even_across_a_restart(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    course, receiver = Course(), web(f"http://{hook.place}/api/v2/alerts")
-    course.wrong("a")
-    course.wrong()
+    scenario, receiver = Scenario(), web(f"http://{hook.place}/api/v2/alerts")
+    scenario.wrong("a")
+    scenario.wrong()
     posts = []
     for now in (BEGIN + 3_600, BEGIN + 3_890, BEGIN + 3_910):
         monkeypatch.setattr(
             sender, "time", SimpleNamespace(time=partial(float, now), monotonic=time.monotonic)
         )
-        course.book.prune_delivered([receiver.id], now)
-        await course.deliver(receiver)
+        scenario.book.prune_delivered([receiver.id], now)
+        await scenario.deliver(receiver)
         posts.append(len(hook.posted))
-    assert (posts, course.book.entries) == ([1, 2, 2], [])
+    assert (posts, scenario.book.entries) == ([1, 2, 2], [])
 
 
 class PagesOnly(Receiver):
@@ -233,22 +233,22 @@ class PagesOnly(Receiver):
 
 
 async def test_a_new_outage_supersedes_a_refused_resolution() -> None:
-    course, receiver = Course(), PagesOnly()
+    scenario, receiver = Scenario(), PagesOnly()
     for keys in (["a"], [], ["a"]):
-        course.wrong(*keys)
+        scenario.wrong(*keys)
         with suppress(AlertRejectedError):
-            await course.deliver(receiver)
+            await scenario.deliver(receiver)
     receiver.refuses_resolved = False
-    await course.deliver(receiver)
+    await scenario.deliver(receiver)
     assert receiver.taken == [("firing", "a"), ("firing", "a")]
 
 
 async def test_many_refused_resolutions_do_not_delay_a_firing_alert() -> None:
-    course, receiver = Course(), PagesOnly()
+    scenario, receiver = Scenario(), PagesOnly()
     for keys in ("abcdefgh", "", "hz"):
-        course.wrong(*keys)
+        scenario.wrong(*keys)
         with suppress(AlertRejectedError):
-            await course.deliver(receiver)
+            await scenario.deliver(receiver)
     assert receiver.taken[8:] == [("firing", "h"), ("firing", "z")]
 
 
@@ -267,41 +267,41 @@ class Picky(Receiver):
         self.taken.append(alerts[0].key)
 
 
-async def test_an_alert_that_is_refused_holds_up_no_other() -> None:
-    course, receiver = Course(), Picky()
+async def test_a_rejected_alert_does_not_block_other_alerts() -> None:
+    scenario, receiver = Scenario(), Picky()
     receiver.may_end.set()
-    course.wrong("bad", "good")
+    scenario.wrong("bad", "good")
     with pytest.raises(AlertRejectedError):
-        await course.deliver(receiver)
+        await scenario.deliver(receiver)
     assert receiver.taken == ["good"]
 
 
 @pytest.mark.parametrize("error", [AlertRejectedError, AlertDeliveryError], ids=["4xx", "5xx or no answer"])
-async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(
+async def test_more_rejections_than_the_per_round_limit_do_not_block_other_alerts(
     error: type[AlertDeliveryError],
 ) -> None:
-    course, receiver = Course(), Picky(error)
+    scenario, receiver = Scenario(), Picky(error)
     receiver.may_end.set()
-    course.wrong(*(f"bad-{number}" for number in range(sender.MAX_REJECTIONS_PER_ROUND + 1)), "good")
-    brings = AlertSender(receiver, course.book, lambda: None, lambda _: None)
+    scenario.wrong(*(f"bad-{number}" for number in range(sender.MAX_REJECTIONS_PER_ROUND + 1)), "good")
+    alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
     for _ in range(2):
         with pytest.raises(error):
-            await brings.deliver()
+            await alert_sender.deliver()
     assert receiver.taken == ["good"]
 
 
-async def test_what_is_on_its_way_when_the_watcher_ends_is_not_told_again(
+async def test_an_alert_in_flight_at_shutdown_is_not_sent_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(sender, "SHUTDOWN_WAIT_S", PROCESS_PATIENCE_S)
-    course, receiver = Course(), Picky()
-    course.wrong("a")
-    sending = asyncio.create_task(course.deliver(receiver))
+    scenario, receiver = Scenario(), Picky()
+    scenario.wrong("a")
+    sending = asyncio.create_task(scenario.deliver(receiver))
     await asyncio.to_thread(receiver.has_begun.wait, PROCESS_PATIENCE_S)
     sending.cancel()
     receiver.may_end.set()
     await asyncio.wait([sending])
-    await course.deliver(receiver)
+    await scenario.deliver(receiver)
     assert receiver.taken == ["a"]
 
 

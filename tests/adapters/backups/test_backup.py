@@ -66,7 +66,9 @@ def files(path: Path) -> list[str]:
     return [one.name for one in path.parent.iterdir()]
 
 
-async def test_many_partitions_and_a_compacted_end(cluster: LogCluster, path: Path) -> None:
+async def test_a_backup_of_many_partitions_with_compacted_tails_is_complete(
+    cluster: LogCluster, path: Path
+) -> None:
     for index, log in enumerate(cluster.create("orders", 40)):
         log.append([(None, bytes([index]))])
         log.append_gap(5)
@@ -75,7 +77,7 @@ async def test_many_partitions_and_a_compacted_end(cluster: LogCluster, path: Pa
     assert (files(path), result.path.stat().st_mode & 0o777) == ([path.name], 0o600)
 
 
-async def test_groups_that_cannot_be_listed_are_not_taken_for_none(cluster: LogCluster, path: Path) -> None:
+async def test_a_failure_to_list_groups_is_recorded_in_the_backup(cluster: LogCluster, path: Path) -> None:
     assert len((await take(cluster, path)).header.group_errors) == 2
 
 

@@ -20,7 +20,7 @@ from tests.support.backups import FORMAT_1, stored, write_backup
 GZIP_HEADER_BYTES = 10
 
 
-async def test_format_1_opens_whole() -> None:
+async def test_a_format_1_backup_is_read_completely() -> None:
     backup = await verify_backup(FORMAT_1)
     header = backup.header
     assert (header.topic, header.replication_factor) == ("backup-sample", 1)
@@ -123,7 +123,7 @@ async def test_records_that_changed_after_verification_are_not_returned(tmp_path
     ],
     ids=["epoch milliseconds", "UUID", "Avro"],
 )
-async def test_a_number_is_not_taken_for_a_schema_id(
+async def test_a_number_is_not_mistaken_for_a_schema_id(
     tmp_path: Path, value: bytes, has_schema_id: bool
 ) -> None:
     path = write_backup(tmp_path / "file", [stored(0, value={"base64": base64.b64encode(value).decode()})])

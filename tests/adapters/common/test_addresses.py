@@ -7,7 +7,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 
-def test_a_list_of_addresses() -> None:
+def test_parse_addresses_accepts_hosts_ipv6_and_listener_prefixes() -> None:
     text = "a:9092, b.example:9093,[::1]:9094,PLAINTEXT://c:9095"
     assert parse_addresses(text, "-b") == (
         Address("a", 9092), Address("b.example", 9093), Address("::1", 9094), Address("c", 9095),
@@ -16,7 +16,7 @@ def test_a_list_of_addresses() -> None:
 
 
 @pytest.mark.parametrize("text", ["a:1,b:2", "a:1;b:2", "a:1 b:2", " a:1 ;\tb:2,"])
-def test_what_people_put_between_addresses(text: str) -> None:
+def test_addresses_can_be_separated_by_commas_semicolons_or_whitespace(text: str) -> None:
     assert parse_addresses(text, "-b") == (Address("a", 1), Address("b", 2))
     assert parse_ensemble(f"{text}/kafka", "-z") == Ensemble((Address("a", 1), Address("b", 2)), "/kafka")
 
@@ -38,7 +38,7 @@ def test_what_people_put_between_addresses(text: str) -> None:
         ("fe80::1:9092", "write an IPv6 address as"),
     ],
 )
-def test_a_wrong_address_is_named_with_the_option(text: str, reason: str) -> None:
+def test_an_invalid_address_error_names_the_option(text: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason) as error:
         parse_addresses(text, "--bootstrap-server")
     assert str(error.value).startswith("--bootstrap-server: ")

@@ -15,12 +15,12 @@ from ktui.adapters.common.exact_json import (
 @pytest.mark.parametrize(
     "text", ['{"a":1.10,"b":[12345678901234567.89,1e400,-0.0,12345678901234567890]}', '"ü\\n"']
 )
-def test_digits_stay_as_they_are_written(text: str) -> None:
+def test_json_numbers_round_trip_with_their_exact_digits(text: str) -> None:
     assert dump_exact_json(parse_json(text)) == text
 
 
 class Name(str):
-    """Of a field; counts how often one is compared."""
+    """A field name that counts its comparisons."""
 
     __slots__ = ()
     compared = 0
@@ -32,7 +32,7 @@ class Name(str):
     __hash__ = str.__hash__
 
 
-def test_a_field_that_is_there_twice_is_found_without_comparing_each_with_all() -> None:
+def test_a_duplicate_json_field_is_detected_in_linear_time() -> None:
     with pytest.raises(DuplicateFieldError, match='the field "b" appears twice'):
         parse_json('{"a":0,"b":0,"b":1}')
     assert parse_json_last_wins('{"a":1,"a":2}') == {"a": 2}
@@ -57,8 +57,10 @@ def test_a_field_that_is_there_twice_is_found_without_comparing_each_with_all() 
         ('[null,"NaN",[]]', '[null,"NaN",[]]', None),
     ],
 )  # fmt: skip
-def test_what_was_not_changed_is_as_before(given: str, original: str, made: str | None) -> None:
-    """None: nothing was changed, though jq wrote it in its own way."""
+def test_restore_unchanged_keeps_the_original_form_of_unedited_values(
+    given: str, original: str, made: str | None
+) -> None:
+    """`made` is None if only jq's formatting differs from the original."""
     before = parse_json(original)
     found = restore_unchanged(parse_json(given), before)
     assert found is before if made is None else dump_exact_json(found) == made

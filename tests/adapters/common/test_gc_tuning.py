@@ -14,7 +14,7 @@ from ktui.adapters.common.gc_tuning import (
 )
 
 
-def test_what_much_work_makes_is_left_out_of_collections_which_go_on_afterwards() -> None:
+def test_a_large_allocation_is_frozen_and_gc_is_enabled_again() -> None:
     before = gc.get_freeze_count()
     with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
         assert not gc.isenabled()
@@ -23,13 +23,13 @@ def test_what_much_work_makes_is_left_out_of_collections_which_go_on_afterwards(
     assert gc.get_freeze_count() >= before + len(made)
 
 
-def test_little_work_changes_nothing() -> None:
+def test_a_small_allocation_leaves_gc_enabled() -> None:
     with freeze_allocations(MIN_OBJECTS_TO_FREEZE - 1):
         assert gc.isenabled()
 
 
 @pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MIN_OBJECTS_TO_FREEZE, True)])
-def test_how_much_was_made_may_turn_out(objects: int, are_kept: bool) -> None:
+def test_allocations_of_unknown_size_are_frozen_only_if_large(objects: int, are_kept: bool) -> None:
     before = gc.get_freeze_count()
     with freeze_allocations():
         assert not gc.isenabled()
@@ -39,7 +39,7 @@ def test_how_much_was_made_may_turn_out(objects: int, are_kept: bool) -> None:
 
 @pytest.fixture
 def short_steps() -> Iterator[None]:
-    """As in the console, where what is loaded is not looked through."""
+    """Tune the collector as the console does, with loaded objects frozen."""
     before = gc.get_threshold()
     gc.collect()
     collect_with_short_pauses()
@@ -53,15 +53,15 @@ def short_steps() -> Iterator[None]:
 
 
 class Failure:
-    """Knows itself, as errors do by the frames in which they were caught."""
+    """A reference cycle, like an exception and the frame that caught it."""
 
     def __init__(self) -> None:
         self.itself = self
 
 
 @pytest.mark.usefixtures("short_steps")
-def test_old_garbage_does_not_stay_for_the_night() -> None:
-    """What a dead connection leaves has mostly outlived the quick collections."""
+def test_old_cyclic_garbage_is_eventually_collected() -> None:
+    """The garbage of a closed connection has usually survived the young generations."""
     failure = Failure()
     seen = weakref.ref(failure)
     gc.collect(1)

@@ -38,29 +38,29 @@ from ktui.adapters.common.java_properties import parse_properties, read_properti
         ("=x", {"": "x"}),
     ],
 )
-def test_syntax(text: str, expected: dict[str, str]) -> None:
+def test_parse_properties_follows_java_syntax(text: str, expected: dict[str, str]) -> None:
     assert {key: entry.value for key, entry in parse_properties(text, "x").items()} == expected
 
 
-def test_lines_are_those_that_entries_begin_on() -> None:
+def test_a_property_records_the_line_on_which_it_starts() -> None:
     entries = parse_properties("# one\na=1\\\n  2\n\nb=3", "x")
     assert (entries["a"].line, entries["b"].line) == (2, 5)
 
 
 @pytest.mark.parametrize("escape", [r"\u12", r"\uxyzw", "\\u"])
-def test_bad_unicode_escape(escape: str) -> None:
+def test_an_invalid_unicode_escape_is_reported_with_its_line(escape: str) -> None:
     with pytest.raises(ConfigError, match=r"x: line 2: \\u must be followed by four hexadecimal digits"):
         parse_properties(f"a=1\nb={escape}", "x")
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "latin-1"])
-def test_encodings(tmp_path: Path, encoding: str) -> None:
+def test_read_properties_accepts_utf_8_and_latin_1(tmp_path: Path, encoding: str) -> None:
     file = tmp_path / "client.properties"
     file.write_bytes("a=grün".encode(encoding))
     assert read_properties(file)["a"].value == "grün"
 
 
-def test_files_that_cannot_be_read(tmp_path: Path) -> None:
+def test_an_unreadable_properties_file_is_reported_with_the_reason(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="cannot be read: no such file"):
         read_properties(tmp_path / "missing")
     with pytest.raises(ConfigError, match="cannot be read: is a directory"):
@@ -77,7 +77,7 @@ def test_files_that_cannot_be_read(tmp_path: Path) -> None:
 CLEAN = (("security.protocol", "SASL_SSL"), ("ssl.key.password", "a=b:c #1"), ("empty", ""), ("name", "grün"))
 
 
-def test_a_file_says_the_same_however_it_was_saved(tmp_path: Path) -> None:
+def test_properties_are_the_same_in_any_encoding_and_line_ending(tmp_path: Path) -> None:
     chance = random.Random(11)
     file = tmp_path / "client.properties"
     for _ in range(200):

@@ -1,4 +1,4 @@
-"""JSON files of users: what is read, and what is said of those that cannot be."""
+"""Reading user-supplied JSON files, and the errors for invalid ones."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 
 
-def test_files_of_any_editor_are_read(tmp_path: Path) -> None:
+def test_read_json_accepts_a_bom_and_crlf(tmp_path: Path) -> None:
     file = tmp_path / "moves.json"
     file.write_bytes(b'\xef\xbb\xbf{"a":\r\n 1}\r\n')
     assert read_json(file) == {"a": 1}
@@ -25,7 +25,7 @@ def test_files_of_any_editor_are_read(tmp_path: Path) -> None:
         ("9" * 5_000, "too many digits"),
     ],
 )
-def test_what_cannot_be_read_is_told_with_its_place(tmp_path: Path, text: str, why: str) -> None:
+def test_invalid_json_is_reported_with_its_file_and_position(tmp_path: Path, text: str, why: str) -> None:
     file = tmp_path / "moves.json"
     file.write_text(text)
     with pytest.raises(ConfigError, match=rf"moves\.json.*{why}"):

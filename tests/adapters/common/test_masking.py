@@ -42,11 +42,11 @@ def masked(
         (".card", '{"schema":null,"payload":null}', {"schema": None, "payload": None}),
     ],
 )  # fmt: skip
-def test_fields(field: str, before: str, after: object) -> None:
+def test_a_mask_hides_the_fields_that_its_path_selects(field: str, before: str, after: object) -> None:
     assert json.loads(masked([MaskRule("pay*", field)], before)) == after
 
 
-def test_the_other_fields_stay_as_they_are_written() -> None:
+def test_unmasked_numbers_keep_their_exact_digits() -> None:
     text = '{ "card":"4711", "n":1.10, "large":12345678901234567.89, "most":1e400 }'
     assert (
         masked([MaskRule("pay*", ".card")], text)
@@ -54,7 +54,7 @@ def test_the_other_fields_stay_as_they_are_written() -> None:
     )
 
 
-def test_masked_is_what_had_something_to_hide() -> None:
+def test_a_value_is_flagged_as_masked_only_if_something_was_hidden() -> None:
     masks = Masks([MaskRule("pay*", ".card.number")])
     for text, is_masked in (
         ('{"card": {"number": 1}}', True),
@@ -69,14 +69,14 @@ def test_masked_is_what_had_something_to_hide() -> None:
     assert (by_schema.is_masked, by_schema.shows_bytes) == (False, False)
 
 
-def test_the_whole_where_it_is_said_or_where_the_field_cannot_be_told() -> None:
+def test_the_whole_value_is_masked_without_a_field_path_or_if_unparsable() -> None:
     assert masked([MaskRule("payments")], '{"a":1}') == "***"
     assert masked([MaskRule("payments", ".")], '{"schema":null,"payload":{"a":1}}') == "***"
     for unreadable in ("card 4711", '{"card":', "4711", '"4711"'):
         assert masked([MaskRule("payments", ".card")], unreadable) == "***"
 
 
-def test_only_what_the_rule_is_about() -> None:
+def test_a_mask_applies_only_to_its_topic_and_record_part() -> None:
     rule = MaskRule("pay?ents", part=RecordPart.KEY)
     assert masked([rule], "secret", part=RecordPart.KEY) == "***"
     assert masked([rule], "open") == "open"

@@ -30,6 +30,6 @@ def test_the_soft_limit_is_raised_and_never_lowered(monkeypatch, soft, hard, exp
 
 @pytest.mark.parametrize("step", [ConnectStep.NAME, ConnectStep.CONNECT])
 @pytest.mark.parametrize("is_advertised", [False, True])
-def test_the_advice_names_ulimit(step, is_advertised):
+def test_advice_for_too_many_open_files_names_ulimit(step, is_advertised):
     failure = describe_connect_error(OSError(errno.EMFILE, "Too many open files"), step, Security())
     assert "ulimit -n" in connection_advice(*failure, is_advertised=is_advertised)

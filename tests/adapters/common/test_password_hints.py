@@ -18,5 +18,5 @@ from ktui.adapters.common.secret import Secret
         ("sec\N{NO-BREAK SPACE}ret", "contains a no-break space"),
     ],
 )
-def test_hints(password: str, hint: str | None) -> None:
+def test_stray_whitespace_in_a_password_is_described(password: str, hint: str | None) -> None:
     assert describe_stray_whitespace(Secret(password)) == hint

@@ -1,4 +1,4 @@
-"""Secrets do not get out by accident."""
+"""Secrets are not leaked by accident."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.secret import Secret
 
 
-def test_prints_as_stars() -> None:
+def test_a_secret_prints_as_asterisks() -> None:
     secret = Secret("hunter2")
     shown = [
         str(secret),
@@ -27,7 +27,7 @@ def test_prints_as_stars() -> None:
     assert secret.reveal() == "hunter2"
 
 
-def test_compares_by_what_it_holds() -> None:
+def test_secrets_compare_by_value() -> None:
     assert Secret("a") == Secret("a")
     assert Secret("a") != Secret("b")
     assert Secret("a") != "a"
@@ -35,18 +35,18 @@ def test_compares_by_what_it_holds() -> None:
     assert not Secret("")
 
 
-def test_cannot_be_pickled() -> None:
+def test_a_secret_cannot_be_pickled() -> None:
     with pytest.raises(TypeError, match="cannot be pickled"):
         pickle.dumps(Secret("hunter2"))
 
 
-def test_logins_print_without_their_secrets() -> None:
+def test_credentials_print_without_their_secrets() -> None:
     plain = PasswordLogin(Mechanism.PLAIN, "alice", Secret("hunter2"))
     token = OAuthLogin("https://host/token", "id", Secret("hunter2"))
     assert "hunter2" not in f"{Security(login=plain)} {Security(login=token)!r}"
 
 
-def test_not_in_a_traceback_with_locals() -> None:
+def test_a_secret_does_not_appear_in_a_traceback_with_locals() -> None:
     def fail(secret: Secret) -> None:
         raise ValueError(f"no use: {secret}")
 
@@ -59,6 +59,6 @@ def test_not_in_a_traceback_with_locals() -> None:
         assert text.count("hunter2") == text.count('Secret("hunter2")')
 
 
-def test_a_target_prints_without_the_logins_in_its_addresses() -> None:
+def test_a_connection_config_prints_without_url_credentials() -> None:
     place = "http://ann:hunter2@host"
     assert "hunter2" not in repr(ConnectionConfig(schema_registry=place, metrics_urls={1: place}))

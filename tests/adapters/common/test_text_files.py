@@ -15,7 +15,7 @@ from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_te
 LETTERS = 'ab=" {}\tü€😀\n'
 
 
-def test_a_text_is_the_same_however_it_was_saved() -> None:
+def test_text_is_decoded_the_same_in_any_encoding_and_line_ending() -> None:
     chance = random.Random(7)
     for _ in range(300):
         text = "x" + "".join(chance.choices(LETTERS, k=chance.randrange(40)))
@@ -35,17 +35,17 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
         (b"PK\x03\x04 and so on\0", "f is not a text file"),
     ],
 )
-def test_what_cannot_be_read_is_told_with_its_cause(data: bytes, sentence: str) -> None:
+def test_an_undecodable_file_is_reported_with_the_cause(data: bytes, sentence: str) -> None:
     with pytest.raises(ConfigError) as raised:
         decode_text_file(data, "f")
     assert str(raised.value) == sentence
 
 
-def test_another_encoding_stands_in_where_it_is_named() -> None:
+def test_the_fallback_encoding_is_used_for_invalid_utf_8() -> None:
     assert decode_text_file("grün".encode("latin-1"), "f", otherwise="latin-1") == "grün"
 
 
-def test_a_beginning_tells_utf_16() -> None:
+def test_utf_16_is_detected_from_the_first_bytes() -> None:
     assert is_utf_16("ab".encode("utf-16"))
     assert is_utf_16("key:value".encode("utf-16-le"))
     assert not any(
@@ -53,7 +53,7 @@ def test_a_beginning_tells_utf_16() -> None:
     )
 
 
-def test_a_file_that_is_too_large_is_told_with_the_limit(tmp_path: Path) -> None:
+def test_an_oversized_file_is_reported_with_the_limit(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_bytes(b"#" * 2049)
     with pytest.raises(ConfigError, match=r"client\.properties exceeds the size limit of 2 KiB"):
@@ -61,7 +61,7 @@ def test_a_file_that_is_too_large_is_told_with_the_limit(tmp_path: Path) -> None
     assert len(read_text(file, largest=2049)) == 2049
 
 
-def test_a_pipe_holds_the_same_when_it_is_read_again() -> None:
+def test_a_pipe_returns_the_same_text_when_read_again() -> None:
     reading, writing = os.pipe()
     os.write(writing, b"client.rack=eu-1a")
     os.close(writing)

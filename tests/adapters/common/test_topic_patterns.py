@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.common.topic_patterns import matches
 
 
-def test_stars_and_question_marks_as_in_a_shell() -> None:
+def test_topic_wildcards_match_as_in_a_shell() -> None:
     chosen = random.Random(8)
     for _ in range(5_000):
         pattern = "".join(chosen.choices("ab.*?", k=chosen.randint(0, 7)))
@@ -18,5 +18,5 @@ def test_stars_and_question_marks_as_in_a_shell() -> None:
 
 
 @pytest.mark.timeout(10)
-def test_many_stars_end() -> None:
+def test_a_pattern_with_many_wildcards_terminates() -> None:
     assert not matches("*a" * 30 + "!", "a" * 249)

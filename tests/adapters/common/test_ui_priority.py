@@ -11,12 +11,12 @@ from ktui.adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPrior
 from tests.support.patience import PATIENCE_S
 
 
-def test_work_goes_on_at_once_where_no_screen_is() -> None:
+def test_background_work_does_not_wait_without_a_screen() -> None:
     way = ScreenPriority()
     assert list(way.iterate(range(3))) == [0, 1, 2]
 
 
-def test_work_waits_until_the_screen_is_done() -> None:
+def test_background_work_waits_while_the_screen_is_busy() -> None:
     way, done = ScreenPriority(), list[int]()
     way.is_taken = True
     work = threading.Thread(target=lambda: done.extend(way.iterate(range(1))))
@@ -27,7 +27,7 @@ def test_work_waits_until_the_screen_is_done() -> None:
     assert done == [0]
 
 
-def test_a_screen_that_is_never_done_leaves_the_others_a_part_of_the_time(
+def test_a_permanently_busy_screen_does_not_starve_background_work(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     way = ScreenPriority()

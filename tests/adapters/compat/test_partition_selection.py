@@ -1,4 +1,4 @@
-"""Where partitions should be, while some are being moved."""
+"""Replica planning while reassignments are running."""
 
 from __future__ import annotations
 
@@ -7,18 +7,18 @@ from ktui.adapters.compat.planner import plan_broker_drain, plan_replication_fac
 from tests.tui.builders import broker, kraft, partition, topic
 
 RUNNING = {("orders", 0): Reassignment(replicas=(1, 2, 4, 3), adding=(4,), removing=(3,))}
-"""On its way from 1, 2, 3 to 1, 2, 4: until it is there Kafka tells of all four."""
+"""A reassignment from 1, 2, 3 to 1, 2, 4. Kafka reports all four replicas until it finishes."""
 MOVING = kraft(
     [topic("orders", [partition(0, (1, 2, 4, 3), (1, 2, 3))])], brokers=tuple(map(broker, range(1, 6)))
 )
 
 
-def test_what_is_being_moved_off_a_broker_is_off_it() -> None:
+def test_a_drain_plans_from_the_target_of_a_running_reassignment() -> None:
     assert plan_broker_drain(MOVING, 3, None, RUNNING) == {}
     assert plan_broker_drain(MOVING, 2, None, RUNNING) == {("orders", 0): (1, 5, 4)}
 
 
-def test_a_replica_that_is_on_its_way_out_does_not_count() -> None:
+def test_a_replica_being_removed_does_not_count_toward_the_replication_factor() -> None:
     assert plan_replication_factor(MOVING, ["orders"], 3, RUNNING) == {}
 
 

@@ -28,12 +28,12 @@ def test_a_new_replica_goes_to_another_rack_then_to_the_emptiest_broker() -> Non
     assert assign_replication_factor(rows(row(1, 2)), 3, brokers(b3=1)) == {("t", 0): (1, 2, 6)}
 
 
-def test_what_is_planned_counts_as_load() -> None:
+def test_planned_replicas_count_as_broker_load() -> None:
     moves = assign_replication_factor(rows(row(1), row(1), row(1), row(1)), 2, brokers())
     assert [new[1] for new in moves.values()] == [2, 3, 5, 6]
 
 
-def test_the_replica_to_go_is_out_of_sync_or_of_a_rack_that_has_more_and_rather_not_the_preferred() -> None:
+def test_replica_removal_prefers_out_of_sync_then_crowded_rack_then_follower() -> None:
     assert assign_replication_factor(rows(row(1, 2, 3, isr=(1, 3))), 2, brokers()) == {("t", 0): (1, 3)}
     assert assign_replication_factor(rows(row(1, 4, 2)), 2, brokers()) == {("t", 0): (1, 2)}
     assert assign_replication_factor(rows(row(3, 2, 1)), 1, brokers()) == {("t", 0): (3,)}
@@ -44,34 +44,34 @@ def test_the_replica_to_go_is_out_of_sync_or_of_a_rack_that_has_more_and_rather_
     [((2, 3), 2, (2, 3)), ((2, 3), 1, (2,)), ((1, 2, 3), 2, (2, 3)), ((1,), 1, (1,))],
     ids=["out of sync", "to one", "not yet out of sync", "the only one in sync"],
 )
-def test_a_dead_preferred_leader_goes_before_replicas_in_sync(
+def test_a_dead_preferred_leader_is_removed_before_in_sync_replicas(
     isr: tuple[int, ...], factor: int, left: tuple[int, ...]
 ) -> None:
     up = CandidateBrokers({broker: rack for broker, rack in RACKS.items() if broker != 1})
     assert assign_replication_factor(rows(row(1, 2, 3, isr=isr)), factor, up) == {("t", 0): left}
 
 
-def test_what_has_the_factor_already_stays() -> None:
+def test_a_partition_at_the_target_replication_factor_is_unchanged() -> None:
     assert assign_replication_factor(rows(row(3, 1), row(2)), 2, brokers()) == {("t", 1): (2, 1)}
 
 
-def test_more_replicas_than_brokers() -> None:
+def test_a_replication_factor_of_zero_or_above_the_broker_count_is_rejected() -> None:
     with pytest.raises(ConfigError, match=r"the number of brokers that are up \(6\)"):
         assign_replication_factor(rows(row(1)), 7, brokers())
     with pytest.raises(ConfigError):
         assign_replication_factor(rows(row(1)), 0, brokers())
 
 
-def test_off_a_broker_its_place_in_the_order_is_taken() -> None:
+def test_a_replacement_replica_takes_the_position_of_the_drained_broker() -> None:
     moves = assign_off_broker(rows(row(1, 2, 3), row(4, 2, 3), row(2, 1)), 1, brokers(b4=3))
     assert moves == {("t", 0): (4, 2, 3), ("t", 2): (2, 3)}
 
 
-def test_off_a_broker_that_is_down_and_unknown_by_rack() -> None:
+def test_a_dead_broker_with_an_unknown_rack_can_be_drained() -> None:
     assert assign_off_broker(rows(row(9, 1)), 9, brokers()) == {("t", 0): (2, 1)}
 
 
-def test_nobody_left_to_take_it() -> None:
+def test_a_drain_with_too_few_remaining_brokers_is_rejected() -> None:
     with pytest.raises(ConfigError, match="t needs 2 replicas, but only 1 broker remains without broker 1"):
         assign_off_broker(rows(row(1, 2)), 1, CandidateBrokers({1: None, 2: None}))
     many = [*rows(row(1, 2, 3)), (("u", 0), row(3, 2, 1)), (("free", 0), row(1, 2))]
@@ -92,7 +92,7 @@ def test_every_plan_is_a_valid_assignment() -> None:
     assert all(len({RACKS[broker] for broker in new}) == 3 for key, new in threes.items())
 
 
-def test_large_replicas_go_where_the_fewest_bytes_are_and_small_ones_by_number() -> None:
+def test_large_replicas_are_placed_by_bytes_and_small_replicas_by_count() -> None:
     mib = 1 << 20
     stored = Counter({1: 500 * mib, 2: 30 * mib, 3: 90 * mib})
     takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter({1: 3, 2: 40, 3: 5}), stored)
@@ -102,13 +102,13 @@ def test_large_replicas_go_where_the_fewest_bytes_are_and_small_ones_by_number()
     assert list(moves.values()) == [(2,), (3,), (3,)]
 
 
-def test_without_the_bytes_of_all_brokers_replicas_are_counted() -> None:
+def test_replicas_are_placed_by_count_when_broker_sizes_are_unknown() -> None:
     takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter({1: 2, 2: 40, 3: 5}))
     moves = assign_off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 1 << 30, 1: 1 << 30}})
     assert list(moves.values()) == [(3,), (3,)]
 
 
-def test_a_large_replica_passes_over_a_small_disk() -> None:
+def test_a_large_replica_skips_a_small_disk() -> None:
     gib = 1 << 30
     stored = Counter({1: 500 * gib, 2: 80 * gib, 3: 400 * gib})
     takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter(), stored, {2: 15 * gib, 3: 900 * gib})

@@ -109,7 +109,7 @@ async def test_batch_writer_commits_aborts_and_raises() -> None:
         await writer.write([SimpleNamespace(topic="orders", partition=1, record=NewRecord(b"v"))])
 
 
-async def test_the_requests_make_a_transaction() -> None:
+async def test_released_requests_complete_a_transaction() -> None:
     logs = with_dead_letters(FakeAdmin(), 0)
     link, requests = logs.admin.link, released("changes.dead_letters.requests")
     assert await requests.may_use(link, "id")

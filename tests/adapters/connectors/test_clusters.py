@@ -1,4 +1,4 @@
-"""Several clusters of Kafka Connect, one of which does what it likes."""
+"""Several Connect clusters, one of which misbehaves."""
 
 from __future__ import annotations
 
@@ -44,7 +44,9 @@ def target(*stubs: StubWorker, timeout_s: float = 10) -> ConnectionConfig:
     )
 
 
-async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[StubWorker, StubWorker]) -> None:
+async def test_every_connect_cluster_is_queried_and_connectors_name_their_cluster(
+    two: tuple[StubWorker, StubWorker],
+) -> None:
     result = await list_all_connectors(create_workers(target(*two)))
     assert {(each.name, each.connect) for each in result.connectors} == {
         ("a", two[0].url), ("both", two[0].url), ("b", two[1].url), ("both", two[1].url),
@@ -55,7 +57,7 @@ async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[Stub
     }
 
 
-async def test_two_workers_of_one_cluster_tell_of_each_connector_once(
+async def test_two_workers_of_one_cluster_list_each_connector_once(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     with pytest.raises(ConfigError, match="Several Connect clusters are configured"):
@@ -69,8 +71,8 @@ async def test_two_workers_of_one_cluster_tell_of_each_connector_once(
     assert [each.key for each in merge_connector_snapshots(views).connectors or ()] == ["a", "both"]
 
 
-def told_by(url: str, reason: str | None = None, **places: str) -> ConnectorsSnapshot:
-    """Connectors by name, with the worker that each is on."""
+def reported_by(url: str, reason: str | None = None, **places: str) -> ConnectorsSnapshot:
+    """Return a snapshot of the named connectors, each on the given worker."""
     found = (Connector(name, "sink", "RUNNING", worker, connect=url) for name, worker in places.items())
     return ConnectorsSnapshot(tuple(found), reason)
 
@@ -78,36 +80,36 @@ def told_by(url: str, reason: str | None = None, **places: str) -> ConnectorsSna
 @pytest.mark.parametrize(
     "first",
     [
-        told_by("a", "a is silent", s="a", t="b"),
-        told_by("a", "a is silent", s="a"),
-        told_by("a", s="b", t="b", u="b"),
+        reported_by("a", "a is silent", s="a", t="b"),
+        reported_by("a", "a is silent", s="a"),
+        reported_by("a", s="b", t="b", u="b"),
     ],
     ids=["its connectors went to the other", "nothing is where it was", "it tells of a new one first"],
 )
-def test_two_workers_of_one_cluster_stay_one_while_they_tell_different_things(
+def test_two_workers_stay_one_cluster_while_their_responses_differ(
     first: ConnectorsSnapshot,
 ) -> None:
     pairs = WorkerGrouping()
-    merge_connector_snapshots([told_by("a", s="a", t="b"), told_by("b", s="a", t="b")], pairs)
-    now = merge_connector_snapshots([first, told_by("b", s="b", t="b")], pairs)
+    merge_connector_snapshots([reported_by("a", s="a", t="b"), reported_by("b", s="a", t="b")], pairs)
+    now = merge_connector_snapshots([first, reported_by("b", s="b", t="b")], pairs)
     newest = "b" if first.reason else "a"
     assert {each.connect for each in now.connectors or ()} == {newest}
     assert [each.key for each in now.connectors or ()][:2] == ["s", "t"]
     assert now.reason == first.reason
     assert are_connectors_known(now)
     assert not are_connectors_known(
-        merge_connector_snapshots([told_by("a", "a is silent", s="a"), told_by("b", t="b")])
+        merge_connector_snapshots([reported_by("a", "a is silent", s="a"), reported_by("b", t="b")])
     )
 
 
-def test_two_that_answer_and_share_nothing_are_two_clusters() -> None:
+def test_two_responding_workers_that_share_nothing_are_two_clusters() -> None:
     pairs = WorkerGrouping()
-    merge_connector_snapshots([told_by("a", s="w"), told_by("b", s="w")], pairs)
-    now = merge_connector_snapshots([told_by("a", s="w"), told_by("b", s="v", t="v")], pairs)
+    merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="w")], pairs)
+    now = merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="v", t="v")], pairs)
     assert [each.key for each in now.connectors or ()] == ["s at a", "s at b", "t"]
 
 
-async def test_one_that_hangs_holds_up_no_other(
+async def test_a_hanging_connect_worker_does_not_block_the_others(
     two: tuple[StubWorker, StubWorker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0.1)
@@ -125,7 +127,7 @@ async def test_one_that_hangs_holds_up_no_other(
     ]
 
 
-async def test_one_that_refuses_at_once_does_not_hurry_the_others(
+async def test_an_immediate_error_from_one_worker_does_not_time_out_the_others(
     two: tuple[StubWorker, StubWorker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0)
@@ -137,7 +139,9 @@ async def test_one_that_refuses_at_once_does_not_hurry_the_others(
         await list_all_connectors(create_workers(target(*two)))
 
 
-async def test_a_connector_is_found_where_it_is(two: tuple[StubWorker, StubWorker]) -> None:
+async def test_find_connector_worker_returns_the_owner_or_explains_why_not(
+    two: tuple[StubWorker, StubWorker],
+) -> None:
     workers = create_workers(target(*two))
     notes: list[str] = []
     found = await find_connector_worker(workers, "b", notes.append)
@@ -152,7 +156,9 @@ async def test_a_connector_is_found_where_it_is(two: tuple[StubWorker, StubWorke
         await find_connector_worker(workers, "nope")
 
 
-async def test_on_the_screen_one_that_hangs_holds_up_no_other(two: tuple[StubWorker, StubWorker]) -> None:
+async def test_a_hanging_connect_worker_does_not_block_other_pollers(
+    two: tuple[StubWorker, StubWorker],
+) -> None:
     two[0].goes_on.clear()
     views: asyncio.Queue[ConnectorsSnapshot] = asyncio.Queue()
     watches = ConnectorPollerGroup(create_workers(target(*two, timeout_s=0.5)), views.put_nowait)
@@ -166,7 +172,7 @@ async def test_on_the_screen_one_that_hangs_holds_up_no_other(two: tuple[StubWor
     assert str(seen[-1].reason).startswith(f"{two[0].url} did not respond")
 
 
-async def test_an_authority_is_trusted_as_for_brokers(tmp_path: Path) -> None:
+async def test_a_connect_worker_is_verified_with_the_broker_truststore(tmp_path: Path) -> None:
     config = tmp_path / "client.properties"
     authority = CERTIFICATES / "authority.pem"
     config.write_text(f"ssl.truststore.type=PEM\nssl.truststore.location={authority}\n")
@@ -178,7 +184,7 @@ async def test_an_authority_is_trusted_as_for_brokers(tmp_path: Path) -> None:
         assert len(await worker_at(trusting, None).connectors()) == 1
 
 
-def test_addresses_are_a_list_or_one_text() -> None:
+def test_worker_urls_can_be_repeated_or_comma_separated() -> None:
     urls = "http://a:1, https://me:pass,word@b/x/ ,http://a:1,"
     assert [found.url for found in parse_web_addresses([urls, "http://c"], "")] == [
         "http://a:1", "https://b/x", "http://c",

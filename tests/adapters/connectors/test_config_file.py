@@ -1,4 +1,4 @@
-"""The configuration of a connector in a file, as workers take the same file."""
+"""Connector config files, in the formats that Connect workers accept."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def file(tmp_path: Path) -> Path:
     return tmp_path / "connector.json"
 
 
-def test_numbers_keep_their_digits(file: Path) -> None:
+def test_numbers_in_a_connector_config_keep_their_digits(file: Path) -> None:
     file.write_text('{"connector.class": "A", "version": 7.10, "rate": 1e5, "tasks.max": 4, "on": true}')
     values = {name: value.reveal() for name, value in read_config(file).items()}
     assert values == {
@@ -27,7 +27,7 @@ def test_numbers_keep_their_digits(file: Path) -> None:
     }
 
 
-def test_the_state_in_which_it_begins(file: Path) -> None:
+def test_initial_state_is_read_and_validated(file: Path) -> None:
     file.write_text('{"name": "a", "initial_state": "stopped", "config": {"connector.class": "A"}}')
     assert read_initial_state(file) == "STOPPED"
     file.write_text('{"name": "a", "initial_state": "idle", "config": {"connector.class": "A"}}')
@@ -38,13 +38,13 @@ def test_the_state_in_which_it_begins(file: Path) -> None:
 
 
 @pytest.mark.parametrize("before", ["// our sink\n", "# a\n\n# b\n", "```json\n", "/* a\nb */ "])
-def test_json_with_something_before_it(file: Path, before: str) -> None:
+def test_a_comment_or_code_fence_before_the_json_is_reported(file: Path, before: str) -> None:
     file.write_text(before + '{"connector.class": "A"}')
     with pytest.raises(ConfigError, match="has a comment or a code fence before the JSON"):
         read_config(file)
 
 
-def test_yaml_of_strimzi_is_not_taken_for_properties(file: Path) -> None:
+def test_a_strimzi_manifest_is_not_parsed_as_properties(file: Path) -> None:
     file.write_text("apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nspec:\n  class: A\n")
     with pytest.raises(ConfigError, match="is a Kubernetes YAML manifest"):
         read_settings(file)

@@ -1,4 +1,4 @@
-"""A configuration as it may be seen, and as it is sent back."""
+"""Masking a connector config for display, and restoring its secrets before sending."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def revealed(found: ConfigSecrets) -> Mapping[str, str]:
     return {name: value.reveal() for name, value in found.items()}
 
 
-def test_what_is_given_as_it_was_shown_stays_as_it_is() -> None:
+def test_an_unedited_masked_value_keeps_its_secret() -> None:
     shown = {name: Secret(str(value)) for name, value in NOW.masked().items()}
     assert revealed(shown) == {
         "db.password": "***", "url": "jdbc:pg://***@db/x?user=a&password=***", "pin": "***", "topics": "a",
@@ -44,7 +44,7 @@ def test_what_is_given_as_it_was_shown_stays_as_it_is() -> None:
         ("url", "jdbc:pg://elsewhere/x?password=***"),
     ],
 )
-def test_stars_that_stand_for_nothing_known_are_refused(name: str, text: str) -> None:
+def test_a_mask_that_matches_no_known_secret_is_rejected(name: str, text: str) -> None:
     with pytest.raises(ConfigError, match=r"contains \*\*\*"):
         NOW.resolve_masked(values(**{name: text}))
 
@@ -62,7 +62,7 @@ def test_a_secret_is_hidden_where_a_new_value_repeats_it() -> None:
     assert REPEATED.masked(values(command="load --as you/hunter2")) == {"command": "load --as you/***"}
 
 
-def test_stars_that_are_meant_are_sent() -> None:
+def test_literal_asterisks_in_a_non_secret_config_are_sent() -> None:
     """A transform that masks fields writes them."""
     stars = values(transforms_mask_replacement="***")
     assert NOW.resolve_masked(stars) == stars

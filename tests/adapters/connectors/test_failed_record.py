@@ -1,4 +1,4 @@
-"""The record that a sink has failed on, as traces name it."""
+"""Finding the record on which a sink failed in its stack trace."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ktui.adapters.connectors.failed_record import location_from_trace
         "topic: 'orders.v2', partition: 3, offset: 42",
     ],
 )
-def test_the_place_that_a_trace_names(words: str) -> None:
+def test_location_from_trace_finds_topic_partition_and_offset(words: str) -> None:
     assert location_from_trace(f"a.b.ConnectException: outer\nCaused by: a.b.C: {words}\n\tat x") == (
         "orders.v2",
         3,
@@ -25,6 +25,6 @@ def test_the_place_that_a_trace_names(words: str) -> None:
     )
 
 
-def test_most_traces_name_none() -> None:
+def test_location_from_trace_returns_none_without_a_location() -> None:
     assert location_from_trace("a.b.ConnectException: Tolerance exceeded in error handler") is None
     assert location_from_trace(None) is None

@@ -1,4 +1,4 @@
-"""Workers that are gone, as the brokers know them."""
+"""Detecting departed Connect workers from their group membership."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def members_of(pool: Pool) -> ConnectMembers:
     return ConnectMembers(cast(Any, pool), lambda: SNAPSHOT)
 
 
-async def test_what_ran_on_a_dead_worker_waits_for_another() -> None:
+async def test_tasks_of_a_departed_worker_become_unassigned() -> None:
     pool = Pool()
     members = members_of(pool)
     assert await members.mark_departed_workers(FOUND) == FOUND
@@ -51,7 +51,7 @@ async def test_what_ran_on_a_dead_worker_waits_for_another() -> None:
     assert pool.asked == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
 
 
-async def test_brokers_that_are_known_later_are_asked_then() -> None:
+async def test_worker_groups_are_queried_once_brokers_are_known() -> None:
     pool, snapshots = Pool(), [ClusterSnapshot(), SNAPSHOT]
     pool.broker.answers |= connect_group("one:8083")
     members = ConnectMembers(cast(Any, pool), lambda: snapshots.pop(0))
@@ -59,7 +59,7 @@ async def test_brokers_that_are_known_later_are_asked_then() -> None:
     assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
 
 
-async def test_nothing_is_said_by_a_group_of_other_workers_or_by_none() -> None:
+async def test_no_worker_is_marked_departed_without_a_matching_group() -> None:
     pool = Pool()
     pool.broker.answers |= connect_group("elsewhere:8083")
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
@@ -67,7 +67,7 @@ async def test_nothing_is_said_by_a_group_of_other_workers_or_by_none() -> None:
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
 
 
-async def test_a_worker_that_is_gone_is_an_event_until_another_takes_over() -> None:
+async def test_a_departed_worker_is_a_failure_event_until_its_tasks_are_reassigned() -> None:
     pool, detector = Pool(), ConnectorChangeDetector()
     pool.broker.answers |= connect_group("one:8083")
     assert list(detector.update(FOUND)) == []
@@ -80,7 +80,7 @@ async def test_a_worker_that_is_gone_is_an_event_until_another_takes_over() -> N
     assert (step.state, step.is_over) == ("RUNNING", True)
 
 
-async def test_a_worker_that_joins_while_its_group_does_not_tell_is_not_gone() -> None:
+async def test_a_worker_that_joins_during_a_rebalance_is_not_marked_departed() -> None:
     pool = Pool()
     members = members_of(pool)
     await members.mark_departed_workers(FOUND)

@@ -6,8 +6,8 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.offsets import merge_offsets, parse_offsets
 
 
-def test_what_is_typed_counts_more_than_the_file() -> None:
-    """Both would be sent, and the one that did not count would be waited for in vain."""
+def test_typed_offsets_override_offsets_from_the_file() -> None:
+    """Otherwise both would be sent, and ktui would wait in vain for the overridden offset."""
     file, typed = parse_offsets(["orders:0=5", "orders:1=6"]), parse_offsets(["orders:0=7"])
     assert [(each.partition_text, each.offset_text) for each in merge_offsets(file, typed)] == [
         ("orders:0", "7"),
@@ -15,6 +15,6 @@ def test_what_is_typed_counts_more_than_the_file() -> None:
     ]
 
 
-def test_a_partition_is_typed_once() -> None:
+def test_two_offsets_for_one_partition_are_rejected() -> None:
     with pytest.raises(ConfigError, match="orders:3 has two offsets"):
         parse_offsets(["orders:3=1", "orders:3=2"])

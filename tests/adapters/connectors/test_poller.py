@@ -1,4 +1,4 @@
-"""Connectors that are asked for again and again, from a worker that does what it likes."""
+"""Polling connectors from an unreliable worker."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from ktui.adapters.connectors.worker import ConnectWorker
 FOUND = (Connector("a", "sink", "RUNNING", "w"),)
 
 
-class Told(ConnectWorker):
-    """Answers in this order, and then hangs."""
+class ScriptedWorker(ConnectWorker):
+    """Returns the given responses in order, and then hangs."""
 
     def __init__(self, *answers: tuple[Connector, ...] | Exception) -> None:
         super().__init__(WebAddress("http://connect:8083"), timeout_s=1)
@@ -34,7 +34,7 @@ class Told(ConnectWorker):
         return answer
 
 
-async def views_of(worker: Told) -> Sequence[ConnectorsSnapshot]:
+async def views_of(worker: ScriptedWorker) -> Sequence[ConnectorsSnapshot]:
     views: list[ConnectorsSnapshot] = []
     watching = asyncio.create_task(poller.ConnectorPoller(worker, views.append).run())
     await asyncio.wait_for(worker.is_over.wait(), 10)
@@ -42,10 +42,12 @@ async def views_of(worker: Told) -> Sequence[ConnectorsSnapshot]:
     return views
 
 
-async def test_only_what_is_new_is_told_and_what_was_known_stays(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_poller_publishes_only_changes_and_keeps_connectors_after_an_error(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(poller, "POLL_INTERVAL_S", 0)
     gone = NoResponseError("gone")
-    views = await views_of(Told(FOUND, FOUND, gone, gone, ValueError("odd"), FOUND))
+    views = await views_of(ScriptedWorker(FOUND, FOUND, gone, gone, ValueError("odd"), FOUND))
     assert [(view.connectors, view.reason) for view in views] == [
         (None, None),
         (FOUND, None),

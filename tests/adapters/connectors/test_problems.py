@@ -1,4 +1,4 @@
-"""What is wrong with connectors, by what their workers tell."""
+"""Connector problems, derived from the status that workers report."""
 
 from __future__ import annotations
 
@@ -39,20 +39,20 @@ def problem(
     return found
 
 
-def test_a_connector_none_of_whose_tasks_runs_is_red() -> None:
+def test_a_connector_without_running_tasks_is_critical() -> None:
     found = problem("RUNNING", task(0, "FAILED", 700.0))
     assert (found.key, found.severity, found.since) == ("task-failed:files", Severity.RED, 700.0)
     assert (found.effect, found.next) == (ProblemImpact(tasks=1, tasks_running=0), SuggestedAction.RESTART)
     assert found.reason == "no JSON in the record (DataException)"
 
 
-def test_it_is_amber_where_some_tasks_run() -> None:
+def test_a_connector_with_some_running_tasks_is_a_warning() -> None:
     found = problem("RUNNING", task(0), task(1, "FAILED"))
     assert (found.kind, found.severity) == (ProblemKind.TASK_FAILED, Severity.AMBER)
     assert problem("FAILED", task(0)).severity is Severity.AMBER
 
 
-def test_a_connector_that_failed_itself() -> None:
+def test_a_failed_connector_without_tasks_is_critical() -> None:
     found = problem("FAILED")
     assert (found.kind, found.severity, found.effect) == (
         ProblemKind.CONNECTOR_FAILED,
@@ -62,7 +62,7 @@ def test_a_connector_that_failed_itself() -> None:
 
 
 @pytest.mark.parametrize(("since", "severity"), [(990.0, Severity.AMBER), (700.0, Severity.RED)])
-def test_a_worker_that_is_gone_is_red_when_it_does_not_come_back(since: float, severity: Severity) -> None:
+def test_a_departed_worker_becomes_critical_if_it_does_not_return(since: float, severity: Severity) -> None:
     found = problem("UNASSIGNED", task(0, "UNASSIGNED", since), gone=("w:8083",), since=since)
     assert (found.kind, found.severity, found.since) == (ProblemKind.TASK_FAILED, severity, since)
     assert (found.next, found.effect.tasks_running) == (
@@ -72,7 +72,7 @@ def test_a_worker_that_is_gone_is_red_when_it_does_not_come_back(since: float, s
     assert found.reason == "its worker w:8083 is gone, and no other worker has taken over yet"
 
 
-def test_it_turns_red_although_nothing_new_is_told() -> None:
+def test_a_departed_worker_becomes_critical_without_a_new_snapshot() -> None:
     lost = Connector("files", "sink", "UNASSIGNED", "w:8083", gone=("w:8083",), since=NOW)
     watch, view = ProblemDetector(), ConnectorsSnapshot((lost,))
     snapshot = ClusterSnapshot()
@@ -82,7 +82,7 @@ def test_it_turns_red_although_nothing_new_is_told() -> None:
     assert watch.changes_at == inf
 
 
-def test_what_does_its_work_or_was_stopped_is_well() -> None:
+def test_running_paused_and_stopped_connectors_are_not_problems() -> None:
     connectors = (
         Connector("a", "sink", "RUNNING", "w:8083", (task(0),)),
         Connector("b", "sink", "PAUSED", "w:8083", (task(0, "PAUSED"),)),
@@ -91,13 +91,13 @@ def test_what_does_its_work_or_was_stopped_is_well() -> None:
     assert list(connector_problems(ConnectorsSnapshot(connectors), NOW)) == []
 
 
-def test_the_group_of_a_sink_tells_what_may_be_wrong() -> None:
+def test_a_sink_group_maps_to_the_problem_keys_of_its_connector() -> None:
     failed = Connector("files", "sink", "RUNNING", "w", (task(0, "FAILED"),), group="connect-files")
     keys = problem_keys_by_group(ConnectorsSnapshot((failed,)))
     assert keys == {"connect-files": ("connector-failed:files", "task-failed:files")}
 
 
-def test_workers_that_do_not_answer_are_not_known() -> None:
+def test_connectors_are_unknown_while_workers_do_not_respond() -> None:
     assert are_connectors_known(CONNECT_NOT_CONFIGURED)
     assert are_connectors_known(ConnectorsSnapshot(()))
     assert not are_connectors_known(ConnectorsSnapshot())

@@ -12,7 +12,9 @@ from ktui.adapters.connectors.responses import parse_connector
         ("io.confluent.connect.jdbc.JdbcSourceConnector", "shopping", "my-shop"),
     ],
 )
-def test_which_topics_a_prefix_stands_for(kind: str, written: str, other: str) -> None:
+def test_topic_prefix_matches_topics_according_to_the_connector_class(
+    kind: str, written: str, other: str
+) -> None:
     config = {"connector.class": kind, "topic.prefix": "shop"}
     info = {"name": "from-shop", "type": "source", "config": config}
     status = {

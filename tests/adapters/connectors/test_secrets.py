@@ -1,4 +1,4 @@
-"""What of a configuration is hidden, and that nothing else is."""
+"""Secrets in a connector config are masked, and nothing else is."""
 
 from __future__ import annotations
 
@@ -43,11 +43,11 @@ def test_secrets_in_a_text_are_hidden(text: str, shown: str) -> None:
         "password=\ntopics=orders",
     ],
 )
-def test_what_is_no_secret_stays(text: str) -> None:
+def test_text_without_credentials_is_not_masked(text: str) -> None:
     assert mask_credentials(text) == text
 
 
-def test_a_text_of_many_beginnings_is_read_in_its_length() -> None:
+def test_masking_repeated_url_prefixes_takes_linear_time() -> None:
     text, start = "jdbc:oracle:thin:" * 20_000, time.process_time()
     assert mask_credentials(text) == text
     assert time.process_time() - start < 2

@@ -1,4 +1,4 @@
-"""Since when states hold."""
+"""The time at which each connector and task entered its state."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def since(times: StateTimes, found: Connector, now: float) -> list[float | None]
     return [dated.since, *(task.since for task in dated.tasks)]
 
 
-def test_a_change_is_dated_by_the_look_that_sees_it() -> None:
+def test_a_state_change_is_dated_by_the_poll_that_detects_it() -> None:
     times = StateTimes()
     assert since(times, sink("RUNNING", "RUNNING"), 10) == [None, None, None]
     assert since(times, sink("RUNNING", "FAILED"), 12) == [None, None, 12]
@@ -27,7 +27,7 @@ def test_a_change_is_dated_by_the_look_that_sees_it() -> None:
     assert since(times, sink("RUNNING"), 20) == [20, 20]
 
 
-def test_what_was_so_before_is_learned_and_what_changed_since_is_not() -> None:
+def test_learned_times_apply_only_to_states_unchanged_since_the_first_poll() -> None:
     times = StateTimes()
     since(times, sink("FAILED", "RUNNING"), 10)
     since(times, sink("FAILED", "FAILED"), 12)
@@ -37,7 +37,7 @@ def test_what_was_so_before_is_learned_and_what_changed_since_is_not() -> None:
     assert dated.worst_since == 3
 
 
-def test_a_failure_of_unknown_age_leaves_the_connector_s_unknown() -> None:
+def test_a_task_failure_of_unknown_age_makes_the_connector_age_unknown() -> None:
     failed = (ConnectorTask(0, "FAILED", "w", None, 5.0), ConnectorTask(1, "FAILED", "w"))
     assert Connector("a", "sink", "RUNNING", "w", failed, since=1.0).worst_since is None
     assert Connector("a", "sink", "RUNNING", "w", failed[:1], since=1.0).worst_since == 5

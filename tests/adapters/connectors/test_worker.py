@@ -1,4 +1,4 @@
-"""What workers answer, in every state that they can be in."""
+"""The Connect worker client, against responses from workers in every state."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def client(url: str, timeout_s: float = 5.0) -> ConnectWorker:
     return ConnectWorker(parse_web_address(url, "no address"), timeout_s=timeout_s)
 
 
-async def test_a_connector_with_its_tasks_and_why_one_failed(stub: StubWorker) -> None:
+async def test_a_connector_is_listed_with_its_tasks_and_failure_cause(stub: StubWorker) -> None:
     (found,) = await client(stub.url).connectors()
     assert (found.name, found.kind, found.state, found.topics) == (
         "orders-to-s3",
@@ -56,7 +56,7 @@ async def test_a_connector_with_its_tasks_and_why_one_failed(stub: StubWorker) -
     assert await client(stub.url).connector("orders-to-s3") == found
 
 
-async def test_all_connectors_are_one_question_and_one_for_each_class(stub: StubWorker) -> None:
+async def test_listing_connectors_takes_one_request_plus_one_per_class(stub: StubWorker) -> None:
     for number in range(20):
         stub.put(f"c{number}", "RUNNING")
     worker = client(stub.url)
@@ -66,7 +66,7 @@ async def test_all_connectors_are_one_question_and_one_for_each_class(stub: Stub
     assert stub.asked == [everything, f"GET /connector-plugins/{KIND}/config", everything]
 
 
-async def test_the_worst_comes_first(stub: StubWorker) -> None:
+async def test_connectors_sort_by_worst_state_first(stub: StubWorker) -> None:
     stub.put("a", "RUNNING")
     stub.put("b", state="STOPPED")
     stub.put("c", "PAUSED", state="PAUSED")
@@ -88,13 +88,13 @@ async def test_secrets_are_hidden_also_where_a_trace_repeats_them(stub: StubWork
     assert summarize_trace(found.tasks[0].trace) == "no *** orders (LoginException)"
 
 
-def test_a_long_trace_is_read_once_and_only_secrets_of_it_are_hidden() -> None:
-    """A search that begins anew at each letter would take hours for this one word."""
+def test_masking_a_long_trace_is_fast_and_hides_only_secrets() -> None:
+    """A search that restarts at each character would take hours on this word."""
     trace = f"{'a' * 1_000_000} password = 'hunter 2' tasks=3 token=hunter3"
     assert mask_secrets(trace, {}).endswith("a password = *** tasks=3 token=***")
 
 
-async def test_everything_is_hidden_while_nobody_says_what_is_a_password(stub: StubWorker) -> None:
+async def test_all_values_are_masked_while_the_plugin_definition_is_unavailable(stub: StubWorker) -> None:
     stub.put("c", "RUNNING", pin="1234")
     stub.refuses["GET /connector-plugins"] = (500, "")
     worker = client(stub.url)
@@ -127,7 +127,7 @@ async def test_everything_is_hidden_while_nobody_says_what_is_a_password(stub: S
         ((200, ["a"]), ProtocolError, "Kafka Connect 2.3"),
     ],
 )
-async def test_what_is_no_list_is_a_sentence(
+async def test_an_unexpected_connector_list_response_raises_a_clear_error(
     stub: StubWorker, answer: tuple[int, object], kind: type[AdapterError], words: str
 ) -> None:
     stub.refuses["GET /connectors"] = answer
@@ -135,7 +135,7 @@ async def test_what_is_no_list_is_a_sentence(
         await client(stub.url).connectors()
 
 
-async def test_a_login_in_the_address_is_sent_and_never_told(stub: StubWorker) -> None:
+async def test_url_credentials_are_sent_but_never_displayed(stub: StubWorker) -> None:
     stub.login = "Basic bWU6aHVudGVyMg=="
     worker = client(stub.url.replace("//", "//me:hunter2@"))
     assert len(await worker.connectors()) == 1
@@ -144,7 +144,7 @@ async def test_a_login_in_the_address_is_sent_and_never_told(stub: StubWorker) -
         await client(stub.url).connectors()
 
 
-async def test_a_worker_that_hangs_is_given_up(stub: StubWorker) -> None:
+async def test_a_request_to_a_hanging_worker_times_out(stub: StubWorker) -> None:
     stub.goes_on.clear()
     began = time.monotonic()
     with pytest.raises(NoResponseError, match="did not respond"):
@@ -152,7 +152,7 @@ async def test_a_worker_that_hangs_is_given_up(stub: StubWorker) -> None:
     assert time.monotonic() - began < 2
 
 
-async def test_a_worker_that_is_gone_or_speaks_no_tls(stub: StubWorker) -> None:
+async def test_an_unreachable_or_plaintext_worker_is_reported_with_the_cause(stub: StubWorker) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         gone = f"http://127.0.0.1:{server.getsockname()[1]}"
     with pytest.raises(NoResponseError, match="connection refused"):
@@ -161,7 +161,7 @@ async def test_a_worker_that_is_gone_or_speaks_no_tls(stub: StubWorker) -> None:
         await client(stub.url.replace("http", "https")).connectors()
 
 
-async def test_a_rebalance_that_is_over_in_a_moment_stops_nobody(stub: StubWorker) -> None:
+async def test_a_request_is_retried_during_a_brief_rebalance(stub: StubWorker) -> None:
     stub.refuses["GET /connectors/"] = (409, {"message": "a rebalance is expected"})
     asking = asyncio.create_task(client(stub.url).connector("orders-to-s3"))
     await asyncio.to_thread(wait_until, lambda: stub.asked, PATIENCE_S, "it is asked")
@@ -169,7 +169,7 @@ async def test_a_rebalance_that_is_over_in_a_moment_stops_nobody(stub: StubWorke
     assert (await asking).name == "orders-to-s3"
 
 
-async def test_a_class_that_the_worker_does_not_have_is_told_at_its_setting(stub: StubWorker) -> None:
+async def test_a_missing_plugin_is_reported_on_connector_class(stub: StubWorker) -> None:
     message = (
         "Failed to find any class that implements Connector and which name matches Nope, available are: …"
     )
@@ -179,12 +179,12 @@ async def test_a_class_that_the_worker_does_not_have_is_told_at_its_setting(stub
     assert (found.name, found.complaint) == ("connector.class", complaint)
 
 
-async def test_a_connector_that_is_not_there(stub: StubWorker) -> None:
+async def test_a_missing_connector_is_reported_by_name(stub: StubWorker) -> None:
     with pytest.raises(RequestError, match="There is no connector nope at"):
         await client(stub.url).connector("nope")
 
 
-def test_without_an_address_it_is_said_how_to_give_one() -> None:
+def test_a_missing_worker_url_error_names_the_option() -> None:
     with pytest.raises(ConfigError, match="--kafka-connect http://HOST:8083"):
         create_workers(ConnectionConfig())
 
@@ -204,11 +204,11 @@ def test_without_an_address_it_is_said_how_to_give_one() -> None:
         ("a.B: Cannot connect.\nCaused by: a.UnknownHost: db.in", "Cannot connect: db.in (UnknownHost)"),
     ],
 )
-def test_what_a_trace_comes_down_to(trace: str | None, cause: str | None) -> None:
+def test_summarize_trace_returns_the_most_useful_cause(trace: str | None, cause: str | None) -> None:
     assert summarize_trace(trace) == cause
 
 
-async def test_while_nothing_fails_no_class_is_asked_about_and_nothing_is_read_twice() -> None:
+async def test_healthy_connectors_need_no_plugin_request_and_are_parsed_once() -> None:
     with StubWorker() as stub:
         stub.put("a", "RUNNING", password="hunter2")
         worker = client(stub.url)
@@ -220,7 +220,7 @@ async def test_while_nothing_fails_no_class_is_asked_about_and_nothing_is_read_t
         assert (await worker.connectors())[0].tasks[0].state == "PAUSED"
 
 
-async def test_a_connector_whose_plugin_is_gone_hides_no_other(stub: StubWorker) -> None:
+async def test_a_connector_with_a_missing_plugin_does_not_hide_the_others(stub: StubWorker) -> None:
     stub.put("old-one", "RUNNING")
     stub.without_class = {"old-one"}
     found = {each.name: each for each in await client(stub.url).connectors()}
@@ -232,7 +232,7 @@ async def test_a_connector_whose_plugin_is_gone_hides_no_other(stub: StubWorker)
     assert await client(stub.url).connector("old-one") == found["old-one"]
 
 
-async def test_a_name_that_no_address_may_have_is_found_in_the_list(stub: StubWorker) -> None:
+async def test_a_connector_name_rejected_in_urls_is_found_by_listing(stub: StubWorker) -> None:
     stub.put("team/orders", "RUNNING", bucket="b")
     stub.refuses_signs = True
     worker = client(stub.url)
@@ -245,7 +245,7 @@ async def test_a_name_that_no_address_may_have_is_found_in_the_list(stub: StubWo
 
 
 @pytest.mark.parametrize("answer", [(404, {"message": "HTTP 404 Not Found"}), (405, "")])
-async def test_what_an_older_worker_does_not_know_names_the_release(
+async def test_an_unsupported_connect_operation_names_the_required_release(
     stub: StubWorker, answer: tuple[int, object]
 ) -> None:
     stub.refuses["PUT /connectors/orders-to-s3/stop"] = answer
@@ -259,7 +259,7 @@ async def test_what_an_older_worker_does_not_know_names_the_release(
     ("message", "said"),
     [("It is not stopped", "It is not stopped"), ("Ambiguous URI path separator", "rejects /")],
 )
-async def test_a_refusal_about_a_name_with_a_slash_is_not_always_one_of_the_name(
+async def test_a_400_for_a_name_with_a_slash_is_not_always_blamed_on_the_name(
     stub: StubWorker, message: str, said: str
 ) -> None:
     stub.refuses["DELETE /connectors/team/orders/offsets"] = (400, {"message": message})

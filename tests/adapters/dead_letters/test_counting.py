@@ -1,4 +1,4 @@
-"""Letters counted by cause, step by step."""
+"""Incremental counting of dead-letter records by cause."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ async def step(counter: CauseCounter, little: InMemoryDeadLetters, within_s: flo
     return await counter.step(little.admin, NOWHERE, "a", within_s=within_s)
 
 
-async def test_the_most_frequent_first_with_first_and_last(little: InMemoryDeadLetters) -> None:
+async def test_causes_are_sorted_by_count_with_first_and_last_timestamps(little: InMemoryDeadLetters) -> None:
     little.fail(5, "too late")
     little.put((DLQ, 0), b"k", b"no headers")
     little.fail(7, "too late", [("ktui-sent-back", b"1")])
@@ -42,7 +42,7 @@ async def test_the_most_frequent_first_with_first_and_last(little: InMemoryDeadL
     assert found.is_complete
 
 
-async def test_steps_count_each_letter_once_and_read_only_what_is_new(little: InMemoryDeadLetters) -> None:
+async def test_steps_count_each_record_once_and_fetch_only_new_records(little: InMemoryDeadLetters) -> None:
     counter = CauseCounter(DLQ)
     unread = [(await step(counter, little, -1)).unread for _ in range(5)]
     assert unread == [4, 3, 2, 1, 0]
@@ -53,14 +53,14 @@ async def test_steps_count_each_letter_once_and_read_only_what_is_new(little: In
     assert [read.topics[0].partitions[0].fetch_offset for read in fetches] == [5]
 
 
-async def test_a_topic_made_anew_is_counted_anew(little: InMemoryDeadLetters) -> None:
+async def test_a_recreated_topic_is_counted_from_the_start(little: InMemoryDeadLetters) -> None:
     counter = CauseCounter(DLQ)
     await step(counter, little)
     little.admin.put(DLQ, ((1,),), topic_id=b"another one.....")
     assert (await step(counter, little)).records == 5
 
 
-async def test_a_partition_without_a_leader_is_not_taken_for_empty(little: InMemoryDeadLetters) -> None:
+async def test_a_leaderless_partition_is_not_treated_as_empty(little: InMemoryDeadLetters) -> None:
     little.admin.put(DLQ, ((1,), (2,)), topic_id=little.admin.topics[DLQ].id, leaderless=(1,))
     found = await step(CauseCounter(DLQ), little)
     assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
@@ -95,7 +95,7 @@ async def test_memory_does_not_grow_with_the_compressed_batches_of_all_partition
     assert peak < 56 << 20
 
 
-async def test_a_damaged_batch_is_told_also_in_later_steps(little: InMemoryDeadLetters) -> None:
+async def test_a_corrupt_batch_is_still_reported_in_later_steps(little: InMemoryDeadLetters) -> None:
     stored, counter = little.logs[DLQ, 0][1], CauseCounter(DLQ)
     stored.data = stored.data[:-1] + b"?"
     for _ in range(2):
@@ -104,7 +104,9 @@ async def test_a_damaged_batch_is_told_also_in_later_steps(little: InMemoryDeadL
         assert "offset 1 is corrupt" in found.faults[0]
 
 
-async def test_limits_are_told(little: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_reaching_the_record_and_cause_limits_is_reported(
+    little: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)
     monkeypatch.setattr(module, "MAX_CAUSES", 1)
     for number in (5, 6):

@@ -50,7 +50,7 @@ def test_format_1_is_read_whole_and_survives_a_rewrite(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("targets", ['[["a",2]]', '[["a",2],["b",-1]]', '"a"', '[["a","1"]]'])
-def test_targets_that_do_not_match_the_letters_are_damage(tmp_path: Path, targets: str) -> None:
+def test_journal_targets_that_do_not_match_the_records_are_rejected(tmp_path: Path, targets: str) -> None:
     path = tmp_path / "journal"
     path.write_text(f'{{"letters":[[0,0,0]],"written":null,"targets":{targets}}}\n')
     with pytest.raises(ConfigError, match="line 1"):

@@ -1,4 +1,4 @@
-"""What the headers of each program say of a dead letter."""
+"""Parsing the dead-letter headers of each framework."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def cloud_stream_headers(topic: str, partition: int, offset: int, exception: str
     "headers_of",
     [connect_headers, spring_headers, retry_headers, cloud_stream_headers, quarkus_headers, streams_headers],
 )
-def test_origin_and_cause_are_read_and_only_the_headers_of_the_failure_go(
+def test_origin_and_cause_are_parsed_and_only_failure_headers_are_removed(
     headers_of: Callable[..., Headers],
 ) -> None:
     headers = (*OWN[:2], *headers_of("orders", 3, 12_345, "com.shop.Unknown", "no customer c42"), *OWN[2:])
@@ -65,13 +65,15 @@ def test_origin_and_cause_are_read_and_only_the_headers_of_the_failure_go(
         ({"MT-Fault-Message": b"no", "MT-Fault-Timestamp": b"1", "MT-Reason": b"fault"}, None, "no"),
     ],
 )  # fmt: skip
-def test_programs_that_tell_less(headers: dict[str, bytes], origin: object, message: str | None) -> None:
+def test_frameworks_with_fewer_headers_give_a_partial_origin_or_cause(
+    headers: dict[str, bytes], origin: object, message: str | None
+) -> None:
     read = letter([*headers.items()])
     assert (read.origin, read.cause.message) == (origin, message)
     assert application_headers(tuple(headers.items())) == ()
 
 
-def test_of_two_failures_the_first_says_where_from_and_the_last_why() -> None:
+def test_the_first_failure_gives_the_origin_and_the_last_gives_the_cause() -> None:
     for second in (connect_headers, spring_headers):
         headers = (*connect_headers("orders", 1, 2, "A", "first"), *second("orders-dlq", 0, 9, "B", "second"))
         assert letter(headers).origin == ("orders", 1, 2)
@@ -79,14 +81,14 @@ def test_of_two_failures_the_first_says_where_from_and_the_last_why() -> None:
         assert application_headers(headers) == ()
 
 
-def test_a_record_that_was_only_copied_is_no_dead_letter() -> None:
+def test_a_record_that_was_only_copied_is_not_a_dead_letter() -> None:
     headers = (("source_topic", b"orders"), ("source_offset", b"5"))
     assert letter(headers).convention is None
     assert application_headers(headers) == headers
 
 
-def test_the_id_of_a_cause_is_the_same_tomorrow() -> None:
-    """Scripts hold it: the first digits of the SHA-256 of the three texts with a NUL between them."""
+def test_a_cause_id_is_stable() -> None:
+    """Scripts store the ID: a prefix of the SHA-256 of the three NUL-separated texts."""
     headers = connect_headers("orders", 1, 2, "X", "no customer c42")
     assert letter(headers).cause.outer_id == "3efe96c7"
     assert letter(headers[:-1]).cause.id == "3efe96c7"
@@ -135,7 +137,7 @@ def test_a_root_cause_that_repeats_the_exception_keeps_the_id() -> None:
         ('"customer" is null', '"customer" is null'),
     ],
 )
-def test_quoted_input_makes_no_other_root_cause(message: str, without: str) -> None:
+def test_quoted_input_does_not_create_a_separate_root_cause(message: str, without: str) -> None:
     assert with_trace(connect_headers, f"Caused by: a.Parse: {message}").cause.root_message == without
 
 
@@ -149,11 +151,11 @@ def test_quoted_input_makes_no_other_root_cause(message: str, without: str) -> N
         ('"customer" is null', '"customer" is null'),
     ],
 )
-def test_numbers_and_ids_make_no_other_cause(message: str, without: str) -> None:
+def test_numbers_and_ids_do_not_create_a_separate_cause(message: str, without: str) -> None:
     assert normalize_error_message(message) == without
 
 
-def test_headers_of_any_bytes_give_no_error_and_no_negative_place() -> None:
+def test_arbitrary_headers_cause_no_error_and_no_negative_offset() -> None:
     chance = random.Random(1)
     names = [name for one in CONVENTIONS for name in (one.sign, *one.origin, *one.message, "ktui-sent-back")]
     values = (None, b"", b"-1", b"\xff" * 4, b"\xff" * 8, b"9" * 5_000, "²".encode(), b"7")
@@ -164,7 +166,7 @@ def test_headers_of_any_bytes_give_no_error_and_no_negative_place() -> None:
         assert times_sent_back(headers) in (0, 7)
 
 
-def test_names() -> None:
+def test_dead_letter_topics_are_recognized_by_name() -> None:
     assert all(
         map(
             has_dead_letter_name,

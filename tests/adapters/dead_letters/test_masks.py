@@ -1,4 +1,4 @@
-"""The masks of the topic that a dead letter came from hold wherever the letter is shown."""
+"""The masks of a dead-letter record's source topic apply wherever the record is shown."""
 
 from __future__ import annotations
 
@@ -31,7 +31,9 @@ DECODER = Decoder(masks=DeadLetterMasks((MaskRule("orders", ".card"), MaskRule("
         ("dlq", ["clicks"], ORDER.decode()),
     ],
 )
-def test_the_rules_of_each_topic_that_it_went_through(topic: str, origins: list[str], shown: str) -> None:
+def test_a_dead_letter_is_masked_by_the_rules_of_every_topic_it_passed_through(
+    topic: str, origins: list[str], shown: str
+) -> None:
     for headers_of in (connect_headers, spring_headers, quarkus_headers):
         headers = tuple(header for origin in origins for header in headers_of(origin, 0, 1, "X", "no"))
         letter = record(topic=topic, value=ORDER, headers=headers)
@@ -40,7 +42,7 @@ def test_the_rules_of_each_topic_that_it_went_through(topic: str, origins: list[
         assert tail_text.record_line(letter, None, DECODER).endswith(f"  {shown}\n")
 
 
-async def test_a_copy_of_the_value_in_a_header() -> None:
+async def test_a_copy_of_the_value_in_a_header_is_masked() -> None:
     headers = (*quarkus_headers("orders", 0, 1, "X", "no"), ("deserialization-failure-data", ORDER))
     letter = record(topic="dlq", value=None, headers=headers)
     line = record_json.record_line(letter, DECODER)
@@ -52,7 +54,7 @@ async def test_a_copy_of_the_value_in_a_header() -> None:
     assert again.headers == headers
 
 
-def test_the_key_of_a_letter_that_a_group_is_to_skip() -> None:
+def test_the_key_of_a_dead_letter_is_masked_in_its_summary() -> None:
     letter = record(topic="dlq", headers=connect_headers("orders", 0, 1, "X", "no"))
     assert summarize_record(
         letter, DeadLetterMasks((MaskRule("orders", part=RecordPart.KEY),)), UTC

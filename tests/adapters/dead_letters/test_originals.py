@@ -1,4 +1,4 @@
-"""Why the original of a dead letter cannot be had."""
+"""Why the original of a dead-letter record may be unavailable."""
 
 from __future__ import annotations
 
@@ -16,7 +16,9 @@ from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
     ("is_open", "why"),
     [(True, "the original record could not be read (a transaction is still open)"), (False, ORIGINAL_GONE)],
 )
-async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool, why: str) -> None:
+async def test_an_original_behind_an_open_transaction_is_not_reported_as_deleted(
+    is_open: bool, why: str
+) -> None:
     little = with_dead_letters(FakeAdmin(), 1)
     (record,) = await (await TopicLog.open(little.admin, DLQ)).newest(1)
     if is_open:

@@ -44,7 +44,7 @@ CASES = {
 
 
 @pytest.mark.parametrize(("brokers", "expected"), CASES.values(), ids=CASES)
-def test_verdicts(brokers: Any, expected: list[bool | None]) -> None:
+def test_only_brokers_with_evidence_are_diagnosed_as_slow(brokers: Any, expected: list[bool | None]) -> None:
     verdicts = diagnosed(*brokers).values()
     assert [each.is_slow for each in verdicts] == expected
     assert [verdict_text(each).endswith("is slow.") for each in verdicts] == [*map(bool, expected)]

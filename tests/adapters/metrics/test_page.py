@@ -1,4 +1,4 @@
-"""The samples of a picture, and how they are served."""
+"""The metrics of a cluster state, and how they are served."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def read(one: MetricsPage) -> Mapping[str, float]:
     return samples(text_of(c=one))
 
 
-def test_partitions_by_the_names_of_kafka_exporter() -> None:
+def test_partition_metrics_use_kafka_exporter_names() -> None:
     found, second = read(page()), '{topic="orders",partition="1"}'
     assert {series.removesuffix(second): value for series, value in found.items() if second in series} == {
         "kafka_topic_partition_current_offset": 50,
@@ -81,7 +81,7 @@ def test_partitions_by_the_names_of_kafka_exporter() -> None:
     assert 'kafka_topic_partition_current_offset{topic="old",partition="0"}' not in found
 
 
-def test_lag_in_records_and_in_seconds() -> None:
+def test_lag_is_exported_in_records_and_seconds() -> None:
     found = read(page(BILLING))
     first = f'{NAMED},topic="orders",partition="0"'
     owned = f'{first},member_host="10.0.0.7",consumer_id="m-1",client_id="billing-1"'
@@ -113,7 +113,7 @@ def test_low_is_bad_metrics_aggregate_to_the_worst_partition() -> None:
     assert [found[f'kafka_topic_partition_{name}{{topic="orders"}}'] for name in names] == [1, 2, 0]
 
 
-def test_a_sum_is_left_out_where_a_part_of_it_is_not_known() -> None:
+def test_a_sum_is_omitted_if_any_part_is_unknown() -> None:
     found = read(page(detail("billing", part(0, 60, 100), part(1, 50, None))))
     assert [series for series in found if series.startswith("kafka_consumergroup_lag")] == [
         f'kafka_consumergroup_lag{{{OF_BILLING},partition="0"}}'
@@ -121,7 +121,7 @@ def test_a_sum_is_left_out_where_a_part_of_it_is_not_known() -> None:
     assert not [series for series in found if "sum_lag" in series or "lag_seconds" in series]
 
 
-def test_what_was_never_committed_is_minus_one_for_kafka_exporter_only_and_in_no_sum() -> None:
+def test_an_uncommitted_partition_is_minus_one_only_for_kafka_exporter_and_not_summed() -> None:
     new = detail("billing", part(0, 60, 100), part(1, None, 50))
     found = read(page(new))
     assert [series for series, value in found.items() if value == -1 and "billing" in series] == [
@@ -130,7 +130,7 @@ def test_what_was_never_committed_is_minus_one_for_kafka_exporter_only_and_in_no
     assert read(page(new, each=False))[f"kafka_consumergroup_lag{{{OF_BILLING}}}"] == 40
 
 
-def test_a_topic_that_the_members_have_left_does_not_make_their_group_late() -> None:
+def test_an_unsubscribed_topic_does_not_count_toward_group_time_lag() -> None:
     left = part(0, 0, 900, topic="old", member=None, behind_s=9e6)
     found = read(page(detail("billing", left, *(BILLING.parts or ()), members=(READER,))))
     assert found[f"kafka_consumergroup_group_max_lag_seconds{{{NAMED}}}"] == 12.3
@@ -146,12 +146,12 @@ def test_the_coordinator_counts_the_lag_of_a_share_group() -> None:
     assert found[f"kafka_consumergroup_lag_sum{{{OF_BILLING}}}"] == 7
 
 
-def test_nothing_is_told_of_a_deleted_topic_or_of_a_group_that_was_read_long_ago() -> None:
+def test_deleted_topics_and_stale_groups_are_not_exported() -> None:
     assert not [series for series in read(page(BILLING, of=kraft([]))) if "orders" in series]
     assert not [series for series in read(page(replace(BILLING, read_at=NOW - 2))) if "billing" in series]
 
 
-def test_several_clusters_are_named_and_no_name_of_a_group_can_make_a_line() -> None:
+def test_clusters_are_labelled_and_group_names_cannot_inject_lines() -> None:
     one = page(replace(BILLING, name='a"\\\nkafka_consumergroup_members{'))
     text = text_of(c=one, d=one)
     lines = [line for line in text.splitlines() if not line.startswith("#")]
@@ -179,7 +179,7 @@ def get(port: int, path: str, **headers: str) -> tuple[int, bytes]:
         return response.status, response.read()
 
 
-def test_each_cluster_has_its_own_page_while_somebody_connects_and_says_nothing(port: int) -> None:
+def test_each_cluster_page_is_served_while_an_idle_client_is_connected(port: int) -> None:
     with closing(http.client.HTTPConnection(HOST, port)) as silent:
         silent.connect()
         assert b'\nkafka_brokers{cluster_name="prod eu"} 3\n' in get(port, "/metrics")[1]
@@ -218,7 +218,7 @@ async def test_an_old_page_is_not_served_while_no_new_one_can_be_written(
 
 
 @pytest.mark.parametrize("block_bytes", [1, 300, 10**6])
-async def test_no_answer_has_what_is_seen_to_be_deleted(
+async def test_responses_omit_deleted_topics_and_groups_without_rendering_again(
     monkeypatch: pytest.MonkeyPatch, block_bytes: int
 ) -> None:
     monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
@@ -229,7 +229,7 @@ async def test_no_answer_has_what_is_seen_to_be_deleted(
     monkeypatch.delattr("ktui.adapters.metrics.exporter.build_metrics_page")
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
-        """Alone, and among other clusters."""
+        """Return the lines served for the cluster alone and alongside another cluster."""
         cluster.pictures.picture = ClusterState(snapshot, groups=view(*map(listed, groups)))
         pieces = [
             *response_pieces([exporter.current_page()]),
@@ -247,12 +247,12 @@ async def test_no_answer_has_what_is_seen_to_be_deleted(
         assert lines == [line for line in before if deleted not in line] != before
 
 
-def test_before_the_first_look_nothing_is_known_and_no_alerts_are_counted() -> None:
+def test_before_the_first_poll_everything_is_unknown_and_no_alerts_are_counted() -> None:
     found = read(WatcherHealth().page())
     assert (found['ktui_not_known{what="everything"}'], found.get("ktui_alerts_firing")) == (1, None)
 
 
-def test_a_port_that_is_taken(port: int) -> None:
+def test_a_port_in_use_is_reported(port: int) -> None:
     with pytest.raises(ConfigError, match=f"cannot listen on {HOST}:{port}: address already in use"):
         MetricsServer(Address(HOST, port), {})
 

@@ -11,11 +11,11 @@ NOW = FieldTimeContext(lambda: 0)
     ("text", "value"),
     [("1000", 1000), ("500k", 500_000), ("20M", 20_000_000), ("1g", 10**9)],
 )
-def test_amounts(text: str, value: int) -> None:
+def test_parse_byte_rate_accepts_unit_suffixes(text: str, value: int) -> None:
     assert parse_byte_rate(text, NOW) == value
 
 
 @pytest.mark.parametrize("text", ["0", "-1", "x", "M", "1kk", "²"])
-def test_what_is_not_an_amount(text: str) -> None:
+def test_parse_byte_rate_rejects_invalid_rates(text: str) -> None:
     with pytest.raises(ValueError, match="expected bytes per second"):
         parse_byte_rate(text, NOW)

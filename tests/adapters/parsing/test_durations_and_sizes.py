@@ -19,18 +19,18 @@ from ktui.adapters.parsing.sizes import parse_size_bytes
         ("1d 12h", 129_600_000),
     ],
 )
-def test_durations(text: str, milliseconds: int) -> None:
+def test_parse_duration_accepts_single_and_combined_units(text: str, milliseconds: int) -> None:
     assert parse_duration_ms(text) == milliseconds
 
 
 @pytest.mark.parametrize("text", ["6M", "6 M", "1d 6M", "6 months", "6mo"])
-def test_a_month_is_not_a_minute(text: str) -> None:
+def test_months_are_rejected_rather_than_parsed_as_minutes(text: str) -> None:
     with pytest.raises(ValueError, match="use 5m for five minutes, or 30d for a month"):
         parse_duration_ms(text)
 
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7x", "7 d x", "-7d", "1d6", "\N{ARABIC-INDIC DIGIT SEVEN}d"])
-def test_no_durations(text: str) -> None:
+def test_an_invalid_duration_is_rejected_with_examples(text: str) -> None:
     with pytest.raises(ValueError, match="such as 7d, 36h, 90m, 10s, 500ms"):
         parse_duration_ms(text)
 
@@ -48,18 +48,18 @@ def test_no_durations(text: str) -> None:
         ("100 bytes", 100),
     ],
 )
-def test_sizes(text: str, size: int) -> None:
+def test_parse_size_accepts_decimal_and_binary_units(text: str, size: int) -> None:
     assert parse_size_bytes(text) == size
 
 
 @pytest.mark.parametrize("text", ["", "M", "-5M", "5X", "5 M 3", "1,000", "1iB"])
-def test_no_sizes(text: str) -> None:
+def test_an_invalid_size_is_rejected_with_examples(text: str) -> None:
     with pytest.raises(ValueError, match="expected a size such as 500M, 2G, 1 GiB, or a number of bytes"):
         parse_size_bytes(text)
 
 
 @pytest.mark.parametrize("text", ["500.000", "1.5 bytes"])
-def test_a_byte_has_no_parts(text: str) -> None:
-    """Half a million, where a point stands between thousands."""
+def test_a_fractional_byte_count_is_rejected(text: str) -> None:
+    """In some locales, 500.000 means half a million."""
     with pytest.raises(ValueError, match="a whole number of bytes or add a unit"):
         parse_size_bytes(text)

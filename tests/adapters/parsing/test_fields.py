@@ -28,42 +28,42 @@ def fault(field: Field, typed: str) -> str:
     return str(caught.value)
 
 
-def test_a_number() -> None:
+def test_a_required_number_field_accepts_only_whole_numbers() -> None:
     assert parse_field_value(COUNT, " 12 ", NOW) == 12
     assert fault(COUNT, "") == "is required"
     assert fault(COUNT, "-1") == fault(COUNT, "12.5") == fault(COUNT, "١٢") == "must be a whole number"
 
 
-def test_a_number_with_its_sign() -> None:
+def test_a_signed_number_accepts_at_most_one_sign() -> None:
     assert [parse_signed_number(text, NOW) for text in ("5", "+5", "-5")] == [5, 5, -5]
     for wrong in ("", "+", "+-5", "--5"):
         with pytest.raises(ValueError, match="must be a whole number"):
             parse_signed_number(wrong, NOW)
 
 
-def test_nothing_typed_is_nothing_or_what_comes_first() -> None:
+def test_an_empty_field_is_none_or_its_default() -> None:
     assert parse_field_value(Field("host", "Host"), "", NOW) is None
     assert parse_field_value(Field("host", "Host", first="*"), " ", NOW) == "*"
 
 
-def test_a_name_keeps_the_blanks_at_its_ends() -> None:
-    """They are part of it: `billing ` is another group."""
+def test_a_name_keeps_leading_and_trailing_spaces() -> None:
+    """Spaces are significant: `billing ` is a different group."""
     assert parse_field_value(Field("group", "Group", is_needed=True), " billing ", NOW) == " billing "
 
 
-def test_a_choice_in_any_letter_case() -> None:
+def test_a_choice_is_case_insensitive() -> None:
     field = Field("pattern", "Pattern", choices=("literal", "prefixed"))
     assert parse_field_value(field, "Prefixed", NOW) == "prefixed"
     assert fault(field, "all") == "must be one of literal, prefixed, not 'all'"
 
 
-def test_a_moment_keeps_its_zone_for_what_is_written_of_it() -> None:
+def test_a_timestamp_field_keeps_its_time_zone() -> None:
     field = Field("time", "Time", read=parse_zoned_timestamp)
     assert parse_field_value(field, "2h", NOW) == ZonedTimestamp(NOON - 2 * 3_600_000, UTC)
     assert "expected a time such as" in fault(field, "soon")
 
 
-def test_many() -> None:
+def test_a_repeatable_field_parses_to_a_tuple() -> None:
     field = Field("partitions", "Partitions", read=parse_whole_number, is_many=True)
     assert parse_field_value(field, ["0", "3"], NOW) == (0, 3)
     assert parse_field_value(field, (), NOW) == ()
@@ -85,5 +85,5 @@ def test_many() -> None:
         ("", []),
     ],
 )
-def test_names_in_one_line(typed: str, names: list[str]) -> None:
+def test_split_names_splits_on_separators_but_keeps_partition_lists(typed: str, names: list[str]) -> None:
     assert list(split_names(typed)) == names

@@ -12,7 +12,7 @@ from ktui.adapters.parsing.safe_regex import RegexTimeoutError, safe_search
     ("expression", "text"),
     [("(a|aa)+$", "a" * 30_000 + "b"), ("(.*a){12}b", "a" * 3_000), ("(?:x+x+)+y", "x" * 30_000)],
 )
-def test_a_search_without_end_ends(expression: str, text: str) -> None:
+def test_a_runaway_regex_search_times_out(expression: str, text: str) -> None:
     with pytest.raises(RegexTimeoutError, match="is too slow on a text of"):
         safe_search(re.compile(expression), text)
 
@@ -29,17 +29,17 @@ def test_a_search_without_end_ends(expression: str, text: str) -> None:
         ("|".join(rf"team{number}\..*" for number in range(200)), "orders"),
     ],
 )
-def test_what_python_would_try_for_ever_is_answered(expression: str, text: str) -> None:
+def test_patterns_that_backtrack_catastrophically_in_re_return_a_result(expression: str, text: str) -> None:
     assert not safe_search(re.compile(expression), text)
 
 
-def test_a_text_of_any_length_is_looked_through_for_what_has_one_way_to_fit() -> None:
+def test_an_unambiguous_regex_searches_text_of_any_length() -> None:
     text = "x" * 200_000 + " failed"
     assert safe_search(re.compile("(?i).*FAILED.*"), text)
     assert not safe_search(re.compile(".*refused"), text)
 
 
-def test_all_that_ends_is_found_as_python_finds_it() -> None:
+def test_safe_search_agrees_with_re_on_random_patterns() -> None:
     chosen = random.Random(4)
     pieces = [
         ".*", ".*?", ".+", "a", "b+", "(a|bc)*", "[^a]", r"\w", r"\.", "c?", "^", "$", "|", "(?:ab){2}", r"\b", " ",
@@ -63,5 +63,5 @@ def test_all_that_ends_is_found_as_python_finds_it() -> None:
         (r"(ab){2}", "abab", True),
     ],
 )
-def test_signs_mean_what_they_mean_to_python(expression: str, text: str, found: bool) -> None:
+def test_braces_and_flags_mean_the_same_as_in_re(expression: str, text: str, found: bool) -> None:
     assert safe_search(re.compile(expression), text) is found

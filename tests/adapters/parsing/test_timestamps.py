@@ -70,7 +70,7 @@ NOW = ms("2026-12-19T21:00:00Z")
         ("1763902800000", "2025-11-23T13:00:00Z"),
     ],
 )
-def test_what_is_meant_in_new_york(text: str, meant: str) -> None:
+def test_timestamps_are_parsed_in_the_local_time_zone(text: str, meant: str) -> None:
     assert parse_timestamp_ms(text, NOW, NEW_YORK) == ms(meant)
 
 
@@ -103,24 +103,24 @@ def test_what_is_meant_in_new_york(text: str, meant: str) -> None:
         )),
     ],
 )  # fmt: skip
-def test_refused_with_what_to_type_instead(text: str, advice: str) -> None:
+def test_an_invalid_timestamp_is_rejected_with_advice(text: str, advice: str) -> None:
     with pytest.raises(InvalidTimeError, match=advice):
         parse_timestamp_ms(text, NOW, NEW_YORK)
 
 
-def test_a_day_begins_at_its_first_moment_also_where_midnight_is_skipped_or_shown_twice() -> None:
+def test_a_date_means_the_start_of_the_day_if_midnight_is_skipped_or_repeated() -> None:
     assert parse_timestamp_ms("2026-03-08", NOW, HAVANA) == ms("2026-03-08T05:00:00Z")
     assert parse_timestamp_ms("2026-11-01", NOW, HAVANA) == ms("2026-11-01T04:00:00Z")
 
 
-def test_what_is_written_names_the_zone_and_milliseconds_where_there_are_any() -> None:
+def test_a_formatted_timestamp_has_its_zone_and_nonzero_milliseconds() -> None:
     assert format_timestamp_ms(NOW, BERLIN) == "2026-12-19 22:00:00 CET"
     assert format_timestamp_ms(NOW + 7, UTC) == "2026-12-19 21:00:00.007 UTC"
     assert iso_utc(ms("9999-12-31T23:59:59Z") + 999) == "9999-12-31T23:59:59.999Z"
 
 
 @pytest.mark.parametrize("zone", ZONES, ids=str)
-def test_what_ktui_writes_is_read_as_the_same_moment_however_it_is_spaced_and_cased(zone: tzinfo) -> None:
+def test_formatted_timestamps_round_trip_regardless_of_spacing_and_case(zone: tzinfo) -> None:
     chance = random.Random(2026)
     for _ in range(300):
         at_ms = chance.randrange(NOW - 20 * 365 * 86_400_000, NOW)
@@ -131,7 +131,7 @@ def test_what_ktui_writes_is_read_as_the_same_moment_however_it_is_spaced_and_ca
 
 
 @pytest.mark.parametrize("zone", ZONES, ids=str)
-def test_without_a_zone_it_is_what_clocks_of_the_zone_show(zone: tzinfo) -> None:
+def test_a_timestamp_without_a_zone_is_local_wall_clock_time(zone: tzinfo) -> None:
     chance, refused = random.Random(2027), list[str]()
     for _ in range(300):
         shown = f"{datetime(2026, 1, 1, tzinfo=UTC) + timedelta(minutes=chance.randrange(500_000)):%Y-%m-%d %H:%M}"

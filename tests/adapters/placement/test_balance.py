@@ -44,7 +44,7 @@ UNREADABLE = with_broker(parse("10@1 10@2 950@3", 3), 3, directories=(), stored_
         ),
     ],
 )
-def test_cases_with_a_proven_best_plan(
+def test_plan_balance_finds_the_known_optimal_plan(
     layout: ClusterLayout, after: list[int], moved: int, moves: int
 ) -> None:
     plan = plan_balance(layout, EVEN)
@@ -164,7 +164,9 @@ def test_room_that_a_plan_frees_is_not_used_by_the_same_plan() -> None:
     ],
     ids=["down", "cordoned", "offline", "full", "unreadable"],
 )
-def test_a_broker_that_looks_empty_but_cannot_receive(fields: dict[str, object], note: str) -> None:
+def test_a_down_cordoned_offline_full_or_unreadable_broker_receives_nothing(
+    fields: dict[str, object], note: str
+) -> None:
     plan = plan_balance(with_broker(LOPSIDED, 3, **fields), EVEN)
     assert [move.after for move in plan.moves] == [(2,)] * 3
     assert note in " ".join(plan.notes)

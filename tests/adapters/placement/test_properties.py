@@ -92,7 +92,9 @@ def test_a_drain_never_passes_the_limit(seed: int) -> None:
         pytest.param(2, 1_000, marks=pytest.mark.matrix),
     ],
 )
-def test_small_cases_against_an_exhaustive_search(seed: int, cases: int, report: Report) -> None:
+def test_plans_for_small_cases_are_close_to_an_exhaustive_search(
+    seed: int, cases: int, report: Report
+) -> None:
     """The planner's constants were tuned on seed 1 only."""
     close = cheap = both = 0
     for number in range(cases):

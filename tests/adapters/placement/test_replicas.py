@@ -106,7 +106,7 @@ def test_without_sizes_replicas_are_spread_by_count() -> None:
     assert plan.notes[1] == "The plan cannot check disk space or cordons on brokers 2 and 3."
 
 
-def test_a_broker_of_unknown_size_is_not_taken_for_empty() -> None:
+def test_a_broker_of_unknown_size_is_not_treated_as_empty() -> None:
     assert afters(plan_drain(unreadable(parse("10@1 500@2", 3), 3), 1)) == [(2,)]
 
 
@@ -122,7 +122,7 @@ def test_racks_on_only_some_brokers_are_stated() -> None:
     assert "broker.rack is not set on brokers 2 and 3" in plan.notes[0]
 
 
-def test_too_few_brokers() -> None:
+def test_a_plan_with_too_few_or_unknown_brokers_is_rejected() -> None:
     with pytest.raises(ConfigError, match="t needs 2 replicas, but only 1 broker remains without broker 1"):
         plan_drain(parse("1@1,2", 2), 1)
     with pytest.raises(ConfigError, match="Broker 7 does not exist"):
@@ -149,7 +149,9 @@ def test_new_replicas_go_to_other_racks_and_three_over_two_racks_is_no_error() -
     ],
     ids=["crowded rack", "leader stays", "out of sync", "dead leader", "last in sync"],
 )
-def test_the_replica_to_remove(isr: Replicas, is_up: bool, factor: int, left: Replicas) -> None:
+def test_replica_removal_prefers_out_of_sync_dead_and_crowded_rack_replicas(
+    isr: Replicas, is_up: bool, factor: int, left: Replicas
+) -> None:
     layout = with_broker(with_partition(parse("5@1,2,3", 3, racks="aab"), 0, isr=isr), 1, is_up=is_up)
     plan = plan_replication_factor(layout, factor)
     assert (afters(plan), plan.moved_bytes) == ([left], 0)

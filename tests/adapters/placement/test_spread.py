@@ -51,7 +51,7 @@ def test_an_even_cluster_gets_no_moves(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_balancing_and_then_adding_brokers(seed: int) -> None:
+def test_balancing_gives_added_brokers_a_fair_share(seed: int) -> None:
     cluster = random_cluster(seed)
     cluster = check_spread(cluster, plan_balance(cluster.layout(), EVEN))
     assert not plan_balance(cluster.layout(), EVEN).moves
@@ -70,7 +70,7 @@ def test_balancing_and_then_adding_brokers(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_draining_a_broker(seed: int) -> None:
+def test_a_drain_empties_the_broker_and_keeps_topic_spread(seed: int) -> None:
     cluster = random_cluster(seed)
     plan = plan_drain(cluster.layout(new_brokers=seed % 2), 1, limit=1)
     after = check_spread(cluster, plan, drained=1)
@@ -81,7 +81,7 @@ def test_draining_a_broker(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_changing_the_replication_factor(seed: int) -> None:
+def test_changing_the_replication_factor_keeps_topic_spread(seed: int) -> None:
     cluster = random_cluster(seed)
     lowered = check_spread(cluster, plan_replication_factor(cluster.layout(), 2))
     clicks = [count for (name, _), count in lowered.replicas().items() if name == "clicks"]
@@ -90,7 +90,7 @@ def test_changing_the_replication_factor(seed: int) -> None:
     check_spread(lowered, plan_replication_factor(lowered.layout(new_brokers=seed % 2), 3, limit=1))
 
 
-def test_six_brokers_become_nine() -> None:
+def test_growing_from_six_to_nine_brokers_spreads_a_large_topic_evenly() -> None:
     random = Random(1)
     partitions = [*topic("clicks", 48, 50 * GB, 6, random)]
     for number in range(100):

@@ -1,4 +1,4 @@
-"""Own limits take away what somebody says is not a problem, for every reader of the one list."""
+"""Configured thresholds and ignore patterns filter the shared problem list."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ LIMITS = ProblemLimits((("nightly-*", 12 * HOUR),), ("one-copy:test-*",))
         (ProblemKind.GROUP_BEHIND, "billing", 1, True),
     ],
 )
-def test_a_group_may_be_late_for_as_long_as_was_said(
+def test_a_group_may_lag_up_to_its_configured_threshold(
     kind: ProblemKind, group: str, hours: float | None, is_told: bool
 ) -> None:
     since = None if hours is None else NOW - hours * HOUR
@@ -35,7 +35,7 @@ def test_a_group_may_be_late_for_as_long_as_was_said(
     assert LIMITS.filter_problems([late], NOW) == ([late] if is_told else [])
 
 
-def test_a_kind_alone_stands_for_all_of_it() -> None:
+def test_ignoring_a_kind_ignores_all_of_its_problems() -> None:
     alone, late = (
         Problem(kind, ProblemSubject(topic="audit"), Severity.NOTE)
         for kind in (ProblemKind.ONE_COPY, ProblemKind.UNDER_REPLICATED)
@@ -44,7 +44,7 @@ def test_a_kind_alone_stands_for_all_of_it() -> None:
 
 
 @pytest.mark.parametrize(("kind", "in_sync"), [("one-copy", (1,)), ("under-replicated", (1, 2))])
-def test_what_is_ignored_is_not_counted_among_many_either(kind: str, in_sync: tuple[int, ...]) -> None:
+def test_ignored_problems_are_not_counted_in_the_summary_problem(kind: str, in_sync: tuple[int, ...]) -> None:
     replicas = (1, 2, 3) if len(in_sync) > 1 else in_sync
     names = [f"{prefix}-{number:03}" for prefix in ("audit", "test") for number in range(60)]
     seen = kraft([topic(name, [partition(0, replicas, isr=in_sync)]) for name in names])
@@ -59,7 +59,7 @@ def test_what_is_ignored_is_not_counted_among_many_either(kind: str, in_sync: tu
     assert sum(problem.kind == kind for problem in watch.check(seen, now=NOW).problems) == 20
 
 
-async def test_a_cluster_obeys_those_of_its_profile() -> None:
+async def test_a_cluster_applies_the_problem_limits_of_its_profile() -> None:
     made = make_cluster(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", 1),), limits=LIMITS))
     seen = kraft([topic("test-a", [partition(0, (1,))]), topic("audit", [partition(0, (1,))])])
     problems = made.pictures.problems.check(seen, now=NOW).problems

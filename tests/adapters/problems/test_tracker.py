@@ -1,4 +1,4 @@
-"""One list: what explains what, since when, and the worst first."""
+"""The problem list: causes, start times and ordering."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ STUCK = Problem(
 )
 
 
-def test_keys_name_kind_and_thing():
+def test_a_problem_key_names_the_kind_and_subject():
     full = Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=2, place="/var/kafka"), Severity.RED)
     assert (BROKER.key, STUCK.key, full.key) == (
         "broker-missing:3",
@@ -24,7 +24,7 @@ def test_keys_name_kind_and_thing():
     )
 
 
-def test_what_is_explained_counts_for_nothing_and_makes_its_cause_as_severe():
+def test_an_explained_problem_is_not_counted_and_raises_the_severity_of_its_cause():
     view = ProblemTracker().take([STUCK, BROKER], (), now=100.0)
     cause, effect = view.problems
     assert (cause.kind, cause.severity, cause.explained_by) == (
@@ -36,7 +36,7 @@ def test_what_is_explained_counts_for_nothing_and_makes_its_cause_as_severe():
     assert view.counted_problems == (cause,)
 
 
-def test_two_that_would_explain_each_other_are_not_both_gone():
+def test_problems_that_explain_each_other_are_not_both_hidden():
     one = Problem(
         ProblemKind.NO_CONTROLLER, ProblemSubject(), Severity.RED, may_follow_from=("broker-missing:3",)
     )
@@ -50,7 +50,7 @@ def test_two_that_would_explain_each_other_are_not_both_gone():
     assert [problem.explained_by for problem in problems] == ["broker-missing:3", None]
 
 
-def test_red_first_then_what_stops_most_partitions():
+def test_problems_sort_by_severity_then_by_affected_partitions():
     behind = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="billing"), Severity.AMBER)
     few = Problem(
         ProblemKind.BROKER_MISSING, ProblemSubject(broker=1), Severity.RED, effect=ProblemImpact(offline=1)
@@ -65,7 +65,7 @@ def test_red_first_then_what_stops_most_partitions():
     assert [problem.about.broker for problem in view.problems] == [2, 1, None]
 
 
-def test_without_a_witness_it_has_been_there_since_it_was_seen_at_least():
+def test_a_problem_without_a_start_time_uses_first_seen_as_a_lower_bound():
     book = ProblemTracker()
     unseen = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
     first = book.take([unseen], (), now=10.0)
@@ -75,8 +75,8 @@ def test_without_a_witness_it_has_been_there_since_it_was_seen_at_least():
     assert book.take([unseen], (), now=40.0).problems[0].since == 40.0
 
 
-def test_nothing_is_wrong_since_a_later_moment():
-    """In a recording one goes back as well."""
+def test_a_problem_start_time_is_never_in_the_future():
+    """Time can move backwards during a replay."""
     book = ProblemTracker()
     unseen = Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=2, place="/var/kafka"), Severity.RED)
     assert [book.take([unseen], (), now=now).problems[0].since for now in (30.0, 40.0, 20.0, 50.0)] == [
@@ -84,14 +84,14 @@ def test_nothing_is_wrong_since_a_later_moment():
     ]  # fmt: skip
 
 
-def test_well_is_only_what_was_looked_at():
+def test_a_cluster_is_healthy_only_if_everything_was_checked():
     book = ProblemTracker()
     assert not NOT_CHECKED.is_healthy
     assert not book.take([], ("topics",), now=1.0).is_healthy
     assert book.take([], (), now=2.0).is_healthy
 
 
-def test_since_when_a_group_is_in_trouble_is_not_known_by_when_it_was_seen_first():
+def test_group_since_ignores_first_seen_times():
     book = ProblemTracker()
     unseen = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
     assert book.take([unseen], (), now=100.0).group_since("reports") is None

@@ -10,7 +10,7 @@ from tests.tui.builders import kraft, partition, topic
 LACKING = kraft([topic("orders", [partition(0, (1, 2, 3)), partition(1, (1, 2, 3), (1, 2))])])
 
 
-async def test_what_a_copy_lacks_is_the_difference_to_its_leader() -> None:
+async def test_a_replica_gap_is_the_size_difference_from_the_leader() -> None:
     brokers = FakeBrokers(
         dict.fromkeys((1, 2, 3), ()),
         bytes={1: {"orders": {0: 70, 1: 1000}}, 3: {"orders": {0: 10, 1: 300}}},
@@ -19,7 +19,7 @@ async def test_what_a_copy_lacks_is_the_difference_to_its_leader() -> None:
     assert gaps.bytes == {("orders", 1, 3): 700}
 
 
-async def test_a_broker_that_does_not_tell_is_left_out() -> None:
+async def test_a_replica_on_an_unresponsive_broker_has_an_unknown_gap() -> None:
     brokers = FakeBrokers({1: ()}, bytes={1: {"orders": {1: 1000}}})
     gaps = await measure_replica_gaps(brokers.pool, LACKING, assess_stop(LACKING), 5)
     assert (gaps.bytes, gaps.untold) == ({}, {("orders", 1, 3)})
@@ -29,7 +29,9 @@ async def test_a_broker_that_does_not_tell_is_left_out() -> None:
     ("before", "now", "expected"),
     [(900, 600, 20.0), (900, 900, None), (600, 900, None), (900, 0, 0.0), (0, 0, None)],
 )
-def test_the_pace_between_two_looks(before: int, now: int, expected: float | None) -> None:
+def test_catch_up_time_is_estimated_from_two_measurements(
+    before: int, now: int, expected: float | None
+) -> None:
     copy = ("orders", 1, 3)
     found = with_catch_up_estimates(
         assess_stop(LACKING), ReplicaGaps(100.0, {copy: before}), ReplicaGaps(110.0, {copy: now})
@@ -39,8 +41,10 @@ def test_the_pace_between_two_looks(before: int, now: int, expected: float | Non
 
 
 @pytest.mark.parametrize(("of_second", "expected"), [(800, 80.0), (900, None), (None, None)])
-def test_the_slowest_broker_says_how_long_it_takes(of_second: int | None, expected: float | None) -> None:
-    """Broker 3 gets on quickly. Broker 2 does slowly, or stands still, or is away."""
+def test_the_slowest_broker_determines_the_catch_up_time(
+    of_second: int | None, expected: float | None
+) -> None:
+    """Broker 3 catches up quickly. Broker 2 is slow, stalled or down."""
     alone = assess_stop(kraft([topic("orders", [partition(0, (1, 2, 3), (1,))])]))
     second, third = ("orders", 0, 2), ("orders", 0, 3)
     now = ReplicaGaps(110.0, {third: 100}, frozenset((second,)))

@@ -16,14 +16,14 @@ def blocks(nodes: tuple[int, ...] | None, *answering: int) -> tuple[UnsafeReason
     return found.blocks
 
 
-def test_where_an_eligible_copy_takes_over_only_writes_are_refused() -> None:
+def test_an_eligible_leader_replica_turns_offline_into_rejected_writes() -> None:
     assert blocks((1,), 1, 2, 3) == (
         UnsafeReason(ReasonKind.OFFLINE, 1, (("orders", (1,)),), (2, 3)),
         UnsafeReason(ReasonKind.REFUSES_WRITES, 2, (("orders", (0, 2)),), (2, 3)),
     )
 
 
-def test_it_has_to_answer_and_to_stay() -> None:
+def test_an_eligible_leader_replica_must_respond_and_stay_running() -> None:
     offline = UnsafeReason(ReasonKind.OFFLINE, 2, (("orders", (0, 1)),), (2, 3))
     assert blocks((1,), 1, 3)[0] == offline
     assert blocks((1, 2), 1, 2, 3)[0].by_topic == (("orders", (0, 1, 2)),)

@@ -1,4 +1,4 @@
-"""May nodes be stopped: by snapshots that were made up. The first broker is asked about unless a test says more."""
+"""Safe-to-stop verdicts on hand-made snapshots. Broker 1 is assessed unless a test says otherwise."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ from tests.tui.builders import broker, kraft, partition, topic, zookeeper
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],
 )
-def test_one_partition(
+def test_the_stop_verdict_follows_from_replicas_isr_and_min_isr(
     replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
 ) -> None:
     brokers = tuple(map(broker, range(1, 6)))
@@ -57,18 +57,18 @@ def test_one_partition(
         ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
     ],
 )
-def test_a_margin_is_asked_for_where_a_topic_has_so_many_copies(
+def test_a_margin_is_required_only_where_the_replication_factor_allows_it(
     replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
 ) -> None:
     assert said(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
 
 
-def test_brokers_before_kafka_3_7_never_take_writes_where_the_minimum_is_above_the_copies() -> None:
+def test_before_kafka_3_7_min_isr_is_not_capped_at_the_replication_factor() -> None:
     assert said(verdict(kraft([orders((1, 2), (2,), 3, strict=True)]))) == YES
     assert said(verdict(kraft([orders((1, 2), (1, 2), 3, strict=True)]))) == ("warning refuses-writes",)
 
 
-def test_several_are_judged_together() -> None:
+def test_several_brokers_are_assessed_as_stopping_together() -> None:
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2), topic("other", [partition(0, (3,))])])
     together = assess_stop(snapshot, (1, 2))
     assert [said(each) for each in together.verdicts] == [("block refuses-writes",)] * 2
@@ -78,7 +78,7 @@ def test_several_are_judged_together() -> None:
     assert assess_stop(snapshot).may_stop
 
 
-def test_a_copy_counts_only_if_its_broker_answers_now() -> None:
+def test_a_replica_counts_only_if_its_broker_responds() -> None:
     """Broker 3 has crashed, and the metadata still shows it in sync."""
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
     found = verdict(snapshot, answering=(1, 2))
@@ -88,12 +88,12 @@ def test_a_copy_counts_only_if_its_broker_answers_now() -> None:
     assert said(verdict(gone)) == ("block refuses-writes 3",)
 
 
-def test_another_broker_that_is_away_is_no_block_by_itself() -> None:
+def test_an_unrelated_missing_broker_does_not_block_a_stop() -> None:
     brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
     assert said(verdict(kraft([orders((1, 2, 3), (1, 2, 3), 2)], brokers=brokers))) == YES
 
 
-def test_nothing_speaks_against_one_that_is_away_already() -> None:
+def test_a_broker_that_is_already_down_is_safe_to_stop() -> None:
     snapshot = kraft(
         [orders((1, 2, 3), (2,), 2)], brokers=(broker(1, BrokerState.MISSING), broker(2), broker(3))
     )
@@ -101,7 +101,7 @@ def test_nothing_speaks_against_one_that_is_away_already() -> None:
     assert (found.is_away, said(found)) == (True, YES)
 
 
-def test_one_that_does_not_answer_us_may_still_hold_the_last_copy() -> None:
+def test_an_unresponsive_broker_may_still_hold_the_last_in_sync_replica() -> None:
     assert said(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
 
 
@@ -113,14 +113,14 @@ def test_reasons_name_all_their_partitions() -> None:
     assert list(block.partitions) == [("a", 1), ("a", 3), ("a", 5), ("b", 1)]
 
 
-def test_a_verdict_counts_what_is_then_one_loss_away() -> None:
+def test_a_verdict_counts_partitions_left_at_min_isr_or_with_one_replica() -> None:
     two = TopicSettings(min_isr=1)
     snapshot = kraft([topic("a", 6), topic("b", [partition(0, (1, 2))], settings=two)])
     found = verdict(snapshot)
     assert (found.leaders, found.one_from_refusing, found.one_from_offline) == (3, 6, 1)
 
 
-def test_a_copy_that_is_on_its_way_is_waited_for() -> None:
+def test_a_broker_receiving_a_reassigned_replica_is_not_safe_to_stop() -> None:
     moving = orders((2, 3, 1), (2, 3), 1, moving=(0,))
     assert said(verdict(kraft([moving]))) == ("block moving",)
     assert said(verdict(kraft([moving]), 2)) == YES
@@ -130,7 +130,7 @@ def test_topics_that_are_being_deleted_do_not_matter() -> None:
     assert said(verdict(zookeeper([orders((1, 2), (1,), 1, is_deleting=True)]))) == YES
 
 
-def test_topics_that_may_not_be_seen_forbid_a_yes() -> None:
+def test_topics_that_are_not_loaded_block_a_stop() -> None:
     assert said(verdict(kraft([], is_loaded=False))) == ("block unknown",)
 
 
@@ -152,22 +152,24 @@ def test_controllers_keep_their_majority(
     assert said(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
 
 
-def test_two_of_three_controllers_may_not_be_stopped_together_whoever_comes_back() -> None:
+def test_two_of_three_controllers_are_never_safe_to_stop_together() -> None:
     assert said(verdict(kraft([]), 101, nodes=(101, 102))) == ("block no-majority",)
     found = verdict(kraft([], quorum=voters(0, 0.1, 9)), 101, nodes=(101, 102))
     assert said(found) == ("block no-majority",)
 
 
 @pytest.mark.parametrize(("margin", "minimum", "kind"), [(0, 2, "refuses-writes"), (1, 1, "no-margin")])
-def test_nobody_is_waited_for_who_would_not_be_enough(margin: int, minimum: int, kind: str) -> None:
-    """Of four copies two are stopped and one is behind."""
+def test_a_replica_is_awaited_only_if_its_return_would_allow_the_stop(
+    margin: int, minimum: int, kind: str
+) -> None:
+    """Of four replicas, two are stopped and one is out of sync."""
     four = kraft([orders((1, 2, 3, 4), (1, 2, 3), minimum)], brokers=tuple(map(broker, range(1, 5))))
     assert said(verdict(four, nodes=(1, 2), margin=margin)) == (f"block {kind} 4",)
     three = kraft([orders((1, 2, 3), (1, 2, 3), minimum)])
     assert said(verdict(three, nodes=(1, 2), margin=margin)) == (f"block {kind}",)
 
 
-def test_a_controller_may_be_stopped_whatever_brokers_hide() -> None:
+def test_unresponsive_brokers_do_not_block_stopping_a_controller() -> None:
     assert said(verdict(kraft([]), 102, answering=(1, 2))) == YES
 
 
@@ -178,26 +180,26 @@ def test_brokers_come_first_and_the_active_controller_is_marked() -> None:
     assert {each.role for each in verdicts[3:]} == {NodeRole.CONTROLLER}
 
 
-def test_a_node_that_is_both_passes_both() -> None:
+def test_a_combined_node_gets_both_broker_and_controller_checks() -> None:
     quorum = Quorum(1, 7, 500, tuple(QuorumReplica(i, 500, 0, 9 * (i == 3)) for i in (1, 2, 3)), ())
     found = verdict(kraft([orders((1, 2), (1,), 1)], quorum=quorum))
     assert (found.role, said(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
 
 
-def test_nothing_is_stopped_while_nobody_decides_who_leads() -> None:
+def test_no_broker_is_safe_to_stop_without_an_active_controller() -> None:
     silent = ControllerProbe(102, "c:102", False)
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=(silent,))
     assert said(verdict(snapshot)) == ("block no-majority 102",)
 
 
-def test_a_partition_that_is_offline_may_need_its_other_copies() -> None:
+def test_an_offline_partition_blocks_stopping_its_other_replicas() -> None:
     offline = topic("orders", [partition(0, (1, 2), (2,), leader=NO_LEADER)])
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
     assert said(verdict(kraft([offline], brokers=brokers))) == ("block may-be-the-cure 1",)
 
 
-def test_a_controller_of_which_nobody_tells_may_not_be_stopped() -> None:
-    """So it is amid an election, right after the active one was restarted."""
+def test_a_controller_is_not_safe_to_stop_while_the_quorum_is_unknown() -> None:
+    """This happens during an election, just after the active controller was restarted."""
     found = assess_stop(kraft([], quorum=None, controller=None), (102,))
     assert not found.may_stop
     assert [(each.id, each.role, said(each)) for each in found.verdicts] == [
@@ -205,13 +207,13 @@ def test_a_controller_of_which_nobody_tells_may_not_be_stopped() -> None:
     ]
 
 
-def test_that_no_controller_is_active_is_told_once() -> None:
+def test_a_missing_active_controller_is_reported_once() -> None:
     probes = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes)
     assert said(verdict(snapshot, 101)) == ("block no-majority 102",)
 
 
-def test_controllers_behind_a_firewall_are_not_taken_for_stopped() -> None:
+def test_controllers_behind_a_firewall_are_not_treated_as_stopped() -> None:
     probes = tuple(ControllerProbe(node, f"c:{node}", False) for node in (101, 102, 103))
     found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes), 102)
     assert (found.is_away, found.may_stop) == (False, False)
@@ -225,13 +227,13 @@ def test_with_zookeeper_the_broker_that_is_controller_is_marked() -> None:
     assert [each.id for each in assess_stop(zookeeper([])).verdicts if each.is_active] == [2]
 
 
-def test_nobody_is_waited_for_whose_return_would_spare_only_some_partitions() -> None:
+def test_a_broker_is_not_awaited_if_its_return_would_help_only_some_partitions() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     assert said(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
 
 
-def test_what_several_do_together_names_each_partition_once() -> None:
+def test_a_combined_verdict_names_each_partition_once() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3)), partition(2, (2, 3, 4), (2, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     (block,) = combine_verdicts(assess_stop(snapshot, (1, 2))).blocks

@@ -1,4 +1,4 @@
-"""What a round of restarts sees of a snapshot."""
+"""The node statuses that a rolling restart derives from a snapshot."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.tui.builders import (
 )
 
 
-def test_leaders_that_are_away_are_those_that_could_come_back() -> None:
+def test_displaced_leaders_count_only_in_sync_preferred_replicas() -> None:
     rows = [
         partition(0, (1, 2, 3)),
         partition(1, (1, 2, 3), leader=2),
@@ -39,7 +39,7 @@ def test_leaders_that_are_away_are_those_that_could_come_back() -> None:
     }
 
 
-def test_brokers_with_what_is_behind_on_them() -> None:
+def test_a_broker_status_counts_its_out_of_sync_replicas() -> None:
     snapshot = without_broker_2(small())
     one, two, three = (node for node in node_statuses(snapshot) if not node.is_controller)
     assert (one.is_up, two.is_up, three.is_up) == (True, False, True)
@@ -48,7 +48,7 @@ def test_brokers_with_what_is_behind_on_them() -> None:
     assert one.leaders_away is None
 
 
-def test_verdicts_and_who_does_not_answer_come_from_the_judgement() -> None:
+def test_node_statuses_take_verdicts_and_responsiveness_from_the_assessment() -> None:
     snapshot = kraft([topic("a", [partition(0, (1, 2, 3), (1, 2, 3))])])
     nodes = {node.id: node for node in node_statuses(snapshot, assess_stop(snapshot, answering=(1, 2)), {})}
     assert [id for id, node in nodes.items() if not node.is_up] == [3]
@@ -57,7 +57,7 @@ def test_verdicts_and_who_does_not_answer_come_from_the_judgement() -> None:
     assert nodes[1].leaders_away == 0
 
 
-def test_controllers_by_the_quorum_and_without_one_by_their_own_answers() -> None:
+def test_controller_status_comes_from_the_quorum_or_else_from_probes() -> None:
     def controllers(**fields: object) -> list[tuple[int, bool, bool]]:
         nodes = node_statuses(kraft([], **fields))
         return [(node.id, node.is_up, node.is_active) for node in nodes if node.is_controller]
@@ -91,7 +91,7 @@ def test_with_zookeeper_the_controller_is_a_broker() -> None:
         (ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK, (1,), True),
     ],
 )
-def test_what_no_restart_explains(
+def test_unexplained_problems_exclude_those_caused_by_the_restart(
     about: ProblemSubject, kind: ProblemKind, restarting: Collection[int], is_told: bool
 ) -> None:
     snapshot = kraft(
@@ -102,7 +102,7 @@ def test_what_no_restart_explains(
     assert not list(unexplained_problems([replace(problem, severity=Severity.AMBER)], snapshot, ()))
 
 
-def test_a_copy_that_drops_out_elsewhere_is_trouble_too() -> None:
+def test_under_replication_on_another_broker_is_an_unexplained_problem() -> None:
     snapshot = kraft([topic("a", [partition(0, (2, 3), (2,))])])
     problem = Problem(
         ProblemKind.UNDER_REPLICATED, ProblemSubject(topic="a", partitions=(0,)), Severity.AMBER
@@ -111,6 +111,6 @@ def test_a_copy_that_drops_out_elsewhere_is_trouble_too() -> None:
     assert not list(unexplained_problems([problem], snapshot, (3,)))
 
 
-def test_one_that_is_shutting_down_is_not_up() -> None:
+def test_a_broker_that_is_shutting_down_or_fenced_is_not_up() -> None:
     brokers = (broker(1, BrokerState.SHUTTING_DOWN), broker(2, BrokerState.FENCED))
     assert not any(node.is_up for node in node_statuses(kraft([], brokers=brokers, quorum=None)))

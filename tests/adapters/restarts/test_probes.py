@@ -127,7 +127,7 @@ async def test_a_refusal_does_not_prove_that_zookeeper_is_up(brokers: FakeBroker
     assert (await verdict_of(check(brokers, 1, known=on_zookeeper()))).unverified == ("zookeeper",)
 
 
-async def test_a_cluster_without_topics_needs_z() -> None:
+async def test_a_zookeeper_cluster_without_topics_needs_the_zookeeper_option() -> None:
     empty = FakeBrokers(dict.fromkeys((1, 2, 3), ()))
     (block,) = (await verdict_of(check(empty, 1, known=zookeeper([])))).blocks
     assert "pass -z" in str(block.detail)

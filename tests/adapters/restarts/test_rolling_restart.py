@@ -1,4 +1,4 @@
-"""Who may go next, look by look."""
+"""Which node a rolling restart advises next, poll by poll."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ VOTERS = [
 ]
 
 
-class Looks:
-    """A round that is looked at again and again, a second apart unless said."""
+class PolledRestart:
+    """A rolling restart that is polled repeatedly, by default once per second."""
 
     def __init__(self, *nodes: RestartNodeState, wrong: Collection[str] = ()) -> None:
         self.nodes = {node.id: node for node in nodes}
@@ -49,7 +49,7 @@ class Looks:
 
 
 def test_brokers_go_first_and_the_active_controller_last() -> None:
-    polls = Looks(*VOTERS, THREE, ONE, TWO)
+    polls = PolledRestart(*VOTERS, THREE, ONE, TWO)
     went = []
     while polls.round.advice is RestartAdvice.STOP:
         assert polls.next is not None
@@ -60,12 +60,12 @@ def test_brokers_go_first_and_the_active_controller_last() -> None:
 
 
 def test_an_active_controller_that_is_a_broker_goes_last() -> None:
-    polls = Looks(replace(ONE, is_active=True), TWO, THREE)
+    polls = PolledRestart(replace(ONE, is_active=True), TWO, THREE)
     assert [turn.node.id for turn in polls.round.in_order] == [2, 3, 1]
 
 
-def test_nobody_is_next_until_who_went_is_in_sync_and_leads_again() -> None:
-    polls = Looks(ONE, TWO)
+def test_the_next_restart_waits_until_the_previous_broker_is_in_sync_and_leading() -> None:
+    polls = PolledRestart(ONE, TWO)
     assert (polls.round.advice, polls.next) == (RestartAdvice.STOP, 1)
     stages = []
     for node in (
@@ -87,42 +87,42 @@ def test_nobody_is_next_until_who_went_is_in_sync_and_leads_again() -> None:
     assert (polls.round.advice, polls.next) == (RestartAdvice.STOP, 2)
 
 
-def test_a_broker_that_is_just_back_is_not_believed_to_be_in_sync() -> None:
-    polls = Looks(ONE, TWO)
+def test_a_restarted_broker_is_not_considered_in_sync_before_the_settle_time() -> None:
+    polls = PolledRestart(ONE, TWO)
     polls.look(replace(ONE, is_up=False))
     assert polls.look(ONE).turns[1].stage is RestartStage.CATCHING_UP
     assert polls.look(ONE, later_s=SETTLE_TIME_S - 1).advice is RestartAdvice.WAIT
     assert polls.look(ONE).advice is RestartAdvice.STOP
 
 
-def test_a_restart_between_two_looks_is_noticed() -> None:
-    polls = Looks(ONE, TWO)
+def test_a_restart_between_two_polls_is_detected() -> None:
+    polls = PolledRestart(ONE, TWO)
     assert (
         polls.look(replace(ONE, since=polls.now + 30), later_s=60).turns[1].stage is RestartStage.CATCHING_UP
     )
 
 
-def test_a_source_that_knows_more_of_the_past_is_no_restart() -> None:
-    polls = Looks(ONE, TWO)
+def test_an_earlier_start_time_from_another_source_is_not_a_restart() -> None:
+    polls = PolledRestart(ONE, TWO)
     assert polls.look(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
 
-def test_a_controller_that_leads_no_more_at_its_turn_has_gone_however_soon_it_was_back() -> None:
-    polls = Looks(*VOTERS)
+def test_an_active_controller_that_loses_leadership_at_its_turn_has_restarted() -> None:
+    polls = PolledRestart(*VOTERS)
     polls.restart(VOTERS[0])
     polls.restart(VOTERS[2])
     round = polls.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert round.turns[102].stage is RestartStage.CATCHING_UP
 
 
-def test_an_election_before_its_turn_is_no_restart() -> None:
-    polls = Looks(*VOTERS)
+def test_a_controller_election_before_its_turn_is_not_a_restart() -> None:
+    polls = PolledRestart(*VOTERS)
     round = polls.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert [turn.node.id for turn in round.in_stages(RestartStage.TO_GO)] == [102, 103, 101]
 
 
 def test_a_broker_that_was_only_silent_has_not_been_restarted() -> None:
-    polls, silent = Looks(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
+    polls, silent = PolledRestart(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
     assert [polls.look(silent).advice for _ in range(2)] == [RestartAdvice.WAIT] * 2
     assert polls.look(ONE).turns[1].stage is RestartStage.TO_GO
     for node in (silent, replace(ONE, is_up=False), silent):
@@ -130,8 +130,8 @@ def test_a_broker_that_was_only_silent_has_not_been_restarted() -> None:
     assert polls.look(ONE).turns[1].stage is RestartStage.CATCHING_UP, "the cluster missed it in between"
 
 
-def test_a_broker_that_goes_after_the_end_begins_another_round() -> None:
-    polls = Looks(ONE, TWO)
+def test_a_broker_restart_after_completion_starts_a_new_rolling_restart() -> None:
+    polls = PolledRestart(ONE, TWO)
     polls.restart(ONE)
     assert polls.restart(TWO).advice is RestartAdvice.DONE
     polls.look(replace(ONE, is_up=False, is_only_silent=True))
@@ -140,28 +140,28 @@ def test_a_broker_that_goes_after_the_end_begins_another_round() -> None:
     assert polls.restart(TWO).advice is RestartAdvice.DONE
 
 
-def test_what_a_restart_hid_is_not_new_afterwards() -> None:
-    polls = Looks(ONE, TWO, wrong=["disk-full:1"])
+def test_a_problem_hidden_during_a_restart_is_not_new_afterwards() -> None:
+    polls = PolledRestart(ONE, TWO, wrong=["disk-full:1"])
     polls.restart(ONE)
     assert polls.look(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
 
 
-def test_who_is_away_at_first_is_waited_for() -> None:
-    polls = Looks(ONE, replace(TWO, is_up=False), THREE)
+def test_a_broker_that_is_down_at_the_start_is_awaited() -> None:
+    polls = PolledRestart(ONE, replace(TWO, is_up=False), THREE)
     assert polls.round.advice is RestartAdvice.WAIT
     assert polls.restart(TWO).turns[2].stage is RestartStage.DONE
     assert polls.next == 1
 
 
-def test_one_that_leaves_again_holds_the_others_up() -> None:
-    polls = Looks(ONE, TWO)
+def test_a_restarted_broker_that_goes_down_again_blocks_the_others() -> None:
+    polls = PolledRestart(ONE, TWO)
     polls.restart(ONE)
     assert polls.next == 2
     assert polls.look(replace(ONE, is_up=False)).advice is RestartAdvice.WAIT
 
 
-def test_a_new_trouble_ends_all_advice_until_it_is_gone() -> None:
-    polls = Looks(ONE, TWO, wrong=["group-stuck:reports"])
+def test_a_new_problem_pauses_the_rolling_restart_until_it_resolves() -> None:
+    polls = PolledRestart(ONE, TWO, wrong=["group-stuck:reports"])
     assert polls.round.advice is RestartAdvice.STOP, "it was there before"
     both = ["group-stuck:reports", "disk-full:2"]
     assert polls.look(wrong=both).advice is RestartAdvice.TROUBLE
@@ -171,25 +171,25 @@ def test_a_new_trouble_ends_all_advice_until_it_is_gone() -> None:
     assert polls.look(wrong=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
 
 
-def test_one_that_may_not_go_yet_lets_others_go_first() -> None:
-    polls = Looks(replace(ONE, may_stop=False), TWO)
+def test_a_broker_that_is_not_safe_to_stop_lets_others_restart_first() -> None:
+    polls = PolledRestart(replace(ONE, may_stop=False), TWO)
     assert polls.next == 2
     polls.restart(TWO)
     assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 1)
 
 
-def test_the_active_controller_does_not_go_before_one_that_must_wait() -> None:
-    polls = Looks(replace(VOTERS[0], may_stop=False), VOTERS[1])
+def test_the_active_controller_does_not_restart_before_a_blocked_controller() -> None:
+    polls = PolledRestart(replace(VOTERS[0], may_stop=False), VOTERS[1])
     assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 101)
 
 
-def test_without_a_verdict_nobody_is_sent() -> None:
-    assert Looks(replace(ONE, may_stop=None)).round.advice is RestartAdvice.LOOKING
+def test_no_restart_is_advised_without_a_verdict() -> None:
+    assert PolledRestart(replace(ONE, may_stop=None)).round.advice is RestartAdvice.LOOKING
     assert RollingRestart().advice is RestartAdvice.LOOKING
 
 
-def test_who_is_left_out_is_not_waited_for_and_can_come_back() -> None:
-    polls = Looks(replace(ONE, is_up=False), TWO)
+def test_an_excluded_node_is_not_awaited_and_can_be_included_again() -> None:
+    polls = PolledRestart(replace(ONE, is_up=False), TWO)
     polls.round = polls.round.toggle_excluded(1, polls.now)
     assert polls.look().advice is RestartAdvice.STOP
     polls.restart(TWO)
@@ -199,8 +199,8 @@ def test_who_is_left_out_is_not_waited_for_and_can_come_back() -> None:
 
 
 @pytest.mark.parametrize(("behind", "left_s"), [(28, None), (14, 10.0), (7, 10 / 3)])
-def test_the_time_until_all_is_in_sync_follows_from_the_pace(behind: int, left_s: float | None) -> None:
-    polls = Looks(ONE, TWO)
+def test_time_until_in_sync_is_estimated_from_the_catch_up_rate(behind: int, left_s: float | None) -> None:
+    polls = PolledRestart(ONE, TWO)
     polls.look(replace(ONE, is_up=False))
     polls.look(replace(ONE, behind=28))
     polls.look(replace(ONE, behind=behind), later_s=10)
@@ -208,22 +208,22 @@ def test_the_time_until_all_is_in_sync_follows_from_the_pace(behind: int, left_s
 
 
 @pytest.mark.parametrize(("asked_about", "first"), [(3, 3), (102, 1), (None, 1)])
-def test_who_was_asked_about_goes_first_unless_it_is_the_active_controller(
+def test_the_requested_node_restarts_first_unless_it_is_the_active_controller(
     asked_about: int | None, first: int
 ) -> None:
-    polls = Looks(*VOTERS, ONE, TWO, THREE)
+    polls = PolledRestart(*VOTERS, ONE, TWO, THREE)
     polls.round = replace(polls.round, asked_about=asked_about)
     polls.look()
     assert polls.next == first
 
 
-def test_nodes_wait_for_any_other_one_but_not_for_those_that_go_with_them() -> None:
-    polls = Looks(ONE, TWO, THREE)
+def test_nodes_wait_for_other_restarts_but_not_for_their_own_batch() -> None:
+    polls = PolledRestart(ONE, TWO, THREE)
     assert not polls.round.should_hold({1, 3})
     away = polls.look(replace(ONE, is_up=False))
     assert (away.should_hold({3}), away.should_hold({2, 3}), away.should_hold({1, 3})) == (True, True, False)
     assert polls.look(ONE).should_hold({1, 3})
 
 
-def test_the_active_controller_waits_while_those_before_it_may_not_go() -> None:
-    assert Looks(replace(ONE, may_stop=False), replace(THREE, is_active=True)).round.should_hold({3})
+def test_the_active_controller_waits_while_earlier_nodes_are_not_safe_to_stop() -> None:
+    assert PolledRestart(replace(ONE, may_stop=False), replace(THREE, is_active=True)).round.should_hold({3})

@@ -1,4 +1,4 @@
-"""All living brokers are asked, twice, and a yes needs all of them."""
+"""Every live broker is queried twice, and a safe verdict needs all of them."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
     return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
 
 
-async def test_all_are_asked_twice() -> None:
+async def test_a_stop_check_queries_every_broker_twice() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).check()).may_stop
     queried = [node for node, key in brokers.asked if key == ApiKey.METADATA]
@@ -42,67 +42,69 @@ async def test_all_are_asked_twice() -> None:
 
 
 @pytest.mark.parametrize("doubting", [1, 2, 3])
-async def test_a_copy_is_in_sync_if_all_brokers_say_so(doubting: int) -> None:
+async def test_a_replica_is_in_sync_only_if_all_brokers_agree(doubting: int) -> None:
     brokers = FakeBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
     found = await check(brokers).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert blocks(found, 3) == []
 
 
-async def test_one_that_does_not_answer_counts_for_nothing() -> None:
+async def test_an_unresponsive_broker_does_not_count_as_in_sync() -> None:
     found = await check(FakeBrokers(dict.fromkeys((1, 2), WELL))).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
 
 
-async def test_one_that_is_away_is_not_asked() -> None:
+async def test_a_missing_broker_is_not_queried() -> None:
     known = replace(snapshot(), brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
     brokers = FakeBrokers(dict.fromkeys((1, 2), WELL))
     assert blocks(await check(brokers, known=known).check()) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert 3 not in {node for node, _ in brokers.asked}
 
 
-async def test_a_yes_has_to_last_for_two_looks() -> None:
+async def test_a_safe_verdict_must_hold_for_two_consecutive_checks() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
-    asking = check(brokers, 1)
-    assert (await asking.check()).may_stop
+    checker = check(brokers, 1)
+    assert (await checker.check()).may_stop
     brokers.topics[1] = SHORT
-    assert not (await asking.check()).may_stop
+    assert not (await checker.check()).may_stop
     brokers.topics[1] = WELL
-    assert not (await asking.check()).may_stop
-    assert (await asking.check()).may_stop
+    assert not (await checker.check()).may_stop
+    assert (await checker.check()).may_stop
 
 
-async def test_nobody_answers() -> None:
+async def test_a_stop_check_raises_if_no_broker_responds() -> None:
     with pytest.raises(NoResponseError):
         await check(FakeBrokers({})).check()
 
 
-async def test_the_quorum_is_asked_itself() -> None:
+async def test_a_stop_check_queries_the_quorum_directly() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
     found = await check(brokers).check()
     assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
     assert blocks(found, 103) == []
 
 
-async def test_a_leader_that_answers_counts_more_than_that_there_was_none() -> None:
+async def test_a_responding_quorum_leader_overrides_a_stale_no_controller_state() -> None:
     known = replace(snapshot(), has_no_controller=True)
     assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
 
 
-async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
+async def test_an_unresponsive_quorum_is_missing_evidence() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
     assert [reason.unseen for reason in verdict.blocks] == [MissingEvidence.CONTROLLERS]
 
 
-async def test_who_may_not_ask_for_the_quorum_takes_what_is_known() -> None:
+async def test_a_denied_quorum_request_falls_back_to_the_snapshot() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     assert (await check(brokers).check()).may_stop
 
 
-async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_unsafe_verdict_includes_the_estimated_catch_up_time(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), SHORT))
     left = iter((900, 600))
     now = iter((100.0, 110.0))
@@ -121,16 +123,16 @@ async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() ->
     assert not (await check(brokers, 102).check()).may_stop
 
 
-async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
+async def test_newly_discovered_controllers_also_need_two_checks() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
-    asking = check(brokers)
-    await asking.check()
+    checker = check(brokers)
+    await checker.check()
     brokers.quorum_error = None
-    assert blocks(await asking.check(), 102) == [(ReasonKind.UNKNOWN, ())]
-    assert blocks(await asking.check(), 102) == []
+    assert blocks(await checker.check(), 102) == [(ReasonKind.UNKNOWN, ())]
+    assert blocks(await checker.check(), 102) == []
 
 
-async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> None:
+async def test_a_denied_quorum_request_without_a_snapshot_is_permanently_unknown() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).check()
@@ -138,25 +140,25 @@ async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> Non
     assert (found.answer, block.is_permanent, block.detail) == ("unknown", True, str(refusal))
 
 
-async def looks_taken(asking: StopCheck, brokers: FakeBrokers) -> int:
+async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
     brokers.asked.clear()
-    await asking.check()
+    await checker.check()
     return brokers.asked.count((1, ApiKey.METADATA))
 
 
-async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
+async def test_a_stale_or_pre_failure_verdict_does_not_count_as_confirmation(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
-    asking = check(brokers)
-    assert [await looks_taken(asking, brokers) for _ in range(2)] == [2, 1]
+    checker = check(brokers)
+    assert [await count_polls(checker, brokers) for _ in range(2)] == [2, 1]
     well, brokers.topics = brokers.topics, {}
     with pytest.raises(NoResponseError):
-        await asking.check()
+        await checker.check()
     brokers.topics = well
-    assert await looks_taken(asking, brokers) == 2
+    assert await count_polls(checker, brokers) == 2
     monkeypatch.setattr(stop_check, "MAX_CHECK_AGE_S", -1)
-    assert await looks_taken(asking, brokers) == 2
+    assert await count_polls(checker, brokers) == 2
 
 
 async def test_a_combined_node_that_does_not_vote_is_still_known_in_the_fresh_quorum(

@@ -1,4 +1,4 @@
-"""Which part of a schema breaks the rule, by what each generation of registry answers."""
+"""Which part of a schema is incompatible, for each generation of registry."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def record(*fields: object) -> dict[str, Any]:
     return {"type": "record", "name": "Order", "fields": [ID, *fields]}
 
 
-def asked(stub: StubRegistry, schema: object) -> SchemaCheck:
+def check_schema(stub: StubRegistry, schema: object) -> SchemaCheck:
     text = schema if isinstance(schema, str) else json.dumps(schema)
     return check_compatibility(SubjectRegistry(stub.url, 5), "orders-value", CandidateSchema(text, "AVRO"))
 
@@ -55,66 +55,68 @@ def asked(stub: StubRegistry, schema: object) -> SchemaCheck:
     ],
     ids=lambda value: value.name if isinstance(value, Generation) else "",
 )
-def test_a_field_without_a_default(generation: Generation, answer: object) -> None:
+def test_a_new_field_without_a_default_is_named_as_the_incompatibility(
+    generation: Generation, answer: object
+) -> None:
     with StubRegistry(generation) as stub:
         stub.add_subject("orders-value", record())
         stub.answers["/compatibility/subjects/orders-value/versions/1"] = answer
-        found = asked(stub, record({"name": "shop", "type": "string"}))
+        found = check_schema(stub, record({"name": "shop", "type": "string"}))
         assert found == SchemaCheck("BACKWARD", (1,), 1, "shop is new and has no default")
         assert [sent.keys() for sent in stub.sent] == [{"schema"}]
 
 
-def test_what_the_newest_version_hands_on_goes_with_the_question() -> None:
+def test_the_latest_metadata_and_rule_set_are_sent_with_the_check() -> None:
     """Registries compare only versions of one compatibility group, and a text without one with nothing."""
     beside = {"metadata": {"properties": {"major": "1"}}, "ruleSet": {"domainRules": []}}
     with StubRegistry() as stub:
         stub.add_subject("orders-value", record())
         stub.answers["/subjects/orders-value/versions/latest"] |= beside
         stub.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": True}
-        asked(stub, record())
+        check_schema(stub, record())
         assert stub.sent == [{"schema": json.dumps(record()), **beside}]
 
 
-def test_a_transitive_rule_is_about_all_versions() -> None:
+def test_a_transitive_compatibility_level_checks_all_versions() -> None:
     with StubRegistry() as stub:
         stub.add_subject("orders-value", record(), record(), record(), rule="FULL_TRANSITIVE")
         path = "/compatibility/subjects/orders-value/versions"
         stub.answers |= {f"{path}/{number}": {"is_compatible": number != 1} for number in (1, 2, 3)}
-        found = asked(stub, {**record(), "fields": []})
+        found = check_schema(stub, {**record(), "fields": []})
         assert found == SchemaCheck("FULL_TRANSITIVE", (3, 2, 1), 1, "id was removed and had no default")
 
 
-def test_karapace_says_no_to_each_version_where_one_is_in_the_way() -> None:
+def test_the_incompatible_version_is_found_when_karapace_rejects_every_version() -> None:
     shop = {"name": "shop", "type": "string"}
     with StubRegistry(KARAPACE) as stub:
         stub.add_subject(
             "orders-value", record(), record({**shop, "default": ""}), rule="BACKWARD_TRANSITIVE"
         )
         stub.answers["/compatibility/subjects/orders-value/versions/2"] = BARE
-        found = asked(stub, f"// with a comment\n{json.dumps(record(shop))}")
+        found = check_schema(stub, f"// with a comment\n{json.dumps(record(shop))}")
         assert (found.broken_with, found.reason) == (1, "shop is new and has no default")
 
 
-def test_the_general_rule_counts_where_a_registry_tells_of_none() -> None:
+def test_the_global_level_applies_when_apicurio_reports_none() -> None:
     with StubRegistry(APICURIO) as stub:
         stub.add_subject("orders-value", record(), rule="NONE")
         stub.answers["/config"] = {"compatibilityLevel": "FORWARD"}
         stub.answers["/compatibility/subjects/orders-value/versions/1"] = BARE
-        found = asked(stub, {**record(), "fields": [{"name": "id", "type": "long"}]})
+        found = check_schema(stub, {**record(), "fields": [{"name": "id", "type": "long"}]})
         assert (found.rule, found.reason) == ("FORWARD", "id changed from int to long")
 
 
-def test_a_new_subject_has_nothing_to_break() -> None:
+def test_a_new_subject_accepts_any_valid_schema() -> None:
     with StubRegistry() as stub:
-        assert asked(stub, record()) == SchemaCheck(None)
+        assert check_schema(stub, record()) == SchemaCheck(None)
         with pytest.raises(ConfigError, match=r"(?i)is not valid Avro"):
-            asked(stub, "{")
+            check_schema(stub, "{")
         stub.answers["/compatibility/subjects/orders-value/versions/latest"] = 422
         with pytest.raises(RegistryRejectedError, match="HTTP 422"):
-            asked(stub, record())
+            check_schema(stub, record())
 
 
-def test_a_registry_that_takes_anything_is_not_believed() -> None:
+def test_invalid_avro_is_rejected_even_if_the_registry_accepts_it() -> None:
     with StatefulRegistry(LIVING_APICURIO) as server:
         server.add("orders-value", record())
         registry = SubjectRegistry(server.url, 5)
@@ -129,7 +131,7 @@ def test_a_registry_that_takes_anything_is_not_believed() -> None:
                 )
 
 
-def test_what_a_schema_refers_to_may_be_in_the_way() -> None:
+def test_an_incompatibility_in_a_referenced_schema_is_named() -> None:
     item = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}
     sized = {**item, "fields": [*item["fields"], {"name": "size", "type": "long"}]}
     order = record({"name": "first", "type": "shop.Item"})
@@ -144,7 +146,7 @@ def test_what_a_schema_refers_to_may_be_in_the_way() -> None:
         assert found == SchemaCheck("BACKWARD", (1,), 1, "first.size is new and has no default")
 
 
-def test_references_as_they_are_typed() -> None:
+def test_parse_references_accepts_name_subject_and_optional_version() -> None:
     with StatefulRegistry() as server:
         server.add("item", '"int"')
         server.add("item", '"long"')
@@ -161,25 +163,25 @@ def test_references_as_they_are_typed() -> None:
                 parse_references(registry, [wrong])
 
 
-def test_other_kinds_say_what_the_registry_says_or_what_differs() -> None:
+def test_a_protobuf_incompatibility_uses_the_registry_message_or_the_diff() -> None:
     old, new = (f'syntax = "proto3"; message Order {{ {kind} id = 1; }}' for kind in ("string", "int64"))
     uses = [{"name": "item.proto", "subject": "item", "version": 3}]
     with StubRegistry() as stub:
         stub.add_subject("orders-value", old, kind="PROTOBUF", references=uses)
         path = "/compatibility/subjects/orders-value/versions/1"
         stub.answers[path] = BARE
-        assert asked(stub, new).reason == "Order.id changed from string = 1 to int64 = 1"
+        assert check_schema(stub, new).reason == "Order.id changed from string = 1 to int64 = 1"
         assert stub.sent[:1] == [{"schema": new, "schemaType": "PROTOBUF", "references": uses}]
         message = (
             """{errorType:"FIELD_SCALAR_KIND_CHANGED", description:"The kind of a field at '#/1' differs."}"""
         )
         stub.answers[path] = {**BARE, "messages": [message]}
-        assert asked(stub, new).reason == "The kind of a field at '#/1' differs"
+        assert check_schema(stub, new).reason == "The kind of a field at '#/1' differs"
         stub.answers[path] = BARE
-        assert asked(stub, old).reason == "the registry gave no reason, and no field has changed"
+        assert check_schema(stub, old).reason == "the registry gave no reason, and no field has changed"
 
 
-def test_what_avro_reads() -> None:
+def test_find_incompatibilities_follows_avro_schema_resolution() -> None:
     node = {"type": "record", "name": "Node", "fields": [{"name": "next", "type": ["null", "Node"]}]}
     wide = {"type": "enum", "name": "E", "symbols": ["A", "B"]}
     narrow = {**wide, "symbols": ["A"]}

@@ -23,7 +23,7 @@ def record(*fields: object) -> object:
     return {"type": "record", "name": "Order", "fields": fields}
 
 
-def test_avro() -> None:
+def test_an_avro_diff_lists_added_changed_and_removed_fields() -> None:
     item = {"type": "record", "name": "Item", "fields": [{"name": "sku", "type": "string"}]}
     colour = {"type": "enum", "name": "Colour", "symbols": ["RED"]}
     old = record(
@@ -56,7 +56,7 @@ def test_avro() -> None:
     assert changes("AVRO", '"string"', '"bytes"') == ["~ (whole): string → bytes"]
 
 
-def test_json_schema() -> None:
+def test_a_json_schema_diff_lists_added_changed_and_removed_fields() -> None:
     old = {"type": "object", "properties": {"id": {"type": "integer"}, "note": {}}}
     new = {
         "type": "object",
@@ -73,7 +73,7 @@ def test_json_schema() -> None:
     ]
 
 
-def test_protobuf() -> None:
+def test_a_protobuf_diff_lists_added_changed_and_removed_fields() -> None:
     old = 'syntax = "proto3"; message Order { string id = 1; string note = 2; }'
     new = """syntax = "proto3";
     message Order {
@@ -97,7 +97,7 @@ def test_protobuf() -> None:
     ) == ["+ O.c: string = 1, default EUR"]
 
 
-def test_what_it_refers_to_is_compared_too() -> None:
+def test_a_diff_includes_changed_references() -> None:
     old, new = (
         SchemaVersion("order", number, None, "AVRO", '"Item"', (SchemaReference("Item", "item", number),))
         for number in (1, 2)
@@ -116,17 +116,17 @@ def test_what_it_refers_to_is_compared_too() -> None:
         ("PROTOBUF", "message {", "is not valid PROTOBUF: not a valid .proto file: line 1"),
     ],
 )
-def test_what_is_no_schema(kind: str, text: str, told: str) -> None:
+def test_an_invalid_schema_is_rejected_with_the_reason(kind: str, text: str, told: str) -> None:
     with pytest.raises(ConfigError, match=re.escape(told)):
         parse_schema_fields(kind, text)
 
 
-def test_avro_with_comments() -> None:
+def test_an_avro_schema_with_comments_can_be_compared() -> None:
     old = '{ // an order\n"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}]}'
     assert changes("AVRO", old, record({"name": "id", "type": "int"})) == ["~ id: long → int"]
 
 
-def test_protobuf_that_is_kept_as_a_descriptor() -> None:
+def test_a_protobuf_descriptor_is_compared_and_displayed_as_text() -> None:
     text = """syntax = "proto3";
 package shop;
 import "item.proto";

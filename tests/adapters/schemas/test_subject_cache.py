@@ -1,4 +1,4 @@
-"""What is asked of a registry, and that what is known stays known while it is gone."""
+"""Which requests the subject cache sends, and what it keeps while the registry is down."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ ORDER = {"type": "record", "name": "Order", "fields": []}
 
 
 class Reader:
-    """Looks into a book until it has nothing left to ask."""
+    """Drives a subject cache until it has no pending requests."""
 
     def __init__(self, url: str, clock: Callable[[], float] = lambda: 0.0) -> None:
         self._told = asyncio.Event()
@@ -30,7 +30,7 @@ class Reader:
             await self._told.wait()
 
 
-async def test_a_question_without_an_answer_takes_nothing_away() -> None:
+async def test_a_failed_refresh_keeps_the_cached_subjects() -> None:
     now = [0.0]
     with StubRegistry() as stub:
         stub.add_subject("a", ORDER)
@@ -47,7 +47,7 @@ async def test_a_question_without_an_answer_takes_nothing_away() -> None:
         assert book.problems == {"a": "the registry returned HTTP 500"}
 
 
-async def test_nothing_is_asked_that_is_not_shown() -> None:
+async def test_only_visible_subjects_are_requested() -> None:
     with StubRegistry() as stub:
         for name in ("a", "b", "c"):
             stub.add_subject(name, ORDER, rule="FULL")
@@ -59,7 +59,7 @@ async def test_nothing_is_asked_that_is_not_shown() -> None:
         ]  # fmt: skip
 
 
-async def test_who_refers_to_a_version_and_whom_it_refers_to() -> None:
+async def test_a_version_lists_the_versions_that_reference_it() -> None:
     with StatefulRegistry() as server:
         server.add("item", ORDER)
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
@@ -68,7 +68,7 @@ async def test_who_refers_to_a_version_and_whom_it_refers_to() -> None:
         assert reader.book.pages[SubjectVersion("item", 1)].users == (SubjectVersion("cart", 1),)
 
 
-async def test_a_context_has_ids_of_its_own() -> None:
+async def test_schema_ids_are_resolved_within_their_context() -> None:
     with StatefulRegistry() as server:
         server.add(":.eu:item", ORDER)
         server.add(":.eu:cart", '"Order"', "AVRO", ("Order", ":.eu:item", 1))
@@ -79,7 +79,7 @@ async def test_a_context_has_ids_of_its_own() -> None:
         assert reader.book.pages[SubjectVersion(":.eu:item", 1)].users == (SubjectVersion(":.eu:cart", 1),)
 
 
-async def test_where_the_schema_of_a_record_stands() -> None:
+async def test_a_record_schema_id_resolves_to_its_subject_and_version() -> None:
     with StatefulRegistry(CONFLUENT_7) as server:
         met = (server.add("shop.Order", ORDER), "orders")
         reader = Reader(server.url)
@@ -89,7 +89,7 @@ async def test_where_the_schema_of_a_record_stands() -> None:
 
 
 @pytest.mark.parametrize("subject", [":.eu:orders-value", ":.eu:orders-key"])
-async def test_of_two_schemas_with_one_id_that_of_the_topic_is_found(subject: str) -> None:
+async def test_an_ambiguous_schema_id_resolves_to_the_subject_of_the_topic(subject: str) -> None:
     with StatefulRegistry(CONFLUENT_7) as server:
         ids = {server.add("carts-value", '"int"'), server.add(subject, ORDER)}
         assert ids == {1}
@@ -110,7 +110,7 @@ async def test_an_older_registry_is_asked_for_the_subjects_of_the_topic() -> Non
         assert reader.book.places == {met: (SubjectVersion("orders-value", 2),)}
 
 
-async def test_and_so_is_one_that_knows_a_schema_by_its_guid() -> None:
+async def test_a_schema_guid_resolves_through_the_subjects_of_the_topic() -> None:
     guid = UUID("89791762-2336-4186-9674-299b90a802e2")
     with StatefulRegistry() as server:
         server.add("orders-value", ORDER)

@@ -27,7 +27,7 @@ AWAY = {
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
-def test_what_follows_a_brokers_death_has_it_as_its_cause(source: SourceName) -> None:
+def test_a_broker_failure_is_the_cause_of_the_changes_that_follow(source: SourceName) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3))
@@ -39,7 +39,7 @@ def test_what_follows_a_brokers_death_has_it_as_its_cause(source: SourceName) ->
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
-def test_the_cause_is_told_first_also_when_it_is_seen_last(source: SourceName) -> None:
+def test_a_cause_is_reported_first_even_if_observed_last(source: SourceName) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
     scripted.tell(scripted.topics(without(A, 2)))
@@ -51,8 +51,8 @@ def test_the_cause_is_told_first_also_when_it_is_seen_last(source: SourceName) -
     assert [story.head is not None for story in scripted.stories] == [True]
 
 
-def test_a_cause_that_the_controller_writes_long_after_what_it_caused_is_still_told_first() -> None:
-    """A million partitions: the log tells for seconds what a dead broker lost, and only then that it is fenced."""
+def test_a_fence_logged_long_after_its_effects_is_still_reported_first() -> None:
+    """With a million partitions, the log reports a dead broker's changes seconds before its fence."""
     scripted = ScriptedCluster(LOG)
     topics = [topic(f"t{number:02}") for number in range(12)]
     scripted.load(*topics)
@@ -68,7 +68,7 @@ def test_a_cause_that_the_controller_writes_long_after_what_it_caused_is_still_t
     assert [story.head is not None for story in scripted.stories] == [True]
 
 
-def test_a_storm_of_another_broker_keeps_no_lag_waiting() -> None:
+def test_a_burst_from_another_broker_does_not_delay_an_isr_shrink() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))))
@@ -80,7 +80,7 @@ def test_a_storm_of_another_broker_keeps_no_lag_waiting() -> None:
     assert len(scripted.lines()) == 5
 
 
-def test_within_one_batch_of_the_log_the_changes_come_before_the_fence() -> None:
+def test_a_fence_is_reported_before_its_effects_in_the_same_batch() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     fenced = scripted.brokers(1, up(2, state=BrokerState.FENCED), 3)
@@ -89,7 +89,7 @@ def test_within_one_batch_of_the_log_the_changes_come_before_the_fence() -> None
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
 
 
-def test_what_has_no_cause_is_told_after_a_while_and_shown_at_once() -> None:
+def test_an_event_without_a_cause_is_shown_at_once_and_emitted_later() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
@@ -99,7 +99,7 @@ def test_what_has_no_cause_is_told_after_a_while_and_shown_at_once() -> None:
     assert scripted.lines() == ["isr-shrank a-0 (1, 2, 3) → (1, 3)"]
 
 
-def test_a_story_heals_when_the_broker_is_back_and_in_sync_everywhere() -> None:
+def test_an_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -133,7 +133,7 @@ def test_replicas_that_come_back_before_their_broker_wait_for_it() -> None:
     assert all(line.endswith("← broker-joined 2") for line in scripted.lines()[event_count + 1 :])
 
 
-def test_leaders_given_back_minutes_later_belong_to_the_return() -> None:
+def test_a_later_preferred_leader_election_is_attributed_to_the_broker_return() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -146,7 +146,7 @@ def test_leaders_given_back_minutes_later_belong_to_the_return() -> None:
     assert len(scripted.stories) == 1
 
 
-def test_a_lag_seen_before_the_broker_is_found_to_be_away_joins_its_story() -> None:
+def test_an_earlier_isr_shrink_joins_the_event_group_of_the_broker_outage() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
@@ -157,7 +157,7 @@ def test_a_lag_seen_before_the_broker_is_found_to_be_away_joins_its_story() -> N
     assert counts(story) == {"broker-left": 1, "isr-shrank": 4, "leader-moved": 1}
 
 
-def test_what_another_broker_does_meanwhile_stays_apart() -> None:
+def test_changes_of_another_broker_form_a_separate_event_group() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
     lagging = topic("b", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))
@@ -170,7 +170,7 @@ def test_what_another_broker_does_meanwhile_stays_apart() -> None:
     assert scripted.lines()[-1] == "isr-shrank b-0 (1, 2, 3) → (1, 2)"
 
 
-def test_a_controlled_shutdown_and_a_restart_are_one_story() -> None:
+def test_a_controlled_shutdown_and_restart_are_one_event_group() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
     scripted.tell(scripted.brokers(up(1, 10), up(2, 11), up(3, 12)))
@@ -195,7 +195,7 @@ def test_a_controlled_shutdown_and_a_restart_are_one_story() -> None:
     assert story.healed_at is not None
 
 
-def test_a_second_death_before_the_first_healed_is_a_story_of_its_own() -> None:
+def test_a_second_failure_before_recovery_starts_a_new_event_group() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -222,7 +222,7 @@ def test_a_zookeeper_controller_that_dies_moves_the_controller() -> None:
     assert len(scripted.stories) == 1
 
 
-def test_the_controllers_move_belongs_to_its_broker_also_when_that_is_known_to_be_gone() -> None:
+def test_a_controller_move_is_attributed_to_a_broker_that_already_left() -> None:
     from ktui.adapters.cluster.events import ControllerChanged
     from ktui.adapters.cluster.model import Controller
 
@@ -237,9 +237,7 @@ def test_the_controllers_move_belongs_to_its_broker_also_when_that_is_known_to_b
 
 
 @pytest.mark.parametrize("is_broker_first", [True, False])
-def test_leaders_that_were_lost_first_and_found_afterwards_belong_to_one_story(
-    *, is_broker_first: bool
-) -> None:
+def test_leaders_lost_and_then_elected_belong_to_one_event_group(*, is_broker_first: bool) -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A, B)
     lost = [topic(name, partition(0), partition(1, -1, epoch=1), partition(2, 3)) for name in "ab"]
@@ -266,7 +264,7 @@ def test_leaders_that_were_lost_first_and_found_afterwards_belong_to_one_story(
     }
 
 
-def test_leaders_of_others_that_are_found_meanwhile_are_no_part_of_it() -> None:
+def test_unrelated_leader_elections_are_not_attributed_to_the_outage() -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A, topic("b", partition(0), partition(1, -1, epoch=1)))
     scripted.tell(scripted.brokers(1, 3))

@@ -1,4 +1,4 @@
-"""Connectors that fail and recover, as the timeline tells of them."""
+"""Connector failures and recoveries in the timeline."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.adapters.timeline.watched_connectors import Watched, sink
 OTHER = "a.b.DataException: no such table"
 
 
-def test_a_task_that_fails_and_runs_again_is_one_story() -> None:
+def test_a_task_failure_and_recovery_are_one_event_group() -> None:
     scripted = Watched(sink("to-s3", "RUNNING", "RUNNING", "RUNNING"))
     assert scripted.see(sink("to-s3", "RUNNING", "RUNNING", "FAILED")) == [
         "task 2 of to-s3 failed: no bucket (LoginException), ongoing"
@@ -33,13 +33,13 @@ def test_tasks_that_fail_one_after_the_other_are_named_together() -> None:
     ]
 
 
-def test_what_had_failed_when_it_was_first_looked_at_is_no_event() -> None:
+def test_a_failure_present_at_the_first_poll_is_not_an_event() -> None:
     scripted = Watched(sink("to-s3", "FAILED", "FAILED"))
     assert scripted.see(sink("to-s3", "FAILED", "FAILED"), sink("new", "RUNNING")) == []
     assert scripted.see(sink("to-s3", "FAILED", "RUNNING")) == ["task 1 of to-s3  running again"]
 
 
-def test_another_cluster_that_answers_later_has_not_just_failed() -> None:
+def test_failures_in_a_cluster_that_responds_later_are_not_new_events() -> None:
     here, there = sink("a", "RUNNING"), replace(sink("b", "FAILED"), connect="http://there")
     scripted = Watched(here)
     assert scripted.see(here, there) == []
@@ -48,7 +48,7 @@ def test_another_cluster_that_answers_later_has_not_just_failed() -> None:
     ) == ["task 1 of b failed: no such table (DataException), ongoing"]
 
 
-def test_many_that_fail_together_are_one_story_until_the_last_is_well() -> None:
+def test_simultaneous_failures_are_one_event_group_until_all_recover() -> None:
     names = [f"c{number}" for number in range(12)]
     scripted = Watched(*(sink(name, "RUNNING") for name in names))
     (event,) = scripted.see(*(sink(name, "FAILED") for name in names))
@@ -60,7 +60,7 @@ def test_many_that_fail_together_are_one_story_until_the_last_is_well() -> None:
     assert len(scripted.stories) == 1
 
 
-def test_a_failure_later_is_a_story_of_its_own_and_another_cause_is_told() -> None:
+def test_a_later_failure_is_a_new_event_group_and_a_new_cause_is_reported() -> None:
     scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))

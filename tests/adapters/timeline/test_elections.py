@@ -87,7 +87,7 @@ def elect_uncleanly(cluster: ScriptedCluster, before: int, after: int, epoch: in
         pytest.param(1, None, 2, 6, CLEAN, id="min ISR 1 and the last leader"),
     ],
 )
-def test_an_election_after_the_isr_was_emptied(
+def test_an_election_from_an_empty_isr_is_unclean_only_if_provably_ineligible(
     min_isr: int, candidates: LeaderCandidates | None, leader: int, epoch: int, expected: str
 ) -> None:
     cluster = led_by_2(min_isr=min_isr)
@@ -126,7 +126,7 @@ def test_polling_may_have_missed_an_isr_expansion(
         pytest.param((2,), 2, [], id="only replica, after a crash"),
     ],
 )
-def test_the_severity_of_an_election_that_the_controller_flags(
+def test_the_severity_of_a_flagged_election_depends_on_the_elected_replica(
     replicas: tuple[int, ...], leader: int, severities: list[str]
 ) -> None:
     def state(leader: int, epoch: int) -> TopicState:

@@ -1,4 +1,4 @@
-"""What ends a story that nothing heals, and what a clock or a cluster that begins anew does to the next ones."""
+"""How unresolved event groups end, and the effect of clock steps and replaced clusters."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def test_a_reassignment_ends_with_its_topic(is_made_anew: bool) -> None:
     assert not any(story.is_open for story in scripted.stories)
 
 
-def test_changes_far_apart_are_stories_of_their_own_after_the_clock_was_set_back() -> None:
+def test_distant_changes_are_separate_event_groups_after_the_clock_is_set_back() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     scripted.tell(scripted.topics(topic("first")))
@@ -39,7 +39,7 @@ def test_changes_far_apart_are_stories_of_their_own_after_the_clock_was_set_back
     assert len(scripted.stories) == 5
 
 
-def test_settings_changed_before_and_after_the_clock_was_set_back_are_two_stories() -> None:
+def test_config_changes_around_a_clock_step_are_separate_event_groups() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     for _ in range(2):
@@ -60,7 +60,7 @@ def test_a_controllers_move_waits_for_its_cause_also_when_its_broker_lagged_long
     assert scripted.lines()[-2:] == ["broker-left 3", "controller-moved 3 → 1 ← broker-left 3"]
 
 
-def test_a_quorum_that_was_made_anew_is_regained_though_its_epochs_begin_at_1() -> None:
+def test_a_recreated_quorum_is_regained_although_its_epochs_restart_at_1() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
     scripted.tell(ControllerChanged(scripted.stamp(), Controller(101, 9, "quorum")))
@@ -76,7 +76,7 @@ def test_a_quorum_that_was_made_anew_is_regained_though_its_epochs_begin_at_1() 
     assert not any(story.is_open for story in scripted.stories)
 
 
-def test_another_cluster_at_the_same_address_is_told_and_nobody_misses_the_brokers_of_the_old_one() -> None:
+def test_a_replaced_cluster_is_a_gap_and_its_old_brokers_are_not_missing() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0, replicas=(1, 2, 3))))
     scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 9, "quorum")))

@@ -1,4 +1,4 @@
-"""The bulk way against the slow one, on clusters that change at random."""
+"""The timeline's bulk diff against a simple reference, on randomly changing clusters."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def row(entry: TimelineEntry) -> Row:
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
 @pytest.mark.parametrize("seed", range(12))
-def test_every_change_is_told_once_with_what_it_was_and_is(source: SourceName, seed: int) -> None:
+def test_every_change_is_reported_once_with_its_old_and_new_value(source: SourceName, seed: int) -> None:
     random = Random(f"{source} {seed}")
     cluster, scripted = MadeUp(random), ScriptedCluster(source)
     for number in range(6):
@@ -50,7 +50,7 @@ def test_every_change_is_told_once_with_what_it_was_and_is(source: SourceName, s
 
 
 def _check_order(scripted: ScriptedCluster) -> None:
-    """Numbers rise by one, a cause is told before what it caused and had to do with it, and all is kept once."""
+    """Check that sequence numbers are consecutive, causes precede their effects, and entries are kept once."""
     assert [entry.seq for entry in scripted.told] == list(range(1, len(scripted.told) + 1))
     lost: set[tuple[object, object]] = set()
     for entry in scripted.told:
@@ -78,6 +78,6 @@ def _check_order(scripted: ScriptedCluster) -> None:
 
 
 def _brokers_of(entry: TimelineEntry) -> set[object]:
-    """Those that a change has to do with."""
+    """Return the brokers that a change involves."""
     values = (entry.before, entry.after)
     return {b for value in values for b in (value if isinstance(value, tuple) else (value,))}

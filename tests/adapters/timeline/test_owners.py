@@ -22,7 +22,7 @@ A, B = topic("a"), topic("b")
 
 
 def both(better: SourceName = ZK) -> ScriptedCluster:
-    """A cluster that two sources have told of, alike."""
+    """Return a cluster that two sources have reported identically."""
     scripted = ScriptedCluster(better, Mode.ZOOKEEPER if better is ZK else Mode.KRAFT)
     for source in (POLL, better):
         scripted.tell(
@@ -35,14 +35,14 @@ def lost(scripted: ScriptedCluster, reason: str | None, source: SourceName = ZK)
     return SourceState(scripted.stamp(source), "connection", "zookeeper", reason, blocks=True)
 
 
-def test_a_first_load_is_no_change() -> None:
+def test_the_initial_load_produces_no_events() -> None:
     scripted = both()
     scripted.wait(10)
     assert scripted.told == []
     assert scripted.reducer.timeline.view.since is not None
 
 
-def test_what_two_sources_see_is_told_once() -> None:
+def test_a_change_seen_by_two_sources_is_reported_once() -> None:
     scripted = both()
     for source in (POLL, ZK, POLL):
         scripted.tell(scripted.brokers(1, 3, source=source), scripted.topics(without(A, 2), source=source))
@@ -56,7 +56,7 @@ def test_what_two_sources_see_is_told_once() -> None:
     ]
 
 
-def test_when_a_source_is_lost_and_comes_back_nothing_is_told_twice_or_wrongly() -> None:
+def test_a_source_outage_produces_no_duplicate_or_false_events() -> None:
     scripted = both()
     scripted.tell(scripted.topics(without(A, 2), source=ZK), scripted.brokers(1, 3, source=ZK))
     event_count = len(scripted.told)
@@ -81,10 +81,10 @@ def test_when_a_source_is_lost_and_comes_back_nothing_is_told_twice_or_wrongly()
     ]
 
 
-def test_what_was_missed_while_nobody_owned_it_is_told_when_somebody_does() -> None:
+def test_changes_missed_while_a_source_was_stale_are_reported_when_it_resumes() -> None:
     scripted = both(LOG)
     scripted.tell(SourceState(scripted.stamp(LOG), "topics", "log", "unreachable"))
-    # Brokers are asked for everything again: what they said before the log was there is not kept.
+    # Brokers are polled in full again, because their responses from before the log are not kept.
     scripted.tell(scripted.topics(A, B, source=POLL, is_complete=True))
     scripted.tell(scripted.topics(A, without(B, 2), source=LOG))
     scripted.wait(3)
@@ -94,7 +94,7 @@ def test_what_was_missed_while_nobody_owned_it_is_told_when_somebody_does() -> N
     assert len([line for line in scripted.lines() if " b-" in line]) == 4
 
 
-def test_a_source_that_never_told_anything_is_not_missed() -> None:
+def test_a_source_that_never_delivered_data_is_not_reported_as_stale() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(lost(scripted, "no server answers"))
@@ -114,7 +114,7 @@ def test_epochs_of_brokers_are_compared_within_one_source_only() -> None:
     assert scripted.lines()[event_count:] == ["source-stale", "source-resumed"]
 
 
-def test_configuration_is_told_by_the_source_that_owns_it() -> None:
+def test_config_changes_are_reported_by_the_owning_source() -> None:
     scripted = both(LOG)
     before, after = TopicSettings(min_isr=1), TopicSettings(min_isr=2)
     scripted.tell(SettingsChanged(scripted.stamp(POLL), {"a": before}))
@@ -135,7 +135,7 @@ def test_the_first_configuration_of_a_new_topic_is_no_change() -> None:
     assert [line.split()[0] for line in scripted.lines()] == ["topic-recreated"]
 
 
-def test_a_change_is_told_after_a_topic_was_made_again_as_it_was() -> None:
+def test_a_config_change_is_reported_after_an_identical_topic_is_recreated() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
@@ -155,7 +155,7 @@ def test_configuration_that_becomes_known_is_no_change() -> None:
     assert scripted.lines() == ["config-changed a 5 → 6"]
 
 
-def test_a_gap_is_told() -> None:
+def test_a_gap_is_reported_with_its_reason() -> None:
     scripted = both()
     scripted.tell(Gap(scripted.stamp(ZK), "everything was read again"))
     assert (scripted.lines(), scripted.told[0].detail) == (["gap"], "everything was read again")

@@ -41,7 +41,9 @@ def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> Coordinato
         (CoordinatorReport(), "unknown"),
     ],
 )
-def test_verdict(coordinators: CoordinatorReport, status: str) -> None:
+def test_a_transaction_is_hanging_only_with_complete_evidence(
+    coordinators: CoordinatorReport, status: str
+) -> None:
     verdict = judge_transaction(HERE, PRODUCER, coordinators, is_still_open=True)
     assert verdict.status == status
     assert (verdict.reason is not None) == (status == "unknown")

@@ -1,4 +1,4 @@
-"""Servers that are asked again and again."""
+"""Connection reuse and TLS in the JSON HTTP client."""
 
 from __future__ import annotations
 
@@ -23,34 +23,34 @@ from tests.support.network.proxies import Socks
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
 
 
-def test_one_connection_serves_many_questions() -> None:
+def test_one_connection_serves_many_requests() -> None:
     with serving() as server:
-        asking = JsonHttpClient(server.address, 20, None, None)
+        json_client = JsonHttpClient(server.address, 20, None, None)
         for _ in range(3):
-            assert asking.request("/a") == b"[1]"
+            assert json_client.request("/a") == b"[1]"
             with pytest.raises(HTTPError) as caught:
-                asking.request("/unknown")
+                json_client.request("/unknown")
             caught.value.close()
         assert len(server.connections) == 1
 
 
 def test_a_connection_that_the_server_closed_is_not_used() -> None:
     with serving() as server:
-        asking = JsonHttpClient(server.address, 20, None, None)
+        json_client = JsonHttpClient(server.address, 20, None, None)
         for count in (1, 2):
-            assert asking.request("/a") == b"[1]"
+            assert json_client.request("/a") == b"[1]"
             assert len(server.connections) == count
             server.shutdown_request(server.connections[-1])
 
 
-def test_also_through_a_proxy() -> None:
+def test_a_connection_through_a_proxy_is_reused() -> None:
     with serving() as server, Socks() as proxy:
-        asking = JsonHttpClient(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
-        assert [asking.request("/a") for _ in range(3)] == [b"[1]"] * 3
+        json_client = JsonHttpClient(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
+        assert [json_client.request("/a") for _ in range(3)] == [b"[1]"] * 3
         assert len(proxy.asked) == 1
 
 
-def test_half_an_answer_is_none() -> None:
+def test_a_truncated_response_fails_and_the_next_request_succeeds() -> None:
     with serving() as server:
 
         class Half(bytes):
@@ -58,15 +58,15 @@ def test_half_an_answer_is_none() -> None:
                 return 100
 
         server.answers["/half"] = Half(b"[")
-        asking = JsonHttpClient(server.address, 0.3, None, None)
+        json_client = JsonHttpClient(server.address, 0.3, None, None)
         until = time.monotonic() + 20
         with pytest.raises((TimeoutError, http.client.IncompleteRead)):
-            asking.request("/half")
+            json_client.request("/half")
         assert time.monotonic() < until
-        assert asking.request("/a") == b"[1]"
+        assert json_client.request("/a") == b"[1]"
 
 
-def test_a_registry_with_a_certificate_of_the_brokers_authority(tmp_path: Path) -> None:
+def test_a_registry_is_verified_with_the_broker_truststore(tmp_path: Path) -> None:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(CERTIFICATES / "server.pem")
     config = tmp_path / "client.properties"

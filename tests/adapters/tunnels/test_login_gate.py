@@ -1,4 +1,4 @@
-"""Refused logins on the way to a cluster, and at servers beside it, by a clock of the test's own."""
+"""Backoff after rejected credentials at proxies, SSH hosts and registries, on a fake clock."""
 
 from __future__ import annotations
 
@@ -41,14 +41,14 @@ class Clock:
 
 @pytest.fixture
 def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
-    """Of all logins that are begun in the test."""
+    """Return the clock of every login backoff that the test creates."""
     clock = Clock()
     monkeypatch.setattr(LoginBackoff, "__init__", lambda tries, _=None: MAKE(tries, clock))
     return clock
 
 
 @pytest.mark.parametrize("proxy", [Socks, HttpConnect])
-def test_a_proxy_that_refuses_a_login_is_told_it_three_times(
+def test_rejected_proxy_credentials_are_sent_at_most_three_times(
     proxy: type[Socks | HttpConnect], clock: Clock
 ) -> None:
     scheme = "socks5" if proxy is Socks else "http"
@@ -80,7 +80,7 @@ def test_a_proxy_that_refuses_a_login_is_told_it_three_times(
     ("says", "expected"),
     [("Permission denied (publickey).", 3), ("Connection timed out", 20)],
 )
-def test_ssh_is_not_let_in_again_and_again(
+def test_ssh_stops_retrying_after_three_authentication_failures(
     says: str, expected: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     program, clock = tmp_path / "ssh", Clock()
@@ -117,8 +117,8 @@ class Locked(BaseHTTPRequestHandler):
         """Nothing is printed."""
 
 
-def test_a_registry_that_refuses_a_login_is_told_it_three_times(clock: Clock) -> None:
-    """Whoever asks: each screen has a client of its own."""
+def test_rejected_registry_credentials_are_sent_at_most_three_times(clock: Clock) -> None:
+    """The limit is shared, although each screen has its own client."""
     with ThreadingHTTPServer(("127.0.0.1", 0), Locked) as server:
         threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
         url = f"http://ann:wrong@127.0.0.1:{server.server_port}"

@@ -1,4 +1,4 @@
-"""Each way to a broker that is not reached directly: what goes through it, and the sentence when it fails."""
+"""Each kind of tunnel to a broker: the traffic that it carries, and its error messages."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ LOGIN = "ann:hunter%202@"
 
 @pytest.fixture(params=["socks5", "http", "command"])
 def via(request: pytest.FixtureRequest) -> Iterator[str]:
-    """What follows `--via`; each leads to the same place."""
+    """Yield a `--via` value for each kind of tunnel."""
     if request.param == "command":
         yield RELAY
         return
@@ -61,7 +61,7 @@ async def refusal(via: str, address: Address, timeout_s: float = 20) -> ConnectE
     return caught.value
 
 
-async def test_a_name_that_only_the_far_end_knows(via: str) -> None:
+async def test_a_broker_name_is_resolved_at_the_far_end_of_the_tunnel(via: str) -> None:
     stub = Stub(answers={METADATA: b"\0answer" * 100_000})
     async with running(stub):
         broker = Address("kafka-1.invalid", stub.address.port)
@@ -87,7 +87,7 @@ async def test_tls_checks_the_name_of_the_broker(via: str) -> None:
         assert caught.value.step is ConnectStep.TLS
 
 
-async def test_who_cannot_reach_whom(via: str) -> None:
+async def test_an_unreachable_broker_error_names_the_proxy_and_the_broker(via: str) -> None:
     port = int(closed_port().rpartition(":")[2])
     failure = await refusal(via, Address("kafka-1.invalid", port))
     assert failure.step is ConnectStep.CONNECT
@@ -101,7 +101,7 @@ async def test_who_cannot_reach_whom(via: str) -> None:
 @pytest.mark.parametrize(
     "host", ["-oProxyCommand=id", "a b", "a;id", "$(id)", "a\r\nX: y", "fe80::1%a b", "", "a" * 300]
 )
-async def test_a_broker_cannot_say_what_is_run(host: str, via: str, tmp_path: Path) -> None:
+async def test_a_broker_host_name_cannot_inject_a_command(host: str, via: str, tmp_path: Path) -> None:
     marker = tmp_path / "told"
     command = f"touch {marker} {{host}} {{port}}"
     for way in (command, via):
@@ -110,7 +110,7 @@ async def test_a_broker_cannot_say_what_is_run(host: str, via: str, tmp_path: Pa
 
 
 @pytest.mark.parametrize("proxy", [Socks, HttpConnect])
-async def test_a_proxy_that_wants_a_login(proxy: type[Socks | HttpConnect]) -> None:
+async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks | HttpConnect]) -> None:
     scheme = "socks5" if proxy is Socks else "http"
     stub = Stub()
     async with running(stub):
@@ -130,7 +130,7 @@ async def test_a_proxy_that_wants_a_login(proxy: type[Socks | HttpConnect]) -> N
 
 
 @pytest.mark.parametrize("scheme", ["socks5", "http"])
-async def test_what_is_no_proxy(scheme: str) -> None:
+async def test_an_unreachable_silent_or_non_proxy_server_is_reported(scheme: str) -> None:
     broker = Address("b.invalid", 9092)
     assert ": connection refused" in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
     with black_hole() as silent:
@@ -153,15 +153,15 @@ async def test_what_is_no_proxy(scheme: str) -> None:
         ("http://h:1/path", "expected http://HOST:PORT"),
     ],
 )
-def test_what_cannot_be_a_way(text: str, reason: str) -> None:
+def test_an_invalid_via_value_is_rejected_without_leaking_the_password(text: str, reason: str) -> None:
     with pytest.raises(ConfigError) as caught:
         parse_via(text)
     assert reason in str(caught.value)
     assert "hunter2" not in str(caught.value)
 
 
-async def test_a_program_ends_with_its_connection(tmp_path: Path) -> None:
-    """Also one that takes no notice, and with all that it started."""
+async def test_a_tunnel_command_exits_when_its_connection_closes(tmp_path: Path) -> None:
+    """This includes a command that ignores SIGTERM, and its child processes."""
     stays = tmp_path / "stays.py"
     stays.write_text(
         "import signal, subprocess, sys, time\n"
@@ -176,7 +176,7 @@ async def test_a_program_ends_with_its_connection(tmp_path: Path) -> None:
     await asyncio.to_thread(wait_until, lambda: not children("stays.py") and not children("sleep 1000.25"))
 
 
-def test_nothing_outlives_a_killed_ktui(tmp_path: Path) -> None:
+def test_no_tunnel_process_outlives_a_killed_ktui(tmp_path: Path) -> None:
     script = textwrap.dedent("""
         import sys, time
         from ktui.adapters.common.addresses import Address
@@ -207,8 +207,8 @@ class Counters(BaseHTTPRequestHandler):
         """Nothing is printed."""
 
 
-async def test_http_goes_the_same_way(via: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """And not by the proxies of the environment."""
+async def test_http_requests_use_the_tunnel(via: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Proxies from the environment are ignored."""
     monkeypatch.setenv("http_proxy", f"http://{closed_port()}")
     web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
     threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
@@ -241,8 +241,8 @@ async def test_https_checks_the_name_of_the_server(via: str, monkeypatch: pytest
         web.server_close()
 
 
-async def test_places_of_brokers() -> None:
-    """For tunnels that exist already: by name, or by name and port, which counts more."""
+async def test_address_overrides_match_by_host_and_port_before_host() -> None:
+    """Overrides serve existing port forwards."""
     one, other = Stub(answers={METADATA: b"\0one"}), Stub(answers={METADATA: b"\0other"})
     async with running(one, other):
         places = {
@@ -256,6 +256,6 @@ async def test_places_of_brokers() -> None:
             connection.abort()
 
 
-def test_a_program_that_is_not_there() -> None:
+def test_a_missing_tunnel_command_is_reported() -> None:
     with pytest.raises(TunnelError, match="nothing-here cannot be started: No such file"):
         parse_via("nothing-here {host} {port}").open(Address("a", 1), 1)

@@ -1,4 +1,4 @@
-"""Through a real sshd, which knows names that this machine does not."""
+"""Tunnels through a real sshd, which resolves names that this machine cannot."""
 
 from __future__ import annotations
 
@@ -65,8 +65,8 @@ async def reconnected(connector: ConnectionOpener, address: Address) -> Connecti
             await asyncio.sleep(0.1)
 
 
-async def test_all_connections_share_one_login(server: Sshd, tmp_path: Path) -> None:
-    """Whatever the user's configuration says of masters; names are those of the far end."""
+async def test_all_connections_share_one_ssh_session(server: Sshd, tmp_path: Path) -> None:
+    """The user's ControlMaster settings are ignored, and names resolve at the far end."""
     stub, there = Stub(answers={METADATA: b"\0answer" * 100_000}), connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
@@ -79,7 +79,7 @@ async def test_all_connections_share_one_login(server: Sshd, tmp_path: Path) -> 
     assert "m-" not in str(await asyncio.to_thread(os.listdir, tmp_path))
 
 
-async def test_two_clusters_with_a_host_of_their_own_each(server: Sshd, tmp_path: Path) -> None:
+async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path: Path) -> None:
     stub = Stub(answers={METADATA: b"\0answer"})
     async with running(stub):
         for via in (server.via, server.via.replace("ssh:", "ssh://")):
@@ -91,7 +91,7 @@ async def test_two_clusters_with_a_host_of_their_own_each(server: Sshd, tmp_path
 
 
 async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
-    """Also while an answer is awaited."""
+    """The close is detected even while a response is pending."""
     request_seen = asyncio.Event()
     stub, there = Stub(answers={METADATA: lambda request: request_seen.set()}), connector(server)
     async with running(stub):
@@ -105,10 +105,10 @@ async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
 
 @pytest.mark.thorough_cases("2")
 @pytest.mark.parametrize("linger_s", ["", "2"])
-async def test_a_server_that_is_away_for_a_while(
+async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
     server: Sshd, linger_s: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What rode on the ssh connection ends before the process of ssh does, by much on a busy machine."""
+    """Tunnelled connections close before the ssh process exits, long before on a busy machine."""
     monkeypatch.setenv("LINGER_S", linger_s)
     stub, there = Stub(answers={METADATA: b"\0answer"}), connector(server)
     async with running(stub):
@@ -127,8 +127,8 @@ async def test_a_server_that_is_away_for_a_while(
         connection.abort()
 
 
-async def test_a_hop_that_is_dead_is_told_once(server: Sshd) -> None:
-    """And not for each broker behind it, also while nobody tries again."""
+async def test_a_dead_ssh_host_is_reported_once_for_all_brokers(server: Sshd) -> None:
+    """The error is not repeated for each broker, even during the backoff."""
     server.end()
     pool = BrokerPool([Address(name, 9092) for name in NAMES], Security(via=parse_via(server.via)))
     for _ in range(3):
@@ -141,7 +141,7 @@ async def test_a_hop_that_is_dead_is_told_once(server: Sshd) -> None:
     await pool.close()
 
 
-async def test_what_the_far_end_cannot_reach(server: Sshd) -> None:
+async def test_an_address_unreachable_from_the_ssh_host_is_reported(server: Sshd) -> None:
     there = connector(server)
     reason = await refusal(there, Address("nowhere.invalid", 9092))
     assert reason.startswith("127.0.0.1 cannot reach nowhere.invalid:9092: ")
@@ -152,18 +152,18 @@ async def test_what_the_far_end_cannot_reach(server: Sshd) -> None:
         await asyncio.to_thread(create_opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
 
 
-async def test_the_terminal_is_asked_for_a_password_before_the_first_screen(server: Sshd) -> None:
+async def test_ssh_prompts_for_a_passphrase_before_the_first_screen(server: Sshd) -> None:
     server.lock_key("open sesame")
     await answered_at_the_terminal(server, "Enter passphrase for key", "open sesame")
 
 
-async def test_the_terminal_is_asked_whether_a_new_host_is_known(server: Sshd, tmp_path: Path) -> None:
+async def test_ssh_prompts_to_confirm_a_new_host_key(server: Sshd, tmp_path: Path) -> None:
     (tmp_path / "known_hosts").write_text("")
     await answered_at_the_terminal(server, "Are you sure you want to continue connecting", "yes")
 
 
 async def answered_at_the_terminal(server: Sshd, question: str, answer: str) -> None:
-    """It is asked once, and leads to the ssh server itself then."""
+    """Answer a single prompt, then connect through the tunnel to the SSH server itself."""
     script = f"""
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.tunnels.parse import parse_via
@@ -180,7 +180,7 @@ with route.open(Address("{server.address.partition(":")[0]}", {server.address.rp
 
 
 @pytest.mark.thorough
-async def test_a_program_is_asked_for_a_password_where_there_is_no_terminal(
+async def test_ssh_askpass_supplies_the_passphrase_without_a_terminal(
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server.lock_key("open sesame")
@@ -195,7 +195,7 @@ async def test_a_program_is_asked_for_a_password_where_there_is_no_terminal(
 
 
 @pytest.mark.thorough
-async def test_a_login_that_takes_longer_than_a_question_may(
+async def test_a_slow_ssh_login_continues_after_the_request_times_out(
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("SLOW_S", "1")
@@ -208,7 +208,7 @@ async def test_a_login_that_takes_longer_than_a_question_may(
         (await there.open(broker, timeout_s=20)).abort()
 
 
-async def test_a_dead_jump_host(server: Sshd, tmp_path: Path) -> None:
+async def test_a_dead_jump_host_is_named_in_the_error(server: Sshd, tmp_path: Path) -> None:
     dead = closed_port()
     with (tmp_path / "ssh_config").open("a") as config:
         config.write(f"Host beyond\nHostName 127.0.0.1\nProxyJump {dead}\n")
@@ -220,17 +220,17 @@ async def test_a_dead_jump_host(server: Sshd, tmp_path: Path) -> None:
     assert await refusal(there, Address(NAMES[0], 9092)) == message
 
 
-async def test_who_is_not_let_in(server: Sshd, tmp_path: Path) -> None:
+async def test_a_rejected_ssh_key_is_reported(server: Sshd, tmp_path: Path) -> None:
     (tmp_path / "user.pub").write_text("")
     assert "Permission denied (publickey" in await refusal(connector(server), Address(NAMES[0], 9092))
 
 
-async def test_a_host_that_nobody_knows(server: Sshd, tmp_path: Path) -> None:
+async def test_an_unknown_host_key_is_reported(server: Sshd, tmp_path: Path) -> None:
     (tmp_path / "known_hosts").write_text("")
     assert "Host key verification failed" in await refusal(connector(server), Address(NAMES[0], 9092))
 
 
-async def test_without_ssh(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+async def test_a_missing_ssh_executable_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("PATH", os.fspath(tmp_path))
     there = ConnectionOpener(Security(via=parse_via("ssh:nobody")))
     assert "ssh cannot be started: No such file" in await refusal(there, Address("a", 1))
@@ -239,12 +239,12 @@ async def test_without_ssh(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
 @pytest.mark.parametrize(
     "text", ["ssh:", "ssh:-oProxyCommand=id", "ssh:-l@h", "ssh:a b", "ssh:h:port", "ssh:h/x"]
 )
-def test_what_is_no_host_for_ssh(text: str) -> None:
+def test_an_invalid_ssh_destination_is_rejected(text: str) -> None:
     with pytest.raises(ConfigError, match="expected ssh:HOST, ssh:USER@HOST"):
         parse_via(text)
 
 
-def test_how_a_host_may_be_written() -> None:
+def test_ssh_destinations_accept_user_port_and_ipv6_forms() -> None:
     for text in (
         "ssh:bastion",
         "ssh:ops@bastion.example.org:2222",

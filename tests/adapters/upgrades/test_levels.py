@@ -31,7 +31,7 @@ def test_other_text_is_not_a_release(text: str) -> None:
 @pytest.mark.parametrize(
     ("text", "level"), [("3.9", 21), ("3.9.2", 21), ("3.7-IV2", 17), ("2.8-IV1", 0), ("0.10", 0)]
 )
-def test_protocol_levels(text: str, level: int) -> None:
+def test_protocol_level_maps_a_version_to_its_feature_level(text: str, level: int) -> None:
     assert protocol_level(text) == level
 
 

@@ -144,7 +144,9 @@ def test_each_breach_is_found(rule: str) -> None:
         (kraft(), "3.9", None),
     ],
 )
-def test_the_current_step(given: UpgradeFacts, target: str, step: str | None) -> None:
+def test_the_first_step_follows_from_the_cluster_state(
+    given: UpgradeFacts, target: str, step: str | None
+) -> None:
     assert next(iter(report(given, target).steps), None) == step
 
 

@@ -1,4 +1,4 @@
-"""A login that was refused is not begun anew by the next process. Brokers are stubs that count."""
+"""A new process does not retry rejected credentials. The brokers are stubs that count attempts."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def memory(tmp_path: Path) -> WatchStateStore:
     return made
 
 
-def test_three_tries_in_all_however_many_processes_make_them(memory: WatchStateStore) -> None:
+def test_three_authentication_attempts_are_shared_across_processes(memory: WatchStateStore) -> None:
     waits = []
     for now in (0, 100, 1_000):
         AuthFailureStore(memory).record_failure(WRONG, "no", 30, now)
@@ -58,7 +58,7 @@ def test_three_tries_in_all_however_many_processes_make_them(memory: WatchStateS
     assert AuthFailureStore(memory).failures_for(WRONG) is None
 
 
-def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: WatchStateStore) -> None:
+def test_an_attempt_counts_if_the_watcher_is_killed_before_the_response(memory: WatchStateStore) -> None:
     AuthFailureStore(memory).record_failure(WRONG, "no", 30, 0)
     for is_answered in (False, True):
         login = AuthFailureStore(memory)
@@ -69,7 +69,7 @@ def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: W
         assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
 
 
-def test_a_try_that_reaches_no_broker_does_not_count(memory: WatchStateStore) -> None:
+def test_an_attempt_that_reaches_no_broker_does_not_count(memory: WatchStateStore) -> None:
     login = AuthFailureStore(memory)
     login.record_failure(WRONG, "no", 30, 0)
     login.record_attempt(WRONG, 100)
@@ -79,12 +79,12 @@ def test_a_try_that_reaches_no_broker_does_not_count(memory: WatchStateStore) ->
 
 
 @pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.PROTOCOL, ConnectStep.SASL])
-def test_a_try_counts_if_any_broker_may_have_seen_it(step: ConnectStep) -> None:
+def test_an_attempt_counts_if_any_broker_may_have_received_it(step: ConnectStep) -> None:
     failures = [ConnectError("a:1", ConnectStep.CONNECT, "refused"), ConnectError("b:1", step, "no answer")]
     assert failed_before_authentication(AllAddressesFailedError(failures)) is (step is ConnectStep.TLS)
 
 
-def test_a_worker_is_not_sent_the_refused_login_again(
+def test_rejected_credentials_are_not_resent_to_a_connect_worker(
     memory: WatchStateStore, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "*")
@@ -103,13 +103,13 @@ def test_a_worker_is_not_sent_the_refused_login_again(
 
 async def until(fact: Callable[[], object]) -> None:
     async with asyncio.timeout(PROCESS_PATIENCE_S):
-        while not fact():  # noqa: ASYNC110 - nobody tells
+        while not fact():  # noqa: ASYNC110 - there is no event to wait for
             await asyncio.sleep(0.01)
 
 
 @asynccontextmanager
 async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterator[ClusterWatcher]:
-    """Without its own beat."""
+    """Run a watcher without its periodic tick."""
     watcher = ClusterWatcher(
         WatchConfig("prod", lambda: target, (), lambda _: {}, lambda _: None, alerts.append)
     )
@@ -122,7 +122,7 @@ async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterat
         os.close(watcher.lock)
 
 
-async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blind(
+async def test_a_restarted_watcher_keeps_its_authentication_backoff_and_alerts(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)

@@ -1,4 +1,4 @@
-"""What a watcher keeps of the last day, and the folder that it lies in."""
+"""The watcher's health history of the last day, and its state directory."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ktui.adapters.watching.day import (
 from ktui.adapters.watching.state_store import WatchStateStore
 
 
-def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did() -> None:
+def test_health_periods_are_contiguous_except_while_no_watcher_runs() -> None:
     day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.WELL)
     day = day.with_observation(40, HealthState.RED, "no-controller", "no active controller")
     day = day.with_observation(1_000, HealthState.RED, "no-controller")
@@ -33,7 +33,7 @@ def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did
     assert day.current(1_001 + MAX_GAP_S) is None
 
 
-def test_what_ended_a_day_ago_is_forgotten_and_what_lasts_keeps_its_beginning() -> None:
+def test_periods_expire_after_a_day_and_an_ongoing_period_keeps_its_start() -> None:
     day = HealthHistory().with_observation(0, HealthState.BLIND)
     for now in range(60, 2 * int(DAY_S), 60):
         day = day.with_observation(now, HealthState.WELL)
@@ -41,7 +41,7 @@ def test_what_ended_a_day_ago_is_forgotten_and_what_lasts_keeps_its_beginning() 
 
 
 @pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
-def test_it_is_read_as_it_was_written_in_a_folder_of_its_own(name: str, tmp_path: Path) -> None:
+def test_health_history_round_trips_in_a_directory_per_profile(name: str, tmp_path: Path) -> None:
     memory, day = (
         WatchStateStore(name, tmp_path),
         HealthHistory().with_observation(5, HealthState.AMBER, "broker-missing:3", "broker 3"),
@@ -53,7 +53,7 @@ def test_it_is_read_as_it_was_written_in_a_folder_of_its_own(name: str, tmp_path
 
 
 @pytest.mark.parametrize("text", ["", "[]", '{"stretches": [{"since": "x"}]}', '{"stretches": 3}'])
-def test_a_file_that_is_no_day_is_an_empty_one(text: str, tmp_path: Path) -> None:
+def test_an_invalid_history_file_is_read_as_empty(text: str, tmp_path: Path) -> None:
     memory = WatchStateStore("prod", tmp_path)
     os.close(memory.claim())
     (memory.folder / "day.json").write_text(text)
@@ -68,7 +68,7 @@ def test_a_second_watcher_of_the_same_cluster_is_refused(tmp_path: Path) -> None
     os.close(WatchStateStore("prod", tmp_path).claim())
 
 
-def test_what_cannot_be_written_is_said_until_it_can(tmp_path: Path) -> None:
+def test_a_write_failure_is_reported_until_a_write_succeeds(tmp_path: Path) -> None:
     memory = WatchStateStore("prod", tmp_path)
     assert not memory.write(FILE, {})
     assert "day.json cannot be written" in str(memory.failure)
@@ -77,7 +77,7 @@ def test_what_cannot_be_written_is_said_until_it_can(tmp_path: Path) -> None:
     assert memory.failure is None
 
 
-def test_a_time_that_is_partly_known_is_kept_unless_it_is_shorter_than_a_gap() -> None:
+def test_a_partly_known_period_is_kept_unless_shorter_than_a_gap() -> None:
     day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.PARTLY_KNOWN)
     assert day.with_observation(40, HealthState.WELL).stretches == (HealthPeriod(0, 40, HealthState.WELL),)
     day = day.with_observation(100, HealthState.PARTLY_KNOWN).with_observation(130, HealthState.WELL)

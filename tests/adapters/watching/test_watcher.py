@@ -61,7 +61,7 @@ def test_a_second_outage_fires_while_a_broker_is_still_missing() -> None:
     assert downgraded[0].annotations["summary"] == "broker 3 is missing (downgraded to a warning)"
 
 
-def test_a_red_alert_is_not_downgraded_without_evidence() -> None:
+def test_a_critical_alert_is_not_downgraded_without_evidence() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(without_broker_3(1), 120)
         assert watcher.show(without_broker_3(1, min_isr=None), 120) == []
@@ -101,14 +101,14 @@ def test_one_summary_alert_covers_the_groups_beyond_the_first_fifty() -> None:
         ]  # fmt: skip
 
 
-def test_amber_alerts_do_not_use_up_the_limit_of_red_ones() -> None:
+def test_warnings_do_not_count_toward_the_limit_of_critical_alerts() -> None:
     with ScriptedWatcher() as watcher:
         assert rows(watcher.show(stuck(amber=range(52)), 400))[50:] == ["firing amber group-stuck:*"]
         assert rows(watcher.show(stuck([60], range(52)), 400)) == ["firing red group-stuck:g60"]
         assert rows(watcher.show(stuck([60, 51], range(51)), 400)) == ["firing red group-stuck:g51"]
 
 
-def test_a_firing_alert_turns_red_although_the_limit_is_reached() -> None:
+def test_a_firing_alert_becomes_critical_although_the_limit_is_reached() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(stuck(amber=[60]), 400)
         watcher.show(stuck(range(51), [60]), 400)
@@ -141,7 +141,7 @@ def test_a_connector_alert_is_not_downgraded_until_its_group_has_been_judged() -
     assert rows(news) == ["resolved red task-failed:s3", "firing amber task-failed:s3"]
 
 
-async def test_deliveries_do_not_rewrite_the_book_and_survive_a_crash(
+async def test_deliveries_do_not_rewrite_the_alert_state_and_survive_a_crash(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     pager, writes, write = Pager(), list[str](), WatchStateStore.write
@@ -161,7 +161,7 @@ async def test_deliveries_do_not_rewrite_the_book_and_survive_a_crash(
         assert watcher.dispatch.waiting == [("pager", 1)]
 
 
-async def test_deliveries_are_saved_with_the_book_if_the_journal_cannot_be_written() -> None:
+async def test_deliveries_are_saved_with_the_alert_state_if_the_journal_is_unwritable() -> None:
     pager = Pager()
     with ScriptedWatcher(pager) as watcher:
         watcher.show(UNDER_MIN_ISR, 60)
@@ -193,7 +193,7 @@ async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> 
     assert rows(pager.alerts) == ["firing red under-min-isr:test-1", "resolved red under-min-isr:test-1"]
 
 
-async def test_the_state_of_the_first_release_opens_whole() -> None:
+async def test_the_state_of_the_first_release_is_read_completely() -> None:
     folder, pager = WatchStateStore("prod").folder, Pager()
     shutil.copytree(RELEASED_STATE, folder)
     assert [one.key for one in read_health_history("prod").stretches] == [

@@ -29,7 +29,7 @@ def acl(principal: str, operation: int, permission: int, host: str = "*") -> dic
 
 
 @pytest.mark.parametrize("version", [1, 2, 3])
-async def test_rules_in_words(version: int) -> None:
+async def test_describe_acls_decodes_codes_to_names(version: int) -> None:
     resources = [
         {"resource_type": 2, "resource_name": "ord", "pattern_type": 4, "acls": [acl("User:alice", 3, 3)]},
         {"resource_type": 4, "resource_name": "kafka-cluster", "pattern_type": 3,
@@ -44,7 +44,7 @@ async def test_rules_in_words(version: int) -> None:
     assert (sent.resource_type_filter, sent.operation, sent.permission_type) == (1, 1, 1)
 
 
-async def test_no_authorizer_and_no_right_are_two_things() -> None:
+async def test_describe_acls_distinguishes_no_authorizer_from_denied() -> None:
     with pytest.raises(RequestError, match="no authorizer is configured") as caught:
         await describe_acls(scripted(DESCRIBE, 3, {"error_code": 54, "error_message": "No Authorizer."}))
     assert has_no_authorizer(caught.value)
@@ -53,7 +53,7 @@ async def test_no_authorizer_and_no_right_are_two_things() -> None:
     assert not has_no_authorizer(denied.value)
 
 
-async def test_rules_are_made() -> None:
+async def test_create_acls_encodes_entries_and_returns_each_result() -> None:
     link = scripted(CREATE, 3, {"results": [{}, {"error_code": 31}]})
     results = await create_acls(link, [READ, NEVER])
     assert results[0] is None
@@ -70,7 +70,7 @@ async def test_rules_are_made() -> None:
     )
 
 
-async def test_rules_are_deleted_exactly() -> None:
+async def test_delete_acls_sends_exact_filters_and_counts_matches() -> None:
     results = [{"matching_acls": [acl("User:alice", 3, 3)]}, {"matching_acls": []}]
     link = scripted(DELETE, 3, {"filter_results": results})
     assert await delete_acls(link, [READ, NEVER]) == [1, 0]
@@ -80,14 +80,14 @@ async def test_rules_are_deleted_exactly() -> None:
     )  # fmt: skip
 
 
-async def test_a_word_that_is_not_known_is_never_sent() -> None:
+async def test_an_unknown_acl_operation_is_never_sent() -> None:
     link = scripted(DELETE, 3)
     with pytest.raises(ConfigError, match="operation 77"):
         await delete_acls(link, [AclEntry("User:a", "Topic", "t", "literal", "operation 77", "Allow")])
     assert link.sent == []
 
 
-async def test_users_and_never_their_secrets() -> None:
+async def test_describe_scram_users_returns_mechanisms_and_iterations() -> None:
     infos = [{"mechanism": 2, "iterations": 8192}, {"mechanism": 9, "iterations": 1}]
     results = [{"user": "zoe", "credential_infos": infos[:1]}, {"user": "ann", "credential_infos": infos},
                {"user": "gone", "error_code": 91}]  # fmt: skip
@@ -100,7 +100,7 @@ async def test_users_and_never_their_secrets() -> None:
         await describe_scram_users(scripted(SCRAM, 0, {"error_code": 31}))
 
 
-async def test_a_user_that_cannot_be_told_is_not_taken_for_nobody() -> None:
+async def test_a_scram_user_error_is_not_treated_as_a_missing_user() -> None:
     results = [{"user": "ann", "error_code": -1, "error_message": "Error processing describe user"}]
     with pytest.raises(RequestError, match="Error processing describe user"):
         await describe_scram_users(scripted(SCRAM, 0, {"results": results}), ("ann",))
@@ -108,8 +108,8 @@ async def test_a_user_that_cannot_be_told_is_not_taken_for_nobody() -> None:
     assert await describe_scram_users(scripted(SCRAM, 0, {"results": results}), ("ann",)) == ()
 
 
-async def test_a_password_goes_out_salted() -> None:
-    """As RFC 5802 makes it: Hi(password, salt, iterations)."""
+async def test_a_scram_password_is_sent_salted() -> None:
+    """RFC 5802 defines the salted password as Hi(password, salt, iterations)."""
     link = scripted(
         ALTER_SCRAM, 0, {"results": [{"user": "ann"}]}, {"results": [{"user": "ann", "error_code": 93}]}
     )
@@ -128,7 +128,7 @@ async def test_a_password_goes_out_salted() -> None:
 
 
 @pytest.mark.parametrize("version", [0, 1])
-async def test_quotas(version: int) -> None:
+async def test_describe_quotas_decodes_entities_and_values(version: int) -> None:
     entries = [
         {"entity": [{"entity_type": "user", "entity_name": None}],
          "values": [{"key": "request_percentage", "value": 50.0}]},

@@ -10,7 +10,7 @@ ALTER_QUOTAS, SCRAM = 49, 50
 
 
 @pytest.mark.parametrize("version", [0, 1])
-async def test_limits_are_set_and_taken_away(version: int) -> None:
+async def test_alter_quota_sets_and_removes_values(version: int) -> None:
     link = scripted(ALTER_QUOTAS, version, {"entries": [{"error_code": 42, "error_message": "no"}]})
     limits = {"producer_byte_rate": 5e6, "consumer_byte_rate": None}
     results = await alter_quota(link, {"user": "ann", "client-id": None}, limits, validate_only=True)
@@ -26,6 +26,6 @@ async def test_limits_are_set_and_taken_away(version: int) -> None:
     ]
 
 
-async def test_a_broker_without_quotas_for_clients_is_told_by_its_age() -> None:
+async def test_describe_quotas_on_an_old_broker_names_the_required_release() -> None:
     with pytest.raises(NotSupportedError, match=r"requires Kafka 2\.6 or later"):
         await describe_quotas(scripted(SCRAM, 0, {}))
