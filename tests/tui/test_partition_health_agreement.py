@@ -91,7 +91,7 @@ def test_status_prints_one_count_for_each_term() -> None:
     assert re.findall(r"(\d+) (?:partitions )?(?:at min ISR|under-replicated)", text) == ["5", "6"]
 
 
-def test_status_calls_an_amber_problem_a_warning() -> None:
+def test_status_labels_an_amber_problem_as_a_warning() -> None:
     _, _, row, _ = problem_list_lines(ProblemDetector().check(broker_2_down(), now=NOW), NOW, limit=None)
     assert row.split()[0] == "warning"
 

@@ -1,4 +1,4 @@
-"""What there is to do with a thing is said in the file of its kind, and nowhere in the centre."""
+"""The screens and commands of a resource type are defined in its own module, not in the core."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ CENTRE = sorted(
     for path in (TUI / folder).glob("*.py")
 )
 OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "events", "topic", "topics"}
-"""What all kinds have in common: the cluster as a whole, and the topic under the cursor."""
+"""Shared by all resource types: the cluster as a whole, and the selected topic."""
 LISTS = {"actions/permissions.py", "views/keys.py"}
-"""The page of the manual; the order in which keys of all kinds get room in the last line."""
+"""Files that must list every type: the permissions page, and the order of the key bar."""
 KNOWN = {"console/state.py": {".connectors", ".ConnectorsSnapshot"}, "actions/selection.py": {"partitions"}}
-"""A part of the picture of the cluster; the field of a change that is called like a screen."""
+"""False matches: a field of the cluster state, and a change field named like a screen."""
 
 
 def names_in(path: Path) -> set[str]:
-    """Texts, screens, imported modules, and identifiers with a dot before them; nothing of docstrings."""
+    """Return a file's strings, screens, imports and dot-prefixed identifiers, ignoring docstrings."""
     tree = ast.parse(path.read_text())
     docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
     found = set()
@@ -59,7 +59,7 @@ def named_in_centre() -> dict[str, set[str]]:
 
 
 @pytest.mark.parametrize(("file", "kind"), list(zip(FILES, KINDS, strict=True)), ids=FILES)
-def test_the_centre_knows_no_screen_and_no_command_of_a_kind(file: str, kind: ResourceType) -> None:
+def test_core_modules_name_no_screen_or_command_of_a_resource_type(file: str, kind: ResourceType) -> None:
     own = {f"resources.{file}", *(each.name for each in (*kind.screens, *kind.commands))}
     own |= {
         f".{command.name.replace('-', '_')}"
@@ -69,11 +69,11 @@ def test_the_centre_knows_no_screen_and_no_command_of_a_kind(file: str, kind: Re
     assert {path: names & own for path, names in named_in_centre().items() if names & own} == {}
 
 
-def test_every_name_of_a_screen_has_its_screen() -> None:
+def test_every_screen_name_has_a_screen() -> None:
     assert set(ScreenName) <= {screen.name for kind in KINDS for screen in kind.screens}
 
 
-def test_a_general_key_does_what_the_kind_under_the_cursor_says() -> None:
+def test_a_generic_key_resolves_to_the_command_of_the_selected_resource() -> None:
     delete, edit = BY_NAME["delete"], BY_NAME["edit-config"]
     assert resolve_command(delete, None) is delete
     assert resolve_command(delete, SelectedGroup("billing")).name == "delete-group"
@@ -83,12 +83,12 @@ def test_a_general_key_does_what_the_kind_under_the_cursor_says() -> None:
     assert resolve_command(delete, None, "group").name == "delete-group", "in a list without any"
 
 
-def test_a_word_that_says_what_it_makes_is_no_general_one() -> None:
+def test_grant_always_resolves_to_the_acl_command() -> None:
     assert BY_WORD["grant"].name == "make-rule"
     assert resolve_command(BY_NAME["add-rule"], None).operation == BY_WORD["grant"].operation
 
 
-def test_every_kind_has_a_name_of_its_own() -> None:
+def test_resource_type_names_are_unique() -> None:
     assert len({kind.name for kind in KINDS}) == len(KINDS)
     assert {SelectedGroup.kind, SelectedConnector.kind, SelectedAcl.kind} <= {kind.name for kind in KINDS}
 
@@ -96,6 +96,6 @@ def test_every_kind_has_a_name_of_its_own() -> None:
 @pytest.mark.parametrize(
     "command", [command for command in COMMANDS if command.opens], ids=lambda each: each.name
 )
-def test_what_asks_for_a_change_is_there(command: Command) -> None:
+def test_every_dialog_opener_of_a_command_exists(command: Command) -> None:
     module, _, name = command.opens.rpartition(".")
     assert callable(getattr(import_module(f"ktui.tui.{module}"), name))

@@ -1,4 +1,4 @@
-"""How the main screens look in every state, at three sizes: `python3 dev.py snapshots` writes them anew."""
+"""Snapshots of the main screens in every state, at three sizes. `python3 dev.py snapshots` updates them."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from tests.tui.states import ALL, State
 
 FOLDER: Final = Path(__file__).with_name("snapshots")
 REBUILD: Final = "rebuild"
-"""Large lists are made in slices, all of them where the machine is busy."""
+"""The worker group that builds large lists in slices, or any list on a busy machine."""
 ROUNDS: Final = 10
-"""More than any layout needs until it stands still."""
+"""More rounds than any layout needs to settle."""
 
 
 @pytest.mark.thorough_cases("kraft_healthy-*", "zookeeper_healthy-*", "kraft_broker_missing-smallest")
 @pytest.mark.thorough_except("*-smallest", "kraft_broker_missing-all")
 @pytest.mark.parametrize("sizes", ["smallest", "all"])
 @pytest.mark.parametrize("make", ALL, ids=lambda make: make.__name__)
-async def test_screens_look_as_they_did(
+async def test_screens_match_their_snapshots(
     make: Callable[[], State], sizes: str, request: pytest.FixtureRequest
 ) -> None:
     if sizes != "all" and request.config.getoption("--renew-snapshots"):
@@ -36,12 +36,12 @@ async def test_screens_look_as_they_did(
     shown_at, left_out = (state.sizes, ()) if sizes == "all" else (state.sizes[:1], state.sizes[1:])
     seen = dict.fromkeys(state.places, "")
     async with console(size=state.sizes[0], **state.settings) as shown:
-        await tell(shown, state)
+        await publish(shown, state)
         styles = Looks(shown.app.current_theme)
         for columns, rows in shown_at:
             await shown.pilot.resize_terminal(columns, rows)
             for place in state.places:
-                strips = await look_at(shown, place)
+                strips = await render_location(shown, place)
                 assert_whole(strips, columns, rows)
                 seen[place] += f"{columns}x{rows}\n{frame(strips, styles)}\n"
     found = {str(place.screen): text for place, text in seen.items()}
@@ -50,8 +50,8 @@ async def test_screens_look_as_they_did(
     compare(FOLDER / make.__name__, found, left_out)
 
 
-async def tell(shown: Console, state: State) -> None:
-    """The feed says all that it knows, and time passes."""
+async def publish(shown: Console, state: State) -> None:
+    """Publish the state through the feed and advance the clock."""
     feed = shown.feed
     feed.clocks.passed = state.now - NOW
     feed.give(
@@ -68,7 +68,7 @@ async def tell(shown: Console, state: State) -> None:
     shown.app.tick()
 
 
-async def look_at(shown: Console, place: Location) -> list[Strip]:
+async def render_location(shown: Console, place: Location) -> list[Strip]:
     shown.app.page_stack.start(place)
     await shown.app.show_place(place)
     strips: list[Strip] = []
@@ -111,5 +111,5 @@ def kept(folder: Path) -> Iterator[str]:
     return (file.stem for file in folder.glob("*.txt"))
 
 
-def test_nothing_is_kept_of_states_that_are_no_more() -> None:
+def test_no_snapshot_directory_is_stale() -> None:
     assert {folder.name for folder in FOLDER.iterdir()} == {make.__name__ for make in ALL}

@@ -1,4 +1,4 @@
-"""A password that was changed: the open console says so, sends it no more, and takes the new one."""
+"""After a password change, an open console reports the failure, stops retrying and accepts the new one."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.adapters.client.connections.stub import running
 from tests.support.programs.terminal import Terminal
 
 
-async def test_a_corrected_file_heals_an_open_console(tmp_path: Path) -> None:
+async def test_an_open_console_recovers_after_its_password_file_is_corrected(tmp_path: Path) -> None:
     cluster = Cluster("new", brokers=3)
     file = tmp_path / "client.properties"
     await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "old"))

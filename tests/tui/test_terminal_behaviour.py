@@ -1,4 +1,4 @@
-"""Storms of resizes, suspension, terminals within terminals, a terminal that is lost: one console, cheap."""
+"""Rapid resizes, suspension, tmux and a lost terminal, tested on a single console to save time."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def is_stopped(pid: int) -> bool:
     return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "T"
 
 
-def test_a_storm_of_resizes_then_suspended_and_resumed_then_lost(console: Terminal) -> None:
+def test_the_console_survives_resizes_and_suspension_and_exits_on_hangup(console: Terminal) -> None:
     for number in range(RESIZES):
         console.resize(40 + number, 10 + number % 50)
     console.resize(101, 31)
@@ -67,7 +67,7 @@ def test_a_storm_of_resizes_then_suspended_and_resumed_then_lost(console: Termin
 
 
 @pytest.mark.skipif(shutil.which("tmux") is None, reason="there is no tmux on this machine")
-def test_within_tmux(tmp_path: Path) -> None:
+def test_the_console_renders_in_256_colours_inside_tmux(tmp_path: Path) -> None:
     """tmux says TERM=screen-256color, as screen does; it draws what ktui sends, and 256 colours arrive."""
     tmux = ["tmux", "-S", str(tmp_path / "socket"), "-f", os.devnull]
     settings = ["set", "-g", "default-terminal", "screen-256color", ";"]

@@ -1,4 +1,4 @@
-"""What the console writes to a real terminal: counts of bytes, on a made-up cluster of which everything changes."""
+"""The number of bytes that the console writes to a real terminal, on a changing fake cluster."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from tests.support.programs.terminal import ROOT, Terminal
 PATHS: Final = f"{ROOT / 'src'}:{ROOT}"
 START_BYTES: Final = 40_000
 CHANGE_BYTES: Final = 12_000
-"""At one change a second, bytes a second."""
+"""The byte budget for one change."""
 CHANGES: Final = 6
 IDLE_S: Final = 2.2
-"""Longer than two rounds of the clock."""
+"""Longer than two clock ticks."""
 
 
 @pytest.fixture
@@ -25,7 +25,7 @@ def moving() -> Terminal:
     return Terminal(command, env={"PYTHONPATH": PATHS, "COLORTERM": "truecolor"}, keeps_bytes=True)
 
 
-def test_little_is_sent_at_the_start_little_by_a_change_and_nothing_while_nothing_happens(
+def test_terminal_output_is_small_at_startup_and_per_change_and_zero_when_idle(
     moving: Terminal,
 ) -> None:
     with moving as terminal:

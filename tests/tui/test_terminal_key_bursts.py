@@ -20,7 +20,7 @@ def terminal() -> Iterator[Terminal]:
         yield console
 
 
-def test_what_is_typed_in_one_go_arrives_in_order(terminal: Terminal) -> None:
+def test_a_burst_of_keys_is_handled_in_order(terminal: Terminal) -> None:
     terminal.send(b":topic orders\r")
     terminal.wait_for(lambda lines: lines[2].startswith("orders"))
     terminal.send(b"q/pay")
@@ -30,7 +30,7 @@ def test_what_is_typed_in_one_go_arrives_in_order(terminal: Terminal) -> None:
 
 
 @pytest.mark.thorough
-def test_a_form_filled_in_one_go(terminal: Terminal) -> None:
+def test_a_burst_of_keys_fills_a_form(terminal: Terminal) -> None:
     terminal.send(b"nwrong\x15hello\r4\r")
     terminal.wait_for("> hello")
     terminal.wait_for("> 4")

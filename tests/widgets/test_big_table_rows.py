@@ -1,4 +1,4 @@
-"""A table asks for the rows that it draws, and for each once."""
+"""A table requests only the rows that it draws, and each of them once."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ SIZE = (80, 24)
 BODY = 23
 
 
-async def test_rows_that_only_move_are_not_made_again() -> None:
+async def test_scrolling_does_not_rebuild_rows_that_only_move() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table, model = app.table, Numbers(1_000)

@@ -1,4 +1,4 @@
-"""What really goes to a terminal when a table is shown anew."""
+"""The bytes sent to a real terminal when a table is updated."""
 
 from __future__ import annotations
 

@@ -7,7 +7,7 @@ from ktui.tui.views.help.view import help_lines
 from ktui.widgets.text.cells import plain
 
 
-def test_every_name_key_and_word_stands_for_one_command() -> None:
+def test_every_command_name_key_and_alias_is_unique() -> None:
     assert len(BY_NAME) == len(COMMANDS)
     keys = Counter(key for command in COMMANDS for key in command.keys.split(",") if key)
     assert [key for key, times in keys.items() if times > 1] == []
@@ -16,11 +16,11 @@ def test_every_name_key_and_word_stands_for_one_command() -> None:
     assert BY_WORD["q"] is BY_NAME["quit"]
 
 
-def test_changes_are_marked_as_such() -> None:
+def test_commands_that_change_the_cluster_are_in_the_changing_help_group() -> None:
     assert all(command.changes_cluster == (command.group is HelpGroup.CHANGING) for command in COMMANDS)
 
 
-def test_no_key_that_tmux_or_a_shell_takes() -> None:
+def test_no_command_uses_a_key_reserved_by_tmux_or_the_shell() -> None:
     taken = {"ctrl+b", "ctrl+a", "ctrl+q", "ctrl+p", "ctrl+m", "ctrl+i", "ctrl+h"}
     by_key = {key: command.name for command in COMMANDS for key in command.keys.split(",")}
     assert not taken & by_key.keys()

@@ -12,7 +12,7 @@ TOPICS, ORDERS, BROKER = (
 )
 
 
-def test_the_way_back() -> None:
+def test_back_returns_through_the_visited_pages() -> None:
     stack = PageStack(TOPICS)
     assert not stack.can_go_back
     assert stack.back() == TOPICS
@@ -24,14 +24,14 @@ def test_the_way_back() -> None:
     assert not stack.can_go_back
 
 
-def test_a_screen_by_its_number_begins_anew() -> None:
+def test_starting_a_screen_clears_the_page_stack() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
     stack.start(Location(ScreenName.PROBLEMS))
     assert not stack.can_go_back
 
 
-def test_a_place_that_is_no_more() -> None:
+def test_forget_removes_every_page_of_a_deleted_resource() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
     stack.go(BROKER)
@@ -41,7 +41,7 @@ def test_a_place_that_is_no_more() -> None:
     assert stack.back() == TOPICS
 
 
-def test_the_first_place() -> None:
+def test_the_initial_location_follows_the_console_settings() -> None:
     assert ConsoleSettings("x").initial_location == Location(ScreenName.OVERVIEW)
     assert ConsoleSettings("x", first_screen="problems").initial_location == Location(ScreenName.PROBLEMS)
     assert ConsoleSettings("x", first_topic="orders").initial_location == ORDERS

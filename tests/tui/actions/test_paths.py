@@ -19,19 +19,19 @@ from ktui.tui.actions.screens import SCREENS
         ("/tail/orders", Location("tail", "orders")),
     ],
 )
-def test_an_address_and_its_place(path: str, place: Location) -> None:
+def test_url_paths_and_locations_round_trip(path: str, place: Location) -> None:
     assert (parse_location(path), location_path(place)) == (place, path)
 
 
 @pytest.mark.parametrize("path", ["/nothing", "/why", "/brokers/one", "/events/orders", "/broker-settings/1"])
-def test_an_address_of_nothing(path: str) -> None:
+def test_an_invalid_url_path_has_no_location(path: str) -> None:
     assert parse_location(path) is None
 
 
-def test_the_chart_of_a_broker_is_not_taken_for_that_of_a_topic() -> None:
+def test_a_broker_chart_path_is_not_mistaken_for_a_topic_chart() -> None:
     assert location_path(Location("chart", 1)) == "/chart"
 
 
-def test_the_address_of_every_place_opens() -> None:
+def test_the_url_path_of_every_location_parses() -> None:
     places = [Location(screen.name, subject) for screen in SCREENS for subject in (None, 1, "orders")]
     assert [place for place in places if parse_location(location_path(place)) is None] == []

@@ -1,4 +1,4 @@
-"""The registry of rights is whole, agrees with the code, and is what the manual says."""
+"""The permission registry is complete, and agrees with the code and the manual."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ WITHOUT_CLUSTER = {"serve", "completion", "replay", "demo", "sandbox"}
 NEEDED = re.compile(r'needs[ =]+f?"?((?:\w+) on (?:Cluster|topic|group|the topic))')
 
 
-def test_the_manual_is_made_from_it() -> None:
-    """`python3 dev.py man` mends it."""
+def test_the_permissions_page_matches_the_registry() -> None:
+    """`python3 dev.py man` regenerates the page."""
     assert (ROOT / "docs" / "permissions.md").read_text() == permissions_markdown()
 
 
-def test_every_screen_is_named() -> None:
+def test_every_screen_has_documented_permissions() -> None:
     known = {use.name for use in READ_ACCESS}
     for screen in SCREENS:
         assert screen.needs
@@ -40,11 +40,11 @@ def test_every_screen_is_named() -> None:
 
 
 def _shown(group: click.Group) -> list[str]:
-    """Without second names."""
+    """Return the names of the subcommands, without hidden aliases."""
     return [name for name, command in group.commands.items() if not command.hidden]
 
 
-def test_every_command_that_talks_to_a_cluster_is_named() -> None:
+def test_every_cluster_command_has_documented_permissions() -> None:
     group = command_line()
     assert isinstance(group, LazyGroup)
     context = click.Context(group)
@@ -70,7 +70,7 @@ def test_a_change_needs_no_more_than_the_manual_says(name: str) -> None:
         assert ", or ".join(enough) in documented
 
 
-def test_every_right_that_the_code_names_is_in_it() -> None:
+def test_every_permission_named_in_the_code_is_in_the_registry() -> None:
     known = {
         grant.text for use in READ_ACCESS for grant in (*use.needs, *((use.instead,) if use.instead else ()))
     }
@@ -86,7 +86,7 @@ def count_entries(*, with_changes: bool) -> int:
     return sum(line[0].tone is Tone.KEY for line in permissions_lines(with_changes=with_changes))
 
 
-def test_the_help_lists_everything_that_needs_a_right() -> None:
+def test_the_help_lists_every_feature_that_needs_a_permission() -> None:
     lines = ["".join(run.text for run in line) for line in permissions_lines()]
     seen = sum(bool(use.needs) for use in READ_ACCESS)
     assert count_entries(with_changes=True) == seen + sum(bool(use.rights) for use in documented_changes())

@@ -52,5 +52,5 @@ def test_keys_accepts_released_names_and_command_words(tmp_path: Path) -> None:
         assert keymap_of(tmp_path, f'{BY_NAME[name].aliases[0]} = "f9"') == {name: "f9"}
 
 
-def test_every_command_has_a_word() -> None:
+def test_every_command_has_an_alias() -> None:
     assert [command.name for command in COMMANDS if not command.aliases] == []

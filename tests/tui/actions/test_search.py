@@ -31,7 +31,7 @@ FIRST_RESULT = {
 
 
 @pytest.mark.parametrize(("name", "queries"), FIRST_RESULT.items(), ids=FIRST_RESULT)
-def test_the_first_result(name: str, queries: tuple[str, ...]) -> None:
+def test_operator_terms_find_the_expected_command_first(name: str, queries: tuple[str, ...]) -> None:
     assert {query: search(query)[0].command.name for query in queries} == dict.fromkeys(queries, name)
 
 

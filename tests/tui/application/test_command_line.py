@@ -39,7 +39,7 @@ from tests.tui.harness import console
         ("retry-zookeeper", "retry-zookeeper", ""),
     ],
 )
-def test_commands(text: str, name: str, argument: str) -> None:
+def test_a_command_line_parses_to_its_command_and_argument(text: str, name: str, argument: str) -> None:
     order = parse(text)
     assert (order.command.name, order.argument) == (name, argument)
 
@@ -59,19 +59,19 @@ def test_commands(text: str, name: str, argument: str) -> None:
         ("pause now", "does not accept an argument"),
     ],
 )
-def test_what_is_not_understood(text: str, part: str) -> None:
+def test_an_invalid_command_line_is_rejected_with_the_reason(text: str, part: str) -> None:
     with pytest.raises(CommandError) as caught:
         parse(text)
     assert part in str(caught.value)
 
 
-def test_completion_of_words_and_arguments() -> None:
+def test_completion_offers_commands_and_their_arguments() -> None:
     snapshot = small()
     assert completions("to", snapshot, may_change=True) == ["topics", "topic"]
     assert completions("topic o", snapshot, may_change=True) == ["topic orders"]
     assert completions("topics ", snapshot, may_change=True)[0] == "topics __consumer_offsets"
     assert completions("broker ", snapshot, may_change=True) == ["broker 1", "broker 2", "broker 3"]
-    for word in ("acls", "schemas"):  # Most rules and subjects are named like topics.
+    for word in ("acls", "schemas"):  # Most ACLs and subjects are named like topics.
         assert completions(f"{word} ord", snapshot, may_change=True) == [f"{word} orders"]
     assert completions("nonsense x", snapshot, may_change=True) == []
     assert "create" in completions("", snapshot, may_change=True)
@@ -89,7 +89,7 @@ def test_a_topic_name_wins_over_a_synonym_or_an_abbreviation(name: str) -> None:
     assert parse(name, kraft([topic(name)])) == parse(f"topic {name}")
 
 
-async def test_the_word_of_a_key_does_what_the_key_does() -> None:
+async def test_a_typed_command_does_the_same_as_its_key() -> None:
     async with console(small()) as ui:
 
         async def run(text: str) -> None:
@@ -113,7 +113,7 @@ async def test_the_word_of_a_key_does_what_the_key_does() -> None:
         await ui.until(lambda: ui.app.page_stack.here.subject == "payments")
 
 
-def test_completion_among_many_topics_looks_at_few() -> None:
+def test_completion_among_many_topics_is_capped() -> None:
     found = completions("topic topic-0409", large(66_667, 3), may_change=True)
     assert found[0] == "topic topic-040900"
     assert len(found) == MAX_COMPLETIONS
@@ -125,5 +125,5 @@ def test_names_that_cannot_be_typed_are_not_offered() -> None:
 
 
 @pytest.mark.parametrize(("text", "same"), [("orders", "topic orders"), ("orders c42", "tail orders c42")])
-def test_the_name_of_a_topic_leads_there(text: str, same: str) -> None:
+def test_a_bare_topic_name_opens_the_topic(text: str, same: str) -> None:
     assert parse(text, small()) == parse(same)

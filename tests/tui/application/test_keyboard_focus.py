@@ -1,4 +1,4 @@
-"""Whatever was clicked, opened or has gone: the next key does what it says."""
+"""The next key reaches the right widget after a click, a dialog or a deletion."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ async def click_on(ui: Console, part: str) -> None:
     await ui.settle()
 
 
-async def test_a_click_on_a_row_ends_the_filter_line_and_keeps_the_filter() -> None:
+async def test_clicking_a_row_closes_the_filter_bar_and_keeps_the_filter() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash", "o", "r", "d")
         await click_on(ui, "orders")
@@ -32,7 +32,7 @@ async def test_a_click_on_a_row_ends_the_filter_line_and_keeps_the_filter() -> N
 
 
 @pytest.mark.thorough
-async def test_a_click_on_a_tab_ends_the_command_line() -> None:
+async def test_clicking_a_tab_closes_the_command_bar() -> None:
     async with console(small()) as ui:
         await ui.press("3", "colon", "t")
         await click_on(ui, "Brok")
@@ -42,7 +42,7 @@ async def test_a_click_on_a_tab_ends_the_command_line() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_terminal_that_comes_back_to_the_front_still_has_its_line() -> None:
+async def test_the_filter_bar_keeps_its_input_when_the_terminal_regains_focus() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash", "o")
         ui.app.post_message(events.AppBlur())
@@ -70,7 +70,7 @@ async def _choose(ui: Console, words: str) -> None:
 
 
 @pytest.mark.thorough
-async def test_what_the_palette_was_about_may_have_gone_meanwhile() -> None:
+async def test_a_palette_command_is_refused_if_its_topic_was_deleted_meanwhile() -> None:
     async with console(small()) as ui:
         await _choose(ui, "produce")
         await ui.give(kraft([]))
@@ -80,7 +80,7 @@ async def test_what_the_palette_was_about_may_have_gone_meanwhile() -> None:
         assert ui.lines[2].startswith("Brokers")
 
 
-async def test_the_palette_does_not_act_on_the_row_that_took_the_place_of_another() -> None:
+async def test_a_palette_command_is_refused_if_the_selection_changed() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await _choose(ui, "delete")
@@ -90,7 +90,7 @@ async def test_the_palette_does_not_act_on_the_row_that_took_the_place_of_anothe
 
 
 @pytest.mark.thorough
-async def test_the_palette_makes_a_new_topic_whatever_is_under_the_cursor() -> None:
+async def test_the_palette_creates_a_topic_even_if_the_selection_changed() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await _choose(ui, "new")
@@ -101,7 +101,7 @@ async def test_the_palette_makes_a_new_topic_whatever_is_under_the_cursor() -> N
 
 @pytest.mark.thorough_cases("n42")
 @pytest.mark.parametrize("impatience", ["", "n42"])
-async def test_escape_gives_up_a_dialog_that_does_not_come(monkeypatch: Any, impatience: str) -> None:
+async def test_escape_cancels_a_dialog_that_is_slow_to_open(monkeypatch: Any, impatience: str) -> None:
     async def never(state: object) -> TopicDefaults:
         await asyncio.Event().wait()
         return TopicDefaults()

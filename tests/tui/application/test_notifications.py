@@ -1,4 +1,4 @@
-"""What was done goes away by itself; a refusal looks like one and stays until it was read."""
+"""Confirmations disappear automatically, but a refusal stays until it has been read."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ async def test_a_refusal_stays_until_it_was_read() -> None:
         assert refusal not in ui.app._notifications
 
 
-async def test_the_newest_refusal_takes_the_place_of_the_one_before() -> None:
+async def test_the_newest_refusal_replaces_the_previous_refusal() -> None:
     async with console(small()) as ui:
         for message in ("The first.", "The second.", "The second."):
             ui.app.refuse(message)

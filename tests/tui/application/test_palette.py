@@ -1,4 +1,4 @@
-"""The palette: everything that has a key or a word, and topics."""
+"""The command palette finds commands and topics."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
 
 
-async def test_everything_that_is_offered_is_found() -> None:
+async def test_the_palette_lists_every_offered_command() -> None:
     async with console(small()) as shown:
         titles = [each.title for each in palette_entries(shown.app.dispatch)]
         offered = shown.app.dispatch.offered()
@@ -27,7 +27,7 @@ async def test_everything_that_is_offered_is_found() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_command_that_needs_a_word_more_is_typed_as_far_as_that() -> None:
+async def test_a_command_that_needs_an_argument_prefills_the_command_bar() -> None:
     async with console(small()) as shown:
         entries = {each.title: each.callback for each in palette_entries(shown.app.dispatch)}
         entries["broker ID  (:broker)"]()
@@ -38,7 +38,7 @@ async def test_a_command_that_needs_a_word_more_is_typed_as_far_as_that() -> Non
         assert shown.app.page_stack.here.subject == 2
 
 
-async def test_a_command_of_another_screen_leads_there_and_is_not_run() -> None:
+async def test_a_command_of_another_screen_opens_that_screen_without_running() -> None:
     async with console(small()) as shown:
         await shown.press("3", "ctrl+p", *"rewind")
         await shown.until(lambda: "reset the group's offsets (in Groups)" in shown.text)
@@ -67,7 +67,7 @@ async def test_a_topic_is_found_by_a_part_of_its_name_and_opened() -> None:
 
 
 @pytest.mark.thorough
-async def test_enter_waits_for_what_is_searched(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_enter_in_the_palette_waits_for_search_results(monkeypatch: pytest.MonkeyPatch) -> None:
     may_find = asyncio.Event()
     search = TopicProvider.search
 
@@ -88,7 +88,9 @@ async def test_enter_waits_for_what_is_searched(monkeypatch: pytest.MonkeyPatch)
 
 
 @pytest.mark.thorough
-async def test_what_enter_would_run_is_marked_without_colours(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_selected_palette_entry_is_underlined_without_colours(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setenv("NO_COLOR", "1")
     async with console(small()) as shown:
 
@@ -100,7 +102,7 @@ async def test_what_enter_would_run_is_marked_without_colours(monkeypatch: pytes
         await shown.until(has_mark)
 
 
-def test_topics_that_begin_with_the_part_come_first_and_there_are_not_too_many() -> None:
+def test_topic_search_puts_prefix_matches_first_and_is_capped() -> None:
     names = ("a.orders", "orders", "orders.dead", "payments", "x\x1borders")
     assert search_topics(kraft(map(topic, names)), "orders") == [
         "orders",

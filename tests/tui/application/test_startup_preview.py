@@ -46,7 +46,7 @@ def shown(text: str, size: tuple[int, int]) -> list[str]:
 @pytest.mark.parametrize(
     "snapshot", [small(), without_broker_2(small())], ids=["healthy", "a broker missing"]
 )
-async def test_it_stands_where_the_console_draws_the_same(
+async def test_the_startup_preview_matches_the_console_layout(
     drawn: list[str], snapshot: ClusterSnapshot, size: tuple[int, int]
 ) -> None:
     take(snapshot, size)
@@ -67,7 +67,7 @@ def test_other_screens_begin_with_the_header_only(drawn: list[str]) -> None:
     assert not any(lines[1:])
 
 
-def test_it_waits_for_brokers_and_is_drawn_once(drawn: list[str]) -> None:
+def test_the_startup_preview_waits_for_brokers_and_is_drawn_once(drawn: list[str]) -> None:
     preview = StartupPreview(HeaderContext("local"), (80, 24), has_topics=True, has_colours=True)
     preview.take(ClusterState())
     preview.take(ClusterState(replace(small(), brokers_loaded=False)))
@@ -77,12 +77,12 @@ def test_it_waits_for_brokers_and_is_drawn_once(drawn: list[str]) -> None:
     assert len(drawn) == 1
 
 
-def test_no_colours_where_none_are_wanted(drawn: list[str]) -> None:
+def test_the_startup_preview_has_no_colours_when_they_are_disabled(drawn: list[str]) -> None:
     take(without_broker_2(small()), (80, 24), has_colours=False)
     assert "\x1b[1;3" not in drawn[0]
 
 
-def test_none_where_not_all_signs_can_be_shown() -> None:
+def test_there_is_no_startup_preview_on_an_ascii_terminal() -> None:
     made = startup_preview.create_startup_preview(
         ConnectionConfig(), "local", Charset.ASCII, is_locked=False, has_topics=True
     )

@@ -8,7 +8,7 @@ from tests.tui.group_builders import detail, part
 
 
 @pytest.mark.parametrize(("behind_s", "words"), [(3.0, ("keeping up", NONE)), (90.0, ("lagging", "never"))])
-def test_a_group_that_keeps_up_is_not_said_to_catch_up_never(behind_s: float, words: tuple[str, str]) -> None:
+def test_only_a_lagging_group_is_shown_as_never_catching_up(behind_s: float, words: tuple[str, str]) -> None:
     group = detail("billing", part(0, 900, 1_000, trend=2.0, status=LagStatus.OK, behind_s=behind_s))
     assert (status_cell(group).text, catch_up_cell(group).text) == words
 

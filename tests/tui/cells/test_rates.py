@@ -37,7 +37,7 @@ LOOK = RateRenderer(busy(), 8)
         (999.6, "1.0k"), (8_149.0, "8.1k"), (12_400.0, "12.4k"), (124_000.0, "124k"), (2.5e6, "2.5M"),
     ],
 )  # fmt: skip
-def test_numbers(value: float | None, text: str) -> None:
+def test_a_rate_is_formatted_in_at_most_five_characters(value: float | None, text: str) -> None:
     assert rate(value) == text
     assert len(text) <= 5
 
@@ -48,13 +48,13 @@ def test_a_cell_is_a_number_and_a_sparkline_in_which_a_gap_is_no_zero() -> None:
     assert plain(RateRenderer(busy()).cell("orders")) == "3.9k"
 
 
-def test_what_does_not_move_has_no_line() -> None:
+def test_an_idle_topic_has_no_sparkline() -> None:
     grown = [RateRenderer(rates({"a": (0.0,) * seconds}), 8).cell("a") for seconds in range(1, 10)]
     assert [plain(cell) for cell in grown] == ["     0         "] * 9
     assert plain(RateRenderer(rates({"a": (0.0, 5.0, 0.0)}), 8).cell("a")) == "     0      ▁█▁"
 
 
-def test_one_scale_for_all() -> None:
+def test_sparklines_can_share_one_scale() -> None:
     top = shared_scale_max(busy(), ("payments", "orders", "nobody"), 8)
     assert top == 8_100
     assert plain(RateRenderer(busy(), 8, top).cell("orders")) == "  3.9k     ▅▅▅▅"
@@ -72,7 +72,7 @@ def test_estimates_are_marked_and_counters_are_not() -> None:
     assert format_byte_rate(BytesRate(12.0, RateMethod.METRICS)) == "12 B/s"
 
 
-def test_rows_carry_rates() -> None:
+def test_topic_and_partition_rows_show_rates() -> None:
     row = topics.topic_row(topic("orders"), topics.TopicRowContext(rates=LOOK))
     assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ████", "390k est."]
     gone = topics.deleted_topic_row("x")
@@ -83,14 +83,14 @@ def test_rows_carry_rates() -> None:
     assert plain(line) == "3.9k msg/s     ████   390 kB/s est.   100 bytes per record"
 
 
-def test_topics_by_rate_leave_the_unknown_to_the_end() -> None:
+def test_sorting_topics_by_rate_puts_unknown_rates_last() -> None:
     key = topics.sort_key("rate", {}, busy())
     index = run_steps_sync(sort_topics(small().topics, key, is_reversed=False))
     names = [index.name_at(row) for row in range(index.count)]
     assert names == ["payments", "orders", "invoices", "audit.log", "__consumer_offsets"]
 
 
-def test_brokers_by_rate_and_with_their_own_counters() -> None:
+def test_broker_rows_sort_by_rate_and_show_broker_metrics() -> None:
     counters = {1: BrokerRates(0.0, 2_048.0, 4_096.0, {}, {}, 0.97)}
     renderer = RateRenderer(busy(exact=counters), 8)
     rows = brokers.rows(small(), UTC, NOW, ("rate", False), look=renderer)
@@ -110,7 +110,7 @@ def test_the_header_has_the_rate_where_it_is_known() -> None:
     assert any(plain(s.runs) == "? msg/s" for s in unknown)
 
 
-def test_the_help_says_what_counts_and_what_it_costs() -> None:
+def test_the_throughput_help_explains_what_is_counted_and_the_polling_cost() -> None:
     view = busy(own=OwnTraffic(3.2, 12_000.0), shortened="Less than a day is kept.", active_period_s=3.0)
     words = " ".join(plain(line).strip() for line in throughput_help_lines(view))
     for part in (

@@ -35,7 +35,7 @@ def locked_out(*names: str) -> list[str]:
     return [profile(name, closed_port(), TYPED_PASSWORD) for name in names]
 
 
-async def test_one_comes_back_to_where_one_was(knowing: Knowing) -> None:
+async def test_the_cluster_list_restores_its_filter_and_cursor(knowing: Knowing) -> None:
     known, place = knowing(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState()
     app = ClustersApp(known, place)
     async with app.run_test(size=(80, 24)) as pilot:
@@ -56,7 +56,7 @@ async def test_one_comes_back_to_where_one_was(knowing: Knowing) -> None:
 
 
 @pytest.mark.thorough
-async def test_a_cluster_is_opened_by_the_beginning_of_its_name(knowing: Knowing) -> None:
+async def test_a_cluster_is_opened_by_a_unique_name_prefix(knowing: Knowing) -> None:
     app = ClustersApp(knowing(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState())
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("colon", "e", "enter")
@@ -65,7 +65,7 @@ async def test_a_cluster_is_opened_by_the_beginning_of_its_name(knowing: Knowing
     assert app.return_value == OpenConsole("us-1")
 
 
-async def test_the_form_asks_for_production_and_keeps_what_the_file_says(knowing: Knowing) -> None:
+async def test_the_form_saves_a_production_profile_and_preserves_the_config_file(knowing: Knowing) -> None:
     known = knowing("# mine\n", *locked_out("a"), "# the end, without a new line")
     before = known.config.path.read_text()
     app = ClustersApp(known, ClusterListState())

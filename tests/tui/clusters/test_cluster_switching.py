@@ -37,7 +37,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
     made: list[ClusterSwitcher] = []
 
     def start(*words: str, keys: tuple[object, ...] = ()) -> tuple[ClusterSwitcher, dict[str, Any]]:
-        """`keys`: what the list ends with, each time that it is shown."""
+        """`keys` holds the result of the cluster list for each time that it is shown."""
         context = command_line().make_context("ktui", list(words))
         monkeypatch.setattr(click, "get_current_context", lambda: context)
         wanted = list(keys)
@@ -51,19 +51,19 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
 
 
 @pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])
-def test_an_option_for_one_cluster_begins_with_the_choice_by_name(
+def test_a_single_cluster_option_starts_with_the_profile_chooser(
     starting: Starting, words: tuple[str, ...]
 ) -> None:
     assert starting(*words)[0].choose_first() is BY_NAME
 
 
-def test_the_way_back_keeps_the_options_of_that_console(starting: Starting) -> None:
+def test_returning_to_a_console_keeps_its_options(starting: Starting) -> None:
     others, given = starting("-p", "prod", "--allow-writes", keys=(KeepCluster(),))
     target = target_from_options(given)
     assert others.choose_next(Feed(target), "") is target
 
 
-def test_the_way_back_takes_what_was_edited_meanwhile(
+def test_returning_to_a_console_applies_profile_edits(
     starting: Starting, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def edit(file: Path, name: str) -> None:

@@ -1,4 +1,4 @@
-"""Which clusters are asked, and what is kept of them when a console comes and goes."""
+"""Which clusters are polled, and what is kept when a console opens and closes."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def feed_of(known: KnownClusters, name: str) -> Feed:
     return feed
 
 
-def test_a_cluster_is_told_while_others_hang_are_dead_or_wait_for_a_secret(
+def test_a_cluster_is_reported_while_others_hang_are_down_or_await_a_secret(
     knowing: Knowing, tmp_path: Path
 ) -> None:
     os.mkfifo(tmp_path / "never")
@@ -67,7 +67,9 @@ def test_a_cluster_is_told_while_others_hang_are_dead_or_wait_for_a_secret(
         assert (known.hidden_profiles, untouched.connected_at) == (["out"], [])
 
 
-def test_what_was_known_stays_when_it_goes_away_and_is_not_told_as_the_present(knowing: Knowing) -> None:
+def test_an_unreachable_cluster_keeps_its_last_snapshot_but_reports_no_current_state(
+    knowing: Knowing,
+) -> None:
     with Foreign() as server:
         known = knowing(profile("a", server.address))
         becomes(known, "a", lambda glance: glance.is_answering)
@@ -81,7 +83,7 @@ def test_what_was_known_stays_when_it_goes_away_and_is_not_told_as_the_present(k
     assert (gone.is_answering, gone.worst, len(gone.picture.snapshot.brokers)) == (False, None, 3)
 
 
-def test_a_console_takes_the_feed_over_and_what_it_unlocked_is_locked_again(knowing: Knowing) -> None:
+def test_a_feed_unlocked_by_a_console_is_locked_when_returned(knowing: Knowing) -> None:
     with Foreign() as server:
         known = knowing(profile("prod", server.address, 'environment = "production"'))
         feed = feed_of(known, "prod")
@@ -115,7 +117,7 @@ def test_a_profile_with_another_address_is_a_row_of_its_own(knowing: Knowing) ->
         assert list(known.by_name) == ["a", "a at other:1"]
 
 
-def test_the_day_of_a_dead_cluster_goes_on_without_pictures(
+def test_the_health_history_of_a_dead_cluster_advances_without_snapshots(
     knowing: Knowing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
@@ -124,12 +126,12 @@ def test_the_day_of_a_dead_cluster_goes_on_without_pictures(
     becomes(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
 
 
-def test_read_only_holds_for_all(knowing: Knowing) -> None:
+def test_read_only_overrides_allow_writes_in_a_profile(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), "allow_writes = true"), is_read_only=True)
     assert feed_of(known, "a").cluster.target.is_read_only
 
 
-def test_only_what_has_changed_in_the_file_is_asked_anew(knowing: Knowing) -> None:
+def test_only_changed_profiles_reconnect_after_a_config_reload(knowing: Knowing) -> None:
     plain, dead = 'client."security.protocol" = "PLAINTEXT"\nalerts = { env = "HOOK" }', closed_port()
     known = knowing(profile("same", dead, plain), profile("other", dead), profile("gone", dead))
     same, other = feed_of(known, "same"), feed_of(known, "other")
@@ -138,7 +140,7 @@ def test_only_what_has_changed_in_the_file_is_asked_anew(knowing: Knowing) -> No
     assert (feed_of(known, "same") is same, feed_of(known, "other") is other) == (True, False)
 
 
-def test_the_memory_of_a_watcher_is_read(knowing: Knowing) -> None:
+def test_the_health_history_of_a_watcher_is_loaded(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), TYPED_PASSWORD))
     memory = WatchStateStore("a")
     os.close(memory.claim())
@@ -149,7 +151,7 @@ def test_the_memory_of_a_watcher_is_read(knowing: Knowing) -> None:
     assert becomes(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == history
 
 
-async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(
+async def test_credentials_that_never_worked_are_retried_only_on_request(
     knowing: Knowing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     brokers = Cluster("new", brokers=1)
@@ -174,7 +176,7 @@ async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(
             cluster.refresh(with_login=tries == 1)
 
 
-def test_asking_one_again_leaves_the_refused_connect_login_of_another_held_back(knowing: Knowing) -> None:
+def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(knowing: Knowing) -> None:
     known = knowing(
         *(profile(name, closed_port(), f'kafka_connect = "http://{closed_port()}/{name}"') for name in "ab")
     )

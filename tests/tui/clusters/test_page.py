@@ -1,4 +1,4 @@
-"""What the list says of clusters in every state, and where."""
+"""How the cluster list shows clusters in every state."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ MISSING = Problem(
 
 
 def day(*stretches: tuple[float, float, HealthState], key: str | None = None) -> HealthHistory:
-    """By hours before now."""
+    """Build a health history from periods given in hours before now."""
     return HealthHistory(
         tuple(
             HealthPeriod(NOW - since * HOUR, NOW - until * HOUR, state, key, key)
@@ -63,7 +63,7 @@ def day(*stretches: tuple[float, float, HealthState], key: str | None = None) ->
     )
 
 
-def answering(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) -> ClusterSummary:
+def responding(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) -> ClusterSummary:
     view = ProblemsSnapshot(problems, not_known)
     return ClusterSummary(name, health_from_problems(view), problems=view, is_answering=True)
 
@@ -75,7 +75,7 @@ def silent(name: str) -> ClusterSummary:
     )
 
 
-def said(glance: ClusterSummary) -> str:
+def status_text(glance: ClusterSummary) -> str:
     return plain(status_line(glance, UTC, NOW, 60))
 
 
@@ -89,11 +89,11 @@ def drawn(glances: list[ClusterSummary], size: tuple[int, int], selected: str | 
     return [plain(one.line).rstrip() for one in lines]
 
 
-ALL = [answering("dev"), silent("test"), answering("eu", MISSING), answering("staging", STUCK, MISSING)]
+ALL = [responding("dev"), silent("test"), responding("eu", MISSING), responding("staging", STUCK, MISSING)]
 
 
 @pytest.mark.parametrize("size", [(80, 23), (160, 44)])
-def test_the_worst_comes_first_and_green_last(size: tuple[int, int]) -> None:
+def test_clusters_are_sorted_worst_first_and_healthy_last(size: tuple[int, int]) -> None:
     lines = drawn(ALL, size)
     rows = [" ".join(line[:48].split()) for line in lines[3:10] if line[1] != " "]
     assert rows == [
@@ -107,39 +107,42 @@ def test_the_worst_comes_first_and_green_last(size: tuple[int, int]) -> None:
     assert any("Next: enter, then 5, then press W to diagnose" in line for line in lines)
 
 
-def test_of_a_silent_cluster_no_figure_is_told_but_the_last_that_was_known() -> None:
+def test_an_unresponsive_cluster_shows_only_its_last_known_health() -> None:
     lines = drawn([silent("test")], (160, 44))
     assert set(lines[3].partition("11:30:00")[2].split()) == {"?"}
     assert any("Last seen 11:30:00: healthy." in line for line in lines)
 
 
-def test_what_could_not_be_looked_at_is_not_green() -> None:
-    glance = answering("a", not_known=("groups",))
-    assert (glance.health, said(glance)) == (ClusterHealth.PARTLY_KNOWN, "healthy so far (unknown: groups)")
+def test_a_partly_checked_cluster_is_not_shown_as_healthy() -> None:
+    glance = responding("a", not_known=("groups",))
+    assert (glance.health, status_text(glance)) == (
+        ClusterHealth.PARTLY_KNOWN,
+        "healthy so far (unknown: groups)",
+    )
     assert "all healthy" not in drawn([glance], (80, 23))[0]
 
 
 @pytest.mark.parametrize("size", [(20, 4), (60, 14), (80, 23), (160, 44)])
-def test_the_selected_one_of_many_is_in_sight(size: tuple[int, int]) -> None:
-    many = [answering(f"c{number:02}", MISSING) for number in range(40)]
+def test_the_selected_cluster_is_visible_in_a_long_list(size: tuple[int, int]) -> None:
+    many = [responding(f"c{number:02}", MISSING) for number in range(40)]
     for name in ("c00", "c21", "c39"):
         assert any(name in line[:8] for line in drawn(many, (size[0], max(size[1], 6)), name)[3:])
     assert any("more" in line for line in drawn(many, (size[0], max(size[1], 6))))
 
 
-def test_the_day_is_a_column_where_many_leave_no_room_below() -> None:
-    lines = drawn([answering(f"c{number}") for number in range(20)], (160, 44))
+def test_the_health_history_becomes_a_column_in_a_long_list() -> None:
+    lines = drawn([responding(f"c{number}") for number in range(20)], (160, 44))
     assert "LAST 24 HOURS" in lines[2]
 
 
-def test_names_and_reasons_stay_text() -> None:
+def test_control_characters_in_names_and_reasons_are_escaped() -> None:
     hostile = replace(silent("a\x1b[2J"), reason="b\x1b[2J", environment="c\x07")
     assert all(line.isprintable() for line in drawn([hostile], (160, 44)))
 
 
-def test_the_bar_tells_the_worst_of_each_hour_and_where_nobody_looked() -> None:
+def test_the_history_bar_shows_the_worst_state_of_each_hour_and_gaps() -> None:
     watcher = day((20, 10, HealthState.WELL), (10, 9.9, HealthState.RED), (9.9, 6, HealthState.WELL))
-    glance = replace(answering("a", MISSING), watcher=watcher, day=day((2, 0, HealthState.WELL)))
+    glance = replace(responding("a", MISSING), watcher=watcher, day=day((2, 0, HealthState.WELL)))
     bar = day_bar(glance, NOW, 24)
     assert (plain(bar), cell_width(bar)) == ("···╌─────────━───╌···╌─━", 24)
     assert hour_labels(UTC, NOW, 72).split() == [
@@ -153,45 +156,47 @@ def test_the_bar_tells_the_worst_of_each_hour_and_where_nobody_looked() -> None:
     ]
 
 
-def test_a_time_that_is_only_partly_known_does_not_look_well() -> None:
+def test_a_partly_known_period_does_not_look_healthy() -> None:
     def bar(own: HealthHistory, watcher: HealthHistory) -> str:
-        return plain(day_bar(replace(answering("a"), day=own, watcher=watcher), NOW, 24))[-4:]
+        return plain(day_bar(replace(responding("a"), day=own, watcher=watcher), NOW, 24))[-4:]
 
     partly = day((3.5, 2.4, HealthState.WELL), (2.4, 0, HealthState.PARTLY_KNOWN))
     assert bar(partly, HealthHistory()) == "─╌╌╌"
     assert bar(partly, day((2.4, 0, HealthState.WELL))) == "────", "the watcher saw all of it"
     half = day((0.25, 0, HealthState.WELL))
     assert bar(half, half) == "···╌", "two who saw the same half did not see the whole"
-    assert HISTORY_STATES[answering("a", not_known=("groups",)).health] is HealthState.PARTLY_KNOWN
+    assert HISTORY_STATES[responding("a", not_known=("groups",)).health] is HealthState.PARTLY_KNOWN
 
 
-def test_a_watcher_knows_since_when() -> None:
-    own = replace(answering("a"), day=day((0.5, 0, HealthState.WELL)))
-    assert said(own) == "healthy for 30m+"
+def test_watcher_history_extends_the_duration_of_the_current_state() -> None:
+    own = replace(responding("a"), day=day((0.5, 0, HealthState.WELL)))
+    assert status_text(own) == "healthy for 30m+"
     assert (
-        said(merge_watcher_history(own, day((500, 456, HealthState.RED), (456, 0, HealthState.WELL)), NOW))
+        status_text(
+            merge_watcher_history(own, day((500, 456, HealthState.RED), (456, 0, HealthState.WELL)), NOW)
+        )
         == "healthy for 19d"
     )
     assert (
-        said(merge_watcher_history(own, day((456, 5, HealthState.WELL)), NOW)) == "healthy for 30m+"
-    )  # It runs no more.
-    seen_late = answering("a", replace(MISSING, since=NOW - 5, is_at_least=True))
-    assert said(seen_late) == "broker 4 is missing"
+        status_text(merge_watcher_history(own, day((456, 5, HealthState.WELL)), NOW)) == "healthy for 30m+"
+    )  # The watcher has stopped.
+    seen_late = responding("a", replace(MISSING, since=NOW - 5, is_at_least=True))
+    assert status_text(seen_late) == "broker 4 is missing"
     for before in ((2.001, 2, HealthState.WELL), (9, 2, HealthState.RED), (9, 2, HealthState.BLIND)):
         may_be_older = day(before, (2, 0, HealthState.AMBER), key=MISSING.key)
-        assert said(merge_watcher_history(seen_late, may_be_older, NOW)) == "broker 4 is missing (2h+)"
+        assert status_text(merge_watcher_history(seen_late, may_be_older, NOW)) == "broker 4 is missing (2h+)"
     watcher = day((9, 2, HealthState.WELL), (2, 0, HealthState.AMBER), key=MISSING.key)
-    assert said(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
+    assert status_text(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
 
 
-def test_what_we_saw_and_a_watcher_missed_ends_its_time_of_being_well() -> None:
-    own = replace(answering("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.WELL)))
-    assert said(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
+def test_a_problem_missed_by_the_watcher_ends_the_healthy_period() -> None:
+    own = replace(responding("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.WELL)))
+    assert status_text(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
 
 
-def test_a_watcher_is_believed_only_where_we_cannot_know_yet() -> None:
+def test_watcher_health_is_used_only_until_the_console_can_tell() -> None:
     watcher = day((1, 0, HealthState.RED), key=STUCK.key)
-    early, late = (replace(answering("a"), day=day((hours, 0, HealthState.WELL))) for hours in (0.01, 1))
+    early, late = (replace(responding("a"), day=day((hours, 0, HealthState.WELL))) for hours in (0.01, 1))
     locked_out = ClusterSummary("a", ClusterHealth.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
     healths = [
         merge_watcher_history(one, watcher, NOW).health for one in (early, locked_out, late, silent("a"))
@@ -207,8 +212,8 @@ def test_a_watcher_is_believed_only_where_we_cannot_know_yet() -> None:
     )
 
 
-def test_a_cluster_that_has_just_come_back_is_not_green_while_a_watcher_knows_of_a_stuck_group() -> None:
-    back = replace(answering("a"), day=day((1, 0.01, HealthState.BLIND), (0.01, 0, HealthState.WELL)))
+def test_a_reconnected_cluster_is_not_healthy_while_a_watcher_reports_a_stuck_group() -> None:
+    back = replace(responding("a"), day=day((1, 0.01, HealthState.BLIND), (0.01, 0, HealthState.WELL)))
     assert (
         merge_watcher_history(back, day((1, 0, HealthState.RED), key=STUCK.key), NOW).health
         is ClusterHealth.RED

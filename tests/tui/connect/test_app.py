@@ -1,4 +1,4 @@
-"""The first screen: what can be chosen, and a cluster that is tried before it is used."""
+"""The start screen: its choices, and testing a connection before it is used."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from tests.tui.connect.connect_helpers import lines, made, wait_for
 
 
 def underlined(app: App[Any]) -> str:
-    """The first words that are."""
+    """Return the first underlined text on the screen."""
     segments = (segment for strip in app.screen._compositor.render_strips() for segment in strip)
     return next((each.text.strip() for each in segments if each.style and each.style.underline), "")
 
@@ -53,21 +53,21 @@ async def test_the_cluster_under_the_cursor_is_marked_without_colours(
         assert underlined(app) == "Start a sandbox"
 
 
-async def test_the_sandbox_is_a_way_to_begin(tmp_path: Path) -> None:
+async def test_the_start_screen_offers_the_sandbox(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("j", "enter")
     assert app.return_value == RunCommand("sandbox")
 
 
-async def test_leaving_chooses_nothing(tmp_path: Path) -> None:
+async def test_quitting_the_start_screen_selects_nothing(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("q")
     assert app.return_value is None
 
 
-async def test_a_cluster_that_is_not_there_is_told_with_its_step_and_nothing_typed_is_lost(
+async def test_a_refused_connection_is_reported_and_the_input_is_kept(
     tmp_path: Path,
 ) -> None:
     address = closed_port()
@@ -112,7 +112,7 @@ async def test_a_store_password_is_asked_for_when_the_store_needs_one(tmp_path: 
         await wait_for(app, pilot, "is wrong, or the file is damaged")
 
 
-async def test_a_name_is_asked_for_with_a_key(tmp_path: Path) -> None:
+async def test_ctrl_n_asks_for_a_profile_name(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
@@ -123,7 +123,7 @@ async def test_a_name_is_asked_for_with_a_key(tmp_path: Path) -> None:
         await wait_for(app, pilot, "use only letters, digits, - and _")
 
 
-async def test_escape_goes_back_to_the_console_one_came_from(tmp_path: Path) -> None:
+async def test_escape_returns_to_the_previous_console(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     back = ChoiceLine("Back", "to b:1", KeepCluster())
     for given, returned in (([back], KeepCluster()), ([], None)):
@@ -185,7 +185,7 @@ async def test_a_pasted_part_of_an_address_goes_where_the_cursor_is(tmp_path: Pa
 
 
 @pytest.mark.thorough
-async def test_the_path_of_a_file_will_do(tmp_path: Path) -> None:
+async def test_the_address_field_accepts_a_properties_file_path(tmp_path: Path) -> None:
     address = closed_port()
     file = tmp_path / "client.properties"
     file.write_text(f"bootstrap.servers = {address}")
@@ -200,7 +200,7 @@ async def test_the_path_of_a_file_will_do(tmp_path: Path) -> None:
 
 @pytest.mark.thorough_except("web_server-*")
 @pytest.mark.parametrize(("server", "told"), [(web_server, "not Kafka"), (black_hole, "no response within")])
-async def test_what_is_no_kafka_is_told_as_that(
+async def test_a_server_that_is_not_kafka_is_reported(
     tmp_path: Path, server: Callable[[], LocalServer], told: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)
@@ -213,7 +213,7 @@ async def test_what_is_no_kafka_is_told_as_that(
             await wait_for(app, pilot, told)
 
 
-async def test_help(tmp_path: Path) -> None:
+async def test_the_start_screen_help_opens_and_closes(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("?")
@@ -222,7 +222,7 @@ async def test_help(tmp_path: Path) -> None:
         await wait_for(app, pilot, "Choose a cluster")
 
 
-async def test_a_pasted_login_goes_over_no_open_connection_unasked(
+async def test_pasted_credentials_are_not_sent_unencrypted_without_confirmation(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def find_entrance(*_: object, **__: object) -> DetectedSecurity:
@@ -241,7 +241,7 @@ async def test_a_pasted_login_goes_over_no_open_connection_unasked(
         await wait_for(app, pilot, "The connection is not encrypted.")
 
 
-async def test_a_complaint_about_a_pasted_text_is_shown_as_it_is(tmp_path: Path) -> None:
+async def test_an_error_about_pasted_text_is_not_parsed_as_markup(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")

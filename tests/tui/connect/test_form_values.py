@@ -29,13 +29,13 @@ BROKERS: Final = (Address("a", 1), Address("b", 2))
 LOGIN: Final = {"user": "ops", "password": 'hun"ter2', "mechanism": "PLAIN"}
 
 
-def test_an_address_is_enough() -> None:
+def test_an_address_alone_gives_a_target_and_a_profile() -> None:
     result = build_entered_cluster({"address": "a:1, b:2", "name": "mine"}, DetectedSecurity(BROKERS))
     assert (result.target.bootstrap_servers, result.target.name) == (BROKERS, "mine")
     assert result.settings == {"bootstrap_servers": ["a:1", "b:2"]}
 
 
-def test_where_zookeeper_was_named_it_is_asked_for_the_brokers_again() -> None:
+def test_a_zookeeper_address_is_saved_instead_of_the_discovered_brokers() -> None:
     result = build_entered_cluster({"address": "z:3/kafka"}, DetectedSecurity(BROKERS, zookeeper="z:3/kafka"))
     assert (result.target.bootstrap_servers, result.target.zookeeper) == ((), "z:3/kafka")
     assert result.settings == {"zookeeper": "z:3/kafka"}
@@ -57,7 +57,7 @@ def test_a_password_reaches_the_target_and_never_the_file(tmp_path: Path) -> Non
     assert read_config(file).profile("p").bootstrap_servers == BROKERS
 
 
-def test_a_login_that_the_cluster_does_not_want_is_left_out() -> None:
+def test_credentials_that_the_cluster_does_not_require_are_omitted() -> None:
     result = build_entered_cluster(
         {"address": "a:1", "ca": "/nowhere.pem", **LOGIN}, DetectedSecurity(BROKERS)
     )
@@ -66,7 +66,9 @@ def test_a_login_that_the_cluster_does_not_want_is_left_out() -> None:
     assert result.target.security.login is None
 
 
-def test_what_was_saved_can_be_read_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_relative_certificate_paths_still_load_from_the_saved_profile(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     here, file = tmp_path / "here", tmp_path / "elsewhere" / "config.toml"
     here.mkdir()
     monkeypatch.chdir(here)
@@ -125,7 +127,9 @@ def test_mechanisms_without_a_password_are_not_asked_for() -> None:
         ({"address": "a:1", "name": "a b"}, "name", "letters"),
     ],
 )
-def test_what_cannot_be_used_is_told_at_its_field(given: dict[str, str], field: str, sentence: str) -> None:
+def test_an_invalid_form_value_is_reported_at_its_field(
+    given: dict[str, str], field: str, sentence: str
+) -> None:
     assert sentence in validate_connection_form(given, frozenset({"taken"}))[field]
 
 
@@ -136,7 +140,7 @@ def test_a_file_is_not_read_while_its_name_is_typed(tmp_path: Path, monkeypatch:
     assert validate_connection_form({"address": str(file)}, frozenset()) == {}
 
 
-def test_a_certificate_file_that_is_not_there_is_told() -> None:
+def test_a_missing_certificate_file_is_reported() -> None:
     with pytest.raises(
         ConfigError, match=r"connection form: ssl\.truststore\.location: /nowhere\.pem cannot be read"
     ):

@@ -1,4 +1,4 @@
-"""Whatever people have at hand in place of an address fills the form."""
+"""Pasted addresses, commands and config files fill the connection form."""
 
 from __future__ import annotations
 
@@ -53,14 +53,14 @@ TWO = "b1:9092,b2:9092"
         ("https://ops:hunter2@b1:9092/topics", ONE),
     ],
 )
-def test_ways_of_writing_an_address(text: str, address: str) -> None:
+def test_the_address_is_extracted_from_many_pasted_formats(text: str, address: str) -> None:
     assert parse_connection_text(text) == {"address": address}
 
 
 @pytest.mark.parametrize(
     "text", ["PLAINTEXT://b1:9092,PLAINTEXT://b2:9092", "INTERNAL://b1:9092,EXTERNAL://b2:9092"]
 )
-def test_listeners_are_taken_as_brokers_name_them(text: str) -> None:
+def test_pasted_listeners_are_accepted_as_addresses(text: str) -> None:
     assert list(map(str, parse_addresses(parse_connection_text(text)["address"], "address"))) == TWO.split(
         ","
     )
@@ -83,7 +83,7 @@ FILLED = {
 }
 
 
-def test_a_file_or_what_stands_in_it_fills_the_whole_form(tmp_path: Path) -> None:
+def test_a_properties_file_or_its_contents_fill_the_whole_form(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_bytes(PROPERTIES.replace("\n", "\r\n").encode("utf-8-sig"))
     assert parse_connection_text(PROPERTIES) == FILLED
@@ -95,7 +95,7 @@ def test_a_file_or_what_stands_in_it_fills_the_whole_form(tmp_path: Path) -> Non
     )
 
 
-def test_names_of_other_clients_are_understood() -> None:
+def test_librdkafka_property_names_are_accepted() -> None:
     text = "bootstrap.servers: b1:9092\nsasl.mechanisms: PLAIN\nsasl.username: ops\nsasl.password: 's\\e'"
     assert parse_connection_text(text) == {
         "address": ONE,
@@ -105,14 +105,14 @@ def test_names_of_other_clients_are_understood() -> None:
     }
 
 
-def test_a_file_without_brokers_is_told_as_that(tmp_path: Path) -> None:
+def test_a_file_without_bootstrap_servers_is_reported(tmp_path: Path) -> None:
     file = tmp_path / "notes.txt"
     file.write_text("nothing here")
     with pytest.raises(ConfigError, match="has no bootstrap"):
         parse_connection_text(str(file))
 
 
-def test_a_setting_may_go_on_in_the_next_line() -> None:
+def test_pasted_properties_support_line_continuations() -> None:
     module = "org.apache.kafka.common.security.plain.PlainLoginModule required"
     jaas = f'sasl.mechanism=PLAIN\nsasl.jaas.config={module} \\\n  username="ops" \\\n  password="a b=c";'
     filled = {"address": TWO, "user": "ops", "password": "a b=c", "mechanism": "PLAIN"}
@@ -129,13 +129,13 @@ def test_a_setting_may_go_on_in_the_next_line() -> None:
         "password: hunter2",
     ],
 )
-def test_settings_never_stand_in_the_field_of_the_address(text: str) -> None:
+def test_pasted_settings_are_never_used_as_the_address(text: str) -> None:
     with pytest.raises(ConfigError, match="has no broker addresses") as refused:
         parse_connection_text(text)
     assert "hunter2" not in str(refused.value)
 
 
-def test_a_complaint_counts_no_lines_that_nobody_pasted() -> None:
+def test_an_error_in_pasted_text_has_no_line_number() -> None:
     with pytest.raises(ConfigError, match=r"^pasted text: sasl\.password: sasl\.username must also be set"):
         parse_connection_text("# ours\n\n\nsasl.password=x")
 

@@ -1,4 +1,4 @@
-"""From the keys that change the pace to the periods in which the sources ask."""
+"""The slower and faster keys change the poll interval of the sources."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.tui.scripted_feed import ScriptedFeed
 
 
 class PacingFeed(ScriptedFeed):
-    """Hands the pace on as the live one does."""
+    """Forwards the pace to the cluster, as the live feed does."""
 
     cluster: LiveCluster
 
@@ -20,7 +20,7 @@ class PacingFeed(ScriptedFeed):
         self.cluster.set_pace(factor)
 
 
-async def test_slower_and_faster_again_is_as_often_as_usual() -> None:
+async def test_slower_and_faster_scale_the_poll_interval_and_cancel_out() -> None:
     feed = PacingFeed(cluster=make_cluster(target("127.0.0.1:1")))
     console = ConsoleState(feed, ConsoleSettings("x"))
     usual_s = feed.cluster.period_s()

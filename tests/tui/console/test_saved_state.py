@@ -233,7 +233,7 @@ def test_files_past_the_size_limit_are_deleted(tmp_path, monkeypatch):
     assert len(RunStore(tmp_path, "id").load()) == len(list(tmp_path.glob("*/*"))) == 3
 
 
-def test_a_file_in_format_1_opens_whole(tmp_path):
+def test_a_format_1_file_is_read_completely(tmp_path):
     RunStore(tmp_path, "id").save(Run(NOW, NOW))
     (path,) = tmp_path.glob("*/*.json")
     shutil.copy(FORMAT_1, path)

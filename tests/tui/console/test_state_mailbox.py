@@ -9,7 +9,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.console.state_mailbox import MAX_GAP_S, MIN_GAP_S, StateMailbox, UpdateThrottle
 
 
-def test_one_wake_for_many_pictures_and_the_newest_wins() -> None:
+def test_the_mailbox_wakes_once_for_many_states_and_keeps_the_newest() -> None:
     woken: list[int] = []
     crossing = StateMailbox(lambda: woken.append(1))
     states = [ClusterState(ClusterSnapshot(cluster_id=str(number))) for number in range(4)]
@@ -23,7 +23,7 @@ def test_one_wake_for_many_pictures_and_the_newest_wins() -> None:
 
 
 @pytest.mark.parametrize("wakes_always", [False, True])
-def test_nobody_is_woken_for_a_picture_that_is_only_later(wakes_always: bool) -> None:
+def test_a_state_that_differs_only_in_time_wakes_no_reader_by_default(wakes_always: bool) -> None:
     woken: list[int] = []
     crossing = StateMailbox(lambda: woken.append(1), wakes_always=wakes_always)
     first = ClusterState()
@@ -40,7 +40,7 @@ def test_nobody_is_woken_for_a_picture_that_is_only_later(wakes_always: bool) ->
     assert not arrived.is_only_later, "the first of the two was not"
 
 
-def test_a_slow_screen_is_told_less_often() -> None:
+def test_a_slow_screen_is_updated_less_often() -> None:
     gap = UpdateThrottle()
     gap.record_lag(0.01)
     assert gap.seconds == 0

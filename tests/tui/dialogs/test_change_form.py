@@ -30,20 +30,20 @@ def typed(**texts: str) -> dict[str, str]:
     return {"until": "an offset", "until offset": "", "partitions": "", **texts}
 
 
-def test_what_is_typed_becomes_the_change() -> None:
+def test_form_values_are_parsed_into_the_change() -> None:
     texts = {**typed(partitions="0, 3"), "until offset": "500"}
     assert form().faults(texts) == {}
     change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert change == DeleteRecords("orders", 500, partitions=(0, 3))
 
 
-def test_a_time_means_the_zone_that_is_shown() -> None:
+def test_a_typed_time_uses_the_displayed_time_zone() -> None:
     texts = {**typed(until="a time"), "until time": "2h"}
     change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert (change.time_ms, change.zone) == (NOW.ms() - 7_200_000, UTC)
 
 
-def test_what_is_wrong_stands_at_its_field() -> None:
+def test_a_validation_error_is_reported_at_its_field() -> None:
     assert form().faults(typed()) == {"until offset": "is required"}
     wrong = {**typed(partitions="0, all"), "until offset": "5"}
     assert form().faults(wrong) == {"partitions": "must be a whole number"}
@@ -53,7 +53,7 @@ def test_what_is_wrong_stands_at_its_field() -> None:
     )
 
 
-def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stands_first() -> None:
+def test_each_choice_has_its_own_input_and_the_offered_choice_comes_first() -> None:
     reset = OPERATIONS_BY_NAME["reset-offsets"]
     prompting_form = ChangeForm(
         reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"}
@@ -69,7 +69,7 @@ def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stand
     }  # fmt: skip
 
 
-def test_a_rule_on_the_cluster_drops_no_name_that_was_typed() -> None:
+def test_a_cluster_acl_does_not_drop_the_typed_topic() -> None:
     rules = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
     change = rules.build_change(parse_form(rules, {**texts, "topic": "payments"}, NOW))
@@ -86,7 +86,7 @@ def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> Non
     ]
 
 
-def test_signs_alone_do_not_mean_all() -> None:
+def test_separators_alone_do_not_select_all_partitions() -> None:
     for signs in (",", " , ", ";"):
         assert form().faults({**typed(partitions=signs), "until offset": "5"}) == {
             "partitions": "enter at least one name"
@@ -94,14 +94,14 @@ def test_signs_alone_do_not_mean_all() -> None:
     assert form().faults({**typed(partitions=" "), "until offset": "5"}) == {}
 
 
-def test_the_shell_and_the_form_make_the_same_change() -> None:
+def test_the_cli_and_the_form_build_the_same_change() -> None:
     given = {"topic": "orders", "offset": "500", "time": None, "partitions": ("0", "3")}
     texts = {**typed(partitions="0;3"), "until offset": "500"}
     by_form = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert RECORDS.build_change(parse_field_values(RECORDS, given)) == by_form
 
 
-def test_one_way_is_needed_and_no_more() -> None:
+def test_exactly_one_of_the_alternative_options_is_required() -> None:
     given = {"topic": "orders", "offset": None, "time": None, "partitions": ()}
     for more in ({}, {"offset": "1", "time": "2h"}):
         with pytest.raises(click.UsageError, match="Specify exactly one of --before-offset or --before"):
@@ -109,13 +109,13 @@ def test_one_way_is_needed_and_no_more() -> None:
 
 
 @pytest.mark.parametrize("wrong", [{"offset": "", "time": None}, {"partitions": ("0", " ")}])
-def test_an_option_with_an_empty_variable_behind_it_is_refused(wrong: dict[str, Any]) -> None:
+def test_an_empty_option_value_is_rejected(wrong: dict[str, Any]) -> None:
     given = {"topic": "orders", "offset": "5", "time": None, "partitions": (), **wrong}
     with pytest.raises(click.UsageError, match="must not be empty"):
         parse_field_values(RECORDS, given)
 
 
-def test_a_secret_is_typed_twice_with_the_blanks_at_its_ends() -> None:
+def test_a_password_is_confirmed_including_leading_and_trailing_spaces() -> None:
     operation = OPERATIONS_BY_NAME["set-user"]
     texts = {"password": " pass word ", "password again": "pass word"}
     here = {"user": "ann", "mechanisms": ()}
@@ -130,7 +130,7 @@ WITH_FIELDS = [operation for operation in OPERATIONS if operation.fields]
 
 
 @pytest.mark.parametrize("operation", WITH_FIELDS, ids=lambda each: each.name)
-def test_each_field_has_an_option_or_is_an_argument_and_a_line_that_says_what_it_is(
+def test_every_field_has_an_option_or_argument_with_help_and_a_label(
     operation: Operation[Any],
 ) -> None:
     command = ChangeCommand("x", operation.name, "Does something.")

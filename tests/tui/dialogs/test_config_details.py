@@ -25,7 +25,7 @@ def details(value: ConfigValue) -> list[str]:
     return [" ".join(plain(line).split()) for line in config_detail_lines(value, value)]
 
 
-def test_unset_differs_from_unknown() -> None:
+def test_an_unset_config_is_shown_differently_from_an_unknown_config() -> None:
     assert value_text(UNSET) == "(not set)"
     assert value_text(replace(UNSET, source=ConfigSource.UNKNOWN)) == "?"
 

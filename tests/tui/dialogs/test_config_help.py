@@ -22,7 +22,7 @@ KNOWN = {
 }
 
 
-def test_a_known_setting_with_its_value_type_and_the_brokers_words() -> None:
+def test_config_help_shows_the_value_type_and_broker_documentation() -> None:
     assert (
         config_help_text("retention.ms", KNOWN) == "retention.ms is 5 (topic), a long. How long\\x1b to keep."
     )
@@ -32,14 +32,14 @@ def test_a_known_setting_with_its_value_type_and_the_brokers_words() -> None:
     assert config_help_text("a.password", KNOWN) == "a.password is *** (static), a password. Secret."
 
 
-def test_the_names_that_begin_so() -> None:
+def test_config_help_lists_the_names_that_match_a_prefix() -> None:
     assert config_help_text("ret", KNOWN) == "retention.ms, retention.bytes"
     assert config_help_text("zzz", KNOWN) == "No config name starts with zzz."
     assert config_help_text("", KNOWN) == ""
     assert config_help_text("zzz", {}) == ""
 
 
-def test_the_brokers_words_end_with_a_sentence() -> None:
+def test_broker_documentation_is_truncated_at_a_sentence_boundary() -> None:
     long = "Deletes old segments, e.g. after a week. " * 8 + "It is also"
     truncated = truncate_to_sentences(long)
     assert 250 < len(truncated) <= 300

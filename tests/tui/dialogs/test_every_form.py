@@ -127,7 +127,7 @@ async def retype_every_input(ui: Console, form: FormScreen) -> None:
 
 @pytest.mark.thorough_except("ChangeForm-reassign", "CreateTopicForm", "ResendForm")
 @pytest.mark.parametrize("name", FORMS)
-async def test_form_behaviour(name: str) -> None:
+async def test_a_form_names_the_cluster_selects_on_focus_and_is_refilled_after_its_plan(name: str) -> None:
     async def any_change(values: Mapping[str, str]) -> Change:
         return ClearThrottle()
 

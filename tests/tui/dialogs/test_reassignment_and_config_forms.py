@@ -1,4 +1,4 @@
-"""The forms of moves and of settings ask for all that the shell takes."""
+"""The reassignment and config forms accept everything that the CLI accepts."""
 
 from __future__ import annotations
 
@@ -31,16 +31,16 @@ def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("signs", [",", " ,, ", ";"])
-def test_signs_alone_do_not_mean_all_topics(signs: str) -> None:
+def test_separators_alone_do_not_select_all_topics(signs: str) -> None:
     assert move_faults(DRAIN_BROKER_LABEL, "1", " ") == {}
     assert move_faults(DRAIN_BROKER_LABEL, "1", signs) == {"topics": "enter at least one name"}
 
 
-def test_a_factor_needs_topics() -> None:
+def test_a_replication_factor_change_requires_topics() -> None:
     assert "specify at least one topic" in move_faults("change replication factor", "2", "")[""]
 
 
-def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
+def test_the_cli_and_the_form_build_the_same_reassignment() -> None:
     moves = ("orders:0=1:2", "clicks:3=2:3")
     given = {
         "factor": None,
@@ -80,7 +80,7 @@ def test_a_reset_takes_no_value() -> None:
     assert form.validation_errors({"key": "retention.ms", "what": SET, "value": "5"}) == {}
 
 
-async def test_the_beginning_of_a_setting_is_enough_where_the_names_came_too_late(
+async def test_a_config_name_prefix_resolves_even_if_the_names_loaded_late(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def too_late(*_: Any) -> dict[str, Any]:

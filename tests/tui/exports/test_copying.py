@@ -57,7 +57,7 @@ def add(stub: StubRegistry, topic: str, number: int, made: Made) -> None:
 
 
 def framed(made: Made, payload: bytes, number: int, *, in_headers: bool) -> tuple[bytes, Headers]:
-    """The value and what its headers say of the schema."""
+    """Return the framed value and the headers that identify its schema."""
     if not in_headers:
         return b"\0\0\0\0" + bytes((number,)) + payload, ()
     start = (1 if payload[0] == 0 else 2) if made.kind == "PROTOBUF" else 0
@@ -65,7 +65,7 @@ def framed(made: Made, payload: bytes, number: int, *, in_headers: bool) -> tupl
 
 
 @pytest.mark.parametrize("count", [30, pytest.param(600, marks=pytest.mark.matrix)])
-async def test_random_records_by_schema(stub: StubRegistry, count: int) -> None:
+async def test_random_schema_encoded_records_are_copied_byte_for_byte(stub: StubRegistry, count: int) -> None:
     chance = random.Random(4711)
     for at, made in enumerate(islice(schemas(chance), count)):
         add(stub, "old", READ, made)
@@ -93,24 +93,24 @@ async def test_random_records_by_schema(stub: StubRegistry, count: int) -> None:
             )
 
 
-def laid_out_otherwise(chance: random.Random, schema: Any) -> Any:
-    """With types of unions and fields of records in another order, and fields that are new."""
+def reordered(chance: random.Random, schema: Any) -> Any:
+    """Return the schema with its union branches and fields reordered, and some new fields."""
     if isinstance(schema, list):
-        return chance.sample([laid_out_otherwise(chance, branch) for branch in schema], len(schema))
+        return chance.sample([reordered(chance, branch) for branch in schema], len(schema))
     if not isinstance(schema, dict):
         return schema
     made = {
-        name: laid_out_otherwise(chance, part) if name in ("type", "items", "values") else part
+        name: reordered(chance, part) if name in ("type", "items", "values") else part
         for name, part in schema.items()
     }
     if "fields" in schema:
-        made["fields"] = [laid_out_otherwise(chance, field) for field in schema["fields"]]
+        made["fields"] = [reordered(chance, field) for field in schema["fields"]]
         made["fields"] += [{"name": "new", "type": "int", "default": 3}] * (chance.random() < 0.3)
     return made
 
 
 def types_in(schema: Any, payload: bytes) -> object:
-    """The content, with the name of each type in a union that has one, in one order and without new fields."""
+    """Decode a payload with named union branches, sorted fields and no new fields."""
     parsed = fastavro.parse_schema(without_logical(schema))
     return sorted_fields(
         fastavro.schemaless_reader(
@@ -132,12 +132,14 @@ def sorted_fields(content: Any) -> Any:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.matrix)])
-async def test_random_records_by_a_schema_that_is_laid_out_otherwise(stub: StubRegistry, count: int) -> None:
-    """They are the same, or refused."""
+async def test_a_copy_to_a_reordered_schema_keeps_its_content_or_is_refused(
+    stub: StubRegistry, count: int
+) -> None:
+    """A union value that is ambiguous in the new schema is refused."""
     chance, outcomes = random.Random(4711), Counter[str]()
     for made in islice((one for one in schemas(chance) if one.kind == "AVRO"), count):
         schema = json.loads(made.schema)
-        other = laid_out_otherwise(chance, schema)
+        other = reordered(chance, schema)
         for payload in (made.payload(chance) for _ in range(5)):
             try:
                 copy = await copied(stub, made, made._replace(schema=json.dumps(other)), payload)
@@ -152,7 +154,7 @@ async def test_random_records_by_a_schema_that_is_laid_out_otherwise(stub: StubR
 
 
 @pytest.mark.parametrize("count", [500, pytest.param(50_000, marks=pytest.mark.matrix)])
-def test_random_records_as_they_are(count: int) -> None:
+def test_random_raw_records_are_copied_byte_for_byte(count: int) -> None:
     chance = random.Random(4711)
     for _ in range(count):
         parts = [chance.choice((None, b"", text(chance).encode(), chance.randbytes(9))) for _ in range(2)]
@@ -168,7 +170,7 @@ Edit = Callable[[Any], object]
 async def copied(
     stub: StubRegistry, old: Made, new: Made, payload: bytes, edit: Edit = lambda _: None, **given: Any
 ) -> bytes | None:
-    """What is written for one value, after the line went through `edit`; without its id. ConfigError."""
+    """Return the copied value without its schema ID, after `edit` changes the line. Raises ConfigError."""
     add(stub, "old", READ, old)
     add(stub, "new", WRITTEN, new)
     decoder = Decoder(SchemaRegistry(stub.url))
@@ -199,15 +201,15 @@ def proto(*names: str) -> Made:
     return Made("PROTOBUF", PROTO.format(*names), random.Random.randbytes)  # type: ignore[arg-type]
 
 
-async def test_null_by_a_schema_is_no_tombstone(stub: StubRegistry) -> None:
+async def test_a_schema_encoded_null_is_not_copied_as_a_tombstone(stub: StubRegistry) -> None:
     """A tombstone would delete the key from a compacted topic."""
     assert await copied(stub, avro(["null", "string"]), avro(["null", "string"]), b"\0") == b"\0"
     by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
     assert await copied(stub, by_json, by_json, b"null") == b"null"
 
 
-async def test_a_record_stays_what_it_was(stub: StubRegistry) -> None:
-    """Also where the types of the other topic are in another order."""
+async def test_a_copied_record_keeps_its_union_branch_or_message_type(stub: StubRegistry) -> None:
+    """This holds even if the target schema orders its types differently."""
     events = avro([CHARGE, REFUND])
     assert await copied(stub, events, events, b"\x02\x0e") == b"\x02\x0e"
     assert await copied(stub, events, avro([REFUND, CHARGE]), b"\x02\x0e") == b"\0\x0e"
@@ -232,8 +234,8 @@ async def test_a_record_of_another_type_is_refused(stub: StubRegistry) -> None:
     assert await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e", without_type) == b"\x0e"
 
 
-async def test_what_was_changed_is_written_and_the_rest_stays(stub: StubRegistry) -> None:
-    """jq before 1.7 writes the digits of a float, which are too few for such an id."""
+async def test_edited_fields_are_written_and_other_fields_keep_their_bytes(stub: StubRegistry) -> None:
+    """jq before 1.7 rounds a large ID to the precision of a float."""
     fields = [{"name": "id", "type": "long"}, {"name": "name", "type": "string"}]
     order = avro({"type": "record", "name": "Order", "fields": fields})
     payload = b"\xaa\x84\xcc\xde\x8f\xbd\x88\xa2\x22\x02a"
@@ -250,7 +252,7 @@ async def test_what_was_changed_is_written_and_the_rest_stays(stub: StubRegistry
     assert await copied(stub, order, order, payload, renamed) == payload[:-1] + b"b"
 
 
-async def test_what_may_be_of_several_types_is_refused_where_it_is_written_anew(stub: StubRegistry) -> None:
+async def test_an_ambiguous_union_value_is_refused_when_it_must_be_reencoded(stub: StubRegistry) -> None:
     def doubled(line: Any) -> None:
         line["decoded"]["value"]["cents"]["cents"] *= 2
 
@@ -265,7 +267,7 @@ async def test_what_may_be_of_several_types_is_refused_where_it_is_written_anew(
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"
 
 
-async def test_lines_that_do_not_say_what_they_were(stub: StubRegistry) -> None:
+async def test_a_line_with_a_missing_or_conflicting_decoded_value_is_refused(stub: StubRegistry) -> None:
     def by_no_registry(line: Any) -> None:
         del line["decoded"]
 
@@ -290,8 +292,8 @@ async def test_lines_that_do_not_say_what_they_were(stub: StubRegistry) -> None:
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", other)
 
 
-async def test_files_of_older_releases_name_no_types(stub: StubRegistry) -> None:
-    """The bytes say which message they are, and which schema where they go back to it."""
+async def test_exports_of_older_releases_without_type_names_are_copied(stub: StubRegistry) -> None:
+    """The original bytes identify the message type, and the schema if it is unchanged."""
 
     def as_of_old(line: Any) -> None:
         line["decoded"] = {"value": line["decoded"]["value"]}
@@ -311,7 +313,7 @@ async def test_files_of_older_releases_name_no_types(stub: StubRegistry) -> None
     assert copy.value == b"\0\0\0\0\x09\x02\x0e"
 
 
-async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: StubRegistry) -> None:
+async def test_a_deeply_nested_value_crashes_neither_export_nor_produce(stub: StubRegistry) -> None:
     by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
     # Deep enough to parse but not to serialize. Before Python 3.12, a comprehension takes a frame of its own.
     depth = 700 if sys.version_info < (3, 12) else 1_200
@@ -331,7 +333,7 @@ async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: Stub
         lines.parse_line(f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
 
 
-async def test_letters_beyond_ascii_are_escaped_where_they_are_decoded_too(stub: StubRegistry) -> None:
+async def test_non_ascii_characters_are_escaped_in_the_decoded_value(stub: StubRegistry) -> None:
     names = avro(["null", "string"])
     add(stub, "old", READ, names)
     decoder = Decoder(SchemaRegistry(stub.url))
@@ -357,8 +359,8 @@ def test_masked_records_are_not_copied() -> None:
 
 
 @pytest.mark.parametrize("before", [b"", b"\0\0\0\0\7"])
-async def test_topics_whose_schemas_stand_in_files(tmp_path: Path, before: bytes) -> None:
-    """Their bytes stay as they are, with an id before them or without: nothing gives them another one."""
+async def test_records_with_schema_files_are_copied_byte_for_byte(tmp_path: Path, before: bytes) -> None:
+    """No new schema ID is assigned, whether or not the value starts with one."""
     (tmp_path / "refund.avsc").write_text(json.dumps(REFUND))
     (tmp_path / "both.proto").write_text(PROTO.format("Charge", "Refund"))
     for name, message, payload in (("refund.avsc", None, b"\x0e"), ("both.proto", "Refund", b"\x08\x07")):

@@ -14,7 +14,7 @@ def dead_broker(scripted: ScriptedCluster) -> list[dict[str, object]]:
     return [json.loads(entry_line(entry)) for entry in scripted.told]
 
 
-def test_the_shape_with_both_clocks() -> None:
+def test_event_json_has_both_timestamps_and_the_cause() -> None:
     cause, lost, shrank = dead_broker(ScriptedCluster(LOG))
     assert cause == {
         "seq": 1,
@@ -37,7 +37,7 @@ def test_the_shape_with_both_clocks() -> None:
     assert (shrank["from"], shrank["to"]) == ([1, 2, 3], [1, 3])
 
 
-def test_what_polling_found_is_called_observed() -> None:
+def test_an_event_found_by_polling_is_marked_as_observed() -> None:
     cause, lost, _ = dead_broker(ScriptedCluster(POLL))
     assert "at" not in cause
     assert (cause["detail"], lost["detail"]) == ("observed", "epoch 1, observed")

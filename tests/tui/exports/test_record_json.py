@@ -1,4 +1,4 @@
-"""Records as JSON: every byte can be had back, and nothing steers a terminal."""
+"""Record JSON preserves every byte and contains no terminal control characters."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ktui.tui.exports.record_json import record_document, record_line
 from tests.support.records import record
 
 
-def test_a_record_as_json() -> None:
+def test_record_json_has_the_metadata_key_value_and_headers() -> None:
     assert json.loads(record_line(record())) == {
         "topic": "orders",
         "partition": 4,
@@ -26,7 +26,7 @@ def test_a_record_as_json() -> None:
     }
 
 
-def test_what_is_no_text_is_base64_and_nothing_steers() -> None:
+def test_binary_data_is_base64_and_control_characters_are_escaped() -> None:
     odd = record(
         key=b"\xff\x00",
         value=None,
@@ -54,7 +54,7 @@ def test_what_is_no_text_is_base64_and_nothing_steers() -> None:
     assert json.loads(line)["value"].encode() == hostile.value
 
 
-def test_what_is_masked_leaves_by_no_field() -> None:
+def test_masked_data_appears_in_no_json_field() -> None:
     rules = (MaskRule("orders", ".id"), MaskRule("orders", part=RecordPart.KEY))
     document = record_document(record(headers=()), Decoder(masks=Masks(rules)))
     assert (document["key"], document["value"]) == ("***", '{"id":"***"}')

@@ -30,7 +30,9 @@ from ktui.widgets.text.cells import plain
         ("~[[p]ay", "payments", "orders"),
     ],
 )
-def test_matches(text: str, matching: str, other: str) -> None:
+def test_a_name_filter_supports_substrings_negation_wildcards_and_regex(
+    text: str, matching: str, other: str
+) -> None:
     shown = NameFilter(text)
     assert shown.matches(matching)
     assert not shown.matches(other)
@@ -44,7 +46,7 @@ def test_an_empty_filter_shows_everything(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["~(", "~a{9999999999}", "~" + "(" * 5_000 + ")" * 5_000])
-def test_a_broken_expression_says_so_and_shows_nothing(text: str) -> None:
+def test_an_invalid_regex_reports_an_error_and_matches_nothing(text: str) -> None:
     broken = NameFilter(text)
     assert broken.error is not None
     assert broken.error.startswith("invalid regular expression: ")
@@ -52,7 +54,7 @@ def test_a_broken_expression_says_so_and_shows_nothing(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", [r"~(\w|\w\w)+[!?]", r"!~(\w|\w\w)+[!?]"])
-def test_an_expression_that_would_never_end_says_so_and_shows_nothing(text: str) -> None:
+def test_a_runaway_regex_reports_an_error_and_matches_nothing(text: str) -> None:
     endless = NameFilter(text)
     assert not endless.matches("customer_profile_updates_" + "e" * 200)
     assert plain(endless.remark).startswith("this regular expression is too slow")
@@ -60,14 +62,14 @@ def test_an_expression_that_would_never_end_says_so_and_shows_nothing(text: str)
 
 
 @pytest.mark.timeout(10)
-def test_many_stars_end() -> None:
+def test_a_filter_with_many_wildcards_terminates() -> None:
     many = NameFilter("e*" * 30 + "z")
     assert not many.matches("e" * 249)
     assert many.matches("e" * 249 + "Z")
     assert many.error is None
 
 
-def test_many_names_that_take_a_little_too_long_are_too_much(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_regex_is_abandoned_when_its_total_time_exceeds_the_budget(monkeypatch: pytest.MonkeyPatch) -> None:
     clock = itertools.count(step=0.005)
     monkeypatch.setattr(name_filter, "perf_counter", lambda: next(clock))
     slow = NameFilter("~orders")
@@ -76,20 +78,20 @@ def test_many_names_that_take_a_little_too_long_are_too_much(monkeypatch: pytest
     assert slow.error is not None
 
 
-def test_where_nothing_matches_it_says_how_expressions_are_typed() -> None:
+def test_the_no_match_message_suggests_the_regex_syntax() -> None:
     assert NameFilter("zzz").no_match_message == "No matches for /zzz. Press esc to clear the filter."
     assert NameFilter("~^pay").no_match_message == "No matches for /~^pay. Press esc to clear the filter."
     assert NameFilter("^pay").no_match_message.endswith(" For a regular expression, use /~^pay")
 
 
-def test_the_title_names_the_filter_or_says_what_is_wrong_with_it() -> None:
+def test_the_title_shows_the_filter_or_its_error() -> None:
     assert plain(NameFilter("pay").remark) == "/pay"
     assert plain(NameFilter("~(").remark).startswith("invalid regular expression")
     assert NameFilter("").remark == ()
 
 
-def test_what_some_expressions_need_is_loaded_beside_the_screen_once_one_is_begun() -> None:
-    """That takes long: a key would wait for it."""
+def test_the_regex_module_loads_in_the_background_when_a_regex_is_started() -> None:
+    """The import is slow, so it would delay a key press."""
     code = (
         "import sys, threading\n"
         "from ktui.tui.lists.name_filter import NameFilter\n"

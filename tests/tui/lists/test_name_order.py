@@ -9,7 +9,7 @@ from ktui.tui.views.topics.rows import TopicsByName
 from tests.tui.builders import partition, topic
 
 
-def test_the_place_of_a_beginning() -> None:
+def test_count_names_before_returns_the_insertion_position() -> None:
     topics = TopicMap.of([topic("b"), topic("d")])
     assert [count_names_before(topics, name) for name in ("a", "b", "c", "d", "e")] == [0, 0, 1, 1, 2]
     assert count_names_before(TopicMap(), "a") == 0

@@ -33,11 +33,11 @@ from tests.tui.scripted_tail import AT_MS
         (-1, 5, ""),
     ],
 )
-def test_the_time_since_the_record_before(before: int, at: int, told: str) -> None:
+def test_the_time_since_the_previous_record_is_formatted_with_a_sign(before: int, at: int, told: str) -> None:
     assert format_time_delta(before, at) == told
 
 
-def test_only_what_was_read_through_is_a_gap() -> None:
+def test_only_a_fully_searched_topic_is_reported_as_having_no_match() -> None:
     found, gap, unread = topic("a", 1), topic("b", 0), topic("c", 0, is_read_through=False)
     assert (
         describe_topic_matches(search(found, gap, unread))

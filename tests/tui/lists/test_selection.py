@@ -17,7 +17,7 @@ from tests.tui.builders import large, partition, small, topic, without_broker_2
 
 
 class Counted:
-    """A condition that counts how often it is asked."""
+    """A predicate that counts its calls."""
 
     def __init__(self, holds: Callable[[Topic], bool]) -> None:
         self._holds = holds
@@ -28,7 +28,7 @@ class Counted:
         return self._holds(one)
 
 
-def test_only_new_chunks_are_asked_again() -> None:
+def test_the_topic_selector_reevaluates_only_changed_chunks() -> None:
     topics = large(2_000, 3).topics
     condition = Counted(lambda one: one.name.endswith("7"))
     kept = TopicSelector(condition)
@@ -45,7 +45,7 @@ def test_chunks_that_are_kept_whole_are_the_same_objects() -> None:
     assert run_steps_sync(TopicSelector(lambda one: False).select(topics)).chunks == ()
 
 
-def test_all_partitions_by_row_and_back() -> None:
+def test_all_partitions_maps_rows_to_partitions_and_back() -> None:
     index = AllPartitions(large(700, 3).topics)
     assert index.count == 2_100
     for row in (0, 1, 768, 2_099):
@@ -54,7 +54,7 @@ def test_all_partitions_by_row_and_back() -> None:
     assert index.row_of(("nothing", 0)) is None
 
 
-def test_some_partitions_by_row_and_back() -> None:
+def test_a_partition_selection_maps_rows_to_partitions_and_back() -> None:
     topics = large(700, 4).topics
     index = run_steps_sync(PartitionSelector(lambda one: (1, 3)).select(topics))
     assert index.count == 1_400
@@ -66,7 +66,7 @@ def test_some_partitions_by_row_and_back() -> None:
         assert index.row_of(absent) is None
 
 
-def test_chunks_that_cannot_hold_any_are_not_looked_at() -> None:
+def test_chunks_that_cannot_match_are_skipped() -> None:
     requested: list[str] = []
 
     def pick(one: Topic) -> Iterable[int]:
@@ -93,7 +93,9 @@ def test_a_limit_ends_the_search() -> None:
         (BrokerPartitionFilter.OUT_OF_SYNC, [("b", 0)]),
     ],
 )
-def test_what_is_asked_of_one_broker(ask: BrokerPartitionFilter, expected: list[tuple[str, int]]) -> None:
+def test_the_broker_partition_filter_selects_all_leaders_or_out_of_sync(
+    ask: BrokerPartitionFilter, expected: list[tuple[str, int]]
+) -> None:
     topics = TopicMap.of(
         [
             topic("a", [partition(0, [2, 1]), partition(1, [1, 2]), partition(2, [1, 3])]),
@@ -105,12 +107,12 @@ def test_what_is_asked_of_one_broker(ask: BrokerPartitionFilter, expected: list[
     assert run_steps_sync(broker_partition_selector(9, ask).select(topics)).count == 0
 
 
-def test_only_troubled_partitions() -> None:
+def test_the_unhealthy_selector_selects_only_unhealthy_partitions() -> None:
     assert run_steps_sync(unhealthy_partition_selector().select(small().topics)).count == 0
     assert run_steps_sync(unhealthy_partition_selector().select(without_broker_2(small()).topics)).count == 30
 
 
-def test_a_run_stops_when_its_time_is_over() -> None:
+def test_a_sliced_run_pauses_when_its_time_is_up() -> None:
     ticks = iter(range(100))
     done: list[int] = []
 

@@ -1,4 +1,4 @@
-"""What is wrong, in words."""
+"""Problem titles."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Pr
 from ktui.tui.problems.descriptions import problem_title
 
 
-def test_one_more_topic_is_one() -> None:
+def test_a_summary_problem_title_uses_singular_and_plural() -> None:
     others = [
         Problem(
             ProblemKind.ONE_COPY,

@@ -17,7 +17,7 @@ from ktui.tui.problems.document import problem_document
 from tests.tui.builders import NOW
 
 
-def test_a_document_has_what_is_known_and_nothing_else() -> None:
+def test_problem_json_contains_only_known_fields() -> None:
     about = ProblemSubject(topic="orders", partitions=(0, 3))
     offline = Problem(ProblemKind.PARTITIONS_OFFLINE, about, Severity.RED, NOW, ProblemImpact(offline=2))
     assert problem_document(offline) == {
@@ -32,7 +32,7 @@ def test_a_document_has_what_is_known_and_nothing_else() -> None:
     }
 
 
-def test_no_moment_is_told_for_what_was_there_before_anybody_looked() -> None:
+def test_since_is_null_for_a_problem_that_predates_the_first_poll() -> None:
     about = ProblemSubject(connector="to-s3")
     effect = ProblemImpact(tasks=1, tasks_running=0)
     found = Problem(

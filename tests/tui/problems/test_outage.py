@@ -1,4 +1,4 @@
-"""What goes on, what stands still and what to do, by snapshots that were made up."""
+"""Outage summaries for hand-made snapshots: what works, what is blocked and what to do next."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ UTC = TimeFormatter(is_utc=True)
 WIDE = 200
 
 
-def told(snapshot: ClusterSnapshot, width: int = WIDE) -> list[str]:
+def outage_lines(snapshot: ClusterSnapshot, width: int = WIDE) -> list[str]:
     stopped = summarize_outage(snapshot, UTC)
     return [] if stopped is None else [stopped.headline, *map(plain, stopped.lines(width))]
 
@@ -28,22 +28,22 @@ def leaderless(*answers: bool | None) -> ClusterSnapshot:
     return kraft([], quorum=None, controller=None, has_no_controller=True, controllers=tuple(probes))
 
 
-def test_a_healthy_cluster_has_none() -> None:
-    assert told(small()) == told(zookeeper([])) == []
+def test_a_healthy_cluster_has_no_outage_summary() -> None:
+    assert outage_lines(small()) == outage_lines(zookeeper([])) == []
 
 
-def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
-    headline, goes_on, stands, following = told(no_quorum().snapshot)
+def test_a_lost_majority_summary_fits_wide_and_narrow_windows() -> None:
+    headline, goes_on, blocked_line, following = outage_lines(no_quorum().snapshot)
     assert headline == "The quorum has no majority: 1 of 3 controllers responding, 2 required."
     assert goes_on == "   Working    24 of 30 partitions, with the leaders as of 13:59:48Z"
-    assert stands.endswith("if a broker fails now, its partitions go offline")
+    assert blocked_line.endswith("if a broker fails now, its partitions go offline")
     start = "   Next       start controller 101 or 102 (either is enough)"
     assert (
         following
         == f"{start}. Controller 101 has the newest log. Do not stop any broker: it would not rejoin."
     )
-    assert told(no_quorum().snapshot, 80)[3] == start
-    assert all(len(line) <= 80 for line in told(no_quorum().snapshot, 80))
+    assert outage_lines(no_quorum().snapshot, 80)[3] == start
+    assert all(len(line) <= 80 for line in outage_lines(no_quorum().snapshot, 80))
 
 
 @pytest.mark.parametrize(
@@ -59,14 +59,16 @@ def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
     ],
     ids=str,
 )  # fmt: skip
-def test_who_is_to_be_started(answers: tuple[bool, ...], headline: str, following: str) -> None:
-    first, *_, last = told(leaderless(*answers))
+def test_the_outage_summary_names_the_controllers_to_start(
+    answers: tuple[bool, ...], headline: str, following: str
+) -> None:
+    first, *_, last = outage_lines(leaderless(*answers))
     assert first == headline
     assert last.startswith(f"   Next       {following}")
 
 
-def test_a_silent_zookeeper() -> None:
-    headline, goes_on, _, following = told(zookeeper_lost().snapshot, 80)
+def test_an_unresponsive_zookeeper_is_summarized_with_the_next_step() -> None:
+    headline, goes_on, _, following = outage_lines(zookeeper_lost().snapshot, 80)
     assert headline == "ZooKeeper is not responding."
     assert goes_on.endswith("with the leaders as of 13:59:27Z")
     assert following == "   Next       start ZooKeeper. Do not stop any broker: it would not rejoin."
@@ -74,23 +76,23 @@ def test_a_silent_zookeeper() -> None:
 
 def test_a_zookeeper_that_is_silent_from_the_start_leaves_the_brokers_unknown() -> None:
     silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
-    _, goes_on, _, following = told(ClusterSnapshot(faults=(silence,)))
+    _, goes_on, _, following = outage_lines(ClusterSnapshot(faults=(silence,)))
     assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
     assert "-b HOST:PORT" in following
 
 
-def test_without_a_broker_nothing_is_read_or_written_though_zookeeper_answers() -> None:
+def test_all_requests_are_blocked_when_only_zookeeper_responds() -> None:
     seen = zookeeper([], brokers=(), controller=None, has_no_controller=True, sources=("zookeeper",))
-    assert told(seen)[:3] == [
+    assert outage_lines(seen)[:3] == [
         "No broker is responding.",
         "   Working    only ZooKeeper is responding",
         "   Blocked    producing, consuming and all other requests",
     ]
 
 
-def test_controllers_that_still_answer_are_told_where_no_broker_does() -> None:
+def test_responding_controllers_are_reported_when_no_broker_responds() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
-    headline, goes_on, *_ = told(replace(small(), faults=(silence,)))
+    headline, goes_on, *_ = outage_lines(replace(small(), faults=(silence,)))
     assert headline == "No broker is responding."
     assert goes_on == "   Working    the controllers: 3 of 3 up, led by 101"
 
@@ -105,7 +107,7 @@ def test_controllers_that_still_answer_are_told_where_no_broker_does() -> None:
 )
 def test_only_a_refused_connection_shows_that_the_brokers_are_stopped(kind: FailureKind, step: str) -> None:
     fault = ReadFailure(*NO_BROKER, "failed", NOW - 9, blocks=True, kind=kind)
-    _, _, blocked, following = told(replace(small(), faults=(fault,)))
+    _, _, blocked, following = outage_lines(replace(small(), faults=(fault,)))
     assert following.split(maxsplit=1)[1].startswith(step)
     assert ("this machine" in blocked) is (kind is not FailureKind.REFUSED)
 
@@ -114,5 +116,5 @@ def test_only_a_refused_connection_shows_that_the_brokers_are_stopped(kind: Fail
 def test_a_controller_that_rejects_ktui_does_not_prove_a_lost_quorum(reason: str | None) -> None:
     fault = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     probe = ControllerProbe(101, "c:1", True, reason=reason)
-    working = told(replace(leaderless(), faults=(fault,), controllers=(probe,)))[1]
+    working = outage_lines(replace(leaderless(), faults=(fault,), controllers=(probe,)))[1]
     assert ("no quorum leader" in working) is (reason is None)

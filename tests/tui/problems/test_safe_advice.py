@@ -55,7 +55,7 @@ def test_a_node_that_is_down_comes_before_a_broker_that_cannot_catch_up() -> Non
     assert plain(line) == "Next: start broker 4"
 
 
-def test_two_brokers_are_not_told_to_wait_for_each_other() -> None:
+def test_two_brokers_are_not_advised_to_wait_for_each_other() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
     parts = [partition(0, (2, 3), (3,), leader=-1), partition(1, (2, 3), (2,), leader=-1)]
     found = problems(kraft([topic("orders", parts)], brokers=brokers))

@@ -1,4 +1,4 @@
-"""One line for all that is wrong, and what stands where nothing is."""
+"""The one-line health verdict, and the message when there are no problems."""
 
 from __future__ import annotations
 
@@ -62,25 +62,25 @@ def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> HealthIndi
         ),
     ],
 )
-def test_the_worst_that_is_known_and_green_only_where_all_is_well(
+def test_the_verdict_is_the_worst_known_problem_and_ok_only_if_fully_known(
     snapshot: ClusterSnapshot, words: str, tone: Tone
 ) -> None:
     run = seen(snapshot).run
     assert (run.text, run.tone) == (words, tone)
 
 
-def test_nothing_is_ok_when_nothing_was_heard_for_long() -> None:
+def test_a_stale_or_disconnected_cluster_is_not_ok() -> None:
     assert seen(small(), silence_s=14.2).words == "STALE 14s"
     assert seen(ClusterSnapshot(), error="127.0.0.1:1: connect: refused").words == "NOT CONNECTED"
 
 
-def test_brokers_that_all_are_gone_are_told_with_their_time() -> None:
+def test_all_brokers_unreachable_is_reported_with_its_start_time() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     verdict = seen(replace(small(), faults=(silence,)), silence_s=61.0)
     assert (verdict.words, verdict.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
 
 
-def test_what_a_broker_stops_comes_before_that_it_is_missing() -> None:
+def test_the_verdict_names_the_impact_of_a_missing_broker_first() -> None:
     several = ProblemImpact(offline=1, refuse_writes=4)
     down = Problem(
         ProblemKind.BROKER_MISSING,
@@ -96,14 +96,14 @@ def test_what_a_broker_stops_comes_before_that_it_is_missing() -> None:
     assert of([stuck]).words == "group reports is stuck"
 
 
-def test_of_a_long_name_the_end_is_left() -> None:
+def test_a_long_name_in_the_verdict_keeps_its_end() -> None:
     long = Problem(
         ProblemKind.GROUP_STUCK, ProblemSubject(group=f"{'team.platform.' * 9}reports"), Severity.RED
     )
     assert of([long]).words == "group …rm.team.platform.reports is stuck"
 
 
-def test_what_is_explained_or_a_note_is_not_counted() -> None:
+def test_a_note_does_not_affect_the_verdict() -> None:
     note = Problem(ProblemKind.ONE_COPY, ProblemSubject(topic="audit"), Severity.NOTE)
     assert of([note]).words == "OK"
 
@@ -112,7 +112,7 @@ def calm(snapshot: ClusterSnapshot) -> str:
     return no_problems_message(snapshot, ProblemDetector().check(snapshot, now=NOW))
 
 
-def test_calm_sentences() -> None:
+def test_the_no_problems_message_describes_the_cluster() -> None:
     assert calm(small()) == "No problems found: 5 topics, 30 partitions, all in sync."
     assert calm(kraft([])) == "No problems found: the cluster has no topics yet."
     strayed = kraft([topic("a", [partition(0, [2, 1], leader=1), partition(1, [1, 2])])])
@@ -120,7 +120,7 @@ def test_calm_sentences() -> None:
     assert calm(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
 
 
-def test_what_is_not_known_is_named_where_nothing_is_listed() -> None:
+def test_the_no_problems_message_names_what_is_unknown() -> None:
     lost = ReadFailure("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
     assert calm(replace(small(), faults=(lost,))) == (
         "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."

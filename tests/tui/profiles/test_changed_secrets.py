@@ -1,4 +1,4 @@
-"""A password that was changed while a console is open, wherever its profile says that it is."""
+"""Reloading a password that changes while a console is open, from each kind of source."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.tui.profiles.secret_profiles import PROFILE, password_of
 
 
 def security(folder: Path, password: str) -> Security:
-    """Of a profile that says so."""
+    """Return the security settings of a profile with the given password source."""
     file = folder / "config.toml"
     file.write_text(PROFILE + password)
     file.chmod(0o600)
@@ -34,7 +34,7 @@ def change(secret: Path) -> None:
     secret.write_text("new")
 
 
-async def test_a_file_is_read_again_by_itself_every_five_seconds(secret: Path, tmp_path: Path) -> None:
+async def test_a_secret_file_is_reloaded_every_five_seconds(secret: Path, tmp_path: Path) -> None:
     now = [100.0]
     rereading = CredentialReloader(lambda: now[0])
     before = security(tmp_path, '{ file = "secret" }')
@@ -45,14 +45,14 @@ async def test_a_file_is_read_again_by_itself_every_five_seconds(secret: Path, t
     assert password_of(await rereading.reload(before)) == "new"
 
 
-async def test_so_is_the_configuration_that_holds_it_itself(tmp_path: Path) -> None:
+async def test_an_inline_secret_is_reloaded_from_the_config_file(tmp_path: Path) -> None:
     before = security(tmp_path, '"old"')
     security(tmp_path, '"new"')
     assert password_of(await CredentialReloader(lambda: 1.0).reload(before)) == "new"
 
 
-async def test_a_program_is_started_only_when_somebody_wants_it(secret: Path, tmp_path: Path) -> None:
-    """It may ask for a password of its own."""
+async def test_a_secret_command_runs_again_only_on_request(secret: Path, tmp_path: Path) -> None:
+    """The command may prompt for its own password."""
     before = security(tmp_path, f'{{ command = ["cat", "{secret}"] }}')
     change(secret)
     rereading = CredentialReloader(lambda: 100.0)

@@ -1,4 +1,4 @@
-"""The configuration file: what it says, and a sentence with the line for what it may not say."""
+"""The configuration file: valid settings, and errors with line numbers for invalid ones."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def profile(file: Path, text: str) -> Profile:
     return read(file, f"[profiles.p]\nbootstrap_servers = 'h:1'\n{text}").profile("p")
 
 
-def test_no_file_is_an_empty_configuration(file: Path) -> None:
+def test_a_missing_config_file_is_an_empty_configuration(file: Path) -> None:
     assert read_config(file) == Config(file=str(file))
 
 
@@ -46,7 +46,7 @@ def test_the_backfill_is_on_unless_the_profile_turns_it_off(file: Path) -> None:
     assert not profile_connection_config(profile(file, "backfill = false")).backfills
 
 
-def test_a_profile_says_where_and_what_is_allowed(file: Path) -> None:
+def test_top_level_and_profile_settings_are_loaded(file: Path) -> None:
     config = read(
         file,
         """
@@ -123,14 +123,14 @@ metrics = { 1 = "http://b1:7071/metrics" }
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = [1]", "line 3: profiles.a.protected_topics: must be"),
     ],
 )  # fmt: skip
-def test_what_cannot_be_used_is_told_with_its_line(file: Path, text: str, sentence: str) -> None:
+def test_an_invalid_setting_is_reported_with_its_line(file: Path, text: str, sentence: str) -> None:
     with pytest.raises(ConfigError) as raised:
         read(file, text)
     assert sentence in str(raised.value)
     assert str(raised.value).startswith(str(file))
 
 
-def test_a_profile_that_is_not_there_is_told_with_those_that_are(file: Path) -> None:
+def test_an_unknown_profile_error_suggests_existing_profiles(file: Path) -> None:
     config = read(file, "[profiles.prod]\nzookeeper = 'h:1'")
     with pytest.raises(ConfigError, match=r"profile not found in .*; did you mean prod\?"):
         config.profile("prd")
@@ -147,7 +147,7 @@ LIBRDKAFKA = """
 """
 
 
-def test_the_names_of_librdkafka_are_read_too(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_librdkafka_property_names_are_accepted(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KAFKA_PASSWORD", 'pa"ss\\word')
     security = profile(file, LIBRDKAFKA.format(source="{ env = 'KAFKA_PASSWORD' }")).security()
     assert security is not None
@@ -184,18 +184,18 @@ def test_a_secret_is_the_same_however_its_file_was_saved(file: Path, tmp_path: P
         password(file, "{ file = 'password' }")
 
 
-def test_a_password_that_the_shell_read_from_a_file_of_windows(
+def test_a_bom_and_carriage_return_are_stripped_from_an_environment_password(
     file: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("KAFKA_PASSWORD", "\ufeffhunter 2 \r")
     assert password(file, "{ env = 'KAFKA_PASSWORD' }") == "hunter 2 "
 
 
-def test_a_limit_of_traffic_takes_a_unit(file: Path) -> None:
+def test_the_traffic_limit_accepts_a_unit(file: Path) -> None:
     assert profile(file, "traffic_bytes_per_s = '1.5 MB'").traffic_bytes_per_s == 1_500_000
 
 
-def test_secrets_in_the_file_itself_must_be_asked_for(file: Path) -> None:
+def test_inline_secrets_require_an_opt_in_and_a_private_file(file: Path) -> None:
     with pytest.raises(ConfigError, match=r"line 9: .*sasl.password: secrets cannot be stored in this file"):
         password(file, "'hunter2'")
     assert password(file, "'hunter2'", extra="inline_secrets = true") == "hunter2"
@@ -219,7 +219,7 @@ def test_secrets_in_the_file_itself_must_be_asked_for(file: Path) -> None:
         ("{}", "must have exactly one of env, file, command, prompt"),
     ],
 )
-def test_a_secret_that_cannot_be_had_is_told_without_it(file: Path, source: str, sentence: str) -> None:
+def test_an_unavailable_secret_is_reported_with_the_reason(file: Path, source: str, sentence: str) -> None:
     with pytest.raises(ConfigError) as raised:
         password(file, source)
     assert sentence in str(raised.value)
@@ -233,7 +233,7 @@ def test_a_file_of_secrets_that_others_may_read_is_refused(file: Path, tmp_path:
 
 
 @pytest.mark.skipif(os.name != "posix", reason="what a file is called differs")
-def test_stores_of_java_are_found_beside_the_file(file: Path, tmp_path: Path) -> None:
+def test_a_relative_ca_path_resolves_against_the_config_file(file: Path, tmp_path: Path) -> None:
     loaded = profile(file, '[profiles.p.client]\n"security.protocol" = "SSL"\n"ssl.ca.location" = "ca.pem"')
     with pytest.raises(ConfigError, match=r"ca\.pem cannot be read"):
         loaded.security()
@@ -243,13 +243,13 @@ def test_stores_of_java_are_found_beside_the_file(file: Path, tmp_path: Path) ->
     assert security.tls.trusted is not None
 
 
-def test_what_java_would_refuse_is_told_with_its_line(file: Path) -> None:
+def test_an_invalid_client_property_is_reported_with_its_line(file: Path) -> None:
     loaded = profile(file, '[profiles.p.client]\n"security.protocol" = "SASL"')
     with pytest.raises(ConfigError, match=r"config\.toml: line 4: security\.protocol: 'SASL' is not one of"):
         loaded.security()
 
 
-def test_files_with_schemas_are_found_beside_the_file(file: Path) -> None:
+def test_relative_schema_paths_resolve_against_the_config_file(file: Path) -> None:
     loaded = profile(
         file, 'schemas = { "a, b*" = "a.avsc", c = "/x/c.proto#shop.C" }\nkey_schemas = { a = "k.avsc" }'
     )
@@ -261,7 +261,7 @@ def test_files_with_schemas_are_found_beside_the_file(file: Path) -> None:
     )
 
 
-def test_what_must_not_be_seen_is_masked_in_values_and_keys(file: Path) -> None:
+def test_configured_masks_apply_to_values_and_keys(file: Path) -> None:
     loaded = profile(file, 'masks = { "pay*" = [".card"], users = true }\nkey_masks = { users = true }')
     decoder = Decoder(masks=Masks(loaded.mask_rules))
 
@@ -285,7 +285,7 @@ def test_what_must_not_be_seen_is_masked_in_values_and_keys(file: Path) -> None:
         "['Payments*', 'AUDIT*']",
     ],
 )
-def test_protected_topics_are_the_same_in_one_text_and_in_a_list(file: Path, written: str) -> None:
+def test_protected_topics_can_be_a_string_or_a_list(file: Path, written: str) -> None:
     guard = ChangeGuard(protected_topics=profile(file, f"protected_topics = {written}").protected_topics)
     assert str(guard.protecting_pattern("payments-in")).lower() == "payments*"
     assert str(guard.protecting_pattern("audit-1")).lower() == "audit*"
@@ -297,7 +297,7 @@ def test_protected_topics_are_the_same_in_one_text_and_in_a_list(file: Path, wri
     ["'pay*, orders*' = ['.card.number']", "' pay*' = [' .card.number']", "'pay*' = ['.card . number ']",
      "'pay*' = ['.sum, .card.number']", "'pay*' = ['$.card.number']", "'pay*' = ['.']"],
 )  # fmt: skip
-def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) -> None:
+def test_spaces_and_commas_do_not_disable_a_mask(file: Path, written: str) -> None:
     decoder = Decoder(masks=Masks(profile(file, f"masks = {{ {written} }}").mask_rules))
     assert "4711" not in decoder.read(b'{"card":{"number":"4711"}}', "payments", RecordPart.VALUE).text
 
@@ -312,7 +312,7 @@ def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) ->
          "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),
     ],
 )  # fmt: skip
-def test_a_setting_that_would_do_nothing_is_told(file: Path, setting: str, sentence: str) -> None:
+def test_an_ineffective_client_property_is_reported(file: Path, setting: str, sentence: str) -> None:
     with pytest.raises(ConfigError) as raised:
         profile(file, f"[profiles.p.client]\nsecurity.protocol = 'SASL_SSL'\n{setting}").security()
     assert sentence in str(raised.value)
@@ -324,7 +324,7 @@ def test_a_key_with_thousands_of_parts_is_refused(file: Path) -> None:
         profile(file, f"[profiles.p.client]\n{'a.' * 2000}b = 1").security()
 
 
-def test_names_of_java_need_no_quotes(file: Path) -> None:
+def test_dotted_java_property_names_need_no_quotes(file: Path) -> None:
     text = """
 [profiles.p.client]
 security.protocol = "SASL_PLAINTEXT"
@@ -347,7 +347,7 @@ client.rack = "eu-1a"
     [("Ctrl+N", "ctrl+n"), ("ctrl-n", "ctrl+n"), ("^n", "ctrl+n"), ("C-n", "ctrl+n"), ("%", "%"), ("F5", "f5"),
      ("shift+n", "N"), ("N, %", "N,%"), ("Esc", "escape"), ("percent_sign", "percent_sign"), (",", "comma")],
 )  # fmt: skip
-def test_keys_are_known_as_people_write_them(typed: str, key: str) -> None:
+def test_key_names_are_normalized_from_common_notations(typed: str, key: str) -> None:
     assert (
         ",".join(str(normalize_key_name(one)) for one in ([typed] if typed == "," else typed.split(",")))
         == key

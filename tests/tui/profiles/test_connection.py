@@ -1,4 +1,4 @@
-"""A profile that is opened while nobody may be asked."""
+"""Opening a profile unattended, when no prompt is possible."""
 
 from __future__ import annotations
 
@@ -29,14 +29,18 @@ def opened(folder: Path, password: str) -> ConnectionConfig:
     return unattended_connection_config(read_config(file).profile("p"))
 
 
-def test_a_password_that_is_typed_is_not_asked_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unattended_connection_does_not_prompt_for_a_password(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
     monkeypatch.setattr("getpass.getpass", pytest.fail)
     with pytest.raises(PromptRequiredError, match=r"sasl\.password: must be entered at a prompt"):
         opened(tmp_path, "{ prompt = true }")
 
 
-def test_a_command_has_no_terminal_to_ask_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unattended_secret_command_has_no_terminal(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("GPG_TTY", "/dev/pts/0")
     words = [sys.executable, "-c", "import os; print(os.getsid(0), os.environ.get('GPG_TTY'))"]
     security = opened(tmp_path, f"{{ command = {json.dumps(words)} }}").security
@@ -47,7 +51,7 @@ def test_a_command_has_no_terminal_to_ask_on(tmp_path: Path, monkeypatch: pytest
         assert (int(session) != os.getsid(0), terminal) == (True, "None")
 
 
-def test_a_command_that_fails_wants_a_person_and_one_that_is_missing_does_not(tmp_path: Path) -> None:
+def test_a_failing_secret_command_requires_a_prompt_but_a_missing_command_does_not(tmp_path: Path) -> None:
     with pytest.raises(PromptRequiredError, match="false exited with code 1"):
         opened(tmp_path, '{ command = ["false"] }')
     with pytest.raises(ConfigError, match="no-such-program") as caught:
@@ -55,7 +59,7 @@ def test_a_command_that_fails_wants_a_person_and_one_that_is_missing_does_not(tm
     assert not isinstance(caught.value, PromptRequiredError)
 
 
-def test_a_profile_that_comes_to_ask_later_does_not(tmp_path: Path) -> None:
+def test_an_unattended_reload_does_not_prompt_after_the_profile_changes(tmp_path: Path) -> None:
     security = opened(tmp_path, '"old"').security
     (tmp_path / "config.toml").write_text(PROFILE + "{ prompt = true }")
     assert security is not None
@@ -64,7 +68,7 @@ def test_a_profile_that_comes_to_ask_later_does_not(tmp_path: Path) -> None:
         security.reread()
 
 
-def test_ssh_opens_no_window_for_a_password_until_somebody_logs_in(
+def test_ssh_askpass_is_not_used_until_the_user_logs_in(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if (reason := sshd.skip_reason()) is not None:

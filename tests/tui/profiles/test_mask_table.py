@@ -1,4 +1,4 @@
-"""Masks as people write them: what is masked must not be seen for the way in which its name is written."""
+"""A mask hides its field however the topic and the path are spelled."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def shown(file: Path, masks: str) -> str:
 
 
 def one_way(chance: random.Random) -> str:
-    """The path of the secret, and its topic, in one of the ways that people write them."""
+    """Return a mask for the secret, with its topic and path in a random notation."""
     name = chance.choice(("cardNumber", "CardNumber", "card_number", "CARD-NUMBER"))
     items = chance.choice(("items", "Items", "ITEMS"))
     each = chance.choice(("", "[]", "[*]", "[0]", ".0", ".*"))
@@ -53,7 +53,7 @@ def test_a_field_is_masked_however_it_is_written(tmp_path: Path) -> None:
         "value.items.cardNumber", "$.value.items[*].cardNumber", "$['items'][0]['cardNumber'], note2",
     ],
 )  # fmt: skip
-def test_lists_in_one_text_and_paths_of_other_tools(tmp_path: Path, path: str) -> None:
+def test_a_mask_accepts_path_lists_and_the_path_syntax_of_other_tools(tmp_path: Path, path: str) -> None:
     text = shown(tmp_path / "config.toml", f'"pay*" = ["{path}"]')
     assert SECRET not in text
     assert "open" in text
@@ -63,7 +63,7 @@ def test_lists_in_one_text_and_paths_of_other_tools(tmp_path: Path, path: str) -
     "path",
     [".card[number]", "card*", ".items[?(@.sum)]", ".a(b)", "card|number", "amount, card=number", "{card}"],
 )
-def test_what_names_no_field_is_refused_with_its_line(tmp_path: Path, path: str) -> None:
+def test_an_invalid_mask_path_is_rejected_with_its_line(tmp_path: Path, path: str) -> None:
     with pytest.raises(
         ConfigError,
         match=r"line 3: profiles\.p\.masks\.x: .* is not a valid field path\. Use a path such as \.card\.number",

@@ -1,4 +1,4 @@
-"""What a profile says of problems: how long groups may be late, and what is none."""
+"""The `problems` table of a profile: lag thresholds and ignored problems."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def limits_of(folder: Path, text: str) -> ProblemLimits:
     return read_config(file).profile("a").limits
 
 
-def test_times_of_groups_and_keys_to_ignore(tmp_path: Path) -> None:
+def test_group_lag_thresholds_and_ignore_patterns_are_loaded(tmp_path: Path) -> None:
     limits = limits_of(
         tmp_path, 'groups = { "nightly-*" = "12h" }\nignore = ["one-copy:test-*", "leaders-away"]'
     )
@@ -39,7 +39,9 @@ def test_times_of_groups_and_keys_to_ignore(tmp_path: Path) -> None:
         ("ignored = []", "unknown setting; did you mean ignore?"),
     ],
 )
-def test_what_is_wrong_is_said_with_its_place(tmp_path: Path, text: str, complaint: str) -> None:
+def test_an_invalid_problem_setting_is_reported_with_the_reason(
+    tmp_path: Path, text: str, complaint: str
+) -> None:
     with pytest.raises(ConfigError) as error:
         limits_of(tmp_path, text)
     assert complaint in str(error.value)

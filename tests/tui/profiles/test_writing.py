@@ -14,7 +14,7 @@ from ktui.tui.profiles.writing import add_profile
 BEFORE = "# mine\ntheme = 'nord' # and this\n[profiles.a]\nzookeeper = 'z:1'"
 
 
-def test_what_is_there_stays_to_the_letter(tmp_path: Path) -> None:
+def test_adding_a_profile_preserves_the_existing_content_and_mode(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text(BEFORE)
     file.chmod(0o600)
@@ -25,14 +25,14 @@ def test_what_is_there_stays_to_the_letter(tmp_path: Path) -> None:
     assert [path.name for path in tmp_path.iterdir()] == ["config.toml"]
 
 
-def test_a_file_and_its_folder_are_made(tmp_path: Path) -> None:
+def test_adding_a_profile_creates_the_file_and_its_directory(tmp_path: Path) -> None:
     file = tmp_path / "new" / "config.toml"
     add_profile(file, "b", {"bootstrap_servers": ["h:1"], "client": {"ssl.ca.location": 'a"b'}})
     assert read_config(file).profile("b").client is not None
     assert stat.S_IMODE(file.stat().st_mode) == 0o600
 
 
-def test_a_link_is_followed(tmp_path: Path) -> None:
+def test_adding_a_profile_follows_a_symlink(tmp_path: Path) -> None:
     real, link = tmp_path / "real.toml", tmp_path / "config.toml"
     real.write_text(BEFORE)
     link.symlink_to(real)
@@ -41,7 +41,7 @@ def test_a_link_is_followed(tmp_path: Path) -> None:
     assert "b" in read_config(real).profiles
 
 
-def test_a_name_that_would_break_the_file_leaves_it_as_it_was(tmp_path: Path) -> None:
+def test_a_duplicate_profile_name_leaves_the_file_unchanged(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text(BEFORE)
     with pytest.raises(ConfigError, match="cannot save profile"):
@@ -49,7 +49,7 @@ def test_a_name_that_would_break_the_file_leaves_it_as_it_was(tmp_path: Path) ->
     assert file.read_text() == BEFORE
 
 
-def test_a_file_of_windows_takes_a_profile(tmp_path: Path) -> None:
+def test_a_profile_can_be_added_to_a_file_saved_on_windows(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     before = BEFORE.replace("\n", "\r\n")
     file.write_bytes(before.encode("utf-8-sig"))

@@ -13,7 +13,7 @@ from tests.tui.scripted_tail import record
 @pytest.mark.parametrize(
     "key", ["YWJjZA==", "YWJjZGU=", "+/8=", "<id@host>", "a*b", "f(x)", '{"id":1}', "a||b", "a\\b="]
 )
-def test_a_word_that_is_no_filter_is_a_key(key: str) -> None:
+def test_a_word_that_is_not_a_filter_is_treated_as_a_key(key: str) -> None:
     assert parse_filter(tail_filter(key), 0).exact_key == key.encode()
 
 

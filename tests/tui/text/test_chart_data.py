@@ -17,7 +17,7 @@ from tests.tui.builders import NOW, small
 from tests.tui.rate_builders import busy, rates
 
 
-def test_a_topic_with_its_partitions() -> None:
+def test_a_topic_chart_has_a_series_for_each_partition() -> None:
     data = chart_data(ChartQuery("orders", zone=UTC), busy(), small(), NOW)
     assert [series.name for series in data.series] == ["orders", "p0", "p1"]
     assert data.series[0].times == (NOW - 3, NOW - 2, NOW - 1, NOW)
@@ -25,7 +25,7 @@ def test_a_topic_with_its_partitions() -> None:
     assert data.unit == "msg/s"
 
 
-def test_the_busiest_parts_only_and_in_their_own_order() -> None:
+def test_a_chart_shows_only_the_busiest_partitions_in_index_order() -> None:
     samples = {("payments", i): (float(i),) for i in range(12)} | {"payments": (66.0,)}
     data = chart_data(ChartQuery("payments"), rates(samples), small(), NOW)
     assert [series.name for series in data.series] == ["payments", "p7", "p8", "p9", "p10", "p11"]
@@ -33,7 +33,7 @@ def test_the_busiest_parts_only_and_in_their_own_order() -> None:
     assert [series.name for series in long.series] == ["payments"]
 
 
-def test_the_cluster_with_its_brokers_and_several_topics() -> None:
+def test_chart_series_follow_the_cluster_topics_or_broker_queried() -> None:
     assert [s.name for s in chart_data(ChartQuery(None), busy(), small(), NOW).series] == [
         "cluster", "broker 1", "broker 2",
     ]  # fmt: skip
@@ -43,7 +43,7 @@ def test_the_cluster_with_its_brokers_and_several_topics() -> None:
     assert [s.name for s in chart_data(ChartQuery(2), busy(), small(), NOW).series] == ["broker 2"]
 
 
-def test_marked_topics_and_partitions() -> None:
+def test_marked_topics_and_partitions_become_chart_series() -> None:
     assert make_chart_subject(("a", "b"), {}) == "a b"
     assert (
         make_chart_subject(("orders",), {"orders": (0, 1), "payments": (3,)})
@@ -61,7 +61,7 @@ def test_marked_topics_and_partitions() -> None:
     assert subject_title("a:0 b:1 b:2 c:3") == "4 partitions"
 
 
-def test_of_many_that_are_named_the_busiest() -> None:
+def test_a_chart_of_many_topics_shows_the_eight_busiest() -> None:
     names = [f"t{number:02}" for number in range(12)]
     view = rates({name: (float(number),) for number, name in enumerate(names)})
     data = chart_data(ChartQuery(" ".join(names)), view, small(), NOW)
@@ -69,7 +69,7 @@ def test_of_many_that_are_named_the_busiest() -> None:
     assert data.note == "10s average; the 8 busiest"
 
 
-def test_bytes_are_an_estimate_and_say_so() -> None:
+def test_a_byte_chart_is_labelled_as_an_estimate() -> None:
     data = chart_data(ChartQuery("payments", ThroughputMeasure.BYTES), busy(), small(), NOW)
     assert data.series[0].values == (600_000.0, 900_000.0, None, 1_215_000.0)
     assert data.unit == "bytes/s est."
@@ -79,20 +79,20 @@ def test_bytes_are_an_estimate_and_say_so() -> None:
 
 
 def test_each_point_is_the_mean_of_the_seconds_before() -> None:
-    """What is written every other second is a line and no thicket; after that the line is at zero again."""
+    """Writes on every other second give a smooth line, which then returns to zero."""
     data = chart_data(ChartQuery("a"), rates({"a": (8.0, 0.0) * 20 + (0.0,) * 10}), small(), NOW)
     assert set(data.series[0].values[9:40]) == {4.0}
     assert data.series[0].values[-1] == 0.0
 
 
-def test_what_is_not_there_is_said() -> None:
+def test_a_chart_explains_missing_subjects_and_shortened_history() -> None:
     assert "Topic nope does not exist" in chart_data(ChartQuery("nope"), busy(), small(), NOW).empty_text
     assert "Broker 9 was not found" in chart_data(ChartQuery(9), busy(), small(), NOW).empty_text
     kept = chart_data(ChartQuery(None), busy(shortened="Only an hour is kept."), small(), NOW)
     assert kept.note.startswith("10s average; Only an hour is kept.")
 
 
-def test_axes_and_times_as_text() -> None:
+def test_a_text_chart_has_axes_and_a_time_range() -> None:
     steps = (0.0,) * 150 + (1_000.0,) * 150
     data = chart_data(ChartQuery("a", zone=UTC), rates({"a": steps}), small(), NOW)
     lines = render_chart(data, 80, 16).text().splitlines()
@@ -101,13 +101,13 @@ def test_axes_and_times_as_text() -> None:
     assert lines[-1].split() == ["13:55", "13:56", "13:57", "13:58", "13:59", "14:00"]
 
 
-def test_file_names_every_system_takes() -> None:
+def test_chart_file_names_are_portable() -> None:
     assert file_stem("orders", NOW) == "ktui-orders-20261123T140000Z"
     assert file_stem("../a b", NOW) == "ktui-.._a_b-20261123T140000Z"
     assert file_stem(None, NOW) == "ktui-cluster-20261123T140000Z"
     assert file_stem(3, NOW) == "ktui-broker-3-20261123T140000Z"
 
 
-def test_the_cluster_and_a_broker_say_that_they_count_more_than_the_header() -> None:
+def test_cluster_and_broker_charts_note_that_they_include_internal_topics() -> None:
     notes = [chart_data(ChartQuery(subject), busy(), small(), NOW).note for subject in (None, 2, "orders")]
     assert ["includes internal topics" in note for note in notes] == [True, True, False]

@@ -10,7 +10,7 @@ from tests.tui.states import _broker_2_dies, _broker_2_returns, _controller_move
 HISTORY = _history(_topic_is_made, _controller_moves, _broker_2_dies)
 
 
-def test_brokers_that_left_and_another_controller_are_marks_and_new_topics_are_not() -> None:
+def test_broker_outages_and_controller_moves_are_markers_but_new_topics_are_not() -> None:
     assert [(each.words, each.tone) for each in timeline_markers(HISTORY)] == [
         ("controller 101 → 102", Tone.MUTED),
         ("broker 2 left", Tone.WARN),
@@ -22,7 +22,7 @@ def test_a_mark_stays_when_the_broker_is_back() -> None:
     assert mark == (NOW - 780, "broker 2 left", Tone.MUTED)
 
 
-def test_a_chart_has_those_of_its_time() -> None:
+def test_a_chart_shows_only_the_markers_in_its_time_range() -> None:
     hour, minutes = (
         chart_data(ChartQuery(None, span=span), busy(), small(), NOW, HISTORY).happened
         for span in (SPANS[1], SPANS[0])

@@ -39,7 +39,7 @@ def healed() -> EventGroup:
     return scripted.stories[0]
 
 
-def test_a_dead_broker_in_one_line() -> None:
+def test_a_broker_outage_is_summarized_in_one_line() -> None:
     (story,) = dead_broker().stories
     assert event_group_title(story) == "broker 2 left"
     assert describe_consequences(story) == "2 leaders moved, 6 ISR shrinks"
@@ -48,7 +48,7 @@ def test_a_dead_broker_in_one_line() -> None:
     assert event_group_tone(story) is Tone.WARN
 
 
-def test_the_same_line_when_it_is_back() -> None:
+def test_a_resolved_outage_summary_includes_its_duration() -> None:
     story = healed()
     assert summarize_event_group(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
     assert event_group_tone(story) is Tone.NORMAL
@@ -70,7 +70,7 @@ def test_returning_leaders_are_not_counted_twice_and_an_outage_starts_when_the_b
     assert story.started_at == story.head.at > min(part.at for part in story.parts)
 
 
-def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
+def test_a_reassignment_title_counts_partitions_and_names_the_source_broker() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(replace(topic("a"), moving=()), brokers=(1, 2, 3, 4))
     for replicas, moving in (((4, 1, 2, 3), (0, 1)), ((4, 1, 3), ())):
@@ -80,7 +80,7 @@ def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
     assert "2 partitions reassigned from broker 2" in [event_group_title(story) for story in scripted.stories]
 
 
-def test_single_entries_say_what_happened_to_whom() -> None:
+def test_each_entry_names_its_subject_and_change() -> None:
     story = healed()
     lines = {
         f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
@@ -94,7 +94,7 @@ def test_single_entries_say_what_happened_to_whom() -> None:
     } <= lines
 
 
-def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
+def test_a_reassignment_with_an_unknown_target_names_no_replicas() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     for moving in ({}, {"a": (0,)}, {}):
@@ -128,7 +128,9 @@ def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> No
         ("topic", "a\x1b[31m", {"x": "y\x07"}, None),
     ],
 )
-def test_configuration(kind: str, name: str, changes: dict[str, str | None], said: str | None) -> None:
+def test_a_config_change_is_summarized_in_printable_text(
+    kind: str, name: str, changes: dict[str, str | None], said: str | None
+) -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.tell(ConfigsChanged(scripted.stamp(), kind, name, changes))
@@ -153,7 +155,7 @@ def test_a_source_that_is_stale_is_named_once() -> None:
     )
 
 
-def test_an_absence_whose_beginning_nobody_saw_has_no_duration() -> None:
+def test_an_outage_with_an_unobserved_start_has_no_duration() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(without(topic("a"), 2), brokers=(1, 3))
     scripted.wait(30)
@@ -167,7 +169,7 @@ def test_an_absence_whose_beginning_nobody_saw_has_no_duration() -> None:
     )
 
 
-def test_a_broker_that_is_back_before_its_replicas_were_missed_did_not_heal_in_no_time() -> None:
+def test_a_broker_that_returns_before_any_isr_change_has_no_recovery_duration() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.tell(scripted.brokers(1, 2))

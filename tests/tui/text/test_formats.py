@@ -24,7 +24,7 @@ def test_sizes_fit_into_five_cells(value: int | None, shown: str) -> None:
     assert len(shown) <= 5
 
 
-def test_sizes_in_words() -> None:
+def test_size_with_unit_spells_out_the_unit() -> None:
     assert formats.size_with_unit(None) == formats.size_with_unit(-1) == "?"
     assert formats.size_with_unit(1) == "1 byte"
     assert formats.size_with_unit(41 * 1024**3) == "41 GiB"
@@ -42,7 +42,7 @@ def test_ages_have_one_unit(seconds: float, shown: str) -> None:
     ("milliseconds", "shown"),
     [(None, "?"), (-1, "forever"), (604_800_000, "7d"), (129_600_000, "36h"), (250, "250ms"), (0, "0ms")],
 )
-def test_configured_durations(milliseconds: int | None, shown: str) -> None:
+def test_a_configured_duration_uses_the_largest_exact_unit(milliseconds: int | None, shown: str) -> None:
     assert formats.duration_ms(milliseconds) == shown
 
 
@@ -51,7 +51,7 @@ def test_topic_ids_are_written_as_kafkas_tools_do() -> None:
     assert formats.topic_id(None) == "?"
 
 
-def test_counts_and_percents() -> None:
+def test_counts_and_percentages_are_formatted_or_unknown() -> None:
     assert formats.number(1224) == "1,224"
     assert formats.number(None) == "?"
     assert counted(1, "topic") == "1 topic"
@@ -74,6 +74,6 @@ def test_times_are_local_or_utc() -> None:
 
 
 @pytest.mark.parametrize("at", [NOW * 1_000, NOW * 1_000_000])
-def test_a_timestamp_in_microseconds_or_nanoseconds_is_not_known(at: float) -> None:
+def test_a_timestamp_in_microseconds_or_nanoseconds_is_shown_as_unknown(at: float) -> None:
     assert TimeFormatter().short(at, NOW) == TimeFormatter().exact(at, NOW) == "?"
     assert iso_timestamp(at) is None

@@ -28,7 +28,7 @@ def shown(snapshot: ClusterSnapshot, width: int = 80, **around: object) -> str:
     return plain(arrange(header_segments(snapshot, surroundings), width)).rstrip()
 
 
-def test_a_cluster_is_not_ok_because_a_controller_still_answers() -> None:
+def test_a_cluster_is_not_ok_when_only_a_controller_responds() -> None:
     unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     line = shown(unanswered)
     assert "✕ All 3 brokers unreachable since 14:00:00" in line
@@ -42,26 +42,26 @@ def test_a_cluster_is_not_ok_because_a_controller_still_answers() -> None:
     }
 
 
-def test_the_header_of_a_healthy_cluster() -> None:
+def test_a_healthy_header_shows_ok_and_the_cluster_counts() -> None:
     assert shown(small()) == (
         "local  ● OK                         3/3 brokers  5 topics  30 partitions  ● live"
     )
 
 
-def test_a_dead_broker_in_the_header() -> None:
+def test_the_header_shows_a_dead_broker_and_its_impact() -> None:
     line = shown(without_broker_2(small()))
     assert "2/3 brokers" in line
     assert "✕ orders is under min ISR" in line
 
 
 @pytest.mark.parametrize("width", range(50, 120, 3))
-def test_health_brokers_and_age_never_go(width: int) -> None:
+def test_the_header_keeps_health_brokers_and_age_at_every_width(width: int) -> None:
     line = shown(without_broker_2(small()), width, environment="production")
     for part in ("2/3 brokers", "orders is under min ISR", "live"):
         assert part in line
 
 
-def test_the_order_in_which_the_header_gets_narrow() -> None:
+def test_a_narrowing_header_drops_partitions_then_topics_then_environment() -> None:
     wide = shown(small(), 120, environment="production", is_read_only=True)
     whole = "local production ● OK read-only 3/3 brokers 5 topics 30 partitions ● live"
     assert " ".join(wide.split()) == whole
@@ -81,7 +81,7 @@ def test_the_order_in_which_the_header_gets_narrow() -> None:
         ("green", None, [Tone.BADGE_GREEN]),
     ],
 )
-def test_a_cluster_wears_the_badge_of_its_profile(
+def test_the_header_badge_uses_the_colour_of_the_profile(
     color: str | None, environment: str | None, tones: list[Tone]
 ) -> None:
     around = HeaderContext("prod-eu", environment, color, age=age_line(0.1, 1.0))
@@ -94,11 +94,11 @@ def test_every_color_has_a_badge() -> None:
     assert tuple(BADGES) == COLORS
 
 
-def test_brokers_that_are_not_known_are_not_zero() -> None:
+def test_an_unknown_broker_count_is_not_shown_as_zero() -> None:
     assert "? brokers" in shown(replace(small(), brokers=(), brokers_loaded=False))
 
 
-def test_the_age_counts_only_beyond_two_periods() -> None:
+def test_the_data_age_is_shown_only_after_two_poll_periods() -> None:
     assert [plain(age_line(s, 1.0)) for s in (0.0, 1.9, 2.0, 14.0)] == [
         "● live",
         "● live",

@@ -16,7 +16,7 @@ def migrating(migration: Migration | None = MIGRATION) -> ClusterSnapshot:
     return replace(small(), mode=Mode.MIGRATING, migration=migration)
 
 
-def test_which_side_is_the_truth_and_how_far_the_copy_is() -> None:
+def test_migration_lines_show_the_primary_and_dual_write_progress() -> None:
     assert [plain(each) for each in migration_lines(migrating(), NOW)] == [
         "Migrating from ZooKeeper to KRaft: metadata is written to both.",
         "Primary     KRaft (topics, configs and ACLs are copied to ZooKeeper)",
@@ -25,13 +25,13 @@ def test_which_side_is_the_truth_and_how_far_the_copy_is() -> None:
     ]
 
 
-def test_without_zookeeper_the_copy_is_not_seen() -> None:
+def test_dual_write_progress_is_omitted_without_zookeeper() -> None:
     assert [plain(each) for each in migration_lines(migrating(None), NOW)] == [
         "Migrating from ZooKeeper: the KRaft quorum is the source of truth."
     ]
 
 
-def test_a_copy_that_falls_behind_and_one_that_has_not_begun() -> None:
+def test_dual_write_status_warns_when_lagging_or_not_started() -> None:
     undated = migrating(replace(MIGRATION, copied_at=None))
     assert dual_write_status(undated, NOW) == ("ZooKeeper is at offset 4,981 of 4,999", Tone.NORMAL)
     behind = "ZooKeeper is at offset 4,981 of 4,999, 18 records behind, written 1m ago"
@@ -42,7 +42,7 @@ def test_a_copy_that_falls_behind_and_one_that_has_not_begun() -> None:
     assert dual_write_status(nothing, NOW) == ("nothing has been copied to ZooKeeper yet", Tone.WARN)
 
 
-def test_brokers_of_both_sides() -> None:
+def test_broker_modes_list_only_live_brokers() -> None:
     gone = replace(migrating(), brokers=(broker(3, BrokerState.MISSING),))
     assert describe_broker_modes(gone, replace(MIGRATION, zookeeper_brokers=())) == "no broker is up"
     assert (
@@ -51,7 +51,7 @@ def test_brokers_of_both_sides() -> None:
     )
 
 
-def test_the_shell_says_the_same() -> None:
+def test_status_reports_the_migration_in_text_and_json() -> None:
     text = "\n".join(status_lines(migrating(), limit=10))
     assert "migrating from ZooKeeper to KRaft" in text
     assert "Migration   KRaft is in control (dual-write mode); ZooKeeper is at offset 4,981 of 4,999" in text
@@ -64,6 +64,6 @@ def test_the_shell_says_the_same() -> None:
     assert "migration" not in status_document(small(), limit=10)
 
 
-def test_a_copy_that_is_dated_in_the_future_is_not_said_to_keep_up() -> None:
+def test_a_dual_write_dated_in_the_future_has_an_unknown_age() -> None:
     lines = list(migration_lines(migrating(replace(MIGRATION, copied_at=NOW + 600)), NOW))
     assert plain(lines[2]).endswith("4,981 of 4,999, age unknown: the controller's clock is ahead")

@@ -6,7 +6,7 @@ from ktui.tui.text.sanitise import safe
 
 
 @pytest.mark.parametrize("text", ["", "orders", "Größe 漢字 ●", "a b"])
-def test_what_can_be_printed_stays(text: str) -> None:
+def test_printable_text_is_unchanged(text: str) -> None:
     assert safe(text) is text
 
 
@@ -22,7 +22,7 @@ def test_what_can_be_printed_stays(text: str) -> None:
         ("\U000e0041", "\\U000e0041"),
     ],
 )
-def test_what_steers_a_terminal_is_made_visible(text: str, shown: str) -> None:
+def test_control_characters_are_escaped(text: str, shown: str) -> None:
     assert safe(text) == shown
 
 

@@ -22,22 +22,22 @@ def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
     return printed
 
 
-def test_nothing_is_said_where_brokers_alone_tell() -> None:
+def test_no_source_line_is_shown_for_plain_polling() -> None:
     assert not any("Source " in line for line in lines_of(small()))
 
 
-def test_the_log_is_named_with_what_the_right_for_it_means_in_80_columns() -> None:
+def test_the_metadata_log_source_names_its_permission_within_80_columns() -> None:
     followed = replace(small(), sources=("metadata-log", "poll"))
     assert FOLLOWED in lines_of(followed)
     assert len(FOLLOWED) <= 80
 
 
-def test_a_replay_needs_no_right() -> None:
+def test_a_replay_source_names_no_permission() -> None:
     played = replace(small(), sources=("metadata-log",))
     assert "Source      the metadata log" in lines_of(played, is_replay=True)
 
 
-def test_a_log_that_cannot_be_read_is_said_whether_it_was_read_before_or_not() -> None:
+def test_an_unreadable_metadata_log_is_reported_even_if_it_was_read_before() -> None:
     fault = ReadFailure("metadata log", "controllers", "needs ClusterAction", NOW, blocks=True)
     for sources in (("poll",), ("metadata-log", "poll")):
         assert ASKED in lines_of(replace(small(), sources=sources, faults=(fault,)))

@@ -1,4 +1,4 @@
-"""Themes: which there are, and whether everything in them can be read."""
+"""The available themes, and their contrast."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ TEXT = (
     "foreground", "foreground-muted", "text-primary", "text-secondary", "text-accent", "text-success",
     "text-warning", "text-error",
 )  # fmt: skip
-PAGES = ("background", "surface", "primary-muted")
-USED = frozenset((*TEXT, *PAGES))
-LEAST_CONTRAST = {"ktui-dark": 4.5, "ktui-light": 4.5, "ktui-high-contrast": 7.0}
+BACKGROUNDS = ("background", "surface", "primary-muted")
+USED = frozenset((*TEXT, *BACKGROUNDS))
+MIN_CONTRAST = {"ktui-dark": 4.5, "ktui-light": 4.5, "ktui-high-contrast": 7.0}
 
 
 def variables(theme: str) -> dict[str, str]:
@@ -36,7 +36,7 @@ def variables(theme: str) -> dict[str, str]:
 
 
 def contrast(one: str, other: str) -> float:
-    """By WCAG 2: from 1 to 21."""
+    """Return the WCAG 2 contrast ratio, from 1 to 21."""
     lighter, darker = sorted((luminance(one), luminance(other)), reverse=True)
     return (lighter + 0.05) / (darker + 0.05)
 
@@ -49,15 +49,15 @@ def luminance(colour: str) -> float:
     return 0.2126 * red + 0.7152 * green + 0.0722 * blue
 
 
-@pytest.mark.parametrize("theme", LEAST_CONTRAST)
+@pytest.mark.parametrize("theme", MIN_CONTRAST)
 @pytest.mark.parametrize("colours", [ColorSystem.TRUECOLOR, ColorSystem.EIGHT_BIT])
-def test_every_text_can_be_read_on_every_page(theme: str, colours: ColorSystem) -> None:
-    """Also as a terminal of 256 colours shows it."""
+def test_every_text_colour_has_enough_contrast_on_every_background(theme: str, colours: ColorSystem) -> None:
+    """The contrast must also hold on a 256-colour terminal."""
     made = {name: as_shown(colour, colours) for name, colour in variables(theme).items() if name in USED}
     poor = {
         (text, page): round(contrast(made[text], made[page]), 1)
-        for text, page in product(TEXT, PAGES)
-        if contrast(made[text], made[page]) < LEAST_CONTRAST[theme]
+        for text, page in product(TEXT, BACKGROUNDS)
+        if contrast(made[text], made[page]) < MIN_CONTRAST[theme]
     }
     assert poor == {}
 
@@ -66,16 +66,16 @@ def as_shown(colour: str, colours: ColorSystem) -> str:
     return RichColor.parse(colour).downgrade(colours).get_truecolor().hex
 
 
-def test_the_terminals_own_colours_are_used_by_their_names_only() -> None:
+def test_the_terminal_theme_uses_only_named_ansi_colours() -> None:
     theme = OWN_THEMES["terminal"]
     made = variables("terminal")
-    named = [made[name] for name in (*TEXT, *PAGES)]
+    named = [made[name] for name in (*TEXT, *BACKGROUNDS)]
     assert theme.ansi
     assert all(colour.startswith("ansi_") or colour == "transparent" for colour in named)
 
 
 @pytest.mark.parametrize("theme", OWN_THEMES)
-async def test_what_is_wrong_looks_alike_everywhere(theme: str) -> None:
+async def test_status_tones_use_the_status_colours_of_each_theme(theme: str) -> None:
     made = variables(theme)
     async with console(without_broker_2(small()), look=ConsoleAppearance(theme)) as shown:
         styles = shown.app.header._tones
@@ -85,7 +85,7 @@ async def test_what_is_wrong_looks_alike_everywhere(theme: str) -> None:
             assert drawn == Color.parse(made[variable]).rich_color
 
 
-def test_an_unknown_theme_is_refused_with_its_line_and_the_names_of_ours(tmp_path: Path) -> None:
+def test_an_unknown_theme_is_rejected_with_its_line_and_the_valid_names(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text("utc = true\ntheme = 'pink'")
     with pytest.raises(ConfigError, match=r"toml: line 2: theme: 'pink' is not one of ktui-dark, ktui-light"):
@@ -94,7 +94,7 @@ def test_an_unknown_theme_is_refused_with_its_line_and_the_names_of_ours(tmp_pat
 
 
 @pytest.mark.thorough
-async def test_a_theme_is_put_on_by_its_word() -> None:
+async def test_the_theme_command_selects_or_cycles_themes() -> None:
     async with console(small()) as shown:
         assert shown.app.theme == "ktui-dark"
         for typed, worn in (
@@ -107,12 +107,12 @@ async def test_a_theme_is_put_on_by_its_word() -> None:
             await shown.type(typed)
             await shown.press("enter")
             assert shown.app.theme == worn
-        assert "Theme: ktui-dark." in said(shown)
+        assert "Theme: ktui-dark." in notifications(shown)
         await shown.press("colon")
         await shown.type("theme pink")
         await shown.press("enter")
         wrong = "Unknown theme 'pink'. Choose from: ktui-dark, ktui-light, ktui-high-contrast, terminal, textual-dark,"
-        assert any(message.startswith(wrong) for message in said(shown))
+        assert any(message.startswith(wrong) for message in notifications(shown))
         for typed, worn in (("theme nord", "nord"), ("theme mocha", "catppuccin-mocha")):
             await shown.press("colon")
             await shown.type(typed)
@@ -122,20 +122,20 @@ async def test_a_theme_is_put_on_by_its_word() -> None:
 
 
 @pytest.mark.parametrize("name", KNOWN_THEMES)
-def test_the_themes_of_textual_can_be_read(name: str) -> None:
+def test_adapted_textual_themes_have_enough_contrast(name: str) -> None:
     made = adapt_textual_theme(name).variables | {
         part: getattr(adapt_textual_theme(name), part) for part in ("background", "surface", "foreground")
     }
-    poor = {pair for pair in product(TEXT, PAGES) if contrast(made[pair[0]], made[pair[1]]) < 4.4}
+    poor = {pair for pair in product(TEXT, BACKGROUNDS) if contrast(made[pair[0]], made[pair[1]]) < 4.4}
     assert poor == set()
 
 
-def said(shown: Console) -> list[str]:
+def notifications(shown: Console) -> list[str]:
     return [standing.message for standing in shown.app._notifications]
 
 
-def test_colours_have_one_home() -> None:
-    """Everything else names what a text means."""
+def test_colour_literals_appear_only_in_the_palette_modules() -> None:
+    """All other code refers to colours by their meaning."""
     literal = re.compile(r"#[0-9a-fA-F]{6}\b|\bansi_[a-z]+|rgb\(")
     homes = {"tui/themes/palettes.py", "widgets/text/tones.py"}
     sources = [*ROOT.glob("tui/**/*.py"), *ROOT.glob("widgets/**/*.py"), *ROOT.glob("tui/**/*.tcss")]

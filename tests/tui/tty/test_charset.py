@@ -49,13 +49,13 @@ def show_everything_again() -> Iterator[None]:
         ({"LANG": "xx.no-such-code"}, None, Charset.ASCII),
     ],
 )
-def test_what_the_surroundings_say(
+def test_the_charset_is_detected_from_the_environment(
     environ: dict[str, str], wants_ascii: bool | None, charset: Charset
 ) -> None:
     assert detect_charset(wants_ascii, environ) is charset
 
 
-def test_every_sign_is_one_cell_and_so_is_what_is_drawn_for_it() -> None:
+def test_every_symbol_and_its_ascii_replacement_is_one_cell_wide() -> None:
     for sign in REPLACED_SYMBOLS:
         plain = sign.translate(TABLE)
         assert plain.isascii()
@@ -68,7 +68,7 @@ def test_zero_differs_from_a_gap_and_every_step_of_a_sparkline_from_the_others()
     assert len(set(drawn[:-1])) == 8
 
 
-async def test_no_screen_has_more_than_ascii() -> None:
+async def test_screens_contain_only_ascii_in_ascii_mode() -> None:
     appearance = ConsoleAppearance(charset=Charset.ASCII_SIGNS)
     async with console(without_broker_2(small()), size=(120, 40), look=appearance) as shown:
         await shown.move(busy())
@@ -94,7 +94,7 @@ def test_no_byte_above_ascii_and_no_colour_reach_the_terminal() -> None:
     assert re.search(rb"\x1b\[(?:[0-9;]*;)?(?:3[0-8]|4[0-8]|9[0-7]|10[0-7])(?:;[0-9;]*)?m", drawn) is None
 
 
-async def test_names_are_shown_as_they_are_but_signs_in_them_are_escaped() -> None:
+async def test_ascii_symbol_mode_keeps_letters_in_names_but_escapes_symbols() -> None:
     names = ("zahlungen-für-größe", "注文", "a→b")
     snapshot = kraft([topic(name) for name in names])
     async with console(

@@ -1,4 +1,4 @@
-"""An error of ktui's own: the terminal is restored, a paragraph is printed, the report names nothing."""
+"""After an internal error, ktui restores the terminal, prints a summary and writes an anonymous report."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def fails() -> None:
         raise ValueError(f"{password} at {SECRETS[2]}") from None
 
 
-def test_the_report_says_where_and_what_kind_and_no_value() -> None:
+def test_a_crash_report_has_the_location_and_type_but_no_values() -> None:
     with pytest.raises(ValueError, match="hunter2") as caught:
         fails()
     text = format_crash_report(caught.value)
@@ -43,7 +43,7 @@ def test_the_report_says_where_and_what_kind_and_no_value() -> None:
     assert [word for word in (*SECRETS, str(Path.home()), str(ROOT)) if word in text] == []
 
 
-def test_what_speaks_of_code_alone_is_quoted_and_causes_are_told() -> None:
+def test_a_crash_report_includes_causes_and_messages_that_are_only_about_code() -> None:
     def broken() -> None:
         try:
             {}["payments-eu"]
@@ -59,7 +59,7 @@ def test_what_speaks_of_code_alone_is_quoted_and_causes_are_told() -> None:
     assert "payments-eu" not in text
 
 
-def test_where_no_report_can_be_written_it_says_so(tmp_path: Path) -> None:
+def test_a_failure_to_write_the_crash_report_is_reported(tmp_path: Path) -> None:
     in_the_way = tmp_path / "file"
     in_the_way.touch()
     assert "The crash report could not be written" in report_crash(ValueError("x"), folder=in_the_way)
@@ -92,7 +92,7 @@ def test_a_planted_fault_restores_the_terminal_and_leaves_a_report(tmp_path: Pat
     assert "in fault" in report.read_text()
 
 
-def test_of_a_group_each_error_is_told_and_no_folder_of_this_machine() -> None:
+def test_a_crash_report_lists_grouped_errors_without_local_paths() -> None:
     def grouped() -> None:
         missing = ImportError("cannot import name 'a' from 'b' (/home/zoe/lib/site-packages/b/__init__.py)")
         raise ExceptionGroup("hunter2", [missing, ExceptionGroup("hunter2", [KeyError("payments-eu")])])

@@ -14,7 +14,7 @@ from ktui.tui.tty.driver import BlockingInputDriver, _SelectableEvent
 from tests.support.patience import PATIENCE_S
 
 
-def test_a_terminal_that_is_gone_is_not_read_again_and_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_closed_terminal_is_not_read_repeatedly(monkeypatch: pytest.MonkeyPatch) -> None:
     reads = list[bytes]()
     read = os.read
     driver = BlockingInputDriver.__new__(BlockingInputDriver)
@@ -36,7 +36,7 @@ def test_a_terminal_that_is_gone_is_not_read_again_and_again(monkeypatch: pytest
 
 
 def _reading(keyboard: bytes, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str], list[Exception]]:
-    """Keys that come of these bytes, at the end of which the driver ends, and errors that end the application."""
+    """Feed bytes to the driver, and return the resulting keys and fatal errors."""
     driver, keys, errors = BlockingInputDriver.__new__(BlockingInputDriver), list[str](), list[Exception]()
     driver.fileno, end = os.pipe()
     driver.exit_event, driver._debug, driver._report_error = _SelectableEvent(), False, errors.append
@@ -57,16 +57,16 @@ def _reading(keyboard: bytes, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str
     return keys, errors
 
 
-def test_a_byte_of_another_encoding_is_a_key_that_means_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_invalid_input_byte_becomes_a_replacement_character(monkeypatch: pytest.MonkeyPatch) -> None:
     assert _reading("aöb.".encode("latin-1"), monkeypatch) == (["a", "\ufffd", "b", "."], [])
 
 
-def test_an_error_while_keys_are_read_ends_the_application_with_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_error_in_the_input_thread_ends_the_application(monkeypatch: pytest.MonkeyPatch) -> None:
     _, (error,) = _reading(b"a!", monkeypatch)
     assert isinstance(error, LookupError)
 
 
-def test_who_reads_keys_wakes_for_keys_and_for_the_end_only(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_input_thread_wakes_only_for_keys_and_shutdown(monkeypatch: pytest.MonkeyPatch) -> None:
     waits = list[float | None]()
     select = own_driver.select
 

@@ -6,7 +6,7 @@ from ktui.tui.tty.base_app import BaseApp
 
 
 class NotingApp(BaseApp[tuple[bool, bool]]):
-    """Looks whether the way is taken while it works, and from another thread while it waits."""
+    """Checks the screen priority while it works, and from another thread while it is idle."""
 
     async def on_mount(self) -> None:
         while_working = self.screen_priority.is_taken
@@ -19,7 +19,7 @@ class NotingApp(BaseApp[tuple[bool, bool]]):
         return True
 
 
-def test_the_way_is_taken_while_the_loop_works_and_free_while_it_waits() -> None:
+def test_screen_priority_is_held_while_the_loop_works_and_released_when_idle() -> None:
     app = NotingApp()
     assert app.run(headless=True) == (True, True)
     assert not app.screen_priority.is_taken

@@ -38,7 +38,7 @@ def assert_restored(terminal: Terminal) -> None:
     assert terminal.emulator.is_cursor_shown
 
 
-def test_the_first_frame_needs_no_library_and_what_fails_behind_it_restores_the_terminal() -> None:
+def test_the_splash_needs_no_library_and_a_failure_restores_the_terminal() -> None:
     with splash() as terminal:
         assert terminal.emulator.is_alternate
         assert not terminal.emulator.is_cursor_shown
@@ -51,14 +51,14 @@ def test_the_first_frame_needs_no_library_and_what_fails_behind_it_restores_the_
 
 
 @pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGINT, signal.SIGTERM])
-def test_a_signal_while_it_stands_restores_the_terminal(number: signal.Signals) -> None:
+def test_a_signal_during_the_splash_restores_the_terminal(number: signal.Signals) -> None:
     with splash() as terminal:
         terminal.signal(number)
         assert terminal.wait_exit() == 128 + number
         assert_restored(terminal)
 
 
-def test_keys_that_are_typed_before_the_console_is_there_are_not_lost() -> None:
+def test_keys_typed_before_the_console_starts_are_not_lost() -> None:
     command = (sys.executable, "-m", "tests.tui.changing_console", "overview")
     with Terminal(command, env={**ENV, "PYTHONPATH": f"{ROOT / 'src'}:{ROOT}"}) as terminal:
         terminal.wait_for("made up…")

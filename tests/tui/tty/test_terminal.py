@@ -18,18 +18,18 @@ def on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("on_a_terminal")
-def test_a_terminal_is_taken_unless_it_is_dumb() -> None:
+def test_a_terminal_is_supported_unless_it_is_dumb() -> None:
     assert terminal.unsupported_terminal_reason({"TERM": "xterm-256color"}) is None
     assert "TERM is dumb" in (terminal.unsupported_terminal_reason({"TERM": "dumb"}) or "")
 
 
 @pytest.mark.parametrize("missing", [0, 2])
-def test_pipes_are_refused(monkeypatch: pytest.MonkeyPatch, missing: int) -> None:
+def test_piped_stdin_or_stderr_is_refused(monkeypatch: pytest.MonkeyPatch, missing: int) -> None:
     monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != missing)
     assert "requires a terminal" in (terminal.unsupported_terminal_reason({"TERM": "xterm"}) or "")
 
 
-def test_standard_output_does_not_matter(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_piped_stdout_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != 1)
     assert terminal.unsupported_terminal_reason({"TERM": "xterm"}) is None
 
@@ -45,7 +45,7 @@ def test_standard_output_does_not_matter(monkeypatch: pytest.MonkeyPatch) -> Non
         ({"TERM": "xterm-256color", "COLORTERM": "truecolor", "NO_COLOR": ""}, True),
     ],
 )
-def test_colours_as_far_as_there_are_any(environ: dict[str, str], are_few: bool) -> None:
+def test_colour_support_is_detected_from_the_environment(environ: dict[str, str], are_few: bool) -> None:
     assert terminal.has_few_colours(environ) is are_few
 
 
@@ -68,13 +68,13 @@ def test_leaving_waits_for_a_stuck_feed_for_a_second_only() -> None:
     assert done.returncode == 3
 
 
-def test_this_module_imports_nothing_of_textual() -> None:
+def test_the_terminal_module_does_not_import_textual() -> None:
     program = "import sys, ktui.tui.tty.terminal; sys.exit('textual' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", program], env={"PYTHONPATH": str(ROOT / "src")}, check=False)
     assert done.returncode == 0
 
 
-def test_a_process_that_ought_to_end_is_ended() -> None:
+def test_a_scheduled_forced_exit_ends_a_hung_process() -> None:
     program = (
         "import time\nfrom ktui.tui.tty import terminal\n"
         "terminal.schedule_forced_exit(7, 0.1)\ntime.sleep(3600)\n"

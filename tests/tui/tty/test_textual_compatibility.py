@@ -1,4 +1,4 @@
-"""A newer Textual may have moved what is its own: the console goes on without it."""
+"""The console keeps working if a newer Textual moves its private APIs."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ PATHS = f"{ROOT / 'src'}:{ROOT}"
         "textual._xterm_parser:XTermParser",
     ],
 )
-def test_without_a_part_that_is_imported_it_draws_and_reads_in_textuals_own_way(part: str) -> None:
+def test_the_console_works_without_a_private_textual_import(part: str) -> None:
     command = [sys.executable, "-m", "tests.tui.tty.patched_textual", part]
     with Terminal(command, columns=80, rows=24, env={"PYTHONPATH": PATHS}) as terminal:
         terminal.wait_for("payments", 30)
@@ -52,7 +52,7 @@ def test_without_a_part_that_is_imported_it_draws_and_reads_in_textuals_own_way(
         (Screen, "_compositor"),
     ],
 )
-async def test_without_an_attribute_it_shows_says_refuses_and_writes(
+async def test_the_console_works_without_a_private_textual_attribute(
     of: type, name: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -68,13 +68,15 @@ async def test_without_an_attribute_it_shows_says_refuses_and_writes(
         assert ui.app.failure is None
 
 
-def test_a_failure_is_known_also_where_textual_does_not_keep_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failure_is_detected_even_if_textual_does_not_store_it(monkeypatch: pytest.MonkeyPatch) -> None:
     app = KtuiApp.__new__(KtuiApp)
     monkeypatch.setattr(App, "return_code", 1)
     assert isinstance(app.failure, RuntimeError)
 
 
-def test_a_driver_without_its_parts_reads_keys_in_textuals_own_way(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_driver_falls_back_to_textual_input_without_its_private_attributes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     from ktui.tui.tty.driver import BlockingInputDriver
 
     read = list[str]()

@@ -24,7 +24,7 @@ class CommandApp(WidgetApp):
         self.heard.append("closed")
 
 
-async def test_enter_tells_the_command_and_gives_the_focus_back() -> None:
+async def test_enter_submits_the_command_and_restores_the_focus() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press(*"topics pay", "enter")
@@ -41,7 +41,7 @@ async def test_escape_and_an_empty_line_only_close() -> None:
         assert app.heard == ["closed", "closed"]
 
 
-async def test_tab_goes_round_the_completions() -> None:
+async def test_tab_cycles_through_the_completions() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("t", "tab")
@@ -56,7 +56,7 @@ async def test_tab_goes_round_the_completions() -> None:
         assert app.bar.text == "topicx"
 
 
-async def test_right_takes_the_shown_completion() -> None:
+async def test_right_accepts_the_shown_completion() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("b", "r")
@@ -66,7 +66,7 @@ async def test_right_takes_the_shown_completion() -> None:
         assert app.heard == ["closed", "brokers"]
 
 
-async def test_completions_are_noted_at_the_right() -> None:
+async def test_completions_are_listed_on_the_right() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("t")

@@ -25,7 +25,7 @@ class FilterApp(WidgetApp):
         self.heard.append(event.kept)
 
 
-async def test_it_is_hidden_until_opened_and_then_takes_one_line() -> None:
+async def test_the_filter_bar_is_hidden_until_opened_and_then_takes_one_line() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         assert app.bar.size.height == 0
@@ -35,7 +35,7 @@ async def test_it_is_hidden_until_opened_and_then_takes_one_line() -> None:
         assert app.table.size.height == 9
 
 
-async def test_every_change_is_told_and_enter_keeps_it() -> None:
+async def test_every_edit_is_posted_and_enter_keeps_the_filter() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open()
@@ -45,7 +45,7 @@ async def test_every_change_is_told_and_enter_keeps_it() -> None:
         assert app.table.has_focus
 
 
-async def test_escape_does_not_keep_it() -> None:
+async def test_escape_discards_the_filter() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open()
@@ -54,7 +54,7 @@ async def test_escape_does_not_keep_it() -> None:
         assert app.table.has_focus
 
 
-async def test_opening_with_a_text_tells_no_change() -> None:
+async def test_opening_the_filter_bar_with_text_posts_no_change() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("pay")
@@ -63,7 +63,7 @@ async def test_opening_with_a_text_tells_no_change() -> None:
         assert app.bar.text == "pays"
 
 
-async def test_a_note_stands_at_the_right() -> None:
+async def test_the_filter_note_is_right_aligned() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("pay")
@@ -84,7 +84,7 @@ async def test_pasted_control_characters_are_left_out() -> None:
         assert app.bar.text == "a]0;xb"
 
 
-async def test_what_is_typed_takes_the_place_of_the_filter_of_before() -> None:
+async def test_typing_replaces_the_previous_filter() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("shop.orders")

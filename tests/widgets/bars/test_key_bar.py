@@ -17,7 +17,7 @@ class CountingBar(KeyBar):
         return super().render_line(y)
 
 
-def test_as_many_keys_as_fit_in_the_given_order() -> None:
+def test_the_key_bar_shows_as_many_keys_as_fit_in_order() -> None:
     assert plain(arrange(KEYS, 80)) == "1 overview  2 brokers  ? help"
     assert plain(arrange(KEYS, 28)) == "1 overview  2 brokers"
     assert plain(arrange(KEYS, 5)) == ""
@@ -27,7 +27,7 @@ def test_keys_and_labels_differ_in_tone() -> None:
     assert [run.tone for run in arrange(KEYS[:1], 80)] == [Tone.KEY, Tone.MUTED]
 
 
-async def test_it_is_drawn_again_only_when_it_looks_different() -> None:
+async def test_the_key_bar_is_redrawn_only_when_it_changes() -> None:
     bar = CountingBar(KEYS)
     async with WidgetApp(bar).run_test(size=(80, 4)) as pilot:
         bar.drawn = 0

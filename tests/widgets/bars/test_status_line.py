@@ -39,7 +39,7 @@ def test_all_segments_fit_into_a_wide_line() -> None:
     ("width", "gone"),
     [(61, []), (60, ["12.4k/s"]), (50, ["12.4k/s", "204"]), (39, ["12.4k/s", "204", "production"])],
 )
-def test_the_highest_rank_goes_first(width: int, gone: list[str]) -> None:
+def test_status_segments_with_the_highest_rank_are_dropped_first(width: int, gone: list[str]) -> None:
     text = plain(arrange(SEGMENTS, width))
     assert len(text) == width
     assert [word for word in ("12.4k/s", "204", "production") if word not in text] == gone
@@ -53,7 +53,7 @@ def test_the_line_is_never_too_wide_and_the_age_goes_last(width: int) -> None:
         assert plain(shown).endswith("live")
 
 
-async def test_it_is_drawn_again_only_when_it_looks_different() -> None:
+async def test_the_status_line_is_redrawn_only_when_it_changes() -> None:
     status = CountingLine(SEGMENTS)
     app = WidgetApp(status)
     async with app.run_test(size=(50, 4)) as pilot:
@@ -68,7 +68,7 @@ async def test_it_is_drawn_again_only_when_it_looks_different() -> None:
         assert shown_lines(status)[0].endswith("live")
 
 
-async def test_it_follows_the_width() -> None:
+async def test_the_status_line_adapts_to_a_resize() -> None:
     status = StatusLine(SEGMENTS)
     async with WidgetApp(status).run_test(size=(40, 4)) as pilot:
         await pilot.resize_terminal(80, 4)

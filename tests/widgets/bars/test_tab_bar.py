@@ -28,7 +28,7 @@ def shown(width: int, current: str | None = "topics") -> str:
         (10, " 2✕ 3 Topic 6!"),
     ],
 )
-def test_the_widest_form_that_fits(width: int, text: str) -> None:
+def test_the_tab_bar_uses_the_widest_form_that_fits(width: int, text: str) -> None:
     assert shown(width) == text
 
 
@@ -37,14 +37,14 @@ def test_short_titles_leave_room_for_the_counts() -> None:
     assert [plain(runs) for _, runs in arrange(tabs, None, 12)] == [" 4 Part 2 "]
 
 
-def test_the_current_one_is_marked_and_moves_no_other() -> None:
+def test_the_current_tab_is_highlighted_without_shifting_the_others() -> None:
     assert shown(80, "brokers") == shown(80, "groups") == shown(80, None)
     runs = dict(arrange(TABS, "topics", 80))
     assert next(run.tone for run in runs["topics"]) is Tone.CURRENT
     assert Tone.CURRENT not in {run.tone for run in runs["groups"]}
 
 
-async def test_a_click_chooses_one() -> None:
+async def test_a_click_selects_a_tab() -> None:
     bar = TabBar()
     chosen: list[str] = []
 

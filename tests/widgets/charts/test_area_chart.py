@@ -17,7 +17,7 @@ END = 1_795_442_400.0
 
 
 def steps(*values: float | None, each: int = 20) -> AreaData:
-    """Each value for so many seconds."""
+    """Return data in which each value lasts for `each` seconds."""
     count = each * len(values)
     points = [(END - count + second + 1, values[second // each]) for second in range(count)]
     return AreaData(points, END, float(count), short_number, UTC)
@@ -29,7 +29,7 @@ def drawn(data: AreaData, width: int = 64, height: int = 5, glyphs: Glyphs = Gly
     return [plain(line) for line in lines]
 
 
-def test_heights_gaps_scale_and_times() -> None:
+def test_an_area_chart_shows_values_gaps_scale_and_times() -> None:
     lines = drawn(steps(100, None, 50))
     assert lines[0] == "100 " + "⣿" * 20 + " " * 40
     assert lines[3][4:] == "⣿" * 20 + "·" * 20 + "⣿" * 20
@@ -42,7 +42,7 @@ def test_a_tiny_value_looks_different_from_zero() -> None:
     assert lines[3][4:] == "⣿" * 20 + "_" * 20 + "⣀" * 20
 
 
-def test_a_line_marks_what_happened_with_its_words_where_they_fit() -> None:
+def test_an_event_marker_is_labelled_where_the_label_fits() -> None:
     data = steps(100, 100, 100)
     early = replace(data, happened=(ChartEvent(END - 50, "broker 2 left", Tone.BAD),))
     late = replace(data, happened=(ChartEvent(END - 5, "broker 2 left", Tone.BAD),))
@@ -52,11 +52,11 @@ def test_a_line_marks_what_happened_with_its_words_where_they_fit() -> None:
     assert "broker" not in drawn(early, 20)[0]
 
 
-def test_ascii_has_letters_only() -> None:
+def test_an_ascii_area_chart_contains_only_ascii() -> None:
     assert all(line.isascii() for line in drawn(steps(100, 50, 0), glyphs=Glyphs.ASCII))
 
 
-def test_it_moves_only_when_a_cell_is_full() -> None:
+def test_an_area_chart_scrolls_only_by_whole_cells() -> None:
     data = steps(100, 50, 100, each=100)
     seen = set()
     for second in range(10):
@@ -65,12 +65,12 @@ def test_it_moves_only_when_a_cell_is_full() -> None:
     assert len(seen) <= 3
 
 
-def test_too_little_room_draws_nothing() -> None:
+def test_an_area_chart_with_too_little_space_is_empty() -> None:
     assert drawn(steps(1), 12) == []
     assert drawn(steps(1), 60, 1) == []
 
 
-def test_two_marks_say_their_words_below_each_other_where_one_row_is_too_short() -> None:
+def test_overlapping_marker_labels_are_stacked() -> None:
     marks = tuple(ChartEvent(END - ago, f"broker {ago} left", Tone.BAD) for ago in (12, 5))
     lines = drawn(replace(steps(100, 100, 100), happened=marks))
     assert "broker 5 left⣿┊" in lines[0]

@@ -39,7 +39,7 @@ class CountingChart(Chart):
 
 @pytest.fixture
 def drawings(monkeypatch: pytest.MonkeyPatch) -> list[float]:
-    """When pictures were drawn."""
+    """Record the time of each rendering."""
     times: list[float] = []
 
     def drawn(shown: ChartData, width: int, height: int, *, glyphs: Glyphs) -> RenderedChart:
@@ -56,7 +56,7 @@ async def until(happened: Callable[[], bool]) -> None:
             await asyncio.sleep(0.01)
 
 
-async def test_the_picture_fills_the_widget() -> None:
+async def test_the_rendered_chart_fills_the_widget() -> None:
     chart = Chart(data())
     async with WidgetApp(chart).run_test(size=SIZE):
         assert "\n".join(shown_lines(chart)) + "\n" == render_chart(data(), *SIZE).text()
@@ -114,7 +114,7 @@ async def test_new_data_waits_and_only_the_newest_is_drawn(drawings: list[float]
         assert drawings[-1] - drawings[-2] >= 0.2
 
 
-async def test_another_size_is_drawn_at_once(drawings: list[float]) -> None:
+async def test_a_resized_chart_is_redrawn_immediately(drawings: list[float]) -> None:
     chart = Chart(data(), pace_s=1000)
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
         await pilot.resize_terminal(100, 30)
@@ -151,7 +151,7 @@ async def test_series_have_colours_of_their_own_in_every_theme(theme: str) -> No
         assert len(colours) == 6
 
 
-async def test_another_theme_colours_anew() -> None:
+async def test_a_theme_change_recolours_the_chart() -> None:
     chart = Chart(data())
     app = WidgetApp(chart)
     async with app.run_test(size=SIZE) as pilot:
@@ -163,7 +163,7 @@ async def test_another_theme_colours_anew() -> None:
 
 
 @pytest.mark.parametrize("theme", ["textual-dark", "ansi-light"])
-async def test_the_exported_document_holds_the_text_in_its_place(theme: str) -> None:
+async def test_the_svg_export_has_the_same_layout_as_the_text_export(theme: str) -> None:
     chart = Chart(data(count=2))
     app = WidgetApp(chart)
     app.theme = theme
@@ -187,6 +187,6 @@ async def test_the_exported_document_holds_the_text_in_its_place(theme: str) -> 
     assert drawn == [line for line in text.splitlines() if line]
 
 
-async def test_a_chart_that_is_not_shown_is_exported_in_the_usual_size() -> None:
+async def test_an_unmounted_chart_is_exported_at_the_default_size() -> None:
     chart = Chart(data(), glyphs=Glyphs.ASCII)
     assert chart.export_text() == render_chart(data(), 80, 24, glyphs=Glyphs.ASCII).text()

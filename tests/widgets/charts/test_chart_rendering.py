@@ -49,7 +49,7 @@ def test_every_dot_is_at_its_time_and_value(width: int, height: int) -> None:
     assert max(time for time, _ in drawn) == pytest.approx(AT + SECONDS - 1, abs=axes.column_s)
 
 
-def test_labels_of_both_axes() -> None:
+def test_a_chart_labels_both_axes() -> None:
     shown = lines(one())
     labels = [line.partition("┤")[0].strip() for line in shown if "┤" in line]
     assert labels == ["10k", "7.5k", "5k", "2.5k", "0"]
@@ -59,7 +59,7 @@ def test_labels_of_both_axes() -> None:
     assert shown[1] == "msg/s  ━ payments 8.97k"
 
 
-def test_lowest_and_highest_row() -> None:
+def test_the_minimum_and_maximum_are_drawn_on_the_bottom_and_top_rows() -> None:
     values = tuple(10_000.0 if second == 150 else 0.0 for second in range(SECONDS))
     shown = lines(one(values=values))
     top, bottom = shown[2].partition("┤")[2], shown[-3].partition("┤")[2]
@@ -89,7 +89,7 @@ def test_samples_too_far_apart_are_not_joined() -> None:
     assert not [time for time, _ in dots(text, axes) if AT + 60 < time < AT + 240]
 
 
-def test_times_are_those_of_the_zone_shown() -> None:
+def test_chart_times_use_the_displayed_time_zone() -> None:
     india = timezone(timedelta(hours=5, minutes=30), "IST")
     data = ChartData("x", (ChartSeries("a", TIMES, RISING),), zone=india)
     shown = lines(data)
@@ -97,7 +97,7 @@ def test_times_are_those_of_the_zone_shown() -> None:
     assert shown[0].endswith("19:30:05 to 19:35:04 IST")
 
 
-def test_several_series_are_told_apart_by_letters_and_inks() -> None:
+def test_series_are_distinguished_by_letter_and_colour() -> None:
     series = tuple(ChartSeries(name, TIMES, (level,) * SECONDS) for name, level in (("x", 10.0), ("y", 20.0)))
     chart = render_chart(ChartData("Two", series, zone=UTC), 80, 22)
     assert chart.lines[1] == (("a x 10", 0), ("  ", Tone.MUTED), ("b y 20", 1))
@@ -107,7 +107,7 @@ def test_several_series_are_told_apart_by_letters_and_inks() -> None:
     assert {ink for text, ink in chart.lines[2] if set(text) & set(BLOCKS)} == {1}
 
 
-def test_each_line_says_its_letter_again_and_again() -> None:
+def test_each_curve_repeats_its_letter() -> None:
     series = tuple(ChartSeries(name, TIMES, (level,) * SECONDS) for name, level in (("x", 10.0), ("y", 20.0)))
     shown = lines(ChartData("Two", series, zone=UTC), 120)[2:-2]
     places = {letter: [line.index(letter) for line in shown if letter in line] for letter in "ab"}
@@ -116,7 +116,7 @@ def test_each_line_says_its_letter_again_and_again() -> None:
     assert places["a"] != places["b"]
 
 
-def test_a_mark_stands_at_its_time_behind_the_curve_with_its_words_above() -> None:
+def test_an_event_marker_is_drawn_at_its_time_behind_the_curve_with_a_label() -> None:
     at = START.replace(minute=3, second=0).timestamp()
     data = one(values=(5.0,) * SECONDS)
     marked = lines(replace(data, happened=(ChartEvent(at, "broker 2 left", Tone.BAD),)))
@@ -167,7 +167,7 @@ def test_a_chart_that_follows_the_time_moves_by_whole_columns() -> None:
         ChartData("Nothing", (ChartSeries("a", TIMES, RISING),), start=AT - 900, end=AT - 600),
     ],
 )
-def test_no_samples_is_a_sentence(data: ChartData) -> None:
+def test_a_chart_without_samples_shows_a_message(data: ChartData) -> None:
     assert lines(data) == ["Nothing", "", "No samples yet."]
 
 
@@ -185,7 +185,7 @@ def test_only_zeros_lie_on_the_axis() -> None:
 
 
 @pytest.mark.parametrize(("width", "height"), [(31, 20), (80, 7), (10, 1), (0, 0), (3, 2)])
-def test_too_small_is_a_sentence_that_fits(width: int, height: int) -> None:
+def test_a_chart_that_is_too_small_shows_a_message_that_fits(width: int, height: int) -> None:
     chart = render_chart(one(), width, height)
     assert len(chart.lines) <= height
     assert all(len(line) <= width for line in chart.text().splitlines())
@@ -194,7 +194,7 @@ def test_too_small_is_a_sentence_that_fits(width: int, height: int) -> None:
 
 @pytest.mark.parametrize(("width", "height"), [(32, 8), (33, 9), (40, 8), (80, 24), (200, 60)])
 @pytest.mark.parametrize("count", [1, 7])
-def test_lines_are_never_wider_or_more_than_asked(width: int, height: int, count: int) -> None:
+def test_a_chart_never_exceeds_the_requested_size(width: int, height: int, count: int) -> None:
     series = tuple(ChartSeries("long-name-" * 9, TIMES, RISING) for _ in range(count))
     chart = render_chart(ChartData("A title " * 9, series, unit="msg/s", zone=UTC), width, height)
     assert len(chart.lines) == height
@@ -209,7 +209,7 @@ def test_ascii_charts_hold_ascii_only() -> None:
     assert "a" in chart.text()
 
 
-def test_a_library_that_cannot_be_loaded_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_chart_library_is_shown_as_a_message(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "plotext", None)
     plotting._import_plotext.cache_clear()
     shown = lines(one())
@@ -218,7 +218,7 @@ def test_a_library_that_cannot_be_loaded_is_a_sentence(monkeypatch: pytest.Monke
     assert plotting.DOCUMENTATION not in sys.modules
 
 
-def test_a_picture_as_text_has_no_blanks_at_the_end() -> None:
+def test_chart_text_has_no_trailing_spaces() -> None:
     assert RenderedChart(9, 2, ((("a  ", 0), ("  ", 1)), ())).text() == "a\n\n"
 
 

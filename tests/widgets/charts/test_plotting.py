@@ -32,7 +32,7 @@ def test_the_library_is_loaded_by_the_first_drawing_and_without_its_documentatio
     assert not [name for name in loaded if name.startswith("plotext._doc")]
 
 
-def test_curves_and_axes_have_their_inks() -> None:
+def test_curves_and_axes_have_their_own_colours() -> None:
     drawn = plot([DIAGONAL, Curve([[(0.0, 4.0), (10.0, 4.0)]])], FRAME, 40, 8)
     assert len(drawn) == 8
     assert {sum(len(text) for text, _ in line) for line in drawn} == {40}
@@ -43,7 +43,7 @@ def test_curves_and_axes_have_their_inks() -> None:
     assert DOCUMENTATION not in sys.modules
 
 
-def test_one_drawing_leaves_nothing_to_the_next(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_plot_does_not_affect_the_next_plot(capsys: pytest.CaptureFixture[str]) -> None:
     alone = plot([DIAGONAL], FRAME, 300, 90)
     plot([Curve([[(3.0, 1.0)]], "x", [(3.0, 1.0)])] * 300, FRAME, 40, 8)
     assert plot([DIAGONAL], FRAME, 300, 90) == alone
@@ -51,7 +51,7 @@ def test_one_drawing_leaves_nothing_to_the_next(capsys: pytest.CaptureFixture[st
     assert capsys.readouterr() == ("", "")
 
 
-def test_a_letter_stands_on_its_curve() -> None:
+def test_a_letter_is_drawn_on_its_curve() -> None:
     drawn = plot([Curve(DIAGONAL.stretches, "q", [(0.0, 0.0)]), Curve([])], FRAME, 40, 8)
     label, curve, *_ = drawn[-3]
     assert label == ("0┤", Tone.MUTED)

@@ -25,11 +25,11 @@ MAX = SparkShape(fold=Aggregation.MAX)
 ASCII = SparkShape(Glyphs.ASCII)
 
 
-def test_zero_is_the_lowest_and_nothing_else_is() -> None:
+def test_only_zero_uses_the_lowest_sparkline_block() -> None:
     assert render_sparkline((0.0, 0.0001, 1.0, 500.0, 1000.0), 5) == "▁▂▂▅█"
 
 
-def test_a_gap_is_not_a_zero_and_not_yet_is_neither() -> None:
+def test_a_sparkline_distinguishes_gaps_zeros_and_missing_history() -> None:
     assert render_sparkline((0.0, None, 0.0, 3.0), 6) == "  ▁·▁█"
     assert render_sparkline((nan, inf, 0.0), 3) == "··▁"
     assert render_sparkline((), 3) == "   "
@@ -68,7 +68,7 @@ def test_more_samples_than_cells_are_folded_by_mean_or_maximum() -> None:
     assert peak((0.0, 8.0, 0.0, 0.0), 2) == 4.0
 
 
-def test_cells_of_several_samples_stand_still_until_the_newest_is_full() -> None:
+def test_aggregated_cells_do_not_change_until_the_newest_is_full() -> None:
     rates = [float(number % 7) for number in range(64)]
     drawn = {
         newest: render_sparkline(
@@ -88,14 +88,14 @@ def test_cells_of_several_samples_keep_their_width_while_there_are_few() -> None
 
 
 @pytest.mark.parametrize("width", [0, -1])
-def test_no_room_is_no_text(width: int) -> None:
+def test_a_sparkline_without_width_is_empty(width: int) -> None:
     assert render_sparkline((1.0, 2.0), width) == ""
 
 
 @pytest.mark.parametrize("width", [1, 5, 18, 40])
 @pytest.mark.parametrize("count", [0, 1, 17, 18, 19, 300])
 @pytest.mark.parametrize("per_cell", [0, 1, 3, 16])
-def test_always_as_wide_as_asked(width: int, count: int, per_cell: int) -> None:
+def test_a_sparkline_always_has_the_requested_width(width: int, count: int, per_cell: int) -> None:
     shape = SparkShape(per_cell=per_cell, newest=1000)
     drawn = render_sparkline(tuple(map(float, range(count))), width, shape=shape)
     assert text_width(drawn) == width
@@ -103,7 +103,7 @@ def test_always_as_wide_as_asked(width: int, count: int, per_cell: int) -> None:
     assert bool(drawn.strip()) == bool(count)
 
 
-async def test_rate_cells_stand_in_columns_of_one_table() -> None:
+async def test_rate_cells_align_in_table_columns() -> None:
     columns = (
         ColumnSpec("name", "NAME", 6),
         rate_column("rate", "MSG/S", number_width=5, spark_width=4),

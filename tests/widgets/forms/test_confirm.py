@@ -42,7 +42,7 @@ async def test_the_full_name_and_enter_confirm() -> None:
 
 
 @pytest.mark.parametrize("typed", ["", "order", "Orders", "orders "])
-async def test_anything_else_does_nothing_and_says_so(typed: str) -> None:
+async def test_a_wrong_name_does_not_confirm_and_shows_a_message(typed: str) -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*("space" if character == " " else character for character in typed), "enter")
@@ -53,7 +53,7 @@ async def test_anything_else_does_nothing_and_says_so(typed: str) -> None:
         assert app.results == [False]
 
 
-async def test_the_button_is_locked_in_words_until_the_name_is_complete() -> None:
+async def test_the_button_is_labelled_as_locked_until_the_name_is_complete() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         button = app.screen.query_one("#act", PushButton)
@@ -103,7 +103,7 @@ async def test_a_short_body_makes_a_short_dialog() -> None:
         assert app.screen.query_one("#box").region.height == 2 + 2 + 3 + 1 + 2
 
 
-async def test_kept_open_it_tells_how_it_goes_on() -> None:
+async def test_a_dialog_kept_open_posts_its_confirmation_once() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         dialog = app.dialog
@@ -113,7 +113,7 @@ async def test_kept_open_it_tells_how_it_goes_on() -> None:
         assert app.confirmed == [dialog]
 
 
-async def test_kept_open_it_shows_the_status_until_it_is_closed() -> None:
+async def test_a_dialog_kept_open_shows_the_status_until_it_is_closed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         dialog = app.dialog
@@ -153,7 +153,7 @@ async def test_a_notice_is_read_and_closed() -> None:
         assert app.results == [None]
 
 
-async def test_what_is_refused_takes_no_name_and_can_only_be_closed() -> None:
+async def test_a_refused_dialog_accepts_no_name_and_can_only_be_closed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"ord")
@@ -169,7 +169,7 @@ async def test_what_is_refused_takes_no_name_and_can_only_be_closed() -> None:
         assert app.confirmed == []
 
 
-async def test_what_was_confirmed_before_goes_on() -> None:
+async def test_a_refusal_after_confirmation_is_ignored() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
@@ -179,7 +179,7 @@ async def test_what_was_confirmed_before_goes_on() -> None:
         assert len(app.confirmed) == 1
 
 
-async def test_nothing_is_confirmed_before_what_must_be_read_is_there() -> None:
+async def test_a_dialog_cannot_be_confirmed_before_its_body_has_loaded() -> None:
     app = DialogApp(ConfirmName("Delete a topic", [line("Reading…")], expected="orders", awaits_body=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")

@@ -83,7 +83,7 @@ def test_a_field_checks_its_own_kind(spec: FieldSpec, value: str, error: str) ->
     assert basic_field_error(spec, value) == error
 
 
-async def test_filled_in_by_keyboard_and_sent() -> None:
+async def test_a_form_is_filled_and_submitted_by_keyboard() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "tab", "backspace", "1", "2", "tab", "right", "tab")
@@ -94,7 +94,7 @@ async def test_filled_in_by_keyboard_and_sent() -> None:
         assert app.sent == [expected]
 
 
-async def test_a_number_is_typed_in_place_of_the_one_that_is_offered() -> None:
+async def test_typing_a_number_replaces_the_default() -> None:
     app = FormApp(fields=FIELDS[:2])
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "tab", "1", "2", "enter")
@@ -124,7 +124,7 @@ async def test_errors_appear_while_typing_in_place_of_the_hint() -> None:
         assert remark(app, "partitions") == "! must be a whole number"
 
 
-async def test_what_is_wrong_is_not_sent_and_the_first_wrong_field_gets_the_focus() -> None:
+async def test_an_invalid_form_is_not_submitted_and_focuses_the_first_error() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press("tab", "x", "ctrl+s")
@@ -135,7 +135,7 @@ async def test_what_is_wrong_is_not_sent_and_the_first_wrong_field_gets_the_focu
         assert next(iter(app.form.query(FieldRow))).field.has_focus
 
 
-async def test_where_an_offered_value_comes_from_is_not_said_of_another() -> None:
+async def test_the_origin_of_a_default_is_hidden_once_the_value_is_edited() -> None:
     app = FormApp(fields=(FIELDS[0], replace(FIELDS[1], origin="the brokers' default")))
     async with app.run_test(size=SIZE) as pilot:
         assert remark(app, "partitions") == "the brokers' default"
@@ -160,7 +160,7 @@ async def test_a_refusal_is_shown_and_nothing_typed_is_lost() -> None:
         assert app.results == [{**app.sent[0], "partitions": "61"}]
 
 
-async def test_fields_appear_when_they_are_asked_for_and_those_that_are_there_keep_what_was_typed() -> None:
+async def test_a_submit_can_add_fields_and_existing_fields_keep_their_values() -> None:
     kinds = FieldSpec("kind", "Kind", kind=FieldKind.CHOICE, value="a", choices=("a", "b"))
     needs_login = FormOutcome(
         ok=False, sentence="A login is wanted.", fields=(FieldSpec("user", "User"), kinds)
@@ -191,7 +191,7 @@ async def test_an_unexpected_error_is_shown_and_the_form_stays() -> None:
         assert len(app.results) == 1
 
 
-async def test_while_waiting_it_is_sent_once_and_escape_warns_first() -> None:
+async def test_a_pending_form_is_submitted_once_and_can_be_closed() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         app.answer.clear()
@@ -234,7 +234,7 @@ async def test_six_fields_fit_into_80_by_24() -> None:
         assert app.form.query_one("#send").region.bottom < 24
 
 
-async def test_the_buttons_stay_in_sight_however_long_the_other_lines_get() -> None:
+async def test_the_buttons_stay_visible_with_many_fields_and_a_long_preview() -> None:
     fields = (
         *FIELDS[:1],
         *(FieldSpec(f"f{number}", f"Field {number}", required=True) for number in range(20)),
@@ -272,7 +272,7 @@ async def test_pasted_control_characters_are_left_out_of_several_lines() -> None
         assert rows[3].value == "a=1[2J\nb=2"
 
 
-async def test_enter_goes_from_field_to_field_also_where_one_chooses() -> None:
+async def test_enter_moves_past_a_choice_field_without_changing_it() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = list(app.form.query(FieldRow))
@@ -283,7 +283,7 @@ async def test_enter_goes_from_field_to_field_also_where_one_chooses() -> None:
         assert rows[2].value == "delete"
 
 
-async def test_a_long_error_is_broken_not_cut() -> None:
+async def test_a_long_error_is_wrapped_rather_than_truncated() -> None:
     message = "this name and orders.eu differ only in . and _, which are the same in the names of metrics"
     app = FormApp(FormOutcome(ok=False, sentence="No.", errors={"name": message}))
     async with app.run_test(size=SIZE) as pilot:
@@ -306,7 +306,7 @@ async def test_arrows_change_the_field_and_move_within_several_lines() -> None:
         assert (values["name"], values["policy"], values["config"]) == ("d", "compact", "ac\nb")
 
 
-async def test_enter_behind_a_password_sends() -> None:
+async def test_enter_in_a_password_field_submits_the_form() -> None:
     fields = (FieldSpec("password", "Password", kind=FieldKind.SECRET), FieldSpec("name", "Mechanism"))
     app = FormApp(fields=fields)
     async with app.run_test(size=SIZE) as pilot:
@@ -315,7 +315,7 @@ async def test_enter_behind_a_password_sends() -> None:
         assert app.sent == [{"password": "x", "name": ""}]
 
 
-async def test_after_a_refusal_one_is_where_one_was() -> None:
+async def test_the_focus_is_restored_after_a_refusal() -> None:
     app = FormApp(FormOutcome(ok=False, sentence="No broker is responding."))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press("n", "tab", "ctrl+s")
@@ -325,7 +325,7 @@ async def test_after_a_refusal_one_is_where_one_was() -> None:
         assert app.form.values()["partitions"] == "7"
 
 
-async def test_a_form_that_is_filled_from_a_text_chooses_too_and_prints_no_escape_sequence() -> None:
+async def test_filling_a_form_sets_choices_and_prints_no_escape_sequence() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         given = {"name": "a\x1b[2Jb", "policy": "compact"}
@@ -335,7 +335,7 @@ async def test_a_form_that_is_filled_from_a_text_chooses_too_and_prints_no_escap
         assert shown_lines(app.form.query(FieldRow).first().field)[0] == "a?[2Jb"
 
 
-async def test_a_field_is_asked_for_only_where_another_one_says_so() -> None:
+async def test_a_conditional_field_is_shown_only_for_its_choice() -> None:
     which = FieldSpec("who", "User", value="all", kind=FieldKind.CHOICE, choices=("all", "one"))
     name = FieldSpec("name", "Name", required=True, when=("who", frozenset({"one"})))
     app = FormApp(fields=(which, name, FieldSpec("rate", "Rate")))

@@ -21,7 +21,7 @@ def numbered(count: int) -> list[Line]:
     return [line(f"line {number}") for number in range(count)]
 
 
-async def test_equal_lines_draw_nothing_and_a_changed_one_draws_itself() -> None:
+async def test_only_changed_lines_are_redrawn() -> None:
     panel = CountingPanel(numbered(8))
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         await pilot.pause()
@@ -77,14 +77,14 @@ async def test_wrapping_follows_the_width() -> None:
         assert shown_lines(panel)[:3] == ["one two three four", "five six seven eight", "nine"]
 
 
-async def test_what_cannot_be_focused_does_not_take_keys() -> None:
+async def test_an_unfocusable_panel_does_not_take_the_focus() -> None:
     panel = LinesPanel(numbered(3))
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         await pilot.press("tab")
         assert not panel.has_focus
 
 
-async def test_it_grows_also_when_it_was_measured_while_a_layout_was_asked_for() -> None:
+async def test_a_panel_grows_even_if_measured_while_a_layout_was_pending() -> None:
     panel = LinesPanel(numbered(1))
     panel.styles.height = "auto"
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:

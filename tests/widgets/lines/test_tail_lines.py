@@ -84,7 +84,7 @@ async def test_the_newest_line_is_at_the_bottom() -> None:
         assert min(source.made) == 1_999_995
 
 
-async def test_the_sentence_where_there_is_no_line() -> None:
+async def test_an_empty_tail_shows_its_empty_text() -> None:
     async with tail() as (app, _):
         app.lines.empty_text = "Nothing yet."
         app.lines.show(Numbered(7, 7))
@@ -105,7 +105,7 @@ async def test_only_lines_that_look_different_are_sent() -> None:
         assert set(app.lines.rendered) == {3}
 
 
-async def test_a_reader_stands_still_while_lines_come_and_go() -> None:
+async def test_a_scrolled_tail_stays_in_place_while_lines_are_added_and_dropped() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("up")
@@ -116,7 +116,7 @@ async def test_a_reader_stands_still_while_lines_come_and_go() -> None:
         app.lines.show(Numbered(50, 150))
         assert words(app.lines) == before
         assert app.lines.newer == 50
-        # The newest has lost what is in sight: the older one is held.
+        # The new source no longer has the visible lines, so the old source is kept.
         app.lines.show(Numbered(5_000, 9_000))
         assert words(app.lines) == before
         assert app.lines.cursor == 97
@@ -126,7 +126,7 @@ async def test_a_reader_stands_still_while_lines_come_and_go() -> None:
         assert app.lines.newer == 0
 
 
-async def test_moving_past_the_end_goes_on_where_nothing_is_missing() -> None:
+async def test_moving_past_the_end_continues_only_if_no_lines_were_dropped() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 10))
         await pilot.press("up")
@@ -139,7 +139,7 @@ async def test_moving_past_the_end_goes_on_where_nothing_is_missing() -> None:
         assert app.lines.cursor == 19
 
 
-async def test_keys() -> None:
+async def test_keys_move_the_cursor_and_enter_opens_the_line() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("down")
@@ -155,7 +155,7 @@ async def test_keys() -> None:
         assert app.heard[-1].number == 0
 
 
-async def test_other_lines_with_the_cursor_where_it_belongs() -> None:
+async def test_new_lines_can_set_the_cursor_or_restart_following() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("g")
@@ -167,7 +167,7 @@ async def test_other_lines_with_the_cursor_where_it_belongs() -> None:
         assert words(app.lines) == ["again 0", "again 1", "again 2"]
 
 
-async def test_a_resize_keeps_the_cursor_in_sight() -> None:
+async def test_a_resize_keeps_the_cursor_visible() -> None:
     async with tail(8) as (app, pilot):
         app.lines.show(Numbered(0, 100))
         app.lines.go_to(50)
@@ -180,7 +180,7 @@ async def test_a_resize_keeps_the_cursor_in_sight() -> None:
         assert all(len(text) == 20 for text in (strip.text for strip in app.lines._painted))
 
 
-async def test_tells_when_more_lines_came_than_fit() -> None:
+async def test_is_racing_when_more_lines_arrive_than_fit() -> None:
     async with tail() as (app, _):
         app.lines.show(Numbered(0, 3))
         assert not app.lines.is_racing
@@ -190,7 +190,7 @@ async def test_tells_when_more_lines_came_than_fit() -> None:
         assert not app.lines.is_racing
 
 
-async def test_a_mouse() -> None:
+async def test_a_click_moves_the_cursor_and_a_double_click_opens_the_line() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.click(app.lines, offset=(2, 1))

@@ -1,4 +1,4 @@
-"""A terminal that reads slowly or not at all gets the newest picture, and holds nobody up."""
+"""A slow or stalled terminal gets the newest frame and does not block the application."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.support.programs.terminal import ROOT, Terminal
 from tests.widgets.counting_app import LAST
 
 FRAME_BYTES = 4_000
-"""More than one picture of the program."""
+"""More than the size of one frame of the test program."""
 
 
 def counting(notes: Path, *, answers: bool = True) -> Terminal:
@@ -23,7 +23,7 @@ def counting(notes: Path, *, answers: bool = True) -> Terminal:
     )
 
 
-def test_a_terminal_that_stalls_gets_the_newest_when_it_goes_on(tmp_path: Path) -> None:
+def test_a_stalled_terminal_gets_the_newest_frame_when_it_resumes(tmp_path: Path) -> None:
     notes = tmp_path / "notes"
     with counting(notes) as terminal:
         terminal.wait_for("0", 30)
@@ -41,14 +41,14 @@ def test_a_terminal_that_stalls_gets_the_newest_when_it_goes_on(tmp_path: Path) 
 
 
 @pytest.mark.thorough
-def test_a_terminal_that_answers_nothing_gets_every_frame(tmp_path: Path) -> None:
+def test_a_terminal_that_sends_no_acknowledgements_gets_every_frame(tmp_path: Path) -> None:
     with counting(tmp_path / "notes", answers=False) as terminal:
         terminal.wait_for("0", 30)
         terminal.press("c")
         terminal.wait_for(f"{LAST} {LAST}", 60)
 
 
-def test_no_answer_is_left_for_the_shell(tmp_path: Path) -> None:
+def test_no_terminal_response_is_left_for_the_shell(tmp_path: Path) -> None:
     with counting(tmp_path / "notes") as terminal:
         terminal.wait_for("0", 30)
         terminal.wait_quiet(0.5)
@@ -57,28 +57,28 @@ def test_no_answer_is_left_for_the_shell(tmp_path: Path) -> None:
         terminal.wait_for("left: 'nothing'", 30)
 
 
-def test_a_slow_line_gets_parts_that_do_not_hold_a_key_up() -> None:
+def test_a_slow_connection_limits_the_frame_size() -> None:
     now = 0.0
-    way = FrameTracker(lambda: now)
+    tracker = FrameTracker(lambda: now)
     answers = ((100, 0.05), (4_000, 0.25), (4_000, 0.25), (4_000, 0.051))
     frame_limits = []
     for size, seconds in answers:
-        column = int(way.register_frame(size).partition(";")[2].partition("H")[0]) - 1
+        column = int(tracker.register_frame(size).partition(";")[2].partition("H")[0]) - 1
         now += seconds
-        way.acknowledge(column, now)
-        frame_limits.append(way.max_frame_bytes)
+        tracker.acknowledge(column, now)
+        frame_limits.append(tracker.max_frame_bytes)
     assert frame_limits == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
 
 
-def test_an_answer_counts_for_all_frames_before_it_and_a_lost_one_is_not_waited_for() -> None:
-    way = FrameTracker(lambda: 0.0)
-    way.register_frame(5_000)
-    way.register_frame(10)
-    assert not way.has_room
-    way.acknowledge(2, 0.0)
-    assert way.has_room
-    assert not way.has_pending
-    way.register_frame(5_000)
-    way.give_up()
-    assert way.has_room
-    assert way.register_frame(5_000)
+def test_an_acknowledgement_covers_earlier_frames_and_a_lost_one_is_not_awaited() -> None:
+    tracker = FrameTracker(lambda: 0.0)
+    tracker.register_frame(5_000)
+    tracker.register_frame(10)
+    assert not tracker.has_room
+    tracker.acknowledge(2, 0.0)
+    assert tracker.has_room
+    assert not tracker.has_pending
+    tracker.register_frame(5_000)
+    tracker.give_up()
+    assert tracker.has_room
+    assert tracker.register_frame(5_000)

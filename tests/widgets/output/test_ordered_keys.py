@@ -20,14 +20,14 @@ SLOW_S = 2.5
 
 
 class SlowDialog(ConfirmName):
-    """As on a machine that is busy."""
+    """A dialog that opens slowly, as on a busy machine."""
 
     async def on_mount(self) -> None:
         await asyncio.sleep(SLOW_S)
 
 
 class OpeningApp(OrderedKeysApp[None]):
-    """Opens its line with `o`; every other letter that is not typed is noted."""
+    """Opens its filter bar with `o`, and counts the letters that reach its own bindings."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("o", "open"),
@@ -74,7 +74,7 @@ async def until(pilot: Pilot[None], condition: Callable[[], bool]) -> None:
             await pilot.pause()
 
 
-async def test_letters_go_where_the_key_before_them_led() -> None:
+async def test_keys_follow_the_focus_change_made_by_the_previous_key() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.put("a", "o", "a", "b", "o", "enter", "b")
@@ -82,7 +82,7 @@ async def test_letters_go_where_the_key_before_them_led() -> None:
         assert app.kept == ["abo"]
 
 
-async def test_enter_that_was_typed_before_the_console_was_there_is_enter() -> None:
+async def test_ctrl_j_typed_before_startup_acts_as_enter() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.put("o", "a", "ctrl+j")
@@ -100,7 +100,7 @@ async def test_keys_are_held_while_something_is_about_to_open() -> None:
         await until(pilot, lambda: app.noted == 2)
 
 
-async def test_letters_typed_while_a_dialog_is_slow_to_open_come_to_it_in_their_order() -> None:
+async def test_keys_typed_while_a_dialog_opens_reach_it_in_order() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.put("d", "y", "e", "s", "enter", "b")

@@ -1,4 +1,4 @@
-"""What is sent makes a terminal show what it should, whatever it showed before."""
+"""Screen diffs bring a terminal to the right state, whatever it showed before."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ STYLES = [
 STEADY = ["  ", "topic", "payments", "3/3", "─", "▲ ", "Łódź", " ", "заказы"]
 WIDE = [*STEADY, "日本", "の注文", "e\u0301"]
 EDGE = 20
-"""Wide characters stand before it: the emulator cannot draw over half of one."""
+"""Wide characters appear only left of this column, because the emulator cannot overwrite half of one."""
 
 
 def strip(dice: random.Random, width: int, words: list[str]) -> Strip:
@@ -59,7 +59,7 @@ def seen(terminal: Emulator) -> list[tuple[str, ...]]:
     return [terminal.seen(row, column) for row in range(SIZE.height) for column in range(SIZE.width)]
 
 
-def test_differences_lead_to_what_textual_would_have_written() -> None:
+def test_screen_diffs_produce_the_same_screen_as_textual() -> None:
     dice = random.Random(20)
     console = Console(color_system="truecolor", force_terminal=True)
     for _ in range(40):
@@ -75,7 +75,7 @@ def test_differences_lead_to_what_textual_would_have_written() -> None:
         assert seen(shown) == seen(written)
 
 
-def test_half_of_a_wide_character_is_none() -> None:
+def test_half_of_a_wide_character_becomes_a_space() -> None:
     row = CellRow(8)
     row.write(0, "日本語", PLAIN)
     row.write(1, "ab", PLAIN)
@@ -84,7 +84,7 @@ def test_half_of_a_wide_character_is_none() -> None:
     assert row.characters[7] == " "
 
 
-def test_what_a_terminal_lost_is_sent_again() -> None:
+def test_an_invalidated_screen_is_sent_again() -> None:
     copy = ScreenBuffer(SIZE, ColorSystem.TRUECOLOR)
     copy.apply_update(whole(random.Random(4)))
     first = copy.difference()

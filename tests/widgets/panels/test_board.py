@@ -33,7 +33,7 @@ class Shown(App[None]):
         self.opened.append(event.key)
 
 
-async def test_panels_stand_side_by_side() -> None:
+async def test_panels_are_drawn_side_by_side() -> None:
     app = Shown()
     async with app.run_test(size=(40, 6)) as pilot:
         app.board.show((LEFT, RIGHT, FOOT))
@@ -63,7 +63,7 @@ async def test_arrows_go_to_the_nearest_row_and_enter_opens_it() -> None:
         assert app.opened == ["foot0"]
 
 
-async def test_what_is_selected_stays_while_rows_come_and_go() -> None:
+async def test_the_selection_is_kept_while_rows_are_added_and_removed() -> None:
     app = Shown()
     async with app.run_test(size=(40, 6)) as pilot:
         board = app.board
@@ -81,7 +81,7 @@ async def test_what_is_selected_stays_while_rows_come_and_go() -> None:
         await pilot.press("down", "enter", "home", "shift+tab")
 
 
-async def test_sideways_keys_can_mean_something_else() -> None:
+async def test_sideways_movement_can_be_disabled() -> None:
     app = Shown(moves_sideways=False)
     async with app.run_test(size=(40, 6)) as pilot:
         app.board.show((LEFT, RIGHT))

@@ -48,7 +48,7 @@ async def test_header_and_rows_are_laid_out_by_column() -> None:
         )
 
 
-async def test_the_sort_arrow_stands_in_its_column() -> None:
+async def test_the_sort_arrow_appears_in_the_sorted_column() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -218,7 +218,7 @@ async def test_a_cursor_resting_on_top_may_follow_the_newest() -> None:
         assert table.cursor_key == "a0"
 
 
-async def test_when_its_row_is_gone_the_cursor_takes_the_nearest() -> None:
+async def test_the_cursor_moves_to_the_nearest_row_when_its_row_is_removed() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -255,7 +255,7 @@ async def test_an_empty_table_says_so_and_remembers_where_the_cursor_was() -> No
         assert table.cursor_key == "c3"
 
 
-async def test_messages_tell_key_and_index() -> None:
+async def test_table_messages_carry_the_key_and_index() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         await show(pilot, Names(LETTERS))
@@ -273,7 +273,7 @@ async def test_messages_tell_key_and_index() -> None:
         assert marked.key == "a1"
 
 
-async def test_highlighted_is_told_once_per_key() -> None:
+async def test_highlighted_is_posted_once_per_key() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -299,7 +299,7 @@ async def test_the_mouse_selects_and_the_wheel_scrolls() -> None:
         assert table.visible_rows.start > 0
 
 
-async def test_marks_and_signs_stand_before_the_row() -> None:
+async def test_marks_and_status_symbols_precede_the_row() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = [
@@ -335,7 +335,7 @@ async def test_a_narrow_terminal_drops_columns_by_rank_and_never_scrolls_sideway
         assert shown_rows(table) == LETTERS[:19]
 
 
-async def test_a_lower_terminal_keeps_the_cursor_in_view() -> None:
+async def test_a_shorter_terminal_keeps_the_cursor_in_view() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -361,7 +361,7 @@ async def test_a_hidden_table_shows_the_newest_rows_and_its_cursor_when_it_comes
         assert "a5" in shown_rows(table)
 
 
-async def test_a_model_shown_before_mounting_is_there_at_once() -> None:
+async def test_a_model_shown_before_mounting_is_displayed_immediately() -> None:
     table = CountingTable(COLUMNS)
     table.show(Names(LETTERS))
     table.sort = ("name", False)

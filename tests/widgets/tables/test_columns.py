@@ -31,22 +31,22 @@ def test_the_highest_rank_is_dropped_first() -> None:
     assert list(widths(25)) == ["name", "state"]
 
 
-def test_a_column_that_leaves_room_to_the_others_goes_before_they_are_at_their_least() -> None:
+def test_a_column_that_reserves_space_is_dropped_before_others_reach_their_minimum() -> None:
     columns = (NAME, ColumnSpec("note", "NOTE", 5, rank=1, leaves=6))
     assert widths(10 + GAP + 5 + 6, columns) == {"name": 16, "note": 5}
     assert widths(10 + GAP + 5 + 5, columns) == {"name": 21}
 
 
-def test_rank_zero_always_stays() -> None:
+def test_a_column_of_rank_zero_is_never_dropped() -> None:
     assert list(widths(3)) == ["name", "state"]
 
 
-def test_of_equal_ranks_the_last_goes_first() -> None:
+def test_the_last_of_equally_ranked_columns_is_dropped_first() -> None:
     columns = (NAME, ColumnSpec("a", "A", 10, rank=1), ColumnSpec("b", "B", 10, rank=1))
     assert list(widths(25, columns)) == ["name", "a"]
 
 
-def test_a_column_grows_no_further_than_it_may() -> None:
+def test_a_column_does_not_grow_beyond_its_maximum_width() -> None:
     columns = (
         ColumnSpec("name", "NAME", 10, grow=True, max_width=30),
         ColumnSpec("note", "NOTE", 5, grow=True),
@@ -55,14 +55,14 @@ def test_a_column_grows_no_further_than_it_may() -> None:
 
 
 @pytest.mark.parametrize("width", range(24, 120))
-def test_places_follow_one_another_and_fit(width: int) -> None:
+def test_columns_are_adjacent_and_fit_the_width(width: int) -> None:
     placed = lay_out(COLUMNS, width)
     for left, right in pairwise(placed):
         assert right.start == left.start + left.width + GAP
     assert placed[-1].start + placed[-1].width <= width
 
 
-def test_on_a_very_wide_screen_only_the_last_column_goes_on_growing() -> None:
+def test_on_a_very_wide_screen_only_the_last_column_keeps_growing() -> None:
     assert widths(300) == widths(200)
     columns = (NAME, RATE, ColumnSpec("note", "NOTE", 20, grow=True))
     assert widths(200, columns) == {"name": 95, "rate": 8, "note": 95}

@@ -36,12 +36,12 @@ def test_cut_counts_terminal_cells(text: str, width: int, expected: str) -> None
 
 @pytest.mark.parametrize("width", range(8))
 @pytest.mark.parametrize("text", ["", "a", "orders", "日本語", "e\u0301a", "ab日"])
-def test_fit_is_exactly_as_wide_as_asked(text: str, width: int) -> None:
+def test_fit_returns_exactly_the_requested_width(text: str, width: int) -> None:
     assert text_width(fit(text, width)) == width
     assert text_width(fit(text, width, Align.RIGHT)) == width
 
 
-def test_fit_aligns() -> None:
+def test_fit_aligns_left_or_right() -> None:
     assert fit("ab", 4) == "ab  "
     assert fit("ab", 4, Align.RIGHT) == "  ab"
 
@@ -58,7 +58,7 @@ def test_cut_line_keeps_the_tones_and_ends_with_an_ellipsis() -> None:
 
 
 @pytest.mark.parametrize("width", range(20))
-def test_fit_line_is_exactly_as_wide_as_asked(width: int) -> None:
+def test_fit_line_returns_exactly_the_requested_width(width: int) -> None:
     whole = line("up ", TextRun("missing", Tone.BAD), "", TextRun("日本", Tone.CHANGED))
     assert cell_width(fit_line(whole, width)) == width
     assert cell_width(fit_line(whole, width, Align.RIGHT)) == width
@@ -90,7 +90,7 @@ def test_wrapping_keeps_the_indent_and_an_empty_line() -> None:
     assert [plain(part) for part in wrap_line(line("  ab cd"), 5)] == ["  ab", "cd"]
 
 
-def test_a_spare_run_is_left_out_whole() -> None:
+def test_a_spare_run_is_dropped_rather_than_truncated() -> None:
     whole = (TextRun("__consumer_offsets"), TextRun(" internal", Tone.MUTED, is_spare=True))
     assert plain(cut_line(whole, 27)) == "__consumer_offsets internal"
     assert plain(cut_line(whole, 26)) == "__consumer_offsets"
@@ -98,7 +98,7 @@ def test_a_spare_run_is_left_out_whole() -> None:
     assert plain(cut_line(whole, 10)) == "__consume…"
 
 
-def test_names_keep_both_of_their_ends() -> None:
+def test_cut_middle_keeps_both_ends_of_a_name() -> None:
     names = ("connect-shipments-to-file", "connect-shipments-to-warehouse", "short")
     assert [cut_middle(name, 17) for name in names] == ["connect-…-to-file", "connect-…arehouse", "short"]
     assert all(text_width(cut_middle("注文と支払いの記録", width)) <= width for width in range(20))

@@ -17,8 +17,8 @@ SIGHTS: dict[str, tuple[Three, Three, Three]] = {
 """How linear red, green and blue are seen (Machado, Oliveira and Fernandes, 2009)."""
 TO_CONES = ((0.4122, 0.5363, 0.0514), (0.2119, 0.6807, 0.1074), (0.0883, 0.2817, 0.6300))
 TO_OKLAB = ((0.2105, 0.7936, -0.0041), (1.9780, -2.4286, 0.4506), (0.0259, 0.7828, -0.8087))
-TOLD_APART = 0.1
-"""In Oklab; the blue and the violet of before were 0.04 apart for who sees no green."""
+MIN_DISTANCE = 0.1
+"""The minimum distance in Oklab. An earlier blue and violet were only 0.04 apart with deuteranopia."""
 
 
 def times(matrix: tuple[Three, Three, Three], of: Three) -> Three:
@@ -35,6 +35,6 @@ def seen(colour: str, sight: str) -> Three:
 
 @pytest.mark.parametrize("theme", ["", ":light"])
 @pytest.mark.parametrize("sight", SIGHTS)
-def test_lines_of_a_chart_are_told_apart_by_all_eyes(theme: str, sight: str) -> None:
+def test_series_colours_are_distinguishable_with_colour_blindness(theme: str, sight: str) -> None:
     pairs = combinations(SERIES_COLOURS[theme], 2)
-    assert not [pair for pair in pairs if dist(seen(pair[0], sight), seen(pair[1], sight)) < TOLD_APART]
+    assert not [pair for pair in pairs if dist(seen(pair[0], sight), seen(pair[1], sight)) < MIN_DISTANCE]
