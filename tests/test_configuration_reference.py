@@ -49,7 +49,7 @@ def test_the_reference_lists_every_environment_variable() -> None:
 
 
 @pytest.mark.parametrize("example", EXAMPLES)
-def test_examples_are_valid(example: str, tmp_path: Path) -> None:
+def test_documented_config_examples_are_valid(example: str, tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text(example)
     assert config.read_config(file).profiles

@@ -105,7 +105,9 @@ def summary(security: Security) -> str:
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_properties_load(page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_documented_properties_load_with_the_expected_security_settings(
+    page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: True)  # The kerberos extra is not locked.
     file, found = tmp_path / "client.properties", []
     for block in blocks(page, "properties"):
@@ -120,7 +122,9 @@ def test_properties_load(page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPa
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_profiles_load(page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_documented_profiles_load_with_the_expected_address_and_security(
+    page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("KAFKA_PASSWORD", "from-environment")
     for name in ("client.properties", "prod-eu.properties"):
         (tmp_path / name).write_text("security.protocol=SSL")
@@ -136,7 +140,7 @@ def test_profiles_load(page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatc
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_command_lines_parse(page: str) -> None:
+def test_documented_command_lines_parse(page: str) -> None:
     lines = re.findall(r"^    ktui (.*)", PAGES[page], re.MULTILINE)
     assert lines
     for line in lines:
@@ -160,7 +164,7 @@ def test_the_msk_host_names_include_a_region(monkeypatch: pytest.MonkeyPatch) ->
     assert set(map(aws_region, hosts)) == {"eu-west-1"}
 
 
-def test_no_block_is_left_out() -> None:
+def test_every_code_block_in_the_connection_pages_is_tested() -> None:
     """`tests/integration/test_docker_page.py` runs the one YAML block."""
     fences = [
         (page, name)

@@ -24,15 +24,15 @@ HOW_TO: Final = ROOT / "docs/how-to.md"
 CODE: Final = sorted(
     path for folder in ("adapters", "tui", "widgets") for path in (ROOT / folder).rglob("*.py")
 )
-LEAST: Final = 5
-"""Letters of a piece of a message that can be looked for."""
-HOMES: Final = ("", "adapters", "tui", "widgets")
-"""Where a path may begin that a document gives."""
+MIN_FRAGMENT_LENGTH: Final = 5
+"""The minimum length of a message fragment that is searched for."""
+BASE_DIRECTORIES: Final = ("", "adapters", "tui", "widgets")
+"""The directories to which a path in a document may be relative."""
 PATH: Final = re.compile(r"`([a-z_.]+(?:/[a-z_.]+)*(?:/|\.py|\.tcss))`")
 
 
-def texts_of_the_code() -> Iterator[str]:
-    """Every constant text."""
+def string_constants() -> Iterator[str]:
+    """Yield every string constant in the source."""
     for path in CODE:
         for node in ast.walk(ast.parse(path.read_text())):
             if isinstance(node, ast.Constant) and isinstance(node.value, str):
@@ -42,13 +42,13 @@ def texts_of_the_code() -> Iterator[str]:
 def test_every_quoted_message_is_in_the_code() -> None:
     messages = re.findall(r"^- `([^`]+)`", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE)
     assert len(messages) > 40
-    code = "\n".join(texts_of_the_code())
+    code = "\n".join(string_constants())
     pieces = ((message, piece.strip()) for message in messages for piece in re.split("…", message))
-    assert [(m, p) for m, p in pieces if len(p) >= LEAST and p not in code] == []
+    assert [(m, p) for m, p in pieces if len(p) >= MIN_FRAGMENT_LENGTH and p not in code] == []
 
 
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: path.name)
-def test_links_lead_somewhere(document: Path) -> None:
+def test_every_link_points_to_an_existing_file_and_heading(document: Path) -> None:
     links = re.findall(r"\]\(([^)#\s:]*)(?:#([^)]*))?\)", document.read_text())
     targets = [(document.parent / path if path else document, heading) for path, heading in links]
     assert [path for path, _ in targets if not path.exists()] == []
@@ -66,7 +66,7 @@ def test_the_guide_lists_each_of_its_pages() -> None:
     assert listed == set(contents.parent.rglob("*.md")) - {contents}
 
 
-def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
+def test_the_console_has_every_command_and_key_that_the_guide_names() -> None:
     text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", HOW_TO, *TASKS))
     words = set(re.findall(r"`:([a-z][a-z-]*)", text))
     keys = set(re.findall(r"`([A-Za-z0-9])`", text))
@@ -76,7 +76,7 @@ def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
     assert keys - {command.key_text for command in COMMANDS} == set()
 
 
-def test_the_shell_has_the_commands_and_options_that_the_guide_shows() -> None:
+def test_the_cli_has_every_command_and_option_that_the_guide_shows() -> None:
     text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", HOW_TO, *TASKS))
     lines = re.findall(r"(?:`|    |\$ |\| |do )ktui ([a-z][^`|#\n]*)", text)
     assert len(lines) > 50
@@ -99,7 +99,7 @@ def test_every_path_that_the_architecture_names_exists() -> None:
     lost = [
         name
         for name in sorted(named)
-        if not any((ROOT / home / name).exists() for home in HOMES)
+        if not any((ROOT / home / name).exists() for home in BASE_DIRECTORIES)
         and not any(path.match(name) for path in CODE)
     ]
     assert len(named) > 30
@@ -113,7 +113,7 @@ def test_the_examples_in_docstrings_run() -> None:
     assert [module.__name__ for module in modules if doctest.testmod(module, verbose=False).failed] == []
 
 
-def test_the_page_of_keys_has_every_key_and_every_word_without_one() -> None:
+def test_the_key_reference_lists_every_key_and_every_unbound_command() -> None:
     quoted = re.findall(r"`([^`]+)`", (ROOT / "docs/keys.md").read_text().replace(r"\|", "|"))
     documented = {word.replace("ctrl+", "^") for text in quoted for word in text.split()} | set("12345678")
     keys = {command.key_text for command in COMMANDS if command.keys}
@@ -121,11 +121,11 @@ def test_the_page_of_keys_has_every_key_and_every_word_without_one() -> None:
     assert sorted((keys | words) - documented) == []
 
 
-def test_the_manual_page_says_what_the_command_line_says() -> None:
+def test_the_man_page_is_up_to_date() -> None:
     assert manual.PAGE.read_text() == manual.page(), "python3 dev.py man writes it anew"
 
 
-def test_the_container_file_copies_what_exists_and_runs_as_nobody_of_importance() -> None:
+def test_the_containerfile_uses_the_lock_and_runs_as_an_unprivileged_user() -> None:
     lines = [line.split() for line in (ROOT / "Containerfile").read_text().splitlines() if line.strip()]
     steps = [line for line in lines if line[0].isupper()]
     assert {line[0] for line in steps} <= {"FROM", "WORKDIR", "COPY", "RUN", "ENV", "USER", "ENTRYPOINT"}

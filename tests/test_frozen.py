@@ -1,4 +1,4 @@
-"""Frozen values do what those of the standard library do."""
+"""`@frozen` classes behave like the standard library's frozen dataclasses."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ MAKERS = [frozen, partial(dataclass, frozen=True, slots=True)]
 
 
 def shapes(make: Callable[..., Any]) -> list[type[Any]]:
-    """The same classes by either decorator."""
+    """Define the same classes with the given decorator."""
 
     @make
     class Plain:
@@ -55,8 +55,8 @@ def shapes(make: Callable[..., Any]) -> list[type[Any]]:
     return [Plain, Derived, Single, Named, Nothing]
 
 
-def told(cls: type[Any], *given: Any, **named: Any) -> list[object]:
-    """All that can be seen of a value."""
+def observe(cls: type[Any], *given: Any, **named: Any) -> list[object]:
+    """Return the observable behaviour of an instance."""
     try:
         value, other = cls(*given, **named), cls(*given, **named)
     except TypeError as error:
@@ -89,12 +89,14 @@ def told(cls: type[Any], *given: Any, **named: Any) -> list[object]:
         ((), {"x": 1}),
     ],
 )
-def test_it_is_as_the_library_makes_it(shape: int, given: tuple[Any, ...], named: dict[str, Any]) -> None:
-    ours, theirs = (told(shapes(make)[shape], *given, **named) for make in MAKERS)
+def test_a_frozen_class_behaves_like_a_frozen_dataclass(
+    shape: int, given: tuple[Any, ...], named: dict[str, Any]
+) -> None:
+    ours, theirs = (observe(shapes(make)[shape], *given, **named) for make in MAKERS)
     assert ours == theirs
 
 
-def test_without_equality_each_is_itself() -> None:
+def test_frozen_with_eq_false_compares_by_identity() -> None:
     @frozen(eq=False)
     class Alone:
         x: int
@@ -104,7 +106,7 @@ def test_without_equality_each_is_itself() -> None:
     assert len({one, Alone(1), one}) == 2
 
 
-def test_only_names_where_only_names_are_taken() -> None:
+def test_frozen_with_kw_only_rejects_positional_arguments() -> None:
     @frozen(kw_only=True)
     class Wide:
         x: int
@@ -117,11 +119,11 @@ def test_only_names_where_only_names_are_taken() -> None:
 
 @frozen
 class Kept:
-    """Can be found by its name, as pickling wants it."""
+    """Defined at module level, as pickling requires."""
 
     x: int
     y: tuple[int, ...] = ()
 
 
-def test_it_is_pickled() -> None:
+def test_a_frozen_instance_survives_pickling() -> None:
     assert pickle.loads(pickle.dumps(Kept(1, (2,)))) == Kept(1, (2,))

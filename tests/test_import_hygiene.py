@@ -45,7 +45,7 @@ def test_version_loads_no_library() -> None:
     assert loaded.isdisjoint((*TERMINAL, *KAFKA, "click", "cramjam", "platformdirs", "asyncio"))
 
 
-def test_help_loads_next_to_nothing() -> None:
+def test_help_loads_few_modules_and_no_heavy_library() -> None:
     _, bare = loaded_by(REPORT)
     printed, loaded = loaded_by(RUN_KTUI_TO_ITS_HELP, "--help")
     assert "Usage: ktui" in printed
@@ -60,12 +60,12 @@ def test_the_first_frame_is_drawn_before_textual_and_the_kafka_libraries_are_loa
     assert loaded.isdisjoint((*TERMINAL, *KAFKA, "ktui.tui.application.app", "ktui.adapters.live.feed"))
 
 
-def test_the_first_picture_is_drawn_before_textual_is_loaded() -> None:
+def test_the_startup_preview_does_not_load_textual() -> None:
     _, loaded = loaded_by(f"import ktui.tui.application.startup_preview\n{REPORT}")
     assert loaded.isdisjoint(("textual", "plotext", "ktui.tui.application.app"))
 
 
-def test_the_second_frame_needs_one_view_and_no_change() -> None:
+def test_the_overview_loads_no_tail_view_or_change_operation() -> None:
     _, loaded = loaded_by(
         f"import ktui.tui.application.app, ktui.tui.views.overview.view, ktui.adapters.live.feed\n{REPORT}"
     )
@@ -75,7 +75,7 @@ def test_the_second_frame_needs_one_view_and_no_change() -> None:
     )
 
 
-def test_what_is_loaded_behind_the_first_frame_is_all_that_keys_open() -> None:
+def test_preloading_imports_every_view() -> None:
     _, loaded = loaded_by(
         "import ktui.tui.application.app\nfrom ktui.adapters.common.ui_priority import ScreenPriority\n"
         f"from ktui.tui.application import preload; preload._import_modules(ScreenPriority())\n{REPORT}"
@@ -84,7 +84,7 @@ def test_what_is_loaded_behind_the_first_frame_is_all_that_keys_open() -> None:
     assert screens <= loaded
 
 
-def test_what_draws_charts_is_loaded_with_the_first_chart() -> None:
+def test_plotext_is_not_loaded_before_the_first_chart() -> None:
     _, loaded = loaded_by(f"import ktui.tui.application.app, ktui.tui.views.chart.view\n{REPORT}")
     assert "ktui.tui.views.chart.view" in loaded
     assert loaded.isdisjoint(("plotext", "ktui.widgets.charts.chart", "ktui.widgets.charts.plotting"))
@@ -97,7 +97,7 @@ def test_what_draws_charts_is_loaded_with_the_first_chart() -> None:
         ("widgets", (*KAFKA, "ktui.adapters", "ktui.tui")),
     ],
 )
-def test_leaf_loads_nothing_foreign(folder: str, foreign: tuple[str, ...]) -> None:
+def test_adapters_and_widgets_import_nothing_from_other_layers(folder: str, foreign: tuple[str, ...]) -> None:
     names = modules(folder)
     assert names
     _, loaded = loaded_by("\n".join([*(f"import {name}" for name in names), REPORT]))
@@ -105,7 +105,7 @@ def test_leaf_loads_nothing_foreign(folder: str, foreign: tuple[str, ...]) -> No
     assert loaded.isdisjoint(foreign)
 
 
-def test_one_picture_loads_nothing_of_rates_and_changes() -> None:
+def test_a_one_shot_snapshot_loads_no_rate_record_or_change_modules() -> None:
     _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
     for part in ("changes.executor", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part

@@ -82,18 +82,18 @@ def contracts() -> list[dict[str, Any]]:
     return found
 
 
-def test_contracts_hold() -> None:
+def test_import_contracts_hold() -> None:
     done = lint(ROOT)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_each_contract_is_planted_against() -> None:
+def test_every_import_contract_has_a_planted_violation() -> None:
     assert {contract["id"] for contract in contracts()} == {contract for contract, _, _ in PLANTS}
 
 
 @pytest.fixture(scope="module")
 def found(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
-    """What the linter says of a copy with all violations in it, by contract."""
+    """Return the linter's output, by contract, for a copy that contains every violation."""
     tree = tmp_path_factory.mktemp("planted")
     shutil.copy(ROOT / "pyproject.toml", tree)
     skip = shutil.ignore_patterns("__pycache__")

@@ -1,4 +1,4 @@
-"""Programs that import modules of a released version go on working."""
+"""Programs that import modules of a released version keep working."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def test_every_released_name_is_found() -> None:
     assert not {old: answer for old, answer in found.items() if answer[0] != "found"}
 
 
-def test_a_name_whose_work_another_does_gives_that_one_with_a_warning() -> None:
+def test_a_replaced_name_returns_its_successor_with_a_deprecation_warning() -> None:
     program = """
 import warnings
 from ktui.adapters.cluster.health import classify
@@ -90,7 +90,7 @@ assert Node is ZNode and old.Follower is follower.LogFollower
     run(program)
 
 
-def test_what_never_was_stays_missing() -> None:
+def test_a_module_that_never_existed_raises_module_not_found() -> None:
     program = """
 try:
     import ktui.adapters.kafka.nonsense
@@ -100,7 +100,7 @@ except ModuleNotFoundError as error:
     assert run(program) == "No module named 'ktui.adapters.kafka.nonsense'\n"
 
 
-def test_names_of_today_do_not_load_the_old_ones() -> None:
+def test_current_imports_do_not_load_the_old_names_table() -> None:
     assert run("import sys, ktui.tui.cli.root; print('ktui.old_names' in sys.modules)") == "False\n"
 
 

@@ -1,4 +1,4 @@
-"""The package says what it needs, and the code keeps to its sizes."""
+"""The package declares its dependencies, and the code stays within its size limits."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ IMPORTED_AS = {
     "proto-schema-parser": "proto_schema_parser",
     "textual-serve": "textual_serve",
 }
-"""Packages whose top-level name is another one."""
+"""Packages whose import name differs from their distribution name."""
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 
 
@@ -49,7 +49,7 @@ def test_version_is_the_installed_one() -> None:
 
 
 @pytest.mark.parametrize("name", [*LOCKS, "requirements-bundle.lock"])
-def test_lock_is_pinned_hashed_and_tells_nothing_of_where_it_was_made(name: str) -> None:
+def test_lock_is_pinned_hashed_and_free_of_urls_and_paths(name: str) -> None:
     text = (ROOT / "locks" / name).read_text()
     entries = re.findall(r"^[a-z0-9].*\n(?:[ ].*\n)*", text, re.MULTILINE)
     assert entries
@@ -69,7 +69,7 @@ def test_developers_run_the_versions_that_are_shipped() -> None:
 
 
 def statements(node: ast.AST) -> Iterator[ast.AST]:
-    """At any depth. Most of a tree is expressions, which hold none."""
+    """Yield the statements at any depth, skipping expressions, which contain none."""
     for child in ast.iter_child_nodes(node):
         if not isinstance(child, ast.expr):
             yield child
@@ -140,12 +140,12 @@ def test_package_imports_only_what_it_declares() -> None:
     assert strays == set()
 
 
-def test_no_function_is_long() -> None:
+def test_no_function_exceeds_50_lines() -> None:
     files = [*PACKAGE, *TESTS, ROOT / "dev.py"]
     assert [function for path in files for function in outline(path).long_functions] == []
 
 
-def test_every_module_says_what_it_is_for() -> None:
+def test_every_module_has_a_docstring() -> None:
     assert [in_repository(path) for path in PACKAGE if outline(path).lacks_docstring] == []
 
 

@@ -1,4 +1,4 @@
-"""Every file that people write for ktui says the same however it was saved, or ktui says what is wrong with it."""
+"""Every user-written file parses the same however it was saved, or gets a clear error."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ DIGEST: Final = "org.apache.zookeeper.server.auth.DigestLoginModule"
 
 
 def spaced(chance: Chance, lines: Iterable[str], comment: str) -> str:
-    """With blank lines, comments beyond ASCII and blanks around, in any order."""
+    """Join the lines with random blank lines, non-ASCII comments and spaces."""
     between = ("", "\n", f"{comment} für alle\n", "  ")
     listed = [f"{chance.choice(between)}{line}{chance.choice(('', ' '))}" for line in lines]
     return "\n".join(listed) + chance.choice(("", "\n", "\n\n"))
@@ -227,6 +227,6 @@ READERS: Final[dict[str, tuple[Callable[[Path], object], object, Callable[[Chanc
 
 
 @pytest.mark.parametrize("name", READERS)
-def test_it_says_the_same_however_it_was_saved(tmp_path: Path, name: str) -> None:
+def test_user_files_parse_the_same_however_they_were_saved(tmp_path: Path, name: str) -> None:
     read, expected, texts = READERS[name]
     check_saved(read, expected, texts, tmp_path / name)

@@ -1,4 +1,4 @@
-"""The instrument itself: what it shows, answers, measures and ends."""
+"""The `Terminal` test helper: its screen, responses, measurements and cleanup."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def python(program: str, **options: object) -> Iterator[Terminal]:
         yield terminal
 
 
-def test_a_program_gets_a_controlling_terminal_of_the_asked_size() -> None:
+def test_a_program_gets_a_controlling_terminal_of_the_requested_size() -> None:
     asks = (
         "import os; print(os.get_terminal_size().columns, os.tcgetpgrp(0) == os.getpid(), os.environ['TERM'])"
     )
@@ -51,7 +51,7 @@ def test_a_program_gets_a_controlling_terminal_of_the_asked_size() -> None:
         assert terminal.wait_exit() == 0
 
 
-def test_keys_reach_the_program_and_its_words_the_screen() -> None:
+def test_keys_reach_the_program_and_its_output_reaches_the_screen() -> None:
     with python("print('got', input('name? '))") as terminal:
         terminal.wait_for("name? ")
         sent_at = terminal.press("ärger", "enter")
@@ -59,7 +59,7 @@ def test_keys_reach_the_program_and_its_words_the_screen() -> None:
         assert terminal.bytes_received > 0
 
 
-def test_a_terminal_that_stalls_or_is_slow_holds_the_program_up_and_loses_nothing() -> None:
+def test_a_stalled_or_slow_terminal_blocks_the_program_and_loses_no_output() -> None:
     program = "import sys; sys.stdout.write('x' * 300_000); sys.stdout.flush(); input(); print('end')"
     with python(program) as terminal:
         terminal.wait_for("x")
@@ -74,12 +74,12 @@ def test_a_terminal_that_stalls_or_is_slow_holds_the_program_up_and_loses_nothin
         assert terminal.bytes_received >= 300_000
 
 
-def test_what_never_comes_is_told_with_the_screen() -> None:
+def test_a_wait_timeout_includes_the_screen_contents() -> None:
     with python("print('something else')") as terminal, pytest.raises(NeverShown, match="something else"):
         terminal.wait_for("the thing", within_s=0.5)
 
 
-def test_exit_codes_and_signals() -> None:
+def test_wait_exit_reports_exit_codes_and_signals() -> None:
     with python("raise SystemExit(7)") as terminal:
         assert terminal.wait_exit() == 7
     with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
@@ -104,7 +104,7 @@ def test_close_leaves_no_process() -> None:
         os.kill(terminal.pid, 0)
 
 
-def test_standard_input_from_a_file() -> None:
+def test_standard_input_can_be_redirected_from_a_file() -> None:
     with python(
         "import sys; print(sys.stdin.read() == '', sys.stdout.isatty())", stdin=os.devnull
     ) as terminal:
@@ -121,7 +121,7 @@ def test_a_half_written_frame_is_not_seen() -> None:
         assert not terminal.shows("half")
 
 
-def test_colours_title_and_split_sequences() -> None:
+def test_the_emulator_handles_escape_sequences_split_across_writes() -> None:
     writes = (
         "import sys, time; w = sys.stdout; w.write('\\x1b[>1u\\x1b[<u\\x1b]0;tit'); w.flush(); time.sleep(0.1);"
         "w.write('le\\x07\\x1b[3'); w.flush(); time.sleep(0.1); w.write('1mred\\x1b[0m'); w.flush()"

@@ -1,4 +1,4 @@
-"""What people type or paste means the same however it is spaced and cased. Moments and filters have their own tests."""
+"""Typed or pasted values parse the same in any spacing and case. Times and filters have their own tests."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def blank(chance: Chance) -> str:
 
 
 def spaced(chance: Chance, *words: str) -> str:
-    """The words with blanks, or none, around each."""
+    """Join the words with random whitespace around each."""
     return blank(chance) + "".join(word + blank(chance) for word in words)
 
 
@@ -57,7 +57,7 @@ def duration(chance: Chance) -> tuple[str, object]:
 
 def size(chance: Chance) -> tuple[str, object]:
     (count, value), step = number(chance), chance.choice((1000, 1024))
-    power = chance.randint("." in count, 4)  # a byte has no parts
+    power = chance.randint("." in count, 4)  # a byte count must be a whole number
     letter = "kmgt"[power - 1] + ("i" if step == 1024 else "") if power else ""
     unit = letter + chance.choice(("", "b", "bytes"))
     return spaced(chance, count, chance.choice((unit, unit.upper()))), int(value * step**power)
@@ -125,7 +125,7 @@ READERS: Final[dict[str, tuple[Callable[[str], object], Callable[[Chance], tuple
 
 
 @pytest.mark.parametrize("name", READERS)
-def test_it_means_the_same_however_it_is_typed(name: str) -> None:
+def test_typed_values_parse_the_same_regardless_of_spacing_and_case(name: str) -> None:
     read, make = READERS[name]
     chance = Chance(name)
     for _ in range(300):
@@ -150,7 +150,7 @@ def test_settings_take_durations_and_sizes(name: str, text: str, plain: str) -> 
 
 
 @pytest.mark.parametrize(("text", "advice"), [("6M", "30d for a month"), ("7,5d", "such as 7d, 36h")])
-def test_a_duration_that_no_broker_would_take(text: str, advice: str) -> None:
+def test_an_invalid_config_duration_is_rejected_with_advice(text: str, advice: str) -> None:
     assert to_broker_value("retention.ms", text) == text
     with pytest.raises(ConfigError, match=advice):
         parse_configs([f"retention.ms={text}"])

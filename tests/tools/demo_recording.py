@@ -68,7 +68,7 @@ INVOICES_CREATED: Final = threading.Event()
 
 
 def rate(topic: str, second: float) -> float:
-    """Records a second: waves of different length, and one job that runs now and then."""
+    """Records per second: waves of different periods, and one job that runs occasionally."""
     match topic:
         case "payments":
             return 420 + 260 * math.sin(second / 9)
@@ -85,7 +85,7 @@ def rate(topic: str, second: float) -> float:
 
 
 class Traffic(threading.Thread):
-    """Writes until it is stopped; what cannot be written is given up."""
+    """Produces until it is stopped, and drops records that cannot be written."""
 
     def __init__(self, servers: str) -> None:
         super().__init__(name="demo-traffic", daemon=True)
@@ -293,7 +293,7 @@ def repack(path: Path) -> None:
 async def recorded(
     cluster: ConnectionConfig, path: Path, name: str, *, warm_up_s: float = 8
 ) -> AsyncIterator[RecordingSession]:
-    """From a moment at which everything is known, to the end of the block."""
+    """Record from the time the cluster state is fully known until the block ends."""
     file = RecordingFile(path, limit_bytes=LIMIT_BYTES)
     async with recording_session(cluster, file, name) as session:
         await session.connect()
@@ -307,7 +307,7 @@ async def recorded(
 def make(
     spec: SandboxSpec, file: Path, record: Callable[[Sandbox, AdminClient, Path], Coroutine[None, None, None]]
 ) -> None:
-    """The file, from a new cluster with topics and traffic."""
+    """Write the recording from a new cluster with topics and traffic."""
     shutil.rmtree(spec.data_dir, ignore_errors=True)
     sandbox = Sandbox(spec, print, is_guarded=True)
     fresh = file.with_suffix(".new")

@@ -30,7 +30,7 @@ class NoCheckout(Exception):
 
 
 def repository_files() -> set[str]:
-    """Paths of the files of the repository, those about to be added included, without the links of src."""
+    """Return the repository's files, including those not yet added, without the symlinks in src."""
     if not (ROOT / ".git").exists():
         raise NoCheckout("this is not a git checkout")
     try:
@@ -41,7 +41,7 @@ def repository_files() -> set[str]:
 
 
 def package_files() -> set[str]:
-    """Paths, as they are in a wheel, of the files of the repository that belong into it."""
+    """Return the wheel path of each repository file that belongs in the wheel."""
     files = repository_files()
     inside = {
         package + name.removeprefix(folder)
@@ -53,7 +53,7 @@ def package_files() -> set[str]:
 
 
 def build(folder: Path) -> tuple[Path, Path]:
-    """Make the sdist and, from it, the wheel; give both paths, the wheel first."""
+    """Build the sdist, build the wheel from it, and return the paths of the wheel and the sdist."""
     shutil.rmtree(folder, ignore_errors=True)
     command = [sys.executable, "-m", "build", "--no-isolation", "--outdir", str(folder), str(ROOT)]
     env = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
@@ -67,20 +67,20 @@ def build(folder: Path) -> tuple[Path, Path]:
 
 
 def wheel_files(wheel: Path) -> set[str]:
-    """Paths in a wheel, without its metadata; what is shared is named as it is installed."""
+    """Return the paths in a wheel, without metadata. Shared data is listed under its installed path."""
     with zipfile.ZipFile(wheel) as archive:
         names = {name for name in archive.namelist() if ".dist-info/" not in name}
     return {name.split(".data/data/", 1)[-1] for name in names}
 
 
 def sdist_files(sdist: Path) -> set[str]:
-    """Paths in an sdist, without its metadata."""
+    """Return the paths in an sdist, without metadata."""
     with tarfile.open(sdist) as archive:
         return {name.split("/", 1)[1] for name in archive.getnames()} - {"PKG-INFO"}
 
 
 def differences(wheel: Path, sdist: Path) -> list[str]:
-    """How the contents differ from the files of the repository, one sentence each."""
+    """Return a message for each difference between the distributions and the repository."""
     pairs = (
         (wheel.name, wheel_files(wheel), package_files()),
         (sdist.name, sdist_files(sdist), repository_files()),
@@ -94,7 +94,7 @@ def differences(wheel: Path, sdist: Path) -> list[str]:
 
 
 def main(folder: Path) -> int:
-    """Build, compare, tell."""
+    """Build the distributions and report any differences."""
     wheel, sdist = build(folder)
     try:
         found = differences(wheel, sdist)

@@ -1,4 +1,4 @@
-"""Write the lock file of a Kafka version that the sandbox shall have: ``python -m tests.tools.kafka_lock 4.4.0``."""
+"""Write the sandbox's lock file for a Kafka version: ``python -m tests.tools.kafka_lock 4.4.0``."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ LOGGING: Final = "1.7.36"
 
 
 def locked(version: str) -> str:
-    """A line for each jar, in the order of the class path. Kafka before 4.0 calls log4j itself."""
+    """Return a line for each jar, in class path order. Kafka before 4.0 calls log4j directly."""
     logger = "slf4j-reload4j" if int(version.partition(".")[0]) < 4 else "slf4j-simple"
     wanted = f"org.apache.kafka:kafka_2.13:{version}+org.slf4j:{logger}:{LOGGING}"
     with tempfile.TemporaryDirectory() as folder:

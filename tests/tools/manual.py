@@ -50,13 +50,13 @@ FILES: Final = (
 
 
 def escaped(text: str) -> str:
-    """As roff takes it: no request, no escape."""
+    """Escape text so that roff finds no request or escape sequence in it."""
     text = text.replace("\\", "\\e").replace("-", "\\-")
     return re.sub(r"^([.'])", r"\\&\1", text, flags=re.MULTILINE)
 
 
 def paragraphs(text: str) -> Iterator[str]:
-    """Help as click keeps it: blank lines between paragraphs."""
+    """Format click help text, whose paragraphs are separated by blank lines."""
     for part in textwrap.dedent(text).strip().replace("\b\n", "").split("\n\n"):
         yield ".PP"
         yield escaped(" ".join(part.split()))
@@ -84,7 +84,7 @@ def examples(context: click.Context) -> Iterator[str]:
 
 
 def commands(context: click.Context, group: click.Group) -> Iterator[tuple[click.Context, click.Command]]:
-    """All commands that do something, depth first."""
+    """Yield all runnable commands, depth first."""
     for name in group.list_commands(context):
         command = group.get_command(context, name)
         assert command is not None
@@ -100,7 +100,7 @@ def commands(context: click.Context, group: click.Group) -> Iterator[tuple[click
 
 
 def shared(context: click.Context, root: click.Command) -> frozenset[tuple[str | None, str | None]]:
-    """Options that are told once: those of this name that do the same."""
+    """Return the options that are documented once, because they mean the same in every command."""
     return frozenset(map(name_and_help, root.get_params(context)))
 
 
@@ -123,7 +123,7 @@ def section(
 
 
 def page() -> str:
-    """The whole page, in roff."""
+    """Return the whole page as roff."""
     root = command_line()
     context = click.Context(root, info_name="ktui")
     lines = [

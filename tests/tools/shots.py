@@ -1,4 +1,4 @@
-"""Pictures of the main screens, taken from a real sandbox cluster: `python3 dev.py shots`."""
+"""Screenshots of the main screens, taken from a real sandbox cluster: `python3 dev.py shots`."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ SIZE: Final = (100, 28)
 WIDE: Final = (160, 45)
 PATIENCE_S: Final = 120.0
 TRAFFIC_S: Final = 20.0
-"""So long throughput is watched before the first picture, and the one of what a dead broker costs."""
+"""How long throughput is sampled before the first screenshot, and before that of the dead broker."""
 TAIL_S: Final = 5.0
 STUCK_S: Final = 85.0
-"""The list of clusters calls a group stuck only when it has seen it stand still for a minute."""
+"""The cluster list reports a group as stuck only after a minute without progress."""
 IMAGES: Final = (60, 18, 9)
-"""Records of half a megabyte in each partition."""
+"""The number of half-megabyte records in each partition."""
 FAILURES: Final = (
     (41, "java.sql.SQLTransientConnectionException", "No connection for order {} within 30000 ms"),
     (7, "java.lang.IllegalArgumentException", "Order {} has no currency"),
@@ -90,18 +90,18 @@ async def save(pilot: Pilot[Any], name: str, showing: str, after_s: float) -> No
         await pilot.pause(0.5)
     await pilot.pause(after_s)
     svg = re.sub(r"terminal-\d+-", "terminal-", pilot.app.export_screenshot(title="ktui"))
-    svg = svg.replace("<svg ", '<svg xml:space="preserve" ', 1)  # Or librsvg drops the leading blanks.
+    svg = svg.replace("<svg ", '<svg xml:space="preserve" ', 1)  # Otherwise librsvg drops leading spaces.
     (FOLDER / f"{name}.svg").write_text(svg, encoding="utf-8")
     print(f"screenshots/{name}.svg")
 
 
 def command(words: str) -> tuple[str, ...]:
-    """The keys that type a command of the console."""
+    """Return the keys that type a console command."""
     return ":", *words, "enter"
 
 
 def fill(servers: str) -> None:
-    """What the traffic lacks: a topic that takes room on the disks, and dead letters."""
+    """Add what the sample traffic lacks: a topic that uses disk space, and dead-letter records."""
     client = Librdkafka(servers)
     client.create("images", len(IMAGES), 2)
     client.create("invoices", 1, 3)
@@ -151,7 +151,7 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("delete-topic", "escape", "down", "ctrl+d")
     await studio.pilot.press("escape")
     await task_shots(studio)
-    # With the only copy of a topic, so that its loss stands before the group that is stuck.
+    # The broker has the only replica of a topic, so its loss ranks above the stuck group.
     victim = Librdkafka(sandbox.bootstrap_servers).topic("audit")[0].leader
     await asyncio.to_thread(sandbox.inject_fault, FaultAction.KILL, f"broker-{victim}")
     await studio.until(lambda s: (b := s.broker(victim)) is not None and b.state is BrokerState.MISSING)
@@ -182,7 +182,7 @@ async def task_shots(studio: Studio) -> None:
 
 
 async def all_clusters(servers: str) -> None:
-    """The sandbox, beside a profile that does not answer and one that wants a password."""
+    """Capture the cluster list: the sandbox, an unreachable profile and a profile that needs a password."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "config.toml"
         path.write_text(PROFILES.format(servers=servers, nobody=closed_port()))

@@ -1,4 +1,4 @@
-"""Make one file of an installed ktui that needs nothing but Python, and try it where nothing else is.
+"""Build a single-file ktui that needs only Python, and test it in an empty environment.
 
 As a program: ``python tests/tools/single_file.py ELSEWHERE FILE``; ELSEWHERE holds the environment ``venv``.
 """
@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Final
 
 TRIALS: Final = (("--version", "ktui "), ("status", "no cluster specified"), ("demo", "Recording "))
-"""What is typed, and what must be said; `demo` without a terminal reads the recording within."""
+"""Commands and their expected output. Without a terminal, `demo` reads the bundled recording."""
 
 
 def run(command: Sequence[object], env: dict[str, str], cwd: Path) -> str:
@@ -32,7 +32,7 @@ def run(command: Sequence[object], env: dict[str, str], cwd: Path) -> str:
 
 
 def make(elsewhere: Path, file: Path) -> str:
-    """What the maker said; empty when all went well."""
+    """Build the file, and return the builder's error output, which is empty on success."""
     (site_packages,) = (elsewhere / "venv").glob("lib/python*/site-packages")
     shiv = elsewhere / "shiv"
     output = run(
@@ -66,7 +66,7 @@ def add_startup_checks(file: Path) -> None:
 
 
 def failures(elsewhere: Path, file: Path) -> list[str]:
-    """What it does not say with an empty environment, no package installed, and an empty home."""
+    """Report the expected output that is missing with an empty environment, home and site-packages."""
     home = elsewhere / "home"
     home.mkdir()
     env = {"PATH": os.environ["PATH"], "HOME": str(home), "LANG": "C.UTF-8"}
@@ -80,7 +80,7 @@ def failures(elsewhere: Path, file: Path) -> list[str]:
 
 
 def main(elsewhere: Path, file: Path) -> int:
-    """Make, try, tell."""
+    """Build the file, test it and report any failures."""
     failure = make(elsewhere, file)
     found = [failure] if failure else failures(elsewhere, file)
     sys.stderr.write("".join(f"{message}\n" for message in found))

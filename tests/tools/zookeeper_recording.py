@@ -1,6 +1,6 @@
-"""Makes the recording of a ZooKeeper cluster that tests of the screens play: `.venv/bin/python -m` and this module.
+"""Record the ZooKeeper cluster that the screen tests replay: `python -m tests.tools.zookeeper_recording`.
 
-Broker 2 is killed after a quiet half minute and stays away.
+Broker 2 is killed after 30 quiet seconds and stays down.
 """
 
 from __future__ import annotations
