@@ -1,4 +1,4 @@
-"""Topics, partitions and brokers changed on real clusters of both kinds; an independent client says what became."""
+"""Topic, partition and broker changes on KRaft and ZooKeeper clusters, verified by an independent client."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
     return Real.of(cluster, tmp_path)
 
 
-def test_partitions_are_added_and_never_taken_away(real: Real) -> None:
+def test_partitions_can_be_added_but_not_removed(real: Real) -> None:
     real.client.create("grown", 2, 2)
     assert real.done("topic", "alter", "grown", "--partitions", "4") == "grown now has 4 partitions.\n"
     wait_until(lambda: len(real.client.topic("grown")) == 4, WITHIN_S, "librdkafka sees four")
@@ -50,7 +50,7 @@ def test_partitions_are_added_and_never_taken_away(real: Real) -> None:
     real.client.delete("grown")
 
 
-def test_settings_are_set_and_taken_away_one_by_one(real: Real) -> None:
+def test_topic_configs_are_set_and_deleted_without_touching_others(real: Real) -> None:
     real.client.create("tuned", settings={"max.message.bytes": "2000"})
     output = real.done(
         "config", "set", "--topic", "tuned", "retention.ms=3600000", "cleanup.policy=compact,delete"
@@ -69,7 +69,7 @@ def test_settings_are_set_and_taken_away_one_by_one(real: Real) -> None:
 
 
 @pytest.mark.thorough
-def test_a_setting_of_several_topics_is_one_change(real: Real) -> None:
+def test_config_set_and_delete_apply_to_several_topics_at_once(real: Real) -> None:
     before = {
         "several1": {"retention.ms": "3600000"},
         "several2": {},
@@ -91,7 +91,7 @@ def test_a_setting_of_several_topics_is_one_change(real: Real) -> None:
         real.client.delete(name)
 
 
-def test_settings_of_brokers(real: Real) -> None:
+def test_dynamic_broker_config_is_set_and_deleted_on_one_broker(real: Real) -> None:
     real.done("config", "set", "--broker", "2", "log.retention.ms=99999999")
     wait_until(
         lambda: real.dynamic(ResourceType.BROKER, "2", ON_BROKER) == {"log.retention.ms": "99999999"},
@@ -104,7 +104,7 @@ def test_settings_of_brokers(real: Real) -> None:
     assert "is read-only" in real.refused(1, "config", "set", "--broker", "2", "log.dirs=/tmp/x")
 
 
-def test_the_oldest_records_are_deleted(real: Real) -> None:
+def test_delete_records_advances_the_log_start_offset(real: Real) -> None:
     real.client.create("cut", 2, 2)
     real.produce("cut", 30, partition=0)
     assert "not confirmed" in real.refused(3, "topic", "delete-records", "cut", "--before-offset", "10")
@@ -118,7 +118,7 @@ def test_the_oldest_records_are_deleted(real: Real) -> None:
     real.client.delete("cut")
 
 
-def test_moved_throttled_elected_and_the_throttle_taken_off(real: Real) -> None:
+def test_throttled_reassignment_completes_and_removes_its_throttle(real: Real) -> None:
     real.client.create("moved", assignment=[[1, 2], [2, 3]])
     real.produce("moved", 50, size=1000)
     words = (
@@ -152,7 +152,7 @@ def test_moved_throttled_elected_and_the_throttle_taken_off(real: Real) -> None:
 
 
 @pytest.mark.matrix
-def test_a_move_that_runs_is_shown_and_cancelled(real: Real) -> None:
+def test_running_reassignment_is_listed_and_can_be_cancelled(real: Real) -> None:
     real.client.create("slow", assignment=[[1, 2]])
     real.produce("slow", 30_000, size=1000)
     words = ("--move", "slow:0=1:3", "--throttle", "1000", "--execute", "--no-wait")
@@ -170,7 +170,7 @@ def test_a_move_that_runs_is_shown_and_cancelled(real: Real) -> None:
     real.client.delete("slow")
 
 
-async def test_several_topics_at_once_by_count_and_phrase(real: Real) -> None:
+async def test_deleting_several_topics_needs_the_count_and_saves_their_definitions(real: Real) -> None:
     for name in ("many1", "many2", "many3"):
         await asyncio.to_thread(real.client.create, name, 2, 2)
     change = DeleteTopics((DeleteTopic("many1"), DeleteTopic("many2")))
@@ -210,7 +210,9 @@ CHANGES: list[Change] = [
         ({"protected_topics": ("kept*",)}, GuardName.PROTECTED),
     ],
 )
-async def test_guards_let_nothing_through(real: Real, given: dict[str, object], guard: GuardName) -> None:
+async def test_guards_block_every_kind_of_topic_change(
+    real: Real, given: dict[str, object], guard: GuardName
+) -> None:
     with contextlib.suppress(Exception):
         await asyncio.to_thread(lambda: real.client.create("kept", assignment=[[1, 2]]))
         await asyncio.to_thread(real.client.create, "kept_too")
@@ -227,8 +229,8 @@ async def test_guards_let_nothing_through(real: Real, given: dict[str, object], 
     assert real.bounds("kept") == (0, 5)
 
 
-async def told_by_all(operator: ChangeExecutor, name: str, old_id: bytes | None) -> None:
-    """Until no broker tells of the topic of before: one that lags behind answers for it."""
+async def wait_for_new_topic_id(operator: ChangeExecutor, name: str, old_id: bytes | None) -> None:
+    """Wait until no broker reports the old topic, because a lagging broker would still respond for it."""
     async with asyncio.timeout(WITHIN_S):
         while any(  # noqa: ASYNC110 - brokers are told by their controller, not by us
             seen is None or seen.id == old_id for seen in await operator.admin.describe_on_brokers(name)
@@ -236,7 +238,7 @@ async def told_by_all(operator: ChangeExecutor, name: str, old_id: bytes | None)
             await asyncio.sleep(0.1)
 
 
-async def test_what_is_done_by_name_spares_a_topic_made_anew(real: Real) -> None:
+async def test_planned_changes_are_refused_after_the_topic_is_recreated(real: Real) -> None:
     await asyncio.to_thread(real.client.create, "anew", 1)
     await asyncio.to_thread(real.produce, "anew", 5)
     async with real.operator() as operator:
@@ -258,7 +260,7 @@ async def test_what_is_done_by_name_spares_a_topic_made_anew(real: Real) -> None
 
         await asyncio.to_thread(wait_until, made_anew, WITHIN_S, "made anew")
         assert before is not None
-        await told_by_all(operator, "anew", before.id)
+        await wait_for_new_topic_id(operator, "anew", before.id)
         for plan in plans:
             with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
                 await operator.apply(plan, typed=plan.confirmation.expected)
@@ -267,7 +269,7 @@ async def test_what_is_done_by_name_spares_a_topic_made_anew(real: Real) -> None
     await asyncio.to_thread(real.client.delete, "anew")
 
 
-async def test_an_election_that_nobody_needs_is_refused(real: Real) -> None:
+async def test_election_is_refused_when_the_preferred_leader_already_leads(real: Real) -> None:
     await asyncio.to_thread(lambda: real.client.create("led", assignment=[[1, 2]]))
     async with real.operator() as operator:
         with pytest.raises(RequestError, match="preferred leader"):

@@ -1,4 +1,4 @@
-"""Topics, partitions, settings and groups changed with nothing but keys; librdkafka says what became of them."""
+"""Topic, partition, config and group changes made by keyboard, verified with librdkafka."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
 
 
 @pytest.mark.matrix
-def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
+def test_console_elects_leaders_resets_a_config_and_cancels_a_reassignment(real: Real) -> None:
     real.client.create("led", assignment=[[1, 2]], settings={"retention.ms": "7200000"})
     real.done("partition", "reassign", "--move", "led:0=2:1", "--execute")
     real.client.create("slow", assignment=[[1, 2]])
@@ -113,7 +113,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
 
 
 @pytest.mark.thorough
-def test_several_topics_and_one_made_again_by_keyboard(real: Real) -> None:
+def test_console_deletes_marked_topics_and_recreates_a_deleted_topic(real: Real) -> None:
     for name in ("batch.1", "batch.2", "batch.kept"):
         real.client.create(name, 2, 2, settings={"cleanup.policy": "compact"})
     with Terminal(ktui("-b", real.cluster.bootstrap_servers), columns=80, rows=24, env=real.env) as terminal:
@@ -142,7 +142,7 @@ def test_several_topics_and_one_made_again_by_keyboard(real: Real) -> None:
 
 
 @pytest.mark.matrix
-def test_groups_by_keyboard(real: Real) -> None:
+def test_console_resets_offsets_deletes_offsets_and_deletes_a_group(real: Real) -> None:
     group = Group(real)
     real.client.create(f"{group.topic}-kept")
     group.commit({(f"{group.topic}-kept", 0): 0})

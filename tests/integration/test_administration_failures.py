@@ -1,4 +1,4 @@
-"""Changes on clusters that forbid them: a principal with few rights, deletion switched off, a quota; a dead broker."""
+"""Changes that fail on missing permissions, policies, disabled deletion or quotas, and unregistering brokers."""
 
 from __future__ import annotations
 
@@ -46,13 +46,13 @@ from tests.support.programs.terminal import Terminal, ktui
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 MODES = pytest.mark.parametrize("mode", KINDS)
 TOPIC = GROUP = "hers"
-RULE: Final = ("--allow-principal", "User:alice", "--operation", "Read", "--topic", "other")
+ACL_OPTIONS: Final = ("--allow-principal", "User:alice", "--operation", "Read", "--topic", "other")
 ALTER_CLIENT_QUOTAS = 49
 
 
 @dataclass(frozen=True)
 class Guarded:
-    """A node with an authorizer: `ktui` logs in as alice; `admin` may do everything."""
+    """A node with an authorizer. ktui authenticates as alice, and `admin` is a super user."""
 
     login: str
     admin: AdminClient
@@ -66,7 +66,7 @@ class Guarded:
 
 @pytest.fixture(scope="module", params=KINDS)
 def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Guarded]:
-    """Alice, who logs in by SASL/PLAIN, may describe one topic and one group, and nothing else."""
+    """Start a node where alice (SASL/PLAIN) may only describe one topic and one group."""
     folder = tmp_path_factory.mktemp("least")
     properties = {
         "authorizer.class.name": AUTHORIZERS[request.param],
@@ -118,10 +118,10 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
             ("group", "delete-offsets", GROUP, "--topic", TOPIC, "--confirm", GROUP),
             "Delete on group hers",
         ),
-        (("acl", "create", *RULE), "on Cluster"),
+        (("acl", "create", *ACL_OPTIONS), "on Cluster"),
     ],
 )
-def test_a_principal_with_few_rights_changes_nothing(
+def test_change_without_permission_fails_and_names_the_missing_acl(
     guarded: Guarded, tmp_path: Path, words: tuple[str, ...], right: str
 ) -> None:
     real = Real(None, tmp_path, None)  # type: ignore[arg-type]
@@ -130,7 +130,7 @@ def test_a_principal_with_few_rights_changes_nothing(
     assert right in ran.stderr
     assert "Traceback" not in ran.stderr
     lines = real.audit() if (tmp_path / "ktui" / "audit.jsonl").exists() else []
-    # What is known to be missing is refused by the gate; what is not told, such as of a topic to come, by the cluster.
+    # ktui refuses if it knows that a permission is missing. Otherwise, as for a new topic, the cluster does.
     assert all(line["outcome"].startswith("refused") for line in lines[-1:])
     assert all(line["principal"] == "User:alice" for line in lines)
     if words[0] == "group":
@@ -138,7 +138,7 @@ def test_a_principal_with_few_rights_changes_nothing(
         assert guarded.committed() == {f"{TOPIC}-0": 1}
 
 
-def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded, tmp_path: Path) -> None:
+def test_console_names_the_missing_permission_before_a_group_change(guarded: Guarded, tmp_path: Path) -> None:
     real = Real(None, tmp_path, None)  # type: ignore[arg-type]
     command = ktui("-b", guarded.login, "-c", str(guarded.properties))
     with Terminal(command, columns=80, rows=24, env=real.env) as terminal:
@@ -159,7 +159,7 @@ def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded
 
 
 @MODES
-def test_what_a_policy_of_the_cluster_forbids(mode: SandboxMode, tmp_path: Path) -> None:
+def test_policy_violation_shows_the_message_of_the_policy(mode: SandboxMode, tmp_path: Path) -> None:
     jars, folder = tmp_path / "classes", tmp_path / "node"
     jars.mkdir()
     folder.mkdir()
@@ -189,7 +189,9 @@ def test_what_a_policy_of_the_cluster_forbids(mode: SandboxMode, tmp_path: Path)
 
 
 @MODES
-def test_deletion_that_is_switched_off(mode: SandboxMode, tmp_path: Path) -> None:
+def test_delete_topic_fails_clearly_when_topic_deletion_is_disabled(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
     properties = {"delete.topic.enable": "false"}
     sandbox = Sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1, properties), is_guarded=True)
     try:
@@ -225,8 +227,8 @@ def confirm(terminal: Terminal, typed: str, end: str) -> None:
     terminal.wait_for(end, 30)
 
 
-async def limit_changes(servers: str) -> None:
-    """Every client may make a change in 100 seconds (AlterClientQuotas)."""
+async def set_mutation_quota(servers: str) -> None:
+    """Limit every client to one mutation per 100 seconds (AlterClientQuotas)."""
     quota = {"key": "controller_mutation_rate", "value": 0.01, "remove": False}
     entry = {"entity": [{"entity_type": "client-id", "entity_name": None}], "ops": [quota]}
     request = made(load_request_schema(ALTER_CLIENT_QUOTAS, 1), {"entries": [entry], "validate_only": False})
@@ -241,12 +243,12 @@ async def limit_changes(servers: str) -> None:
 
 
 @MODES
-def test_a_quota_for_changes_that_is_used_up(mode: SandboxMode, tmp_path: Path) -> None:
+def test_exceeded_controller_mutation_quota_is_reported(mode: SandboxMode, tmp_path: Path) -> None:
     sandbox = Sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1), is_guarded=True)
     try:
         sandbox.up()
         real = Real.of(sandbox, tmp_path)
-        asyncio.run(limit_changes(sandbox.bootstrap_servers))
+        asyncio.run(set_mutation_quota(sandbox.bootstrap_servers))
 
         def is_used_up() -> bool:
             ran = real.ktui("topic", "create", f"some{len(real.client.look().topics)}", "--partitions", "5")
@@ -263,7 +265,7 @@ def test_a_quota_for_changes_that_is_used_up(mode: SandboxMode, tmp_path: Path) 
             terminal.wait_for(
                 lambda lines: "controller mutation quota" in "".join(lines) or "5 → 9" in "".join(lines), 30
             )
-            # A dry run may tell it already, and then there is nothing to confirm.
+            # The dry run may already report the quota, and then there is nothing to confirm.
             if not terminal.shows("controller mutation quota"):
                 confirm(terminal, "yes", "controller mutation quota")
         assert real.client.look().topics == before
@@ -273,7 +275,7 @@ def test_a_quota_for_changes_that_is_used_up(mode: SandboxMode, tmp_path: Path) 
 
 
 @pytest.mark.kraft
-def test_a_dead_broker_is_forgotten_and_a_living_one_is_not(tmp_path: Path) -> None:
+def test_only_a_stopped_broker_can_be_unregistered(tmp_path: Path) -> None:
     sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "sandbox", 3, 1), is_guarded=True)
     try:
         sandbox.up()
@@ -310,7 +312,7 @@ def unregister_by_keyboard(real: Real) -> None:
 
 
 @pytest.mark.zookeeper
-def test_with_zookeeper_there_is_nothing_to_unregister(tmp_path: Path) -> None:
+def test_unregister_broker_is_refused_in_zookeeper_mode(tmp_path: Path) -> None:
     sandbox = Sandbox(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "sandbox", 1, 1), is_guarded=True)
     try:
         sandbox.up()
@@ -328,7 +330,7 @@ async def test_no_change_is_sent_while_a_quota_mutes_the_connection(
         client = Librdkafka(node.inner)
         for name in ("first", "second", "other"):
             client.create(name, 5, 1)
-        await limit_changes(node.inner)
+        await set_mutation_quota(node.inner)
         async with open_cluster(target(node.inner), for_change=True) as cluster:
             await cluster.wait_until_reachable()
 

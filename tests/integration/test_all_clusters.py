@@ -1,4 +1,4 @@
-"""The list of all clusters in a real terminal, on real clusters."""
+"""The cluster list in a real terminal, on real clusters."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ from tests.tui.clusters.known_clusters import TYPED_PASSWORD, profile
 pytestmark = pytest.mark.integration
 
 SIZES: Final = ((80, 24), (160, 45))
-TOLD_S: Final = 20.0
-"""A period of the list, and the seconds that Kafka takes to miss a broker."""
+REPORTED_WITHIN_S: Final = 20.0
+"""One refresh of the list, plus the time that Kafka takes to detect a dead broker."""
 STUCK_S: Final = 120.0
 ROW: Final = re.compile(r"^[▌ ]([✕▲?○●]) (\S+) ")
 
 
 def listed(*rows: str) -> Callable[[list[str]], bool]:
-    """Signs and names, in this order."""
+    """Return a check that the list starts with these symbols and names, in this order."""
 
     def is_so(lines: list[str]) -> bool:
         return [" ".join(found.groups()) for line in lines if (found := ROW.match(line))][
@@ -47,7 +47,7 @@ def listed(*rows: str) -> Callable[[list[str]], bool]:
 
 
 @pytest.mark.kraft
-def test_into_a_cluster_and_back(cluster: Sandbox, tmp_path: Path) -> None:
+def test_console_switches_between_the_cluster_list_and_clusters(cluster: Sandbox, tmp_path: Path) -> None:
     env = configured(
         tmp_path,
         profile("first", cluster.bootstrap_servers, 'environment = "production"'),
@@ -78,7 +78,7 @@ def test_into_a_cluster_and_back(cluster: Sandbox, tmp_path: Path) -> None:
 
 @pytest.fixture
 def three(tmp_path: Path) -> Iterator[list[Sandbox]]:
-    """The first has two brokers."""
+    """Start three clusters, the first with two brokers."""
     specs = [
         SandboxSpec(SandboxMode.KRAFT, tmp_path / str(at), brokers=1 + (at == 0), controllers=1)
         for at in range(3)
@@ -94,7 +94,7 @@ def three(tmp_path: Path) -> Iterator[list[Sandbox]]:
 
 
 @pytest.mark.matrix
-def test_three_incidents_are_told_in_their_order_without_a_key(
+def test_cluster_list_sorts_three_incidents_by_severity_without_input(
     three: list[Sandbox], tmp_path: Path, report: Report
 ) -> None:
     loses, sticks, away = three
@@ -125,11 +125,13 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
 
         expect("all are well", 60, "all healthy", "● away", "● loses", "● sticks")
         loses.inject_fault(FaultAction.KILL, "broker-2")
-        expect("a broker dies", TOLD_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
+        expect("a broker dies", REPORTED_WITHIN_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
         groups.fill(group, {0: 40})
         stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"
         expect(stuck, STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
         away.down(at_once=True)
-        expect("a cluster goes away", TOLD_S, "not responding since", "✕ sticks", "▲ loses", "? away")
+        expect(
+            "a cluster goes away", REPORTED_WITHIN_S, "not responding since", "✕ sticks", "▲ loses", "? away"
+        )
         away.up()
-        expect("it is back", TOLD_S, "healthy again", "✕ sticks", "▲ loses", "● away")
+        expect("it is back", REPORTED_WITHIN_S, "healthy again", "✕ sticks", "▲ loses", "● away")

@@ -1,4 +1,4 @@
-"""An application with exactly the rules that `--consumer` and `--producer` make, on real authorizers of both kinds."""
+"""An application with only the ACLs that `--consumer` and `--producer` create, on both authorizers."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 TOPIC, OTHER, GROUP, TRANSACTIONS = "sales", "salaries", "reports", "till"
-RULES: Final = (
+ACL_OPTIONS: Final = (
     "--allow-principal", PRINCIPAL, "--consumer", "--producer", "--topic", TOPIC, "--group", GROUP,
     "--transactional-id", TRANSACTIONS,
 )  # fmt: skip
 
 
-def login(secured: Secured) -> Mapping[str, Any]:
-    """As the guest, who may do what access rules allow."""
+def guest_settings(secured: Secured) -> Mapping[str, Any]:
+    """Return the client settings of the guest, who may only do what ACLs allow."""
     return {
         "bootstrap.servers": secured.at("SASL"),
         "security.protocol": "SASL_SSL",
@@ -39,15 +39,15 @@ def login(secured: Secured) -> Mapping[str, Any]:
     }
 
 
-def refusal(secured: Secured, topic: str) -> int | None:
-    """What the broker says to a record for the topic; None: it is written."""
+def produce_error(secured: Secured, topic: str) -> int | None:
+    """Produce a record and return the broker's error code, or None on success."""
     errors: list[KafkaError | None] = []
 
     def delivered(error: KafkaError | None, message: Message) -> None:
         del message
         errors.append(error)
 
-    producer = Producer(login(secured))
+    producer = Producer(guest_settings(secured))
     producer.produce(topic, b"by nobody", partition=0, on_delivery=delivered)
     assert producer.flush(SERVER_PATIENCE_S) == 0
     (error,) = errors
@@ -55,7 +55,7 @@ def refusal(secured: Secured, topic: str) -> int | None:
 
 
 def write(secured: Secured, value: bytes) -> None:
-    producer = Producer({**login(secured), "transactional.id": TRANSACTIONS})
+    producer = Producer({**guest_settings(secured), "transactional.id": TRANSACTIONS})
     producer.init_transactions(SERVER_PATIENCE_S)
     producer.begin_transaction()
     producer.produce(TOPIC, value)
@@ -64,7 +64,7 @@ def write(secured: Secured, value: bytes) -> None:
 
 def read(secured: Secured) -> bytes:
     settings = {"group.id": GROUP, "auto.offset.reset": "earliest", "enable.auto.commit": False}
-    consumer = Consumer({**login(secured), **settings})
+    consumer = Consumer({**guest_settings(secured), **settings})
     try:
         consumer.subscribe([TOPIC])
         message = consumer.poll(SERVER_PATIENCE_S)
@@ -79,19 +79,22 @@ def read(secured: Secured) -> bytes:
         consumer.close()
 
 
-def test_it_reads_and_writes_and_does_nothing_else(secured: Secured) -> None:
+def test_consumer_and_producer_acls_grant_access_to_only_their_topic(secured: Secured) -> None:
     for topic in (TOPIC, OTHER):
         secured.client.create(topic, 1, 1)
     denied = KafkaError.TOPIC_AUTHORIZATION_FAILED
-    assert refusal(secured, TOPIC) == denied
-    assert secured.done(PLAINTEXT, None, "acl", "create", *RULES) == "Created 7 ACLs.\n"
+    assert produce_error(secured, TOPIC) == denied
+    assert secured.done(PLAINTEXT, None, "acl", "create", *ACL_OPTIONS) == "Created 7 ACLs.\n"
     write(secured, b"three apples")
     assert read(secured) == b"three apples"
-    assert refusal(secured, OTHER) == denied
+    assert produce_error(secured, OTHER) == denied
     assert (
-        secured.done(PLAINTEXT, None, "acl", "delete", *RULES, "--confirm", PRINCIPAL) == "Deleted 7 ACLs.\n"
+        secured.done(PLAINTEXT, None, "acl", "delete", *ACL_OPTIONS, "--confirm", PRINCIPAL)
+        == "Deleted 7 ACLs.\n"
     )
-    wait_until(lambda: refusal(secured, TOPIC) == denied, SERVER_PATIENCE_S, "it may not write any more")
+    wait_until(
+        lambda: produce_error(secured, TOPIC) == denied, SERVER_PATIENCE_S, "it may not write any more"
+    )
 
 
 @pytest.mark.parametrize(
@@ -121,4 +124,4 @@ def test_acl_check_agrees_with_the_broker_on_cidr_hosts(
     operations = json.loads(secured.done(PLAINTEXT, None, *check))["operations"]
     assert next(each["allowed"] for each in operations if each["operation"] == "Write") is expected
     wanted = None if expected else KafkaError.TOPIC_AUTHORIZATION_FAILED
-    wait_until(lambda: refusal(secured, topic) == wanted, SERVER_PATIENCE_S, "the broker agrees")
+    wait_until(lambda: produce_error(secured, topic) == wanted, SERVER_PATIENCE_S, "the broker agrees")

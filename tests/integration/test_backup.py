@@ -124,7 +124,9 @@ def test_offsets_are_translated_around_transactions(real: Real, file: str) -> No
 
 
 @pytest.mark.parametrize(("seed", "is_compacted"), [(1, False), (2, True)])
-def test_a_seeded_topic_and_its_groups(real: Real, file: str, seed: int, is_compacted: bool) -> None:
+def test_restore_reproduces_records_configs_and_group_positions(
+    real: Real, file: str, seed: int, is_compacted: bool
+) -> None:
     topic, groups = seeded_topic(real, seed, is_compacted=is_compacted)
     real.done("topic", "backup", topic, file)
     real.done("topic", "restore", file, "--as", copy := f"{topic}-copy", *EVERYTHING)
@@ -139,7 +141,9 @@ def test_a_seeded_topic_and_its_groups(real: Real, file: str, seed: int, is_comp
 
 
 @pytest.mark.timeout(600)
-def test_from_kafka_2_8_with_zookeeper_and_back(real: Real, file: str, tmp_path: Path) -> None:
+def test_backup_round_trips_between_zookeeper_kafka_2_8_and_kraft(
+    real: Real, file: str, tmp_path: Path
+) -> None:
     with started(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "old", 1, kafka_version="2.8")) as sandbox:
         old = Real.of(sandbox, tmp_path)
         topic, groups = seeded_topic(old, 3, is_compacted=True)
@@ -265,7 +269,7 @@ def test_a_backup_from_before_final_offsets_is_restored_whole(real: Real) -> Non
     assert [committed(real, "restore-sample-billing", "restore-sample", one) for one in range(2)] == [3, 5]
 
 
-def test_log_append_time_and_a_record_that_fits_only_compressed(real: Real, file: str) -> None:
+def test_restore_keeps_log_append_time_and_a_record_that_fits_only_compressed(real: Real, file: str) -> None:
     topic = create(real, message_timestamp_type="LogAppendTime", max_message_bytes="2000")
     writer = producer(real, compression_type="gzip")
     writer.produce(topic, b"x" * 50_000, timestamp=1)
@@ -309,7 +313,9 @@ def test_an_interrupted_backup_leaves_no_file(real: Real, large: str, tmp_path: 
     assert not any(tmp_path.glob("interrupted*"))
 
 
-def test_an_active_group_is_refused_and_a_late_one_can_be_finished(real: Real, large: str, file: str) -> None:
+def test_restore_refuses_an_active_group_and_advises_on_one_that_joins_later(
+    real: Real, large: str, file: str
+) -> None:
     copy = f"{large}-copy"
     with consumer(real, large) as member:
 
@@ -329,7 +335,9 @@ def test_an_active_group_is_refused_and_a_late_one_can_be_finished(real: Real, l
 @pytest.mark.parametrize(
     "api", [ApiKey.PRODUCE, ApiKey.CREATE_TOPICS, ApiKey.OFFSET_COMMIT], ids=lambda api: api.name
 )
-def test_a_lost_response(real: Real, large: str, file: str, proxy: CuttingProxy, api: ApiKey) -> None:
+def test_restore_survives_a_lost_response_without_duplicates(
+    real: Real, large: str, file: str, proxy: CuttingProxy, api: ApiKey
+) -> None:
     proxy.cut(api)
     real.done("topic", "restore", file, "--as", copy := f"{large}-copy", *EVERYTHING)
     assert proxy.was_cut
@@ -375,12 +383,14 @@ def test_guards_allow_a_backup_but_no_restore(
 
 
 @pytest.mark.parametrize(("name", "code"), [("__consumer_offsets", 3), ("../orders", 2), ("", 2)])
-def test_the_name_in_the_file_is_checked(real: Real, file: str, name: str, code: int) -> None:
+def test_restore_rejects_an_internal_or_invalid_topic_name_in_the_backup(
+    real: Real, file: str, name: str, code: int
+) -> None:
     write_backup(Path(file), [], topic=name)
     assert ("internal" if code == 3 else "name") in real.refused(code, "topic", "restore", file, "--execute")
 
 
-def test_a_deletion_is_undone(real: Real, large: str) -> None:
+def test_topic_deleted_with_a_backup_can_be_restored(real: Real, large: str) -> None:
     before, directory = contents(real, large), real.state / "new" / "backups"
     ran = real.ktui("topic", "delete", large, "--confirm", large, "--backup", str(directory))
     assert (ran.returncode, "would be lost" in ran.stderr, real.client.topic(large)) == (0, True, {}), (

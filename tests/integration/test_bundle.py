@@ -99,7 +99,7 @@ def node(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secur
         yield node
 
 
-def test_size_checksum_and_licences(archive: Path, unpacked: Path) -> None:
+def test_bundle_is_under_80_mb_and_has_a_checksum_and_all_licences(archive: Path, unpacked: Path) -> None:
     assert archive.stat().st_size < 80_000_000
     output_of("sha256sum", "--check", f"{archive.name}.sha256", cwd=archive.parent)
     licensed = {
@@ -137,14 +137,14 @@ def test_the_extras_load_whatever_python_settings_the_user_has(root: Path) -> No
     assert all(entry.startswith(f"/{BUNDLE}/") for entry in output_of(*command).split(":"))
 
 
-def test_the_console(root: Path, node: SecuredNode) -> None:
+def test_bundle_runs_the_console(root: Path, node: SecuredNode) -> None:
     with Terminal(as_user(root, "ktui", "-c", "/etc/kcat.conf", "--screen", "topics")) as terminal:
         terminal.wait_for("orders")
         terminal.press("q")
         assert terminal.wait_exit() == 0
 
 
-def test_an_avro_tail(root: Path, node: SecuredNode) -> None:
+def test_bundle_decodes_avro_records(root: Path, node: SecuredNode) -> None:
     directory = root / "home/ops/.config/ktui"
     (directory / "order.avsc").write_text(json.dumps(SCHEMA))
     (directory / "config.toml").write_text(
@@ -164,7 +164,7 @@ def test_tls_trusts_the_systems_cas(root: Path, node: SecuredNode) -> None:
     assert "orders" in output_of(*command)
 
 
-def test_via_ssh(root: Path, node: SecuredNode, tmp_path: Path) -> None:
+def test_bundle_connects_through_an_ssh_tunnel(root: Path, node: SecuredNode, tmp_path: Path) -> None:
     if reason := sshd.skip_reason():
         pytest.skip(reason)
     with sshd.Sshd(tmp_path) as server:

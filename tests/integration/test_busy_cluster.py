@@ -1,4 +1,4 @@
-"""Half an hour of a busy cluster on which nothing is wrong: clients come, go and rebalance all the time."""
+"""Half an hour of a busy but healthy cluster, where clients join, leave and rebalance constantly."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 MINUTES: Final = float(os.environ.get("KTUI_TEST_BUSY_MINUTES", "30"))
 SORTS: Final = 8
-LOOK_S: Final = 0.2
-PASSES_S: Final = 15.0
-"""So long something amber may stand: a replica that is a moment late is told, too."""
+POLL_S: Final = 0.2
+MAX_WARNING_S: Final = 15.0
+"""How long a warning may last, because a briefly lagging replica is reported too."""
 
 
-def topics_come_and_go(servers: str, is_over: Event) -> int:
+def churn_topics(servers: str, is_over: Event) -> int:
     client, count = Librdkafka(servers), 0
     while not is_over.is_set():
         name = f"release-{uuid4().hex[:8]}"
@@ -41,8 +41,8 @@ def topics_come_and_go(servers: str, is_over: Event) -> int:
     return count
 
 
-def deployed(groups: UnhealthyGroups, is_over: Event) -> int:
-    """A group whose members are replaced one after the other, without a pause."""
+def replace_members(groups: UnhealthyGroups, is_over: Event) -> int:
+    """Replace the members of a group one after another, and return how many were replaced."""
     name, count = groups.topic(4), 0
     groups.write(name, dict.fromkeys(range(4), 2.0))
     leaving = [groups.join(KINDS[1], name) for _ in range(3)]
@@ -54,7 +54,7 @@ def deployed(groups: UnhealthyGroups, is_over: Event) -> int:
 
 
 def watch(cluster: Sandbox, stood: dict[str, float]) -> None:
-    """Count the seconds for which each row stood."""
+    """Record for how many seconds each problem is shown."""
     with Live(target(cluster.bootstrap_servers)) as live:
         live.wait(is_whole)
         began = before = time.monotonic()
@@ -62,12 +62,12 @@ def watch(cluster: Sandbox, stood: dict[str, float]) -> None:
             for problem in live.feed.picture.problems.counted_problems:
                 stood[row(problem)] += now - before
             before = now
-            time.sleep(LOOK_S)
+            time.sleep(POLL_S)
 
 
 @pytest.mark.kraft
 @pytest.mark.timeout(60 * MINUTES + 600)
-def test_nothing_is_called_wrong(healed: Sandbox, report: Report) -> None:
+def test_busy_healthy_cluster_has_no_critical_or_lasting_problem(healed: Sandbox, report: Report) -> None:
     stood: defaultdict[str, float] = defaultdict(float)
     is_over = Event()
     with UnhealthyGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(2) as pool:
@@ -77,8 +77,8 @@ def test_nothing_is_called_wrong(healed: Sandbox, report: Report) -> None:
         groups.write(restless, {0: 2, 1: 2})
         groups.join(KINDS[0], restless, Habit(stays_s=45))
         working = [
-            pool.submit(topics_come_and_go, healed.bootstrap_servers, is_over),
-            pool.submit(deployed, groups, is_over),
+            pool.submit(churn_topics, healed.bootstrap_servers, is_over),
+            pool.submit(replace_members, groups, is_over),
         ]
         try:
             watch(healed, stood)
@@ -89,4 +89,4 @@ def test_nothing_is_called_wrong(healed: Sandbox, report: Report) -> None:
     for each, seconds in stood.items():
         report(each, f"{seconds:.1f} s")
     assert not [each for each in stood if each.startswith(Severity.RED)]
-    assert max(stood.values(), default=0.0) < PASSES_S
+    assert max(stood.values(), default=0.0) < MAX_WARNING_S

@@ -1,4 +1,4 @@
-"""Every question to real servers of both kinds, against what independent clients say."""
+"""Every client request on real KRaft and ZooKeeper clusters, compared with independent clients."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ T = TypeVar("T")
 
 @pytest.fixture
 async def pool(cluster: Sandbox) -> AsyncIterator[BrokerPool]:
-    """Connections, knowing the addresses of all brokers."""
+    """Yield a pool that knows the addresses of all brokers."""
     made = BrokerPool(parse_addresses(cluster.bootstrap_servers, "bootstrap"))
     response = await describe_cluster(made.bootstrap_link(Lane.READ, timeout_s=TIMEOUT_S))
     made.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
@@ -74,12 +74,12 @@ async def pool(cluster: Sandbox) -> AsyncIterator[BrokerPool]:
 
 @pytest.fixture
 async def topic(cluster: Sandbox, pool: BrokerPool) -> AsyncIterator[str]:
-    """Six partitions on three brokers each, which every broker knows of."""
+    """Create a topic with six partitions and three replicas, and wait until every broker knows it."""
     name = f"asks-{uuid4().hex[:8]}"
     client = Librdkafka(cluster.bootstrap_servers)
     client.create(name, 6, 3, settings={"min.insync.replicas": "2"})
     for broker_id in pool.known():
-        await until_there(broker(pool, broker_id), name)
+        await wait_for_topic(broker(pool, broker_id), name)
     yield name
     client.delete(name)
 
@@ -93,7 +93,7 @@ def broker(pool: BrokerPool, broker_id: int, lane: Lane = Lane.READ) -> Link:
 
 
 async def controller(pool: BrokerPool) -> Link:
-    """Who takes changes: in KRaft mode the id is that of any broker, and any broker forwards."""
+    """Return a link to the controller. In KRaft mode this is any broker, which forwards the request."""
     header = (await whole(pool, MetadataDecoder())).header
     assert header.controller_id is not None
     return broker(pool, header.controller_id, Lane.ADMIN)
@@ -108,7 +108,7 @@ async def named(link: Link, *names: str, operations: bool = False) -> NamedMetad
     return await run_steps(MetadataDecoder().decode_named(raw))
 
 
-async def until_there(link: Link, name: str) -> TopicState:
+async def wait_for_topic(link: Link, name: str) -> TopicState:
     async with asyncio.timeout(SERVER_PATIENCE_S):
         while True:
             result = await named(link, name)
@@ -118,15 +118,15 @@ async def until_there(link: Link, name: str) -> TopicState:
 
 
 async def until_equal(ask: Callable[[], Awaitable[T]], witness: Callable[[], T]) -> None:
-    """What happens to a cluster by itself reaches one of the two a moment later."""
+    """Retry until both results agree, because a change reaches one client slightly later than the other."""
     until = time.monotonic() + SERVER_PATIENCE_S
     while (reported := await ask()) != (seen := witness()) and time.monotonic() < until:
         pass
     assert reported == seen
 
 
-async def until_told(pool: BrokerPool, decoder: MetadataDecoder, name: str) -> set[str]:
-    """What whole answers tell as changed or removed until this topic is among it."""
+async def changes_until(pool: BrokerPool, decoder: MetadataDecoder, name: str) -> set[str]:
+    """Collect the topics that full responses report as changed or removed, until `name` is among them."""
     reported: set[str] = set()
     async with asyncio.timeout(SERVER_PATIENCE_S):
         while name not in reported:
@@ -168,7 +168,7 @@ async def test_metadata_equals_librdkafkas_at_every_version(
         assert (topic, 5) in (await read_metadata()).partitions
 
 
-async def test_repeated_answers_tell_only_what_changed(
+async def test_repeated_metadata_responses_report_only_changed_topics(
     cluster: Sandbox, pool: BrokerPool, topic: str
 ) -> None:
     decoder, other = MetadataDecoder(), f"{topic}-2"
@@ -178,13 +178,15 @@ async def test_repeated_answers_tell_only_what_changed(
             pass
     client = Librdkafka(cluster.bootstrap_servers)
     client.create(other, 1, 1)
-    assert topic not in await until_told(pool, decoder, other)
+    assert topic not in await changes_until(pool, decoder, other)
     client.delete(other)
-    assert topic not in await until_told(pool, decoder, other)
+    assert topic not in await changes_until(pool, decoder, other)
     assert other not in {state.name for state in (await whole(pool, decoder)).changed}
 
 
-async def test_named_topics_with_rights(pool: BrokerPool, topic: str) -> None:
+async def test_metadata_for_named_topics_has_authorized_operations_and_errors(
+    pool: BrokerPool, topic: str
+) -> None:
     absent = f"{topic}-absent"
     result = await named(any_broker(pool), topic, absent, operations=True)
     assert [state.name for state in result.topics] == [topic]
@@ -194,7 +196,7 @@ async def test_named_topics_with_rights(pool: BrokerPool, topic: str) -> None:
 
 
 @pytest.mark.both_kinds
-async def test_the_cluster_and_its_kind(cluster: Sandbox, pool: BrokerPool) -> None:
+async def test_cluster_brokers_mode_and_release_are_detected(cluster: Sandbox, pool: BrokerPool) -> None:
     response = await describe_cluster(any_broker(pool), include_operations=True)
     assert {b.id: f"{b.host}:{b.port}" for b in response.brokers} == dict(
         Librdkafka(cluster.bootstrap_servers).look().brokers
@@ -215,7 +217,9 @@ async def test_the_cluster_and_its_kind(cluster: Sandbox, pool: BrokerPool) -> N
 
 
 @pytest.mark.kraft
-async def test_the_quorum_by_a_broker_and_by_the_controllers(cluster: Sandbox, pool: BrokerPool) -> None:
+async def test_describe_quorum_works_through_a_broker_and_the_active_controller(
+    cluster: Sandbox, pool: BrokerPool
+) -> None:
     assert cluster.bootstrap_controllers is not None
     controllers = cluster.bootstrap_controllers
 
@@ -246,7 +250,7 @@ async def test_the_quorum_by_a_broker_and_by_the_controllers(cluster: Sandbox, p
 
 
 @pytest.mark.zookeeper
-async def test_what_zookeeper_brokers_do_not_know(pool: BrokerPool, topic: str) -> None:
+async def test_zookeeper_brokers_do_not_support_kraft_only_requests(pool: BrokerPool, topic: str) -> None:
     with pytest.raises(NotSupportedError, match="does not support DescribeQuorum"):
         await describe_quorum(any_broker(pool))
     with pytest.raises(NotSupportedError):
@@ -254,7 +258,9 @@ async def test_what_zookeeper_brokers_do_not_know(pool: BrokerPool, topic: str) 
 
 
 @pytest.mark.kraft
-async def test_eligible_leaders(cluster: Sandbox, pool: BrokerPool, topic: str) -> None:
+async def test_describe_topic_partitions_matches_librdkafka_and_has_an_empty_elr(
+    cluster: Sandbox, pool: BrokerPool, topic: str
+) -> None:
     response = await describe_topic_partitions(any_broker(pool), topic)
     rows = {
         row.index: ObservedPartition(row.leader, row.replicas, frozenset(row.isr))
@@ -262,13 +268,15 @@ async def test_eligible_leaders(cluster: Sandbox, pool: BrokerPool, topic: str) 
     }
     assert rows == Librdkafka(cluster.bootstrap_servers).topic(topic)
     assert all(row.eligible == () for row in response.partitions)
-    assert response.id == (await until_there(any_broker(pool), topic)).id
+    assert response.id == (await wait_for_topic(any_broker(pool), topic)).id
     with pytest.raises(RequestError, match="no such topic"):
         await describe_topic_partitions(any_broker(pool), f"{topic}-absent")
 
 
 @pytest.mark.both_kinds
-async def test_configurations(cluster: Sandbox, pool: BrokerPool, topic: str) -> None:
+async def test_describe_configs_returns_topic_and_broker_configs(
+    cluster: Sandbox, pool: BrokerPool, topic: str
+) -> None:
     absent, key = f"{topic}-absent", "min.insync.replicas"
     results = await describe_topic_configs(any_broker(pool, Lane.BULK), [topic, absent], [key])
     assert isinstance(results[absent], RequestError)
@@ -289,7 +297,9 @@ async def test_configurations(cluster: Sandbox, pool: BrokerPool, topic: str) ->
     assert of_broker["auto.create.topics.enable"].value in ("true", "false")
 
 
-async def test_sizes_and_offsets(cluster: Sandbox, pool: BrokerPool, topic: str) -> None:
+async def test_list_offsets_and_describe_log_dirs_reflect_produced_records(
+    cluster: Sandbox, pool: BrokerPool, topic: str
+) -> None:
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "acks": "all"})
     for _ in range(20):
         producer.produce(topic, b"x" * 500, partition=2)
@@ -314,7 +324,9 @@ async def test_sizes_and_offsets(cluster: Sandbox, pool: BrokerPool, topic: str)
 
 
 @pytest.mark.both_kinds
-async def test_creation_and_deletion(cluster: Sandbox, pool: BrokerPool) -> None:
+async def test_create_topics_and_delete_topics_return_a_result_per_topic(
+    cluster: Sandbox, pool: BrokerPool
+) -> None:
     name, client = f"asks-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
     new = NewTopic(name, 3, 2, {"retention.ms": "100000"})
     link = await controller(pool)
@@ -322,7 +334,7 @@ async def test_creation_and_deletion(cluster: Sandbox, pool: BrokerPool) -> None
     assert (dry.code, dry.topic_id, client.topic(name)) == (0, None, {})
     made = (await create_topics(link, [new], validate_only=False, timeout_s=TIMEOUT_S))[name]
     assert (made.code, made.partitions, made.replication_factor) == (0, 3, 2)
-    assert (await until_there(any_broker(pool), name)).id == made.topic_id
+    assert (await wait_for_topic(any_broker(pool), name)).id == made.topic_id
     client.wait_for_leaders(name, 3)
     assert client.settings(name) == {"retention.ms": "100000"}
     again = await create_topics(link, [new, NewTopic("a b", 1, 1)], validate_only=False, timeout_s=TIMEOUT_S)
@@ -340,5 +352,5 @@ async def test_creation_and_deletion(cluster: Sandbox, pool: BrokerPool) -> None
     assert twice.code_name in ("UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_OR_PARTITION")
 
 
-async def test_nothing_moves(pool: BrokerPool) -> None:
+async def test_list_reassignments_is_empty_on_an_idle_cluster(pool: BrokerPool) -> None:
     assert await list_reassignments(await controller(pool)) == {}

@@ -1,6 +1,6 @@
-"""Each kind of problem of a cluster itself, made on purpose on real clusters: seen, told the same by all, healed.
+"""Cluster problems provoked on real clusters are detected, reported consistently and resolved.
 
-What needs brokers of its own is in `test_cluster_problems_custom_brokers.py`.
+Problems that need customised brokers are in `test_cluster_problems_custom_brokers.py`.
 """
 
 from __future__ import annotations
@@ -25,31 +25,31 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-OFTEN_S: Final = 2.0
-SLOW: Final = "1"
-"""Bytes a second."""
+SHORT_PERIOD_S: Final = 2.0
+THROTTLE_RATE: Final = "1"
+"""Bytes per second."""
 THROTTLED: Final = ("leader.replication.throttled.replicas=*", "follower.replication.throttled.replicas=*")
-MUCH: Final = 20
-"""Megabytes: under a throttle a copy gets one in ten seconds."""
+BACKLOG_MB: Final = 20
+"""A throttled replica fetches one megabyte in ten seconds."""
 
 
 @pytest.fixture(autouse=True)
-def _often(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What is asked once a minute is asked every two seconds, and a move is stuck after five."""
-    monkeypatch.setattr(throttles, "PERIOD_S", OFTEN_S)
-    monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", OFTEN_S)
-    monkeypatch.setattr(reassignment_progress, "STALLED_AFTER_S", 2 * OFTEN_S)
+def _short_periods(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Poll every two seconds instead of every minute, and consider a reassignment stalled sooner."""
+    monkeypatch.setattr(throttles, "PERIOD_S", SHORT_PERIOD_S)
+    monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", SHORT_PERIOD_S)
+    monkeypatch.setattr(reassignment_progress, "STALLED_AFTER_S", 2 * SHORT_PERIOD_S)
 
 
 @pytest.fixture
 def watcher(emptied: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
-    """Of a cluster that is well."""
+    """Watch a healthy cluster."""
     yield from watching_brokers(emptied, tmp_path, report)
 
 
 @pytest.fixture
 def spread(watcher: Watcher) -> Iterator[str]:
-    """A topic with a copy on each broker: with ZooKeeper, brokers tell of others only where these hold something."""
+    """Create a topic on all brokers. In ZooKeeper mode, a missing broker is noticed only if it has replicas."""
     watcher.real.client.create("spread", 1, 3)
     yield "spread"
     watcher.real.client.delete("spread")
@@ -57,34 +57,34 @@ def spread(watcher: Watcher) -> Iterator[str]:
 
 @pytest.fixture
 def throttled(watcher: Watcher) -> Iterator[Watcher]:
-    """Whatever is copied now and is throttled does not get on."""
+    """Set a rate at which throttled replicas make no progress."""
     for broker in ("1", "2", "3"):
         for side in ("leader", "follower"):
             watcher.real.done(
-                "config", "set", "--broker", broker, f"{side}.replication.throttled.rate={SLOW}"
+                "config", "set", "--broker", broker, f"{side}.replication.throttled.rate={THROTTLE_RATE}"
             )
     yield watcher
     watcher.real.done("partition", "reassignments", "--clear-throttle")
 
 
 def slow_down(watcher: Watcher, *topics: str) -> None:
-    """After they were made: with ZooKeeper brokers do not look at these settings of a new topic."""
+    """Throttle existing topics. In ZooKeeper mode, brokers ignore these configs at topic creation."""
     for topic in topics:
         watcher.real.done("config", "set", "--topic", topic, *THROTTLED)
 
 
 def fill(watcher: Watcher, *topics: str) -> None:
-    """With records that the leader alone has to take."""
+    """Produce a backlog that only the leader must acknowledge."""
     producer = Producer({"bootstrap.servers": watcher.real.cluster.bootstrap_servers, "acks": 1})
     for topic in topics:
-        for _ in range(MUCH):
+        for _ in range(BACKLOG_MB):
             producer.produce(topic, b"x" * 900_000)
             producer.poll(0)
     assert producer.flush(SERVER_PATIENCE_S) == 0
 
 
 @pytest.mark.usefixtures("spread")
-def test_a_broker_says_goodbye(watcher: Watcher) -> None:
+def test_stopped_broker_is_reported_missing_until_it_restarts(watcher: Watcher) -> None:
     cluster = watcher.real.cluster
     cluster.inject_fault(FaultAction.STOP, "broker-3")
     (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").counted_problems
@@ -104,7 +104,7 @@ def test_a_broker_says_goodbye(watcher: Watcher) -> None:
 
 
 @pytest.mark.usefixtures("spread")
-def test_a_broker_hangs(watcher: Watcher) -> None:
+def test_hung_broker_is_reported_missing_until_it_resumes(watcher: Watcher) -> None:
     cluster = watcher.real.cluster
     cluster.inject_fault(FaultAction.HANG, "broker-3")
     watcher.wait("a broker hangs", "amber broker-missing:3")
@@ -114,8 +114,10 @@ def test_a_broker_hangs(watcher: Watcher) -> None:
     watcher.wait("it goes on")
 
 
-def test_copies_come_back_slowly(watcher: Watcher, throttled: Watcher) -> None:
-    """All brokers are there, and two topics lack copies all the same."""
+def test_broker_that_catches_up_slowly_explains_under_replicated_topics(
+    watcher: Watcher, throttled: Watcher
+) -> None:
+    """All brokers are up, but two topics still have out-of-sync replicas."""
     real, slowed = watcher.real, "amber throttle-left"
     assert not watcher.status(), "a rate that is for no replica slows nothing"
     topics = ("lagging", "refusing")
@@ -145,7 +147,7 @@ def test_copies_come_back_slowly(watcher: Watcher, throttled: Watcher) -> None:
             real.client.delete(name)
 
 
-def test_a_move_stands_still(throttled: Watcher) -> None:
+def test_stalled_reassignment_is_reported_until_the_throttle_is_removed(throttled: Watcher) -> None:
     watcher, real = throttled, throttled.real
     real.client.create("moved", assignment=[[1]])
     try:
@@ -160,8 +162,8 @@ def test_a_move_stands_still(throttled: Watcher) -> None:
         real.client.delete("moved")
 
 
-def test_a_topic_has_one_copy(watcher: Watcher) -> None:
-    """What `ktui status` says next is what helps."""
+def test_single_replica_topic_is_noted_and_the_suggested_command_fixes_it(watcher: Watcher) -> None:
+    """The test runs the next step that `ktui status` suggests."""
     watcher.real.client.create("single", assignment=[[1]])
     try:
         view = watcher.wait_for("a topic has one copy", lambda view: "one-copy:single" in view.by_key)
@@ -174,7 +176,7 @@ def test_a_topic_has_one_copy(watcher: Watcher) -> None:
         watcher.real.client.delete("single")
 
 
-def test_leaders_are_away(watcher: Watcher) -> None:
+def test_non_preferred_leaders_are_noted_and_the_suggested_election_fixes_them(watcher: Watcher) -> None:
     watcher.real.client.create("led", assignment=[[1, 2], [1, 3]])
     try:
         watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-1")
@@ -194,8 +196,10 @@ def test_leaders_are_away(watcher: Watcher) -> None:
 
 @pytest.mark.zookeeper
 @pytest.mark.usefixtures("emptied")
-def test_a_deletion_waits(healed: Sandbox, tmp_path: Path, report: Report) -> None:
-    """KRaft deletes at once; with ZooKeeper every broker with a copy has to take part."""
+def test_pending_topic_deletion_is_explained_by_the_missing_broker(
+    healed: Sandbox, tmp_path: Path, report: Report
+) -> None:
+    """KRaft deletes immediately. In ZooKeeper mode, every broker with a replica must take part."""
     assert healed.zookeeper is not None
     of = target(healed.bootstrap_servers, zookeeper=healed.zookeeper)
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):

@@ -1,5 +1,4 @@
-"""Kinds of problems for which a broker must be another one than the sandbox's: two disks, another version, a network
-of its own, certificates that end."""
+"""Problems that need a customised broker: two disks, another version, its own network, an expiring certificate."""
 
 from __future__ import annotations
 
@@ -29,28 +28,28 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-OFTEN_S: Final = 2.0
+SHORT_PERIOD_S: Final = 2.0
 SPREAD: Final = 4
-"""Partitions: a broker gives some of them to each of its disks."""
+"""Enough partitions for a broker to use each of its disks."""
 VERSIONS: Final = {SandboxMode.KRAFT: ("4.0", "4.4"), SandboxMode.ZOOKEEPER: ("3.6", "3.9")}
-"""Of the cluster, and of a broker that is upgraded."""
+"""The version of the cluster, and that of the upgraded broker."""
 
 
 @pytest.fixture(autouse=True)
-def _often(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Brokers are asked for their disks and versions every two seconds."""
-    monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", OFTEN_S)
-    monkeypatch.setattr(mode_and_log_dirs, "MODE_PERIOD_S", OFTEN_S)
+def _short_periods(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Poll log directories and versions every two seconds."""
+    monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", SHORT_PERIOD_S)
+    monkeypatch.setattr(mode_and_log_dirs, "MODE_PERIOD_S", SHORT_PERIOD_S)
 
 
 @pytest.fixture
 def watcher(emptied: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
-    """Of a cluster that is well."""
+    """Watch a healthy cluster."""
     yield from watching_brokers(emptied, tmp_path, report)
 
 
 def format_like(one: Path, other: Path) -> None:
-    """For the same broker, with an id of its own."""
+    """Format a second log directory for the same broker, with its own directory ID."""
     text = (one / "meta.properties").read_text(encoding="ascii")
     changed = re.sub("(?<=directory.id=).*", new_id(), text)
     (other / "meta.properties").write_text(changed, encoding="ascii")
@@ -58,7 +57,7 @@ def format_like(one: Path, other: Path) -> None:
 
 @pytest.fixture
 def without_topics(watcher: Watcher) -> Iterator[None]:
-    """Afterwards, whatever became of the test."""
+    """Delete the test's topics afterwards, even if it fails."""
     yield
     watcher.real.cluster.up()
     for name in ("there", "also-there"):
@@ -66,8 +65,10 @@ def without_topics(watcher: Watcher) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("without_topics")
-def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
-    """One of two: it is the cause of what lay there."""
+def test_failed_log_directory_explains_its_offline_and_under_replicated_partitions(
+    watcher: Watcher, tmp_path: Path
+) -> None:
+    """One of the broker's two log directories fails."""
     cluster, client = watcher.real.cluster, watcher.real.client
     first = cluster.status().data_dir / "data" / "broker-3"
     second, pulled_out = tmp_path / "second", tmp_path / "pulled-out"
@@ -101,7 +102,7 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
             lambda _: not offers_unclean_election(lost, watcher.live.feed.picture.snapshot),
         )
         watcher.check_late_console(wrong)
-    shutil.rmtree(second, ignore_errors=True)  # the broker has begun another one
+    shutil.rmtree(second, ignore_errors=True)  # the broker has created a new directory
     pulled_out.rename(second)
     with by_hand(cluster, 3, both):
         watcher.wait("it is back")
@@ -109,8 +110,10 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
 
 @pytest.mark.kraft
 @pytest.mark.skipif(remote_network.skip_reason() is not None, reason=str(remote_network.skip_reason()))
-def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
-    """It answers, and no controller hears of it."""
+def test_broker_that_cannot_reach_the_controllers_is_reported_fenced(
+    watcher: Watcher, tmp_path: Path
+) -> None:
+    """The broker still responds to clients, but its heartbeats reach no controller."""
     with cut_off(watcher.real.cluster, 3, tmp_path) as to_controllers:
         watcher.wait("a broker is somewhere else")
         to_controllers.close()
@@ -131,7 +134,9 @@ def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
     "mode",
     [pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode],
 )
-def test_versions_differ(mode: SandboxMode, tmp_path: Path, report: Report) -> None:
+def test_mixed_broker_versions_are_noted_until_they_match(
+    mode: SandboxMode, tmp_path: Path, report: Report
+) -> None:
     older, newer = VERSIONS[mode]
     spec = SandboxSpec(mode, tmp_path / "cluster", 2, 1, kafka_version=older)
     with _up(spec) as cluster:
@@ -159,7 +164,9 @@ def _up(spec: SandboxSpec) -> Iterator[Sandbox]:
         cluster.down(deletes_data=True)
 
 
-def test_a_certificate_ends(secured: Secured, tmp_path: Path, report: Report) -> None:
+def test_expiring_certificate_is_a_warning_then_critical_until_renewed(
+    secured: Secured, tmp_path: Path, report: Report
+) -> None:
     cluster, listener = secured.sandbox, "ENDING"
     authority = CertificateAuthority(secured.file("authority.pem").parent)
 

@@ -1,4 +1,4 @@
-"""The way from ktui to brokers is cut, and the cluster knows nothing of it: what is not reached is not called well."""
+"""Brokers that ktui cannot reach are not shown as healthy, even if the cluster itself sees no fault."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ KTUI: Final = (sys.executable, "-m", "ktui", "sandbox")
 def watcher(
     request: pytest.FixtureRequest, tmp_path: Path, report: Report, doors: dict[int, psutil.Popen]
 ) -> Iterator[Watcher]:
-    """Of a cluster in a network of its own, with a door to each broker."""
+    """Watch a cluster in its own network, with a forwarded port for each broker."""
     place = tmp_path / "cluster"
     with RemoteNetwork(tmp_path, ()) as network:
 
@@ -60,8 +60,10 @@ def doors() -> dict[int, psutil.Popen]:
     return {}
 
 
-def test_two_of_three_brokers_are_cut_off(watcher: Watcher, doors: dict[int, psutil.Popen]) -> None:
-    """The third says that all is well, and so it is; but nobody here can know that."""
+def test_unreachable_brokers_are_reported_as_not_responding(
+    watcher: Watcher, doors: dict[int, psutil.Popen]
+) -> None:
+    """The third broker correctly reports a healthy cluster, but ktui cannot verify that."""
     cut = {"broker 2", "broker 3"}
     for broker in (2, 3):
         doors[broker].send_signal(signal.SIGSTOP)

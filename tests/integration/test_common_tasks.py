@@ -1,4 +1,4 @@
-"""What people come for, done with as few keys as counted here; names that they type are not counted."""
+"""Common tasks stay within a budget of keystrokes. Typed names are not counted."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ BEFORE: Final = {
     "a new topic": 30, "its retention": 25, "delete it": 13, "empty a broker": 34, "who may read": 6,
     "something for the report": 4, "another cluster": 12, "leave": 1,
 }  # fmt: skip
-"""Keys in version 0.1.0."""
+"""The keystrokes that each task took in version 0.1.0."""
 
 
 @dataclass
-class Hands:
-    """Presses keys, waits for what comes of them, and counts."""
+class KeyCounter:
+    """Presses keys, waits for the result, and counts the keystrokes."""
 
     terminal: Terminal
     keys: dict[str, int] = field(default_factory=dict)
@@ -71,14 +71,14 @@ class Hands:
         self.press("enter", until=done)
 
     def home(self) -> None:
-        """Back to the overview; no job begins elsewhere."""
+        """Return to the Overview, where every task starts."""
         self.terminal.press("1")
         self.terminal.wait_for("Messages per second", SERVER_PATIENCE_S)
 
 
 @pytest.fixture
 def real(tmp_path: Path) -> Iterator[Real]:
-    """Four brokers, so that one can be emptied of topics with three copies."""
+    """Start four brokers, so that one can be drained of topics with three replicas."""
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 4, 1, security=SandboxSecurity.ALL)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
@@ -91,7 +91,7 @@ def real(tmp_path: Path) -> Iterator[Real]:
 
 
 def fill(real: Real) -> None:
-    """Payments of customers, a group that is behind and has no member, and a rule."""
+    """Create payment records, a lagging group without members, and an ACL."""
     servers = real.cluster.bootstrap_servers
     for name in ("payments", "busy"):
         real.client.create(name, 3, 3)
@@ -112,7 +112,7 @@ def fill(real: Real) -> None:
         made.result(SERVER_PATIENCE_S)
 
 
-def test_the_twelve_jobs_take_fewer_keys_than_before(
+def test_common_tasks_take_fewer_keystrokes_than_in_the_first_release(
     real: Real, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)  # files are written where the console was started
@@ -120,8 +120,8 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
     command = ktui("-b", real.cluster.bootstrap_servers)
     with Terminal(command, columns=120, rows=40, env=env) as terminal:
         terminal.wait_for("● OK", SERVER_PATIENCE_S)
-        hands = Hands(terminal)
-        look_around(hands, real)
+        hands = KeyCounter(terminal)
+        inspect_cluster(hands, real)
         change_topics(hands, real)
         hands.begin("empty a broker")
         hands.press("2", until="Broker 1")
@@ -148,7 +148,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
     assert sum(hands.keys.values()) <= sum(BEFORE.values()) * 2 / 3, hands.keys
 
 
-def look_around(hands: Hands, real: Real) -> None:
+def inspect_cluster(hands: KeyCounter, real: Real) -> None:
     hands.begin("the busy topic")
     with writing(real):
         hands.press(until=is_busiest("busy"))
@@ -187,7 +187,7 @@ def look_around(hands: Hands, real: Real) -> None:
     hands.home()
 
 
-def change_topics(hands: Hands, real: Real) -> None:
+def change_topics(hands: KeyCounter, real: Real) -> None:
     hands.begin("a new topic")
     hands.press("n", until="Create a topic")
     hands.name("fresh")
@@ -219,7 +219,7 @@ def change_topics(hands: Hands, real: Real) -> None:
 
 
 def is_busiest(topic: str) -> Callable[[list[str]], bool]:
-    """Whether it is the first of the busiest topics."""
+    """Return a check that the topic heads the list of busiest topics."""
 
     def look(lines: list[str]) -> bool:
         heading = next((at for at, line in enumerate(lines) if "Busiest topics" in line), -2)
@@ -230,7 +230,7 @@ def is_busiest(topic: str) -> Callable[[list[str]], bool]:
 
 @contextmanager
 def writing(real: Real) -> Iterator[None]:
-    """A few hundred records a second."""
+    """Produce a few hundred records per second."""
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers})
     ends = threading.Event()
 

@@ -1,4 +1,4 @@
-"""Records by schemas of a real registry: what ktui writes Confluent's client reads, and the other way round."""
+"""ktui and Confluent's serializers read each other's records, using a real schema registry."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def client(registry: Apicurio) -> Iterator[SchemaRegistryClient]:
 
 
 @pytest.mark.parametrize("kind", ["AVRO", "PROTOBUF", "JSON"])
-def test_both_read_what_the_other_wrote(
+def test_ktui_and_confluent_serializers_read_each_others_records(
     cluster: Sandbox,
     new_topic: Callable[..., str],
     registry: Apicurio,
@@ -67,7 +67,7 @@ def test_both_read_what_the_other_wrote(
     assert [(one.get("key"), one["value"]) for one in decoded] == [("c42", CONTENT), (None, CONTENT)]
 
 
-def test_what_does_not_fit_ends_it_and_what_was_written_is_told(
+def test_produce_stops_at_a_schema_mismatch_and_reports_the_records_written(
     cluster: Sandbox, new_topic: Callable[..., str], registry: Apicurio, tmp_path: Path
 ) -> None:
     topic = new_topic(1)

@@ -1,4 +1,4 @@
-"""The first form on real listeners: an address is typed, and it asks for what that port wants."""
+"""The connect form on real listeners: given an address, it asks for what that listener requires."""
 
 from __future__ import annotations
 
@@ -53,8 +53,10 @@ async def typed(app: ConnectApp, pilot: Pilot[Choice], address: str) -> None:
     await pilot.press(*address, "enter")
 
 
-async def test_a_plain_port_wants_nothing_more(secured: Secured, app: ConnectApp) -> None:
-    """Nor does ZooKeeper, where there is one."""
+async def test_connect_form_needs_only_the_address_of_a_plaintext_listener(
+    secured: Secured, app: ConnectApp
+) -> None:
+    """The same applies to a ZooKeeper address."""
     address = secured.sandbox.zookeeper or secured.at(PLAINTEXT)
     async with app.run_test(size=(80, 24)) as pilot:
         await typed(app, pilot, address)
@@ -62,7 +64,7 @@ async def test_a_plain_port_wants_nothing_more(secured: Secured, app: ConnectApp
     assert address == (target.zookeeper or ",".join(map(str, target.bootstrap_servers)))
 
 
-async def test_tls_and_a_login_are_asked_for_and_a_wrong_password_costs_only_itself(
+async def test_connect_form_asks_for_ca_and_credentials_and_retries_only_the_password(
     secured: Secured, app: ConnectApp
 ) -> None:
     async with app.run_test(size=(80, 24)) as pilot:
@@ -80,7 +82,9 @@ async def test_tls_and_a_login_are_asked_for_and_a_wrong_password_costs_only_its
     assert security.protocol is SecurityProtocol.SASL_SSL
 
 
-async def test_a_port_for_certificates_asks_for_one(secured: Secured, app: ConnectApp) -> None:
+async def test_connect_form_asks_for_a_client_certificate_on_an_mtls_listener(
+    secured: Secured, app: ConnectApp
+) -> None:
     async with app.run_test(size=(80, 24)) as pilot:
         await typed(app, pilot, secured.at("MTLS"))
         await wait_for(app, pilot, "CA certificate")

@@ -1,7 +1,4 @@
-"""Connectors that go wrong on real workers, each in its way.
-
-A console that nobody touches and `ktui status` tell the same, and nothing once they are well.
-"""
+"""Connector failures on real Connect workers: the console and `ktui status` report the same problems."""
 
 from __future__ import annotations
 
@@ -28,9 +25,9 @@ from tests.support.patience import SERVER_PATIENCE_S
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
 SLACK_S: Final = 5.0
-"""Workers write a state down soon after it began."""
+"""The delay with which a Connect worker records a state change."""
 GONE_S: Final = 4.0
-"""The workers of a sandbox give to others what a lost one had after 15 s."""
+"""Shorter than the 15 s after which the sandbox reassigns the tasks of a lost Connect worker."""
 
 
 @pytest.fixture(scope="module")
@@ -47,7 +44,7 @@ class Console:
         return {f"{one.severity} {one.key}": one for one in self._live.feed.picture.problems.counted_problems}
 
     def wait(self, what: str, *rows: str) -> Mapping[str, Problem]:
-        """Until these are wrong and nothing else is."""
+        """Wait until exactly these problems are reported."""
         began = time.monotonic()
         try:
             self._live.wait(lambda _: {*self._wrong} == {*rows}, SERVER_PATIENCE_S)
@@ -71,7 +68,9 @@ def status(connect: WithConnect) -> Mapping[str, Any]:
     return {f"{each['severity']} {each['key']}": each for each in reported if each["severity"] != "note"}
 
 
-def test_a_task_and_a_connector_fail_and_are_mended(connect: WithConnect, console: Console) -> None:
+def test_failed_task_and_failed_connector_are_reported_until_fixed(
+    connect: WithConnect, console: Console
+) -> None:
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     row = f"red task-failed:{FAILING_SINK}"
     failed = console.wait("a task has failed before", row)[row]
@@ -94,10 +93,10 @@ def test_a_task_and_a_connector_fail_and_are_mended(connect: WithConnect, consol
     assert status(connect) == {}
 
 
-def test_a_worker_is_gone_and_its_connectors_are_said_to_run(
+def test_dead_connect_worker_is_reported_although_its_connectors_show_running(
     connect: WithConnect, console: Console, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It turns red when it does not come back, and nothing new is told then."""
+    """The problems become critical if the worker does not return, and no new ones appear."""
     monkeypatch.setattr(problems, "RESTART_GRACE_S", GONE_S)
     connect.real.done("connector", "edit", FAILING_SINK, TEXT, *connect.at)
     two = Sandbox(replace(connect.spec, connect_workers=2))
@@ -126,6 +125,6 @@ def test_a_worker_is_gone_and_its_connectors_are_said_to_run(
 
 
 def workers_of(connect: WithConnect, name: str) -> list[str]:
-    """Of the connector, then of its tasks."""
+    """Return the worker of the connector, followed by those of its tasks."""
     response = connect.ask(f"/connectors/{name}/status")
     return [response["connector"]["worker_id"], *(task["worker_id"] for task in response["tasks"])]

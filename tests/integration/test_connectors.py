@@ -1,4 +1,4 @@
-"""`ktui connector` and `:connectors` on the real workers of a sandbox, in every state that these tell."""
+"""`ktui connector` and `:connectors` on real Connect workers, in every connector state."""
 
 from __future__ import annotations
 
@@ -56,10 +56,10 @@ def test_a_sandbox_has_connectors_to_practise_on(connect: WithConnect) -> None:
     assert listed[0]["tasks"] == {"running": 0, "failed": 1, "total": 1}
 
 
-def test_one_is_understood_its_record_read_and_restarted_with_few_keys(
+def test_failed_connector_is_inspected_and_restarted_with_four_keys(
     connect: WithConnect, tmp_path: Path
 ) -> None:
-    """From the overview, where it stands with its cause: four keys."""
+    """The test starts on the Overview, which shows the failure and its cause."""
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     command = ktui("-b", connect.sandbox.bootstrap_servers, *connect.at)
     with Terminal(command, env={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
@@ -74,11 +74,11 @@ def test_one_is_understood_its_record_read_and_restarted_with_few_keys(
         terminal.press("escape")
         terminal.wait_for("[tasks]")
         terminal.press("A")
-        terminal.wait_for("restarted and")  # the sentence has several lines
+        terminal.wait_for("restarted and")  # the message spans several lines
 
 
 @pytest.mark.matrix
-def test_a_state_is_on_the_screen_soon_after_the_worker_tells_it(
+def test_connector_state_change_is_shown_within_three_seconds(
     connect: WithConnect, console: Terminal, report: Report
 ) -> None:
     took: list[float] = []
@@ -96,7 +96,7 @@ def test_a_state_is_on_the_screen_soon_after_the_worker_tells_it(
 
 
 @pytest.mark.matrix
-def test_each_state_is_on_the_screen(connect: WithConnect, console: Terminal) -> None:
+def test_console_shows_every_connector_state(connect: WithConnect, console: Terminal) -> None:
     console.wait_for(row(SINK, "running"))
     console.wait_for(row(FAILING_SINK, "1 task failed"))
     console.wait_for(header("has failed"))
@@ -113,7 +113,7 @@ def test_each_state_is_on_the_screen(connect: WithConnect, console: Terminal) ->
     console.wait_for(header(" more)"))
 
 
-def test_a_sink_that_fails_is_understood_and_mended(connect: WithConnect) -> None:
+def test_failed_sink_shows_its_cause_and_runs_after_a_config_fix(connect: WithConnect) -> None:
     done, at = connect.real.done, connect.at
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     assert "task 0 failed: Unrecognized token 'shipment'" in done("connector", "describe", FAILING_SINK, *at)
@@ -122,7 +122,7 @@ def test_a_sink_that_fails_is_understood_and_mended(connect: WithConnect) -> Non
     assert f"{FAILING_SINK} was changed and is running." in done("connector", "edit", FAILING_SINK, TEXT, *at)
 
 
-def test_what_a_connector_is_told_it_does(connect: WithConnect) -> None:
+def test_connector_commands_pause_resume_stop_change_offsets_and_delete(connect: WithConnect) -> None:
     done, at = connect.real.done, connect.at
     connect.wait_for(SINK, "RUNNING", "RUNNING")
     assert f"{SINK} is paused." in done("connector", "pause", SINK, *at)
@@ -142,7 +142,7 @@ def test_what_a_connector_is_told_it_does(connect: WithConnect) -> None:
     assert connect.states(SINK) == []
 
 
-def test_a_connector_is_made_of_a_file_that_it_accepts(connect: WithConnect, tmp_path: Path) -> None:
+def test_connector_is_created_only_from_a_valid_config_file(connect: WithConnect, tmp_path: Path) -> None:
     file, at = tmp_path / "new.json", connect.at
     config = {
         "connector.class": "FileStreamSinkConnector",
@@ -163,8 +163,10 @@ def test_a_connector_is_made_of_a_file_that_it_accepts(connect: WithConnect, tmp
     )
 
 
-def test_planted_secrets_are_nowhere(connect: WithConnect, console: Terminal, tmp_path: Path) -> None:
-    """A password by its name, one in an address, and one that a trace repeats."""
+def test_connector_secrets_appear_in_no_output_or_file(
+    connect: WithConnect, console: Terminal, tmp_path: Path
+) -> None:
+    """The secret is in a sensitive config, in a URL and in a stack trace."""
     file, real, outputs = tmp_path / "planted.json", connect.real, list[str]()
     config = {
         "connector.class": "FileStreamSinkConnector",
@@ -198,8 +200,10 @@ def test_planted_secrets_are_nowhere(connect: WithConnect, console: Terminal, tm
 
 
 @pytest.mark.matrix
-def test_a_worker_that_leaves_and_one_that_hangs(connect: WithConnect, console: Terminal) -> None:
-    """Its tasks are nobody's for a while; and while the others wait for it, they say so."""
+def test_console_shows_a_dead_connect_worker_and_list_survives_a_hung_one(
+    connect: WithConnect, console: Terminal
+) -> None:
+    """The tasks of a dead worker stay unassigned while the other workers wait for it."""
     console.wait_for(row(SOURCE, "running"))
     two = Sandbox(replace(connect.spec, connect_workers=2))
     two.up()

@@ -1,4 +1,4 @@
-"""The controller has just died when a command comes: it is done all the same. From the shell, on both kinds."""
+"""Commands succeed right after the controller dies, in KRaft and ZooKeeper mode."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 
 class Case(NamedTuple):
-    """A command, with NAME for its topic, and what a witness must see then."""
+    """A command, with NAME for its topic, and the result that an independent client must see."""
 
     words: str
     is_done: Callable[[Librdkafka, str], object]
@@ -45,7 +45,7 @@ CASES: Final = {
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_a_change_while_the_controller_moves(healed: Sandbox, tmp_path: Path, case: Case) -> None:
+def test_change_succeeds_during_a_controller_failover(healed: Sandbox, tmp_path: Path, case: Case) -> None:
     real, name = Real.of(healed, tmp_path), f"moving-{uuid4().hex[:6]}"
     controller = controller_of(healed)
     leader, preferred = [broker for broker in (1, 2, 3) if controller != f"broker-{broker}"][:2]
@@ -56,7 +56,7 @@ def test_a_change_while_the_controller_moves(healed: Sandbox, tmp_path: Path, ca
 
     healed.inject_fault(FaultAction.KILL, controller)
     real.done(*case.words.replace("NAME", name).split())
-    # One who has known the old controller would go on waiting for it.
+    # A client that knew the old controller would keep waiting for it.
     witness = Librdkafka(healed.bootstrap_servers)
     wait_until(lambda: case.is_done(witness, name), WITHIN_S, "a witness sees it")
     assert [line.get("outcome") for line in real.audit()[-2:]] == [None, "done"]
@@ -65,7 +65,7 @@ def test_a_change_while_the_controller_moves(healed: Sandbox, tmp_path: Path, ca
 
 
 def controller_of(cluster: Sandbox) -> str:
-    """The node that is the controller now."""
+    """Return the name of the active controller's node."""
     if cluster.zookeeper is None:
         return (
             f"controller-{quorum_leader(f'{cluster.bootstrap_servers},{cluster.bootstrap_controllers}').id}"

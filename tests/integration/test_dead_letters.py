@@ -1,4 +1,4 @@
-"""Dead letters on real brokers: counted by cause, and sent back once whenever ktui is killed."""
+"""Dead-letter records on real brokers: counted by cause, and sent back exactly once even if ktui is killed."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
 
 
 def fill(real: Real, dlq: str, target: str, count: int) -> list[Written]:
-    """Letters of two causes with bytes that are no text, for three partitions; returns how they must come back."""
+    """Write binary dead-letter records with two causes, and return the records expected in the target."""
     chance = random.Random(count)
     due = [
         Written(target, n % 3, b"\xff%d" % n, chance.randbytes(chance.randrange(200)), (TRACE, ONCE))
@@ -65,7 +65,7 @@ def fill(real: Real, dlq: str, target: str, count: int) -> list[Written]:
     return due
 
 
-def test_causes_counts_and_targets_by_the_headers_of_spring_quarkus_and_streams(
+def test_spring_quarkus_and_streams_dead_letters_are_counted_and_sent_back(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq = real.cluster.bootstrap_servers, new_topic(2)
@@ -127,7 +127,9 @@ def test_describe_says_that_a_topic_holds_dead_letters(real: Real) -> None:
         real.client.delete(name)
 
 
-def test_killed_at_each_step_of_a_batch_every_letter_is_seen_once(real: Real, new_topic: NewTopic) -> None:
+def test_send_back_is_exactly_once_when_killed_at_each_step_of_a_batch(
+    real: Real, new_topic: NewTopic
+) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
     due = fill(real, dlq, target, 1_500)
     words = ("dlq", "send-back", dlq, "--rate", "800", "--wait", "0", "--execute")
@@ -154,7 +156,9 @@ def test_killed_at_each_step_of_a_batch_every_letter_is_seen_once(real: Real, ne
 
 
 @pytest.mark.matrix
-def test_ten_thousand_are_sent_back_once_with_five_kills_in_between(real: Real, new_topic: NewTopic) -> None:
+def test_send_back_of_ten_thousand_records_is_exactly_once_across_five_kills(
+    real: Real, new_topic: NewTopic
+) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
     due, chance = fill(real, dlq, target, 10_000), random.Random(5)
     words = ("dlq", "send-back", dlq, "--rate", "2000", "--wait", "0", "--execute")
@@ -183,7 +187,9 @@ def test_ten_thousand_are_sent_back_once_with_five_kills_in_between(real: Real, 
 
 
 @pytest.mark.matrix
-def test_in_a_topic_that_has_grown_the_key_decides(real: Real, new_topic: NewTopic) -> None:
+def test_send_back_partitions_by_key_after_the_target_gained_partitions(
+    real: Real, new_topic: NewTopic
+) -> None:
     servers, dlq, target, like = real.cluster.bootstrap_servers, new_topic(1), new_topic(2), new_topic(5)
     write(servers, (Written(name, -1, b"c%d" % n, b"old") for name in (target, like) for n in range(40)))
     old = read_all(servers, target)
@@ -219,7 +225,9 @@ def test_an_inherited_header_does_not_steer_a_record_into_another_topic(
 
 
 @pytest.mark.matrix
-def test_in_a_topic_that_never_grew_letters_keep_their_partitions(real: Real, new_topic: NewTopic) -> None:
+def test_send_back_keeps_partitions_if_the_target_never_gained_partitions(
+    real: Real, new_topic: NewTopic
+) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(12)
     write(
         servers, (Written(target, -1, b"import-%d" % n, b"old") for n in range(100)), partitioner="consistent"
@@ -238,7 +246,7 @@ def test_in_a_topic_that_never_grew_letters_keep_their_partitions(real: Real, ne
 
 
 @pytest.mark.matrix
-def test_after_a_trial_topic_letters_are_resent_by_the_targets_partitioner(
+def test_resend_after_a_trial_topic_uses_the_partitioner_of_the_target(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, scratch, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(3)
@@ -256,7 +264,7 @@ def test_after_a_trial_topic_letters_are_resent_by_the_targets_partitioner(
 
 
 @pytest.mark.matrix
-def test_by_keyboard_from_the_topic_to_sent_back_and_stopped(real: Real, new_topic: NewTopic) -> None:
+def test_console_starts_and_stops_sending_back_dead_letters(real: Real, new_topic: NewTopic) -> None:
     servers, target, dlq = real.cluster.bootstrap_servers, new_topic(1), f"billing-{uuid4().hex[:8]}_error"
     real.client.create(dlq, 1, 3)
     records = [Written(target, 0, b"c%d" % n, b'{"order": %d}' % n) for n in range(3_000)]

@@ -1,4 +1,4 @@
-"""Dead letters that Kafka Connect and a share group wrote themselves; and without the right to transactions."""
+"""Dead-letter records written by Kafka Connect and by a share group, and send-back without transactions."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def wait_for_records(real: Real, topic: str, count: int) -> list[Written]:
 
 
 def sink(connect: WithConnect, topic: str, converter: str) -> None:
-    """One that takes what it can, and writes the rest to `TOPIC-dlq`."""
+    """Create a sink that writes the records it cannot convert to `TOPIC-dlq`."""
     config = {
         "connector.class": "FileStreamSinkConnector", "file": "/dev/null", "topics": topic,
         "value.converter": f"org.apache.kafka.connect.{converter}", "value.converter.schemas.enable": "false",
@@ -63,7 +63,7 @@ def sink(connect: WithConnect, topic: str, converter: str) -> None:
     connect.wait_for(f"{topic}-sink", "RUNNING", "RUNNING")
 
 
-def test_a_connect_sink_its_causes_and_a_record_that_comes_back_twice(connect: WithConnect) -> None:
+def test_connect_dead_letters_are_grouped_by_cause_and_sent_back_at_most_twice(connect: WithConnect) -> None:
     real, servers = connect.real, connect.sandbox.bootstrap_servers
     real.client.create("orders", 2, 1)
     real.client.create("orders-dlq", 1, 1)
@@ -76,7 +76,7 @@ def test_a_connect_sink_its_causes_and_a_record_that_comes_back_twice(connect: W
     assert cause["exception"] == "org.apache.kafka.connect.errors.DataException"
     assert cause["root_exception"].endswith(".JsonParseException")
 
-    # The sink fails as before: the first one comes back, and the others stay.
+    # The sink still fails, so the trial record returns and the others are skipped.
     ran = real.ktui("dlq", "send-back", "orders-dlq", "--wait", "60", "--execute")
     assert ran.returncode == 4, ran.stderr
     assert "Sent 1 of 7 dead letters" in ran.stderr
@@ -110,7 +110,7 @@ def set_group(servers: str, group: str, settings: dict[str, str]) -> None:
 
 
 def reject(member: ShareMember, topic_id: bytes, offsets: range) -> None:
-    """Only these: the end of a transaction is acquired too, and no consumer hands that to its application."""
+    """Reject only these offsets. Transaction markers are acquired too, but no application sees them."""
     waiting = set(offsets)
 
     def has_all() -> bool:
@@ -125,7 +125,7 @@ def reject(member: ShareMember, topic_id: bytes, offsets: range) -> None:
 
 
 @pytest.mark.parametrize("copies", [False, True], ids=["no copy", "with a copy"])
-def test_a_share_group_of_kafka_4_4(connect: WithConnect, *, copies: bool) -> None:
+def test_share_group_dead_letters_are_sent_back_at_most_twice(connect: WithConnect, *, copies: bool) -> None:
     real, servers, topic = connect.real, connect.sandbox.bootstrap_servers, f"jobs-{uuid.uuid4().hex[:8]}"
     dlq, group = f"dlq.{topic}", f"workers-of-{topic}"
     real.client.create(topic, 1, 1)
@@ -163,7 +163,7 @@ def test_a_share_group_of_kafka_4_4(connect: WithConnect, *, copies: bool) -> No
     assert sorted(named) == [*range(8), *range(9, 13)]
 
 
-def test_without_the_right_to_transactional_ids_it_is_said_beforehand(secured: Secured) -> None:
+def test_send_back_plan_warns_without_permission_on_the_transactional_id(secured: Secured) -> None:
     servers = secured.at(PLAINTEXT)
     for name in ("orders", "orders-dlt"):
         secured.client.create(name, 1, 1)

@@ -1,4 +1,4 @@
-"""`ktui events --json` on real clusters: what happened, in which order, and whose fault it was."""
+"""`ktui events --json` on real clusters: the events, their order and their causes."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ BROKER = 2
 
 @contextmanager
 def watching(cluster: Sandbox, client: AdminClient, *more: str) -> Iterator[LineReader]:
-    """The command, once it tells of what happens now."""
+    """Run the command, and yield once it reports live events."""
     extra = ("-z", cluster.zookeeper, *more) if cluster.zookeeper else more
     with LineReader(ktui("events", "--json", "-b", cluster.bootstrap_servers, *extra)) as reader:
 
@@ -55,18 +55,18 @@ def of(topic: str, kind: str) -> Callable[[Document], bool]:
 
 
 @pytest.mark.thorough
-def test_a_killed_broker_is_the_cause_of_what_follows_and_told_first(healed: Sandbox) -> None:
-    tells_the_cause_first(healed)
+def test_killed_broker_is_reported_first_and_as_the_cause_of_later_events(healed: Sandbox) -> None:
+    check_cause_comes_first(healed)
 
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_the_same_by_the_metadata_log(healed: Sandbox) -> None:
-    """Controllers write what a death changes before they write of the death."""
-    tells_the_cause_first(healed, "--live-log")
+def test_killed_broker_is_reported_first_with_the_live_metadata_log(healed: Sandbox) -> None:
+    """Controllers write the partition changes before the record that fences the broker."""
+    check_cause_comes_first(healed, "--live-log")
 
 
-def tells_the_cause_first(healed: Sandbox, *more: str) -> None:
+def check_cause_comes_first(healed: Sandbox, *more: str) -> None:
     client = AdminClient({"bootstrap.servers": healed.bootstrap_servers, "log_level": 0})
     name = f"victim-{uuid.uuid4().hex[:8]}"
     create(client, name, 6)
@@ -99,7 +99,7 @@ def tells_the_cause_first(healed: Sandbox, *more: str) -> None:
 
 
 def _takes_from(line: Document, broker: int, name: str) -> bool:
-    """Whether a line is a leadership or an in-sync replica that this broker lost."""
+    """Return whether the event removes this broker as leader or from the ISR."""
     if line.get("topic") != name:
         return False
     if line["kind"] in ("leader-moved", "leader-lost"):
@@ -107,7 +107,7 @@ def _takes_from(line: Document, broker: int, name: str) -> bool:
     return line["kind"] == "isr-shrank" and broker in line["from"] and broker not in line["to"]
 
 
-def test_topics_that_come_grow_change_and_go(cluster: Sandbox) -> None:
+def test_events_report_topic_creation_added_partitions_and_deletion(cluster: Sandbox) -> None:
     client = AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
     name = f"life-{uuid.uuid4().hex[:8]}"
     with watching(cluster, client) as reader:
@@ -126,7 +126,7 @@ def test_topics_that_come_grow_change_and_go(cluster: Sandbox) -> None:
 
 
 @pytest.mark.kraft
-def test_a_reader_that_goes_away_ends_it_quietly(cluster: Sandbox) -> None:
+def test_events_exits_quietly_when_stdout_is_closed(cluster: Sandbox) -> None:
     command = ktui("events", "--json", "-b", cluster.bootstrap_servers)
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     assert process.stdout is not None

@@ -105,15 +105,15 @@ def check_server_config(node: SecuredNode, topic: str) -> None:
     wait_until(lambda: topic in (node.topics() or ()), SERVER_PATIENCE_S, "the topic exists")
 
 
-def test_a_combined_node(combined: SecuredNode) -> None:
+def test_server_config_of_a_combined_node_connects(combined: SecuredNode) -> None:
     check_server_config(combined, "by-combined-node")
 
 
-def test_a_kraft_broker(combined: SecuredNode, tmp_path: Path) -> None:
+def test_server_config_of_a_kraft_broker_connects(combined: SecuredNode, tmp_path: Path) -> None:
     with kraft_broker(tmp_path, combined.coordinator) as node:
         check_server_config(node, "by-kraft-broker")
 
 
-def test_a_zookeeper_mode_broker(tmp_path: Path) -> None:
+def test_server_config_of_a_zookeeper_mode_broker_connects(tmp_path: Path) -> None:
     with zookeeper_broker(tmp_path) as node:
         check_server_config(node, "by-zookeeper-broker")

@@ -1,4 +1,4 @@
-"""Somebody with only the README: from a clean home to a live cluster, a topic made, tailed and deleted, by keyboard."""
+"""A new user follows the README from an empty home directory, then creates, tails and deletes a topic."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ TOPIC: Final = "first"
 
 @pytest.fixture
 def shell(tmp_path: Path) -> Iterator[Terminal]:
-    """A person's shell with a home in which there is nothing."""
+    """Start a shell with an empty home directory."""
     bash = shutil.which("bash")
     assert bash is not None
     left_out = [
@@ -30,7 +30,7 @@ def shell(tmp_path: Path) -> Iterator[Terminal]:
     ]
     env: dict[str, str | None] = dict.fromkeys(left_out)
     env |= {"HOME": str(tmp_path), "PS1": "$ ", "PYTHONPATH": None}
-    # The interpreter of this environment is not the one that a person has.
+    # A new user does not have this virtual environment's interpreter.
     env["PATH"] = os.pathsep.join([str(Path(sys.base_prefix) / "bin"), os.environ["PATH"]])
     with Terminal([bash, "--norc", "-i"], columns=100, rows=30, env=env) as terminal:
         terminal.wait_for("$", 20)
@@ -38,7 +38,9 @@ def shell(tmp_path: Path) -> Iterator[Terminal]:
         yield terminal
 
 
-def test_from_a_clone_to_a_deleted_topic_in_three_minutes(shell: Terminal, report: Report) -> None:
+def test_new_user_gets_from_clone_to_deleting_a_topic_in_three_minutes(
+    shell: Terminal, report: Report
+) -> None:
     assert "\n    python3 dev.py run " in (ROOT / "README.md").read_text()
     began = shell.press(f"git clone -q {ROOT} ktui && cd ktui", "enter")
     shell.press("python3 dev.py run", "enter")

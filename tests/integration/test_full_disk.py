@@ -1,4 +1,4 @@
-"""A disk that fills up until it is full: a small one in memory, on which the only broker of a sandbox writes."""
+"""A sandbox's only broker writes to a small tmpfs that fills up."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _MOUNT: Final = f'mount -t tmpfs -o size={DISK_BYTES} none "$0" && echo ready &&
 
 @dataclass
 class SmallDisk:
-    """Only processes that are started by `run` see it."""
+    """A tmpfs that only the processes started by `run` can see."""
 
     folder: Path
     holder: int
@@ -41,7 +41,7 @@ class SmallDisk:
         return ran.stdout
 
     def fill(self, share: float) -> None:
-        """Until so much of it is used, whoever uses it."""
+        """Resize a filler file until this share of the disk is used."""
         filler = self.folder / "filler"
         self.run("rm", "-f", str(filler))
         used = int(self.run("df", "-B1", "--output=used", str(self.folder)).split()[-1])
@@ -69,7 +69,7 @@ def disk(tmp_path: Path) -> Iterator[SmallDisk]:
 
 @pytest.fixture
 def brokers(disk: SmallDisk) -> Iterator[str]:
-    """The address of the broker that writes there."""
+    """Start a broker on the small disk and yield its address."""
     ktui = (sys.executable, "-m", "ktui", "sandbox")
     place = ("--data-dir", str(disk.folder / "kraft"))
     try:
@@ -79,7 +79,9 @@ def brokers(disk: SmallDisk) -> Iterator[str]:
         disk.run(*ktui, "down", *place)
 
 
-def test_a_disk_fills_up_and_is_emptied(disk: SmallDisk, brokers: str, report: Report) -> None:
+def test_filling_disk_is_a_warning_then_critical_until_space_is_freed(
+    disk: SmallDisk, brokers: str, report: Report
+) -> None:
     with Live(target(brokers)) as live:
 
         def wait_for(what: str, *severities: str) -> tuple[Problem, ...]:

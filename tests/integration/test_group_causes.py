@@ -1,4 +1,4 @@
-"""Each cause of a lag made on purpose on real clusters: the right one is told, and where it is."""
+"""Each cause of lag, provoked on real clusters, is diagnosed and located correctly."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ from tests.support.patience import SERVER_PATIENCE_S
 pytestmark = pytest.mark.integration
 
 HEALTHY: Final = 50
-AT_ONCE_LOOKED_AT: Final = 12
-"""Groups; all ask one coordinator."""
+CONCURRENT_INSPECTIONS: Final = 12
+"""Limited because all inspections query one coordinator."""
 TURNS: Final = 5
 
 
@@ -42,13 +42,13 @@ async def inspected(
     is_left_out: Callable[[str], bool] = lambda name: False,
     ready_at: Mapping[str, float] = MappingProxyType({}),
 ) -> dict[str, GroupFacts]:
-    """Side by side, each until nothing more is to be decided; `is_left_out` is asked then.
+    """Inspect the groups concurrently until each settles, then drop those that `is_left_out`.
 
-    `ready_at`: not before this `time.monotonic()`.
+    A group is not inspected before its `time.monotonic()` value in `ready_at`.
     """
     async with open_cluster(replace(target(servers), timeout_s=SERVER_PATIENCE_S)) as cluster:
         await cluster.snapshot()
-        room = asyncio.Semaphore(AT_ONCE_LOOKED_AT)
+        room = asyncio.Semaphore(CONCURRENT_INSPECTIONS)
         found: dict[str, GroupFacts] = {}
 
         async def look(name: str) -> None:
@@ -64,8 +64,8 @@ async def inspected(
     return found
 
 
-def wrongs(made: Sequence[ExpectedCause], servers: str) -> list[str]:
-    """A line for each group that is told another cause, or another place."""
+def misdiagnoses(made: Sequence[ExpectedCause], servers: str) -> list[str]:
+    """Return a line for each group whose reported cause or location is wrong."""
     ready_at = {one.group: one.made_at + one.young_s for one in made}
     seen = asyncio.run(inspected(servers, list(ready_at), ready_at=ready_at))
     return [
@@ -76,7 +76,7 @@ def wrongs(made: Sequence[ExpectedCause], servers: str) -> list[str]:
 
 
 def is_right(sick: ExpectedCause, found: Sequence[Finding]) -> bool:
-    """This cause once, at the right place, and no other but those that it has as well."""
+    """Return whether the cause is reported once, in the right place, with no unexpected other cause."""
     reported = [one for one in found if one.cause is sick.cause]
     others = {one.cause for one in found} - {sick.cause} - sick.besides
     if len(reported) != 1 or others:
@@ -92,13 +92,13 @@ def is_right(sick: ExpectedCause, found: Sequence[Finding]) -> bool:
 
 
 def kinds_of(cluster: Sandbox) -> tuple[Kind, ...]:
-    """Brokers of ZooKeeper clusters know the classic protocol only."""
+    """Return the usable client kinds. ZooKeeper clusters support only the classic protocol."""
     is_kraft = cluster.status().mode is SandboxMode.KRAFT
     return tuple(kind for kind in KINDS if is_kraft or kind.protocol == "classic")
 
 
 def lose_broker_3(cluster: Sandbox, sick: ExpectedCause) -> None:
-    """Until its partition has no leader."""
+    """Kill broker 3 and wait until the group's partition has no leader."""
     cluster.inject_fault(FaultAction.KILL, "broker-3")
     client = Librdkafka(cluster.bootstrap_servers)
     wait_until(
@@ -108,8 +108,8 @@ def lose_broker_3(cluster: Sandbox, sick: ExpectedCause) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("turn", range(TURNS))
-def test_each_cause_is_told(healed: Sandbox, tmp_path: Path, turn: int) -> None:
-    """Side by side; in each turn by other clients."""
+def test_each_cause_of_lag_is_diagnosed(healed: Sandbox, tmp_path: Path, turn: int) -> None:
+    """The groups run concurrently, with different clients in each turn."""
     kinds = kinds_of(healed)
     with UnhealthyGroups(healed.bootstrap_servers) as groups:
         made = groups.make(
@@ -117,7 +117,7 @@ def test_each_cause_is_told(healed: Sandbox, tmp_path: Path, turn: int) -> None:
         )
         by_cause = {one.cause: one for one in made}
         trouble = by_cause.pop(LagCause.BROKER_TROUBLE)
-        assert wrongs(list(by_cause.values()), healed.bootstrap_servers) == []
+        assert misdiagnoses(list(by_cause.values()), healed.bootstrap_servers) == []
         lose_broker_3(healed, trouble)
         document = json.loads(Real.of(healed, tmp_path).done("group", "why", trouble.group, "--json"))
         assert [(one["cause"], one["topic"], one["partition"]) for one in document["causes"]] == [
@@ -127,12 +127,12 @@ def test_each_cause_is_told(healed: Sandbox, tmp_path: Path, turn: int) -> None:
 
 
 @pytest.mark.matrix
-def test_rarer_ways_to_be_behind(cluster: Sandbox) -> None:
+def test_rare_causes_of_lag_are_diagnosed(cluster: Sandbox) -> None:
     kind = KINDS[0]
     with UnhealthyGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
         makers = (groups.stuck_at_the_first, groups.killed, groups.nearly_full)
         made = list(pool.map(lambda make: make(kind), makers))
-        assert wrongs(made, cluster.bootstrap_servers) == []
+        assert misdiagnoses(made, cluster.bootstrap_servers) == []
 
 
 @pytest.mark.matrix

@@ -1,4 +1,4 @@
-"""Offsets and groups changed on real clusters of both kinds; consumers of librdkafka say what became of them."""
+"""Offset and group changes on KRaft and ZooKeeper clusters, verified with librdkafka consumers."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def group(cluster: Sandbox, tmp_path: Path) -> Iterator[Group]:
     made.real.client.delete(made.topic)
 
 
-def test_a_reset_is_a_dry_run_unless_told_otherwise(group: Group) -> None:
+def test_group_reset_is_a_dry_run_without_execute(group: Group) -> None:
     result = group.real.ktui("group", "reset", group.name, "--to-earliest")
     assert result.returncode == 0, result.stderr
     first, second = result.stdout.splitlines()
@@ -34,7 +34,7 @@ def test_a_reset_is_a_dry_run_unless_told_otherwise(group: Group) -> None:
     assert not (group.real.state / "ktui" / "audit.jsonl").exists()
 
 
-def test_offsets_are_set_and_a_consumer_goes_on_there(group: Group) -> None:
+def test_group_reset_sets_offsets_and_a_consumer_resumes_from_them(group: Group) -> None:
     real = group.real
     output = real.done("group", "reset", group.name, "--to-latest", "--execute")
     assert output == f"Reset the offsets of {group.name} in 2 partitions.\n"
@@ -54,7 +54,7 @@ def test_offsets_are_set_and_a_consumer_goes_on_there(group: Group) -> None:
 
 
 @pytest.mark.matrix
-def test_refused_in_words_while_a_member_reads(group: Group) -> None:
+def test_group_changes_are_refused_while_a_member_is_active(group: Group) -> None:
     consumer = group.consumer()
     try:
         consumer.subscribe([group.topic])
@@ -71,7 +71,7 @@ def test_refused_in_words_while_a_member_reads(group: Group) -> None:
 
 
 @pytest.mark.matrix
-def test_offsets_and_the_group_are_deleted(group: Group) -> None:
+def test_group_delete_needs_confirmation_and_delete_offsets_removes_offsets(group: Group) -> None:
     real = group.real
     assert "was not confirmed" in real.refused(3, "group", "delete", group.name)
     assert "you typed" in real.refused(3, "group", "delete", group.name, "--confirm", "other")
@@ -103,7 +103,9 @@ def test_a_group_is_deleted(group: Group) -> None:
         (["delete", "G", "--confirm", "G", "--expect-cluster-id", "other"], 3, "other"),
     ],
 )
-def test_refusals(group: Group, words: list[str], code: int, sentence: str) -> None:
+def test_invalid_group_command_fails_and_leaves_offsets_unchanged(
+    group: Group, words: list[str], code: int, sentence: str
+) -> None:
     named = [group.name if word == "G" else word for word in words]
     assert sentence in group.real.refused(code, "group", *named)
     assert group.offsets() == {0: 3, 1: 2}

@@ -1,4 +1,4 @@
-"""The past of groups as real coordinators keep it, against what their consumers did."""
+"""Group history read from real coordinators, compared with what the consumers did."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ PROPERTIES = {
 GRACE_MS = 100
 PAUSE_S = 0.1
 ROUNDS = 30
-STANDS_STILL = range(8, 22)
+STALLED_ROUNDS = range(8, 22)
 T = TypeVar("T")
 
 
@@ -72,7 +72,7 @@ def real(mode: SandboxMode, tmp_path_factory: pytest.TempPathFactory) -> Iterato
         yield made
 
 
-def asked(real: Real, ask: Callable[[OpenCluster], Awaitable[T]]) -> T:
+def query_cluster(real: Real, ask: Callable[[OpenCluster], Awaitable[T]]) -> T:
     async def connect() -> T:
         async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
             return await ask(cluster)
@@ -80,8 +80,8 @@ def asked(real: Real, ask: Callable[[OpenCluster], Awaitable[T]]) -> T:
     return asyncio.run(connect())
 
 
-def past_of(real: Real, group: str) -> GroupLog:
-    return asked(real, lambda cluster: read_group_log(cluster.pool, group))
+def group_log_of(real: Real, group: str) -> GroupLog:
+    return query_cluster(real, lambda cluster: read_group_log(cluster.pool, group))
 
 
 def history_of(real: Real, group: str) -> GroupHistory:
@@ -89,11 +89,11 @@ def history_of(real: Real, group: str) -> GroupHistory:
         topics = (await cluster.snapshot()).topics
         return await read_history(cluster.pool, topics, group, 0, grace_ms=GRACE_MS)
 
-    return asked(real, read)
+    return query_cluster(real, read)
 
 
 def takes_commits(real: Real, group: str) -> bool:
-    """Whether the coordinator has loaded the partition of this group."""
+    """Return whether the coordinator has loaded this group's offsets partition."""
     with closing(consumer_of(real, group)) as consumer:
         try:
             consumer.commit(offsets=[TopicPartition("read", 0, 0)], asynchronous=False)
@@ -112,15 +112,15 @@ def test_commits_are_found_where_the_coordinator_wrote_them(real: Real, group: s
     for offset in (3, 4, 9):
         consumer.commit(offsets=[TopicPartition("read", 0, offset)], asynchronous=False)
     consumer.close()
-    past = past_of(real, group)
+    past = group_log_of(real, group)
     assert past.reason is None
     assert [commit.offset for commit in past.commits["read", 0]] == [3, 4, 9]
 
 
 @pytest.mark.thorough_except("kraft-classic")
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
-def test_the_lag_of_the_past_is_what_its_consumer_saw(real: Real, mode: SandboxMode, protocol: str) -> None:
-    """It reads for a while, then stands still, then reads up; nobody looks before it is gone."""
+def test_historical_lag_matches_what_the_consumer_saw(real: Real, mode: SandboxMode, protocol: str) -> None:
+    """The consumer reads, stalls and catches up. The history is read only after it has left."""
     if protocol == "consumer" and mode is SandboxMode.ZOOKEEPER:
         pytest.skip("these brokers do not know the protocol")
     topic = group = f"watched-{uuid4()}"
@@ -142,7 +142,7 @@ def test_the_lag_of_the_past_is_what_its_consumer_saw(real: Real, mode: SandboxM
             producer.produce(topic, b"x", partition=number % 2)
         assert producer.flush(WITHIN_S) == 0
         log.append((time.time() * 1000, lag_of(consumer, topic)))
-        if number not in STANDS_STILL:
+        if number not in STALLED_ROUNDS:
             consumer.consume(log[-1][1], timeout=WITHIN_S)
             consumer.commit(asynchronous=False)
         log.append((time.time() * 1000, lag_of(consumer, topic)))
@@ -155,9 +155,9 @@ def test_the_lag_of_the_past_is_what_its_consumer_saw(real: Real, mode: SandboxM
         assert point.lag is not None
         assert not near or min(near) <= point.lag <= max(near)
     (behind,) = history.behind
-    assert abs(behind.began_ms - log[2 * STANDS_STILL.start][0]) <= 2 * longest
+    assert abs(behind.began_ms - log[2 * STALLED_ROUNDS.start][0]) <= 2 * longest
     assert behind.ended_ms is not None
-    assert abs(behind.ended_ms - log[2 * STANDS_STILL.stop + 1][0]) <= 2 * longest
+    assert abs(behind.ended_ms - log[2 * STALLED_ROUNDS.stop + 1][0]) <= 2 * longest
     assert [len(generation.members or ()) for generation in history.past.generations][-2:] == [1, 0]
     (member,) = history.past.generations[-2].members or ()
     assert member.assigned == {topic: (0, 1)}
@@ -171,7 +171,7 @@ def lag_of(consumer: Consumer, topic: str) -> int:
     )
 
 
-def test_ends_of_transactions_and_what_was_deleted_are_no_lag(real: Real) -> None:
+def test_history_does_not_count_transaction_markers_or_deleted_records_as_lag(real: Real) -> None:
     topic = f"unread-{uuid4()}"
     real.client.create(topic, 2)
     servers = {"bootstrap.servers": real.cluster.bootstrap_servers}
@@ -195,7 +195,7 @@ def test_ends_of_transactions_and_what_was_deleted_are_no_lag(real: Real) -> Non
 
 
 @pytest.mark.matrix
-def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, mode: SandboxMode) -> None:
+def test_history_reports_static_member_restarts_and_protocol_changes(real: Real, mode: SandboxMode) -> None:
     topic = f"again-{uuid4()}"
     real.client.create(topic, 1)
 
@@ -207,7 +207,7 @@ def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, m
         events = [
             (event.kind, event.new_type) for event in group_events(history_of(real, f"{group}-{topic}"))
         ]
-        # Of a log that others have had compacted the beginning is not known.
+        # The creation is unknown if other tests have caused the log to be compacted.
         return [one for one in events if one[0] is not GroupEventKind.CREATED]
 
     static = {"group.instance.id": "one"}
@@ -221,7 +221,7 @@ def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, m
 
 
 @pytest.mark.matrix
-def test_all_commits_are_found_that_compaction_has_left_alone(real: Real) -> None:
+def test_history_finds_all_commits_that_compaction_has_kept(real: Real) -> None:
     group = f"compacted-{uuid4()}"
     consumer = consumer_of(real, group)
     made: list[int] = []
@@ -231,7 +231,7 @@ def test_all_commits_are_found_that_compaction_has_left_alone(real: Real) -> Non
             made.append(len(made))
             part = TopicPartition("read", 0, made[-1], metadata="x" * 4_000)
             consumer.commit(offsets=[part], asynchronous=False)
-        result = past_of(real, group)
+        result = group_log_of(real, group)
         assert result.reason is None
         return [commit.offset for commit in result.commits["read", 0] if commit.offset is not None]
 
@@ -240,7 +240,7 @@ def test_all_commits_are_found_that_compaction_has_left_alone(real: Real) -> Non
     consumer.close()
     assert 100 <= len(found) < len(made)
     assert found[1:] == made[1 - len(found) :]
-    few = asked(
+    few = query_cluster(
         real, lambda cluster: read_group_log(cluster.pool, group, limits=ReadLimits(most_bytes=1 << 18))
     )
     assert few.read_bytes < 2 << 18
@@ -248,8 +248,10 @@ def test_all_commits_are_found_that_compaction_has_left_alone(real: Real) -> Non
     assert "only the newest" in (few.reason or "")
 
 
-def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: SandboxMode) -> None:
-    """Those of all kinds of groups, and of a transaction that commits offsets."""
+def test_tail_decodes_every_record_of_the_offsets_and_transaction_topics(
+    real: Real, mode: SandboxMode
+) -> None:
+    """The records come from every group type, and from a transaction that commits offsets."""
     topic = f"own-{uuid4()}"
     real.client.create(topic, 1)
     port = int(real.cluster.bootstrap_servers.rpartition(":")[2])
@@ -266,9 +268,9 @@ def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: Sand
         ):
             member.leave()
         for kind in ("share", "app"):
-            counts = [len(one.members or ()) for one in past_of(real, f"{topic}-{kind}").generations]
+            counts = [len(one.members or ()) for one in group_log_of(real, f"{topic}-{kind}").generations]
             assert (max(counts), counts[-1]) == (1, 0)
-        assert "share group offsets are not stored" in (past_of(real, f"{topic}-share").reason or "")
+        assert "share group offsets are not stored" in (group_log_of(real, f"{topic}-share").reason or "")
     kinds: set[str] = set()
     for name in ("__consumer_offsets", "__transaction_state"):
         for line in real.done("tail", name, "--json").splitlines():
@@ -281,7 +283,7 @@ def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: Sand
 
 
 def commit_in_transaction(real: Real, consumer: Consumer, topic: str) -> None:
-    """One that is committed and one that is aborted: only the first counts."""
+    """Commit one transaction and abort another, and check that only the first offset counts."""
     consumer.subscribe([topic])
     wait_until(lambda: consumer.poll(0.1) is None and consumer.assignment(), WITHIN_S, "it has partitions")
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "transactional.id": topic})
@@ -293,5 +295,5 @@ def commit_in_transaction(real: Real, consumer: Consumer, topic: str) -> None:
         producer.send_offsets_to_transaction([part], consumer.consumer_group_metadata())
         end()
     consumer.close()
-    past = past_of(real, f"{topic}-txn")
+    past = group_log_of(real, f"{topic}-txn")
     assert [commit.offset for commit in past.commits[topic, 0]] == [1]

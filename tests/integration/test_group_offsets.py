@@ -1,4 +1,4 @@
-"""A record skipped, and offsets in files, on real clusters; librdkafka and Kafka's own tool say what became of them."""
+"""Skipping records and offset files on real clusters, verified with librdkafka and Kafka's own tool."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def group(cluster: Sandbox, tmp_path: Path) -> Iterator[Group]:
 
 
 def write_transactions(group: Group, *are_committed: bool) -> None:
-    """Two records of partition 0 in each."""
+    """Write one transaction per argument, each with two records on partition 0."""
     servers = group.real.cluster.bootstrap_servers
     producer = Producer({"bootstrap.servers": servers, "transactional.id": f"writer-of-{group.topic}"})
     producer.init_transactions(WITHIN_S)
@@ -43,7 +43,7 @@ def write_transactions(group: Group, *are_committed: bool) -> None:
         (producer.commit_transaction if is_committed else producer.abort_transaction)(WITHIN_S)
 
 
-def test_one_record_is_skipped_that_stands_behind_aborted_ones(group: Group) -> None:
+def test_skip_record_skips_the_first_record_after_an_aborted_transaction(group: Group) -> None:
     write_transactions(group, False, True)
     group.commit({(group.topic, 0): 10})
     words = ("group", "reset-offsets", group.name, "--skip-record", "--topic", f"{group.topic}:0")
@@ -59,7 +59,7 @@ def test_one_record_is_skipped_that_stands_behind_aborted_ones(group: Group) -> 
     assert group.next_record(0) == 14
 
 
-def test_who_writes_to_a_topic_and_whose_transaction_is_open(group: Group) -> None:
+def test_topic_producers_lists_producers_and_their_open_transactions(group: Group) -> None:
     write_transactions(group, True)
     servers = group.real.cluster.bootstrap_servers
     writer = Producer({"bootstrap.servers": servers, "transactional.id": f"second-of-{group.topic}"})
@@ -81,7 +81,7 @@ def test_who_writes_to_a_topic_and_whose_transaction_is_open(group: Group) -> No
     assert document["faults"] == []
 
 
-def test_offsets_are_saved_and_set_again(group: Group, tmp_path: Path) -> None:
+def test_exported_offsets_are_restored_from_a_file(group: Group, tmp_path: Path) -> None:
     saved = group.real.done("group", "reset", group.name, "--export")
     assert saved == f"{group.topic},0,3\n{group.topic},1,2\n"
     group.real.done("group", "reset", group.name, "--to-latest", "--execute")
@@ -92,7 +92,7 @@ def test_offsets_are_saved_and_set_again(group: Group, tmp_path: Path) -> None:
 
 
 @pytest.mark.matrix
-def test_kafkas_own_tool_reads_what_is_exported_and_the_other_way_round(group: Group, tmp_path: Path) -> None:
+def test_offset_files_are_interchangeable_with_kafka_consumer_groups(group: Group, tmp_path: Path) -> None:
     runtime = Runtime(
         find_java(), SandboxMode.ZOOKEEPER, class_path(release_name(WITH_TOOL), lambda line: None)
     )

@@ -1,6 +1,6 @@
-"""Groups that go wrong on real clusters of both kinds, each in its way, beside one that is deployed again and again.
+"""Each kind of group problem on real clusters, beside a healthy group that is redeployed constantly.
 
-A console that nobody touches and `ktui status` tell the same, and nothing once they are well.
+The console and `ktui status` report the same problems, and none after recovery.
 """
 
 from __future__ import annotations
@@ -30,11 +30,11 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 DOZENS: Final = 30
 SLACK_S: Final = 15.0
-"""Commits and looks are some seconds apart."""
+"""Commits and polls are a few seconds apart."""
 
 
 class Console:
-    """One that watches, with everything that it ever said."""
+    """A running console that remembers every problem it has shown."""
 
     def __init__(self, live: Live) -> None:
         self._live = live
@@ -74,8 +74,8 @@ def _about_groups(rows: Mapping[str, Any]) -> list[str]:
     return [row for row in rows if row.split()[1].startswith(("group-", "open-transaction:"))]
 
 
-def deployed_again_and_again(groups: UnhealthyGroups, name: str, is_over: Event) -> int:
-    """All members leave, and others come."""
+def redeploy_repeatedly(groups: UnhealthyGroups, name: str, is_over: Event) -> int:
+    """Replace all members of the group until `is_over` is set, and return the number of deployments."""
     count = 0
     while not is_over.is_set():
         leave = groups.join(KINDS[count % 2], name)
@@ -85,14 +85,14 @@ def deployed_again_and_again(groups: UnhealthyGroups, name: str, is_over: Event)
     return count
 
 
-def test_groups_go_wrong_and_get_well(
+def test_each_group_problem_is_reported_with_its_start_and_clears_on_recovery(
     console: Console, healed: Sandbox, tmp_path: Path, report: Report
 ) -> None:
     real, is_over = Real.of(healed, tmp_path), Event()
     with UnhealthyGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(1) as deploying:
         busy, makes = groups.topic(2), FaultyGroups(groups)
         groups.write(busy, {0: 5, 1: 5})
-        deployments = deploying.submit(deployed_again_and_again, groups, busy, is_over)
+        deployments = deploying.submit(redeploy_repeatedly, groups, busy, is_over)
         try:
             ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.waits()]
             wanted, began = {row for one in ill for row in one.rows}, time.monotonic()

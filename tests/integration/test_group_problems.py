@@ -1,4 +1,4 @@
-"""A group that stands still on a real cluster is in the list of what is wrong, and leaves it when it gets on."""
+"""Group problems on a real cluster appear in the problem list, and clear when the group recovers."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ QUICK_S = 2.0
 
 @pytest.fixture
 def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Some seconds count as the minute after which a group that stands still is stuck."""
+    """Shorten the poll periods, and the minute after which a stalled group is stuck, to seconds."""
     monkeypatch.setattr(schedule, "START_S", 0.0)
     for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S", "BACKGROUND_PUBLISH_DELAY_S"):
         monkeypatch.setattr(poller, name, 0.5)
@@ -39,8 +39,8 @@ def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("hurried")
-def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
-    """Nobody looks at groups meanwhile."""
+def test_stuck_group_is_critical_until_it_makes_progress(cluster: Sandbox) -> None:
+    """No screen that shows groups is open."""
     states: list[ClusterState] = []
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
@@ -73,7 +73,7 @@ def feed(cluster: Sandbox, hurried: None) -> Feed:
 
 @pytest.fixture
 def picture(feed: Feed) -> Iterator[Callable[[], ClusterState]]:
-    """Run the feed, and return its newest picture."""
+    """Run the feed, and yield a function that returns its latest state."""
     states = [ClusterState()]
     feed.start(states.append)
     yield lambda: states[-1]
@@ -117,7 +117,7 @@ def test_a_group_whose_consumers_are_gone_is_critical(
 
 
 @pytest.mark.matrix
-def test_records_dated_in_the_future_are_as_old_as_they_were_seen_waiting(
+def test_time_lag_of_future_dated_records_counts_from_when_they_were_first_seen(
     cluster: Sandbox, picture: Callable[[], ClusterState]
 ) -> None:
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:

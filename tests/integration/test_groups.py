@@ -1,4 +1,4 @@
-"""Groups on real clusters of both kinds: what ktui says against what consumers know of themselves."""
+"""Groups on KRaft and ZooKeeper clusters, compared with the consumers' own state."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def consuming(cluster: Sandbox, group: str, topic: str, **settings: Any) -> Iter
         consumer.close()
 
 
-def test_members_offsets_and_lag_of_a_live_group(cluster: Sandbox, topic: str) -> None:
+def test_group_describe_reports_members_offsets_and_lag(cluster: Sandbox, topic: str) -> None:
     group = f"live-{topic}"
     with consuming(cluster, group, topic):
         document = described(cluster, group)
@@ -79,7 +79,7 @@ def test_members_offsets_and_lag_of_a_live_group(cluster: Sandbox, topic: str) -
 
 
 @pytest.mark.kraft
-def test_a_group_of_the_new_protocol(cluster: Sandbox, topic: str) -> None:
+def test_group_describe_supports_the_consumer_protocol(cluster: Sandbox, topic: str) -> None:
     group = f"new-{topic}"
     with consuming(cluster, group, topic, **{"group.protocol": "consumer"}):
         document = described(cluster, group)
@@ -92,13 +92,13 @@ def test_a_group_of_the_new_protocol(cluster: Sandbox, topic: str) -> None:
         assert document["lag"] == 6
 
 
-def test_a_group_that_is_not_there(cluster: Sandbox) -> None:
+def test_group_describe_fails_for_an_unknown_group(cluster: Sandbox) -> None:
     done = shell(cluster, "describe", "nobody")
     assert (done.returncode, done.stdout) == (1, "")
     assert done.stderr == "ktui: Group nobody does not exist, or you are not authorized to describe it.\n"
 
 
-def test_by_keyboard(cluster: Sandbox, topic: str) -> None:
+def test_console_shows_group_lag_and_members(cluster: Sandbox, topic: str) -> None:
     group = f"keys-{topic}"
     with (
         consuming(cluster, group, topic),
@@ -106,7 +106,7 @@ def test_by_keyboard(cluster: Sandbox, topic: str) -> None:
     ):
         terminal.wait_for("3/3 brokers", 60)
         terminal.press("6")
-        # Its reader commits nothing: it is late, and stuck in the end.
+        # The consumer commits nothing, so the group lags and eventually is stuck.
         states = re.compile(f"{group}.*(Stable|lagging|STUCK)")
         terminal.wait_for(lambda lines: any(map(states.search, lines)), 30)
         terminal.press("/")

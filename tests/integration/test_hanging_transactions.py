@@ -116,7 +116,7 @@ class Cluster:
         return self.send(lambda link: init_producer_id(link, name, TIMEOUT))
 
     def write(self, topic: str, partition: int, producer: ProducerId, *, broker: int = 1) -> None:
-        """Write three transactional records, without telling the coordinator."""
+        """Write three transactional records without registering the partition with the coordinator."""
         records = BatchBuilder()
         for _ in range(3):
             records.append(None, b"open")
@@ -456,7 +456,9 @@ def test_kafkas_find_hanging_and_the_background_scan_agree_with_the_list(kafka: 
     assert [kafka.change(abort_of(row))[0] for row in hanging if row["topic"] == OFFSETS] == [0]
 
 
-def test_lost_brokers_give_completing_unknown_and_after_an_unclean_election_hanging(kafka: Cluster) -> None:
+def test_verdict_is_completing_or_unknown_in_an_outage_and_hanging_after_unclean_election(
+    kafka: Cluster,
+) -> None:
     sandbox, client = kafka.secured.sandbox, kafka.secured.client
     lossy, offline, live = kafka.topic([1, 2]), kafka.topic([2]), kafka.topic([2])
     short = kafka.topic([1, 2], min_isr=2)
@@ -470,7 +472,7 @@ def test_lost_brokers_give_completing_unknown_and_after_an_unclean_election_hang
     for topic in (lossy, offline, short):
         kafka.commit(topic, producers[topic])
     kafka.wait_for(lossy)
-    # Kafka 4.4 takes a partition without a leader for a deleted one, and skips its marker.
+    # Kafka 4.4 treats a partition without a leader as deleted, and skips its marker.
     skips_marker = kafka.version == "4.4"
     for topic in (short,) if skips_marker else (short, offline):
         kafka.wait_for(topic, "completing", reason="PrepareCommit")

@@ -1,4 +1,4 @@
-"""The bytes that reach a terminal while hostile records are on its screen, on real clusters of both kinds."""
+"""The bytes that reach a terminal while it shows hostile records from real clusters."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.support.tails import TrackingProducer
 
 pytestmark = pytest.mark.integration
 WITHIN_S: Final = 60.0
-STEERING: Final = (
+CONTROL_SEQUENCES: Final = (
     "\x1b]0;owned\x07\x1b[2J\x1b[31mred\x1b]52;c;b3duZWQ=\x07\x1bP+q\x1b\\\x9b5n\x9d8;;http://owned\x9c"
     "\x1b[6n\x1b[?1049l\x1bc\r\n\t\b\x7f\x00\u202edesrever\u2066\u200f\u2028\ufeff\U000e0041"
 ).encode()
@@ -32,8 +32,8 @@ OWN_CONTROL: Final = re.compile(
     |\x1b\]22;[a-z-]*\x07                   # the shape of the mouse pointer""",
     re.VERBOSE,
 )
-"""What Textual sends by itself."""
-STEERS: Final = re.compile(
+"""The control sequences that Textual itself sends."""
+CONTROL_CHARACTER: Final = re.compile(
     "[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2066-\u2069\ufeff\U000e0041]"
 )
 Topics = Callable[..., str]
@@ -44,26 +44,26 @@ def topic(cluster: Sandbox, new_topic: Topics) -> str:
     """One hostile record in each part of a record, and a large one."""
     name = new_topic(1, 1, max_message_bytes="30000000")
     pen = TrackingProducer(cluster.bootstrap_servers, name, **{"compression.type": "lz4"})
-    header = (STEERING.decode("utf-8").replace("\x00", ""), STEERING)
-    pen.write(STEERING, STEERING, [header, ("raw", NOT_UTF8), ("none", None)])
+    header = (CONTROL_SEQUENCES.decode("utf-8").replace("\x00", ""), CONTROL_SEQUENCES)
+    pen.write(CONTROL_SEQUENCES, CONTROL_SEQUENCES, [header, ("raw", NOT_UTF8), ("none", None)])
     pen.write(NOT_UTF8, NOT_UTF8)
-    pen.write(b"json", b'{"a": "' + STEERING.replace(b"\x00", b"").replace(b"\r\n\t\b", b"") + b'"}')
-    many = [(f"h{number}", STEERING) for number in range(1_000)]
-    pen.write(b"large", b"0123456789abcdef" * 1_250_000 + STEERING, many)
+    pen.write(b"json", b'{"a": "' + CONTROL_SEQUENCES.replace(b"\x00", b"").replace(b"\r\n\t\b", b"") + b'"}')
+    many = [(f"h{number}", CONTROL_SEQUENCES) for number in range(1_000)]
+    pen.write(b"large", b"0123456789abcdef" * 1_250_000 + CONTROL_SEQUENCES, many)
     pen.write(b"last", b"plain")
     pen.flush()
     return name
 
 
 def assert_harmless(data: bytes) -> None:
-    """Whatever is not a sequence of our own holds nothing that steers, and is UTF-8."""
+    """Check that the output is UTF-8 and has no control characters apart from Textual's own sequences."""
     text = data.decode()
     rest = OWN_CONTROL.sub("", text)
-    found = STEERS.search(rest)
+    found = CONTROL_CHARACTER.search(rest)
     assert found is None, repr(rest[max(0, found.start() - 80) : found.end() + 80])
 
 
-def test_nothing_of_a_record_reaches_the_terminal_as_it_is(
+def test_control_characters_in_records_never_reach_the_terminal(
     cluster: Sandbox, topic: str, tmp_path: Path
 ) -> None:
     command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", topic)
@@ -113,7 +113,9 @@ def test_nothing_of_a_record_reaches_the_terminal_as_it_is(
 
 
 @pytest.mark.thorough
-def test_odd_logs_on_the_screen(cluster: Sandbox, new_topic: Topics, tmp_path: Path) -> None:
+def test_tail_screen_handles_an_empty_topic_and_deleted_records(
+    cluster: Sandbox, new_topic: Topics, tmp_path: Path
+) -> None:
     empty, late = new_topic(1, 1), new_topic(1, 1, cleanup_policy="compact,delete")
     pen = TrackingProducer(cluster.bootstrap_servers, late)
     for number in range(60):

@@ -1,4 +1,4 @@
-"""Interrupts real restores and backups in every way, and checks what the user is told and what remains."""
+"""Real restores and backups, interrupted in every way: what ktui reports and what remains."""
 
 from __future__ import annotations
 
@@ -76,7 +76,9 @@ def interrupt(terminal: Terminal, way: str, message: str) -> None:
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_a_restore(real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, way: str) -> None:
+def test_interrupted_restore_is_reported_and_remembered(
+    real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, way: str
+) -> None:
     file, target = str(real.state / "topic.gz"), f"{topic}-v2"
     real.done("topic", "backup", topic, file)
     steps = (("Overview", ":restore\r"), ("Backup file", f"{file}\t{target}\x13"), ("a new topic", "yes\r"))
@@ -92,7 +94,7 @@ def test_a_restore(real: Real, node: SingleNode, proxy: CuttingProxy, topic: str
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_the_backup_before_a_deletion(
+def test_interrupted_backup_before_a_deletion_keeps_the_topic(
     real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, way: str
 ) -> None:
     steps = (
@@ -110,7 +112,7 @@ def test_the_backup_before_a_deletion(
 
 @pytest.mark.parametrize("number", SIGNALS.values(), ids=list(SIGNALS))
 @pytest.mark.parametrize("is_console", [True, False], ids=["console", "command"])
-def test_a_backup(
+def test_backup_interrupted_by_a_signal_is_reported_and_leaves_no_file(
     real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, is_console: bool, number: signal.Signals
 ) -> None:
     """The console's progress dialog stays open during a backup, so only a signal can leave it."""

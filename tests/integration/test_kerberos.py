@@ -1,4 +1,4 @@
-"""Logins by Kerberos at a real broker, with a real key distribution centre: where both can be had."""
+"""Kerberos authentication on a real broker with a real KDC, if one is installed."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def centre(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Kdc]:
 
 @pytest.fixture(scope="module")
 def kerberized(centre: Kdc, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
-    """A broker that takes tickets besides passwords."""
+    """Start a broker that accepts GSSAPI as well as PLAIN."""
     login = f'{MODULE} useKeyTab=true storeKey=true keyTab="{centre.keytab_of(SERVICE)}" principal="{SERVICE}@{REALM}";'
     own = "listener.name.sasl"
     properties = {
@@ -82,7 +82,7 @@ def kerberized(centre: Kdc, tmp_path_factory: pytest.TempPathFactory) -> Iterato
 
 
 def config(secured: Secured, options: str, name: str) -> Path:
-    """A client's file, as Kafka's own tools take it."""
+    """Write a client properties file in the format of Kafka's own tools."""
     path = secured.state / f"{name}.properties"
     path.write_text(
         "security.protocol=SASL_SSL\nsasl.mechanism=GSSAPI\nsasl.kerberos.service.name=kafka\n"
@@ -92,7 +92,7 @@ def config(secured: Secured, options: str, name: str) -> Path:
     return path
 
 
-def test_with_a_key_table_and_with_tickets(centre: Kdc, kerberized: Secured) -> None:
+def test_kerberos_works_with_a_keytab_and_with_a_ticket_cache(centre: Kdc, kerberized: Secured) -> None:
     keytab = centre.keytab_of(ADMIN)
     by_tickets = config(kerberized, "useTicketCache=true", "tickets")
     refusal = kerberized.refused(2, "SASL", by_tickets, "status")
@@ -108,7 +108,7 @@ def keytab_config(secured: Secured, keytab: Path, principal: str, flag: str = "t
     return config(secured, f'useKeyTab={flag} keyTab="{keytab}" principal="{principal}@{REALM}"', principal)
 
 
-def test_librdkafkas_settings(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
+def test_kerberos_accepts_librdkafka_settings(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
     client = tmp_path / "kcat.conf"
     client.write_text(
         f"security.protocol=sasl_ssl\nssl.ca.location={kerberized.file('authority.pem')}\n"
@@ -118,7 +118,7 @@ def test_librdkafkas_settings(centre: Kdc, kerberized: Secured, tmp_path: Path) 
     assert centre.logins("kcat", "ISSUE")
 
 
-def test_errors_say_what_to_fix(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
+def test_kerberos_errors_say_what_to_fix(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
     def error(client: Path) -> str:
         return kerberized.refused(2, "SASL", client, "topic", "list")
 

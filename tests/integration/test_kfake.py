@@ -96,7 +96,7 @@ def test_produced_records_are_read_back(shell: Shell) -> None:
     assert "3 partitions" in shell.run("topic describe orders").stdout
 
 
-def test_groups_have_their_lag(shell: Shell) -> None:
+def test_group_list_and_describe_show_the_lag(shell: Shell) -> None:
     assert GROUP in shell.run("group list --lag").stdout
     assert "lag 3 " in shell.run(f"group describe {GROUP}").stdout
 

@@ -1,4 +1,4 @@
-"""Lag on real clusters of both kinds against what a consumer then meets."""
+"""Lag on KRaft and ZooKeeper clusters, compared with what a consumer then reads."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def topic(cluster: Sandbox) -> Iterator[str]:
 
 
 def write(cluster: Sandbox, topic: str, partition: int, count: int = RECORDS, **settings: Any) -> None:
-    """A record a second, the first one ten minutes ago."""
+    """Write records dated one second apart, starting ten minutes ago."""
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, **settings})
     first_ms = round(1_000 * (time.time() - AGE_S))
     for number in range(count):
@@ -55,8 +55,8 @@ def commit(cluster: Sandbox, group: str, *offsets: TopicPartition) -> None:
     one.close()
 
 
-def read_on(cluster: Sandbox, group: str, topic: str, partitions: int) -> dict[int, list[int]]:
-    """The offsets that the group meets where it goes on, until the end of each partition."""
+def resume_consuming(cluster: Sandbox, group: str, topic: str, partitions: int) -> dict[int, list[int]]:
+    """Return the offsets that the group reads from its committed offsets to the end of each partition."""
     found: defaultdict[int, list[int]] = defaultdict(list)
     ended: set[int] = set()
     one = consumer(cluster, group)
@@ -76,7 +76,7 @@ def read_on(cluster: Sandbox, group: str, topic: str, partitions: int) -> dict[i
     return dict(found)
 
 
-def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
+def test_lag_and_loss_match_what_a_consumer_reads_after_records_are_deleted(
     cluster: Sandbox, topic: str
 ) -> None:
     group = f"late-{topic}"
@@ -92,7 +92,7 @@ def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
 
     document = described(cluster, group)
     now = time.time()
-    met = read_on(cluster, group, topic, 3)
+    met = resume_consuming(cluster, group, topic, 3)
     parts = {part["partition"]: part for part in document["partitions"]}
     for partition, part in parts.items():
         offsets = met.get(partition, [])
@@ -106,7 +106,9 @@ def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
 
 
 @pytest.mark.thorough
-def test_ends_of_transactions_are_no_lag_and_open_ones_are_told(cluster: Sandbox, topic: str) -> None:
+def test_transaction_markers_are_not_lag_and_open_transactions_are_reported(
+    cluster: Sandbox, topic: str
+) -> None:
     group = f"tx-{topic}"
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "transactional.id": topic})
     producer.init_transactions(SERVER_PATIENCE_S)
@@ -129,7 +131,7 @@ def test_ends_of_transactions_are_no_lag_and_open_ones_are_told(cluster: Sandbox
     producer.abort_transaction(SERVER_PATIENCE_S)
 
 
-def test_a_topic_made_anew(cluster: Sandbox, topic: str) -> None:
+def test_lag_is_unknown_when_the_committed_offset_is_beyond_the_log_end(cluster: Sandbox, topic: str) -> None:
     group = f"beyond-{topic}"
     write(cluster, topic, 0, 3)
     commit(cluster, group, TopicPartition(topic, 0, 50))

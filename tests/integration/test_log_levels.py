@@ -101,7 +101,7 @@ def test_a_signal_makes_the_command_restore_the_level(node: SingleNode, number: 
 
 
 @pytest.mark.parametrize("ending", ["quit", "terminate", "hang-up"])
-def test_the_console_restores_the_level_however_it_ends(node: SingleNode, ending: str) -> None:
+def test_console_restores_the_log_level_on_every_kind_of_exit(node: SingleNode, ending: str) -> None:
     with Terminal(ktui("-b", node.inner, "--screen", "brokers"), columns=160) as console:
         set_in_console(console)
         assert level(node) == "DEBUG"

@@ -1,4 +1,4 @@
-"""The connection breaks between a change and its answer: ktui says so, and finds out, or tells that it cannot."""
+"""The response to a change is lost: ktui checks whether it was applied, or reports the outcome as unknown."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, ALTER_CONFIGS = 19, 20, 37, 44
 
 @dataclass
 class Cut:
-    """ktui goes through the proxy; the witness does not. `kept` is a topic that is there, `fresh` one to come."""
+    """ktui connects through the proxy, the witness directly. The topic `kept` exists, `fresh` does not yet."""
 
     real: Real
     proxy: CuttingProxy
@@ -54,7 +54,7 @@ def through(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
 
 @pytest.fixture
 def cut(through: Cut, tmp_path: Path) -> Iterator[Cut]:
-    """Names and a state folder of the test's own: with ZooKeeper a name is free only a while after a deletion."""
+    """Use new names and a new state directory, because ZooKeeper frees a deleted topic's name slowly."""
     mark = uuid4().hex[:6]
     made = Cut(
         Real(through.real.cluster, tmp_path, through.witness),
@@ -79,7 +79,7 @@ CHANGES: Final = [
 
 
 def changed(cut: Cut) -> set[str]:
-    """Which of the four changes took effect."""
+    """Return which of the four changes took effect."""
     kept = cut.witness.topic(cut.kept)
     seen = {
         "create": bool(cut.witness.topic(cut.fresh)),
@@ -95,7 +95,9 @@ def run(cut: Cut, words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize(("api", "words", "what"), CHANGES)
-def test_what_was_done_is_found_out(cut: Cut, api: int, words: str, what: str) -> None:
+def test_applied_change_is_verified_after_its_response_is_lost(
+    cut: Cut, api: int, words: str, what: str
+) -> None:
     cut.proxy.cut(api)
     ran = run(cut, words)
     assert cut.proxy.was_cut
@@ -114,7 +116,9 @@ def test_what_was_done_is_found_out(cut: Cut, api: int, words: str, what: str) -
 
 
 @pytest.mark.parametrize(("api", "words", "what"), [CHANGES[0], CHANGES[3]])
-def test_what_was_never_heard_of_is_not_told_as_done(cut: Cut, api: int, words: str, what: str) -> None:
+def test_change_whose_request_was_lost_is_not_reported_as_done(
+    cut: Cut, api: int, words: str, what: str
+) -> None:
     del what
     cut.proxy.cut(api, is_done=False)
     ran = run(cut, words)
@@ -124,7 +128,7 @@ def test_what_was_never_heard_of_is_not_told_as_done(cut: Cut, api: int, words: 
     assert changed(cut) == set()
 
 
-def test_it_stays_unknown_while_nobody_answers(cut: Cut) -> None:
+def test_change_outcome_stays_unknown_while_the_cluster_is_unreachable(cut: Cut) -> None:
     cut.proxy.cut(DELETE_TOPICS, stays_dark=True)
     ran = run(cut, "topic delete KEPT --confirm KEPT")
     assert (ran.returncode, ran.stdout) == (4, ""), ran.stderr
@@ -133,7 +137,7 @@ def test_it_stays_unknown_while_nobody_answers(cut: Cut) -> None:
     assert changed(cut) == {"delete"}
 
 
-def test_by_keyboard(cut: Cut) -> None:
+def test_console_confirms_a_deletion_with_a_lost_response_after_reconnecting(cut: Cut) -> None:
     command = ktui("-b", cut.real.cluster.bootstrap_servers, "--topic", cut.kept)
     with Terminal(command, columns=80, rows=24, env=cut.real.env) as terminal:
         terminal.wait_for("[partitions]", 60)

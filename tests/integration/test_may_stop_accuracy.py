@@ -1,4 +1,4 @@
-"""What `ktui broker may-stop` tells is what clients see when the broker is killed then."""
+"""The predictions of `ktui broker may-stop` match what clients see when the broker is killed."""
 
 from __future__ import annotations
 
@@ -31,23 +31,23 @@ HELD_BACK: Final = {
     "replication.quota.window.size.seconds": "600",
     "replica.fetch.max.bytes": str(BATCH_BYTES),
 }
-"""A fetch brings one batch, and a throttle forgets nothing while the test runs."""
-LACKING: Final = 300
-"""Batches. A broker that starts gets some before its throttle holds."""
-LATE: Final = frozenset((4, 5))
-BEHIND: Final = 15
-"""So many of the topics have their copies on the late brokers out of sync."""
+"""Each fetch returns one batch, and the throttle window outlasts the test."""
+BACKLOG_BATCHES: Final = 300
+"""Large enough that the batches a starting broker fetches before its throttle applies do not matter."""
+LAGGING_BROKERS: Final = frozenset((4, 5))
+LAGGING_TOPICS: Final = 15
+"""The number of topics whose replicas on the lagging brokers are out of sync."""
 UNDECIDED_S: Final = 20
 
 
-class Drawn(NamedTuple):
+class RandomTopic(NamedTuple):
     """A random topic."""
 
     name: str
     assignment: list[list[int]]
     minimum: int
     held_back: frozenset[tuple[int, int]]
-    """Index and broker of the copies that stay out of sync."""
+    """The partition index and broker of each replica that stays out of sync."""
 
 
 @pytest.fixture
@@ -60,7 +60,7 @@ def five(tmp_path: Path) -> Iterator[Real]:
         sandbox.down(deletes_data=True, at_once=True)
 
 
-def drawn() -> Iterator[Drawn]:
+def random_topics() -> Iterator[RandomTopic]:
     chance = random.Random(SEED)
     for number in range(TOPICS):
         copies = chance.randint(1, 4)
@@ -68,17 +68,17 @@ def drawn() -> Iterator[Drawn]:
         held_back = frozenset(
             (index, broker)
             for index, replicas in enumerate(assignment)
-            if number < BEHIND and not LATE.issuperset(replicas)
-            for broker in LATE.intersection(replicas)
+            if number < LAGGING_TOPICS and not LAGGING_BROKERS.issuperset(replicas)
+            for broker in LAGGING_BROKERS.intersection(replicas)
         )
-        yield Drawn(f"random-{number}", assignment, chance.randint(1, 3), held_back)
+        yield RandomTopic(f"random-{number}", assignment, chance.randint(1, 3), held_back)
 
 
-def make(real: Real, topics: Collection[Drawn]) -> None:
-    """The minimum is set last, so that every copy that is throttled is really out of sync.
+def make(real: Real, topics: Collection[RandomTopic]) -> None:
+    """Create the topics, and set min ISR last so that every throttled replica is really out of sync.
 
-    Below its minimum a partition commits nothing, and a copy that has all that was committed is taken for in sync. Such
-    a copy follows freely until its leader changes. Then the throttle holds it, and it drops out after the kill.
+    Below min ISR a partition commits nothing, so a replica with all committed records counts as in sync. It would
+    follow unthrottled until its leader changes, and drop out only after the kill.
     """
     for topic in topics:
         held = ",".join(f"{index}:{broker}" for index, broker in sorted(topic.held_back))
@@ -90,27 +90,29 @@ def make(real: Real, topics: Collection[Drawn]) -> None:
         real.done("config", "set", *names, f"min.insync.replicas={minimum}")
 
 
-def leave_behind(real: Real, topics: Collection[Drawn]) -> None:
-    """While the late brokers are away others take records, and they may copy a byte a second."""
-    for broker in LATE:
+def leave_behind(real: Real, topics: Collection[RandomTopic]) -> None:
+    """Produce while the lagging brokers are down, then let them replicate one byte per second."""
+    for broker in LAGGING_BROKERS:
         real.done("config", "set", "--broker", str(broker), "follower.replication.throttled.rate=1")
         real.cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
     wait_until(
-        lambda: LATE.isdisjoint(real.client.brokers()), SERVER_PATIENCE_S, "the late brokers are missed"
+        lambda: LAGGING_BROKERS.isdisjoint(real.client.brokers()),
+        SERVER_PATIENCE_S,
+        "the late brokers are missed",
     )
     producer = Producer(
         {"bootstrap.servers": real.cluster.bootstrap_servers, "batch.num.messages": 1, "log_level": 0}
     )
     for topic in topics:
         for index in {index for index, _ in topic.held_back}:
-            for _ in range(LACKING):
+            for _ in range(BACKLOG_BATCHES):
                 producer.produce(topic.name, b"x" * BATCH_BYTES, partition=index)
     assert producer.flush(SERVER_PATIENCE_S) == 0
     real.cluster.up()
 
 
-def is_settled(real: Real, topics: Collection[Drawn]) -> bool:
-    """Each copy is in sync, but for those that are held back."""
+def is_settled(real: Real, topics: Collection[RandomTopic]) -> bool:
+    """Return whether exactly the replicas that are not held back are in sync."""
     seen = real.client.look().partitions
     return all(
         seen[topic.name, index].isr == {one for one in replicas if (index, one) not in topic.held_back}
@@ -119,8 +121,8 @@ def is_settled(real: Real, topics: Collection[Drawn]) -> bool:
     )
 
 
-def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
-    topics, servers = list(drawn()), five.cluster.bootstrap_servers
+def test_may_stop_predicts_the_impact_of_killing_each_broker(five: Real, report: Report) -> None:
+    topics, servers = list(random_topics()), five.cluster.bootstrap_servers
     make(five, topics)
     blocks: set[str] = set()
     warnings: set[str] = set()
@@ -155,8 +157,8 @@ def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
 
 
 @pytest.mark.parametrize("controllers", [3, 5])
-def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, controllers: int) -> None:
-    """The active one each time, and the next question follows at once: amid the election."""
+def test_may_stop_refuses_the_controller_that_the_majority_needs(tmp_path: Path, controllers: int) -> None:
+    """The active controller is killed each time, and may-stop runs during the election."""
     sandbox = Sandbox(
         SandboxSpec(SandboxMode.KRAFT, tmp_path / "few", 1, controllers, PATIENT), is_guarded=True
     )
@@ -165,7 +167,7 @@ def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, contr
         real = Real.of(sandbox, tmp_path)
         killed: list[int] = []
         for _ in range((controllers - 1) // 2):
-            active = active_one(real, killed)
+            active = active_controller(real, killed)
             assert told(real, str(active), "--wait", "2m")[active]["may_stop"]
             sandbox.inject_fault(FaultAction.KILL, f"controller-{active}")
             killed.append(active)
@@ -173,7 +175,7 @@ def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, contr
             if len(killed) == (controllers - 1) // 2:
                 assert real.ktui("broker", "may-stop", str(living)).returncode == 1
             real.client.create(f"decided-{active}")
-        active_one(real, killed)
+        active_controller(real, killed)
         (block,) = told(real, str(living))[living]["blocks"]
         assert (block["kind"], block["waits_for"]) == ("no-majority", sorted(killed))
         sandbox.inject_fault(FaultAction.KILL, f"controller-{living}")
@@ -187,8 +189,8 @@ def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, contr
         sandbox.down(deletes_data=True, at_once=True)
 
 
-def active_one(real: Real, killed: Collection[int]) -> int:
-    """The controller that leads, as soon as a living one does."""
+def active_controller(real: Real, killed: Collection[int]) -> int:
+    """Wait until a live controller is active, and return its ID."""
     found: list[int] = []
 
     def is_elected() -> bool:

@@ -52,7 +52,7 @@ async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_pat
         assert real.ktui("status").returncode == 1
 
 
-def test_a_migration_needs_the_quorum(tmp_path: Path) -> None:
+def test_may_stop_needs_the_kraft_quorum_during_a_migration(tmp_path: Path) -> None:
     patient = {"zookeeper.session.timeout.ms": "10000", **PATIENT}
     with running(
         SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1, properties=patient)

@@ -1,4 +1,4 @@
-"""The metadata log against what brokers answer: the same cluster, told by two ways."""
+"""The cluster state from the metadata log matches the brokers' Metadata responses."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ pytestmark = [pytest.mark.integration, pytest.mark.kraft]
 ATTEMPTS: Final = 5
 
 
-def whole_answers(live: Live) -> int:
-    """How often a broker was asked for the metadata of all topics."""
+def full_metadata_requests(live: Live) -> int:
+    """Return how often a broker was queried for the metadata of all topics."""
     return live.feed.cluster.pool.traffic()[Lane.WHOLE].requests
 
 
 def noted_states(live: Live) -> list[LogState]:
-    """How the log stands, from now on; a machine that is busy may leave it behind for a moment."""
+    """Record the log's states from now on. On a busy machine it can briefly be stale."""
     log = live.feed.cluster.poll.state.log
     states: list[LogState] = []
     tell = log._on_change
@@ -66,25 +66,27 @@ def work(healed: Sandbox) -> Iterator[LogWorkload]:
     work.clean()
 
 
-def test_the_log_tells_what_brokers_tell_through_changes(cluster: Sandbox, changes: LogWorkload) -> None:
+def test_metadata_log_matches_broker_metadata_through_topic_changes(
+    cluster: Sandbox, changes: LogWorkload
+) -> None:
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
-        responses, stood = whole_answers(live), noted_states(live)
+        responses, stood = full_metadata_requests(live), noted_states(live)
         changes.run(15)
         wait_until_equal(live, cluster)
         if LogState.STALE not in stood:
-            assert whole_answers(live) == responses, (
+            assert full_metadata_requests(live) == responses, (
                 "brokers were asked for everything while the log was followed"
             )
 
 
 @pytest.mark.matrix
-def test_the_log_tells_what_brokers_tell_through_changes_a_broker_s_death_and_a_failover(
+def test_metadata_log_matches_broker_metadata_through_a_broker_death_and_a_failover(
     healed: Sandbox, work: LogWorkload
 ) -> None:
     with Live(log_target(healed)) as live:
         live.wait(is_followed, 60)
-        responses, stood = whole_answers(live), noted_states(live)
+        responses, stood = full_metadata_requests(live), noted_states(live)
         work.run(20)
         wait_until_equal(live, healed)
         healed.inject_fault(FaultAction.KILL, "broker-2")
@@ -99,12 +101,12 @@ def test_the_log_tells_what_brokers_tell_through_changes_a_broker_s_death_and_a_
         wait_until_equal(live, healed)
         assert is_followed(live.snapshot)
         if LogState.STALE not in stood:
-            assert whole_answers(live) == responses, (
+            assert full_metadata_requests(live) == responses, (
                 "brokers were asked for everything while the log was followed"
             )
 
 
-def test_while_following_the_observers_of_the_quorum_are_exactly_the_brokers(cluster: Sandbox) -> None:
+def test_following_the_metadata_log_adds_no_quorum_observer(cluster: Sandbox) -> None:
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
         seen = live.wait(lambda s: s.quorum is not None and len(s.quorum.observers) >= 3)
@@ -114,7 +116,7 @@ def test_while_following_the_observers_of_the_quorum_are_exactly_the_brokers(clu
 
 
 @pytest.mark.matrix
-def test_without_a_quorum_brokers_are_asked_and_the_log_goes_on_when_it_is_back(
+def test_brokers_are_polled_without_a_quorum_and_the_log_resumes_afterwards(
     healed: Sandbox, work: LogWorkload
 ) -> None:
     with Live(log_target(healed)) as live:
@@ -145,8 +147,8 @@ def test_without_a_quorum_brokers_are_asked_and_the_log_goes_on_when_it_is_back(
 
 
 @pytest.mark.matrix
-def test_what_a_cut_off_leader_appended_is_never_shown(healed: Sandbox) -> None:
-    """Two of three controllers hang, the leader writes on and dies; the one elected then knows nothing of it."""
+def test_uncommitted_records_of_an_isolated_quorum_leader_are_never_shown(healed: Sandbox) -> None:
+    """Two of three controllers hang. The leader appends and dies, and its successor lacks those records."""
     with Live(log_target(healed)) as live:
         live.wait(is_followed, 60)
         for _ in range(ATTEMPTS):
@@ -169,10 +171,10 @@ def test_what_a_cut_off_leader_appended_is_never_shown(healed: Sandbox) -> None:
 
 
 def _append_while_hung(live: Live, sandbox: Sandbox, others: list[str], port: int, name: str) -> bool:
-    """Make a topic at the leader while the others hang; whether we have read of it, uncommitted.
+    """Create a topic on the leader while the others hang, and return whether ktui read it uncommitted.
 
-    The others wait for an answer when they are stopped: the next record, an idle one, still reaches them, and would
-    be theirs when they go on. Only what comes after it is the leader's alone. He resigns after 1.5 s without them.
+    The others have a fetch in flight when they are stopped, so the next record, a no-op, still reaches them. Only
+    later records are the leader's alone. The leader resigns after 1.5 s without followers.
     """
     follower = live.feed.cluster.sources[0]._follower  # type: ignore[union-attr]
     for node in others:
@@ -185,7 +187,7 @@ def _append_while_hung(live: Live, sandbox: Sandbox, others: list[str], port: in
 
 
 def is_held_back(live: Live, name: str) -> bool:
-    """Whether records that name this are among those that are not committed yet."""
+    """Return whether an uncommitted batch contains this name."""
     held = live.feed.cluster.sources[0]._follower._tail._held  # type: ignore[union-attr]
     return any(name.encode() in batch.records for batch in tuple(held))
 
@@ -195,7 +197,7 @@ def port_of(sandbox: Sandbox, node: int) -> int:
 
 
 def _create_at(port: int, name: str) -> None:
-    """At a controller that can commit nothing: whatever comes of it."""
+    """Create a topic on a controller that cannot commit, ignoring the result."""
     connection = ControllerSocket(port, timeout_s=8)
     with suppress(OSError, RuntimeError):
         create_topics(connection, [name], 3, 1)

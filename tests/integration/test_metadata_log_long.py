@@ -1,6 +1,7 @@
-"""A long life of a cluster, followed: the newest release and the last 3.9, which wakes nobody for a high watermark.
+"""Following the metadata log for a long time, on the newest release and on 3.9.
 
-Snapshots and the cleaning of the log come often here, so that the log moves past one who does not read for a while.
+Kafka 3.9 does not complete a fetch when only the high watermark advances. Snapshots and log cleaning are frequent
+here, so that the log start overtakes a paused reader.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ from tests.support.live import Live
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix, pytest.mark.timeout(900)]
 
 VERSIONS: Final = ("4.4", "3.9")
-OFTEN: Final = {
+FREQUENT_SNAPSHOTS: Final = {
     "metadata.log.max.record.bytes.between.snapshots": "4000",
     "metadata.log.segment.ms": "2000",
     "metadata.max.retention.ms": "5000",
@@ -40,7 +41,7 @@ CLEANED_S: Final = 200.0
 @pytest.fixture(scope="module", params=VERSIONS)
 def busy(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
     folder = tmp_path_factory.mktemp(request.param)
-    spec = SandboxSpec(SandboxMode.KRAFT, folder, 3, 3, OFTEN, kafka_version=request.param)
+    spec = SandboxSpec(SandboxMode.KRAFT, folder, 3, 3, FREQUENT_SNAPSHOTS, kafka_version=request.param)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
@@ -49,7 +50,7 @@ def busy(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
         sandbox.down(deletes_data=True)
 
 
-def test_a_long_workload_with_deaths_and_failovers(busy: Sandbox) -> None:
+def test_metadata_log_stays_exact_through_repeated_broker_deaths_and_failovers(busy: Sandbox) -> None:
     work = LogWorkload(busy.bootstrap_servers, seed=7)
     with Live(log_target(busy)) as live:
         live.wait(is_followed)
@@ -70,7 +71,7 @@ def test_a_long_workload_with_deaths_and_failovers(busy: Sandbox) -> None:
     work.clean()
 
 
-def test_a_log_that_moved_past_us_is_exact_afterwards_with_a_gap(busy: Sandbox) -> None:
+def test_follower_overtaken_by_the_log_start_reports_a_gap_and_recovers(busy: Sandbox) -> None:
     work = LogWorkload(busy.bootstrap_servers, seed=11)
     with Live(log_target(busy)) as live:
         live.wait(is_followed)
@@ -103,7 +104,7 @@ def test_a_log_that_moved_past_us_is_exact_afterwards_with_a_gap(busy: Sandbox) 
 
 
 def log_start(sandbox: Sandbox) -> int:
-    """Where the leader's log begins now."""
+    """Return the start offset of the leader's metadata log."""
     from ktui.adapters.client.connections.lane import Lane
     from ktui.adapters.client.connections.pool import BrokerPool
     from ktui.adapters.client.requests.metadata_log import fetch_log

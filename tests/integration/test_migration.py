@@ -1,4 +1,4 @@
-"""A cluster on its way from ZooKeeper to KRaft, with real servers of both kinds."""
+"""A real cluster during its migration from ZooKeeper to KRaft."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def status(*arguments: str) -> dict[str, Any]:
 
 
 def wait_for(fetch: Callable[[], dict[str, Any]], fact: Callable[[dict[str, Any]], object]) -> dict[str, Any]:
-    """Look until it is so."""
+    """Poll until the condition holds, and return that result."""
     until = time.monotonic() + TAKE_OVER_S
     while not fact(found := fetch()):
         assert time.monotonic() < until, found
@@ -58,7 +58,7 @@ def wait_for(fetch: Callable[[], dict[str, Any]], fact: Callable[[dict[str, Any]
     return found
 
 
-def test_who_decides_and_how_far_the_copy_is(migrating: Sandbox) -> None:
+def test_migration_shows_the_kraft_controller_and_the_dual_write_offset(migrating: Sandbox) -> None:
     servers, controllers, ensemble = (
         migrating.bootstrap_servers, str(migrating.bootstrap_controllers), str(migrating.zookeeper),
     )  # fmt: skip

@@ -262,7 +262,7 @@ def test_a_recreated_topic_has_an_unknown_loss(outage: Outage) -> None:
     assert outage.stopped.topic("recreated", "recreated", "lag", "lost") == (True, 10, None)
 
 
-def test_weaker_copies_are_named(outage: Outage) -> None:
+def test_mirrored_topics_with_fewer_partitions_or_other_configs_are_listed(outage: Outage) -> None:
     weaker = {
         topic["topic"]: [
             (one["kind"], one["config"], one["source"], one["target"]) for one in topic["differences"]

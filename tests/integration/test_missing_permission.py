@@ -1,4 +1,4 @@
-"""A principal without a right: each refusal names it, and nothing is changed. Real authorizers of both kinds."""
+"""Missing permissions, ACLs, users and quotas on real KRaft and ZooKeeper authorizers."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ NEW: Final = "guarded-new"
 
 @pytest.fixture(scope="module", params=KINDS)
 def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
-    """One broker; everybody may do everything but delete one topic and create another."""
+    """Start a broker where everything is allowed except deleting one topic and creating another."""
     properties = {
         "authorizer.class.name": AUTHORIZERS[request.param],
         "allow.everyone.if.no.acl.found": "true",
@@ -53,7 +53,7 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         Librdkafka(sandbox.bootstrap_servers).create(GUARDED, 1, 1)
         deny(sandbox, ResourceType.TOPIC, GUARDED, AclOperation.DELETE)
         deny(sandbox, ResourceType.TOPIC, NEW, AclOperation.CREATE)
-        # The right on the cluster would do for any topic.
+        # The permission on the cluster would cover every topic.
         deny(sandbox, ResourceType.BROKER, CLUSTER, AclOperation.CREATE, AclOperation.DELETE)
         yield sandbox
     finally:
@@ -61,7 +61,7 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
 
 
 def deny(sandbox: Sandbox, kind: ResourceType, name: str, *operations: AclOperation) -> None:
-    """Everything else stays allowed: once a resource has an entry, what has none is denied."""
+    """Deny these operations and allow all others, which a resource with ACLs would otherwise deny."""
     admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers})
     judged = [(AclPermissionType.ALLOW, AclOperation.ALL)]
     judged += [(AclPermissionType.DENY, operation) for operation in operations]
@@ -72,7 +72,7 @@ def deny(sandbox: Sandbox, kind: ResourceType, name: str, *operations: AclOperat
     for done in admin.create_acls(entries).values():
         done.result(SERVER_PATIENCE_S)
     wanted = {("User:*", permission.name, what.name, name, "*") for permission, what in judged}
-    wait_until(lambda: wanted <= rules(sandbox), SERVER_PATIENCE_S, "the broker judges by them")
+    wait_until(lambda: wanted <= described_acls(sandbox), SERVER_PATIENCE_S, "the broker judges by them")
 
 
 def run(sandbox: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
@@ -91,7 +91,7 @@ def shell(sandbox: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
     )
 
 
-def test_a_deletion_without_the_right_is_refused_and_changes_nothing(guarded: Sandbox) -> None:
+def test_delete_topic_without_permission_is_refused_and_changes_nothing(guarded: Sandbox) -> None:
     done = run(guarded, "delete", GUARDED, "--confirm", GUARDED)
     assert done.returncode == 1
     assert "Delete" in done.stderr
@@ -99,14 +99,14 @@ def test_a_deletion_without_the_right_is_refused_and_changes_nothing(guarded: Sa
     assert Librdkafka(guarded.bootstrap_servers).topic(GUARDED)
 
 
-def test_a_creation_without_the_right_is_refused_and_changes_nothing(guarded: Sandbox) -> None:
+def test_create_topic_without_permission_is_refused_and_changes_nothing(guarded: Sandbox) -> None:
     done = run(guarded, "create", NEW, "--partitions", "1", "--replication-factor", "1")
     assert done.returncode == 1
     assert "Create" in done.stderr
     assert not Librdkafka(guarded.bootstrap_servers).topic(NEW)
 
 
-def test_by_keyboard_the_dialog_says_which_right_is_missing(guarded: Sandbox) -> None:
+def test_delete_dialog_names_the_missing_permission(guarded: Sandbox) -> None:
     with Terminal(
         ktui("-b", guarded.bootstrap_servers, "--topic", GUARDED), columns=100, rows=34
     ) as terminal:
@@ -120,8 +120,8 @@ def test_by_keyboard_the_dialog_says_which_right_is_missing(guarded: Sandbox) ->
     assert Librdkafka(guarded.bootstrap_servers).topic(GUARDED)
 
 
-def rules(sandbox: Sandbox) -> set[tuple[str, str, str, str, str]]:
-    """As librdkafka tells of them: principal, permission, operation, name, host."""
+def described_acls(sandbox: Sandbox) -> set[tuple[str, str, str, str, str]]:
+    """Return the ACLs according to librdkafka, as (principal, permission, operation, name, host)."""
     admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers})
     wanted = AclBindingFilter(
         ResourceType.ANY, None, ResourcePatternType.ANY, None, None, AclOperation.ANY, AclPermissionType.ANY
@@ -138,19 +138,19 @@ def document(sandbox: Sandbox, *words: str) -> Any:
     return json.loads(done.stdout)
 
 
-def as_told(one: dict[str, str]) -> tuple[str, str, str, str, str]:
+def as_acl_tuple(one: dict[str, str]) -> tuple[str, str, str, str, str]:
     upper = one["permission"].upper(), one["operation"].upper()
     return (one["principal"], *upper, one["name"], one["host"])
 
 
-def test_rules_are_listed_as_an_independent_client_sees_them(guarded: Sandbox) -> None:
+def test_acl_list_matches_librdkafka(guarded: Sandbox) -> None:
     listed = document(guarded, "acl", "list")["acls"]
-    assert {as_told(one) for one in listed} == rules(guarded)
+    assert {as_acl_tuple(one) for one in listed} == described_acls(guarded)
     about = document(guarded, "acl", "list", "--topic", GUARDED)["acls"]
     assert {(one["permission"], one["operation"]) for one in about} == {("Allow", "All"), ("Deny", "Delete")}
 
 
-def test_what_may_be_done_is_what_the_cluster_allows(guarded: Sandbox) -> None:
+def test_acl_check_reports_allowed_and_denied_operations(guarded: Sandbox) -> None:
     operations = document(guarded, "acl", "check", "User:ANONYMOUS", "--topic", GUARDED)["operations"]
     answers = {one["operation"]: one["allowed"] for one in operations}
     assert answers == {which: which != "Delete" for which in answers}
@@ -159,27 +159,29 @@ def test_what_may_be_done_is_what_the_cluster_allows(guarded: Sandbox) -> None:
     assert "Super users bypass ACLs" in why
 
 
-def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
+def test_acls_are_created_and_deleted_subject_to_the_guards(guarded: Sandbox) -> None:
     words = ("--allow-principal", "User:alice", "--operation", "read", "--operation", "Describe-Configs",
              "--topic", "team-", "--resource-pattern-type", "prefixed")  # fmt: skip
-    before = rules(guarded)
+    before = described_acls(guarded)
     made = shell(guarded, "acl", "create", *words)
     assert (made.returncode, made.stdout) == (0, "Created 2 ACLs.\n"), made.stderr
     assert "This is the first ACL on every Topic with the prefix team-" in made.stderr
     requested = {
         ("User:alice", "ALLOW", operation, "team-", "*") for operation in ("READ", "DESCRIBE_CONFIGS")
     }
-    wait_until(lambda: rules(guarded) - before == requested, SERVER_PATIENCE_S, "the rules are there")
+    wait_until(
+        lambda: described_acls(guarded) - before == requested, SERVER_PATIENCE_S, "the rules are there"
+    )
     again = shell(guarded, "acl", "create", *words)
     assert (again.returncode, "these ACLs already exist" in again.stderr) == (0, True)
     assert shell(guarded, "acl", "delete", *words, "--confirm", "User:bob").returncode == 3
     assert shell(guarded, "acl", "delete", *words, "--read-only", "--confirm", "User:alice").returncode == 3
     gone = shell(guarded, "acl", "delete", *words, "--confirm", "User:alice")
     assert (gone.returncode, gone.stdout) == (0, "Deleted 2 ACLs.\n"), gone.stderr
-    wait_until(lambda: rules(guarded) == before, SERVER_PATIENCE_S, "the rules are gone")
+    wait_until(lambda: described_acls(guarded) == before, SERVER_PATIENCE_S, "the rules are gone")
 
 
-def test_users_and_quotas(guarded: Sandbox) -> None:
+def test_user_list_and_quota_list_show_entries_made_by_other_clients(guarded: Sandbox) -> None:
     admin = AdminClient({"bootstrap.servers": guarded.bootstrap_servers})
     secret = ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 8192)
     change = UserScramCredentialUpsertion("ann", secret, b"secret-of-ann", b"salt-of-ann")
@@ -194,7 +196,7 @@ def test_users_and_quotas(guarded: Sandbox) -> None:
 
 
 def set_quota(sandbox: Sandbox, user: str, bytes_per_s: float) -> None:
-    """By hand: librdkafka has no such request."""
+    """Send AlterClientQuotas directly, because librdkafka does not support it."""
     connection = ControllerSocket(int(sandbox.bootstrap_servers.rpartition(":")[2]))
     entry = quota_request.EntryData(
         entity=(quota_request.EntityData(entity_type="user", entity_name=user),),
@@ -207,7 +209,7 @@ def set_quota(sandbox: Sandbox, user: str, bytes_per_s: float) -> None:
 
 
 @pytest.mark.thorough
-def test_rules_by_keyboard(guarded: Sandbox) -> None:
+def test_console_shows_creates_and_deletes_acls(guarded: Sandbox) -> None:
     with Terminal(
         ktui("-b", guarded.bootstrap_servers, "--topic", GUARDED), columns=120, rows=34
     ) as terminal:
@@ -218,7 +220,7 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.press("enter")
         terminal.wait_for("✕ Delete", 20)
         terminal.press("escape")
-        # An escape and the key behind it in one burst would be one key.
+        # An escape sent together with the next key would be read as one key.
         terminal.wait_gone("✕ Delete", 20)
         terminal.press(":")
         terminal.type("acls")
@@ -226,14 +228,14 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.wait_for("ACLs", 20)
         terminal.wait_for(lambda lines: any(GUARDED in line and "Deny" in line for line in lines), 20)
 
-        before = rules(guarded)
+        before = described_acls(guarded)
         terminal.press("a")
         terminal.wait_for("Create ACLs", 20)
         terminal.press("tab", "User:bob", "tab", "read", "tab", "tab", "tab", "orders")
         terminal.press("ctrl+s")
         change(terminal, "+ Allow User:bob Read on Topic orders", "yes", "Created 1 ACL")
         made = {("User:bob", "ALLOW", "READ", "orders", "*")}
-        wait_until(lambda: rules(guarded) - before == made, SERVER_PATIENCE_S, "the rule is there")
+        wait_until(lambda: described_acls(guarded) - before == made, SERVER_PATIENCE_S, "the rule is there")
 
         terminal.press("/")
         terminal.type("User:bob")
@@ -241,11 +243,11 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.wait_for("1 of ", 20)
         terminal.press("ctrl+d")
         change(terminal, "- Allow User:bob Read on Topic orders", "User:bob", "Deleted 1 ACL")
-        wait_until(lambda: rules(guarded) == before, SERVER_PATIENCE_S, "the rule is gone")
+        wait_until(lambda: described_acls(guarded) == before, SERVER_PATIENCE_S, "the rule is gone")
 
 
 def change(terminal: Terminal, plan: str, typed: str, end: str) -> None:
-    """Confirm the plan that is shown; it closes when it is done."""
+    """Confirm the plan that is shown, and wait until its dialog closes."""
     terminal.wait_for(plan, 20)
     terminal.type(typed)
     terminal.wait_for(f"> {typed}", 20)
@@ -254,7 +256,7 @@ def change(terminal: Terminal, plan: str, typed: str, end: str) -> None:
     terminal.wait_gone("╭", 20)
 
 
-def test_the_past_of_a_group_names_the_right_that_it_needs(guarded: Sandbox) -> None:
+def test_group_history_names_the_missing_permission(guarded: Sandbox) -> None:
     consumer = Consumer({"bootstrap.servers": guarded.bootstrap_servers, "group.id": "reader"})
     consumer.commit(offsets=[TopicPartition(GUARDED, 0, 0)], asynchronous=False)
     consumer.close()

@@ -84,7 +84,7 @@ def use_up_retries(watch: WatchProcess) -> None:
     wait_until(has_stopped, SERVER_PATIENCE_S, "the last automatic attempt")
 
 
-def test_errors_say_what_to_fix(broker: Secured, issuer: TokenIssuer, tmp_path: Path) -> None:
+def test_oauth_errors_say_what_to_fix(broker: Secured, issuer: TokenIssuer, tmp_path: Path) -> None:
     token = tmp_path / "token"
     by_file = config(broker, token.as_uri())
     token.write_text(issuer.token(3_600))

@@ -98,7 +98,7 @@ def add_acl(broker: Secured, *words: str, permission: str = "allow") -> None:
     broker.done(PLAINTEXT, None, "acl", "create", f"--{permission}-principal", "User:guest", *words)
 
 
-def test_a_live_transaction_is_never_to_be_aborted(broker: Secured, topic: str) -> None:
+def test_abort_is_never_suggested_for_a_live_transaction(broker: Secured, topic: str) -> None:
     add_acl(broker, "--operation", "Read", "--topic", topic, "--group", topic)
     with closing(Transaction(broker.at(PLAINTEXT), topic)) as transaction:
         transaction.begin({0: 2, 1: 2})
@@ -109,7 +109,7 @@ def test_a_live_transaction_is_never_to_be_aborted(broker: Secured, topic: str) 
         assert statuses(broker, topic) == ["live", "live"]
 
 
-def test_a_hanging_transaction_whose_producer_is_busy_elsewhere(broker: Secured, topic: str) -> None:
+def test_transaction_is_hanging_although_its_producer_is_busy_elsewhere(broker: Secured, topic: str) -> None:
     asyncio.run(hang(broker, topic, is_known=True, is_busy=True))
     found = cause(broker, topic)
     assert "It is hanging" in found["evidence"]
@@ -117,7 +117,7 @@ def test_a_hanging_transaction_whose_producer_is_busy_elsewhere(broker: Secured,
     assert statuses(broker, topic) == ["hanging", "live"]
 
 
-def test_a_hanging_transaction_that_its_coordinator_never_saw_begin(broker: Secured, topic: str) -> None:
+def test_transaction_is_hanging_if_its_coordinator_never_saw_it_begin(broker: Secured, topic: str) -> None:
     """In the state Empty, the coordinator reports a start time of -1."""
     asyncio.run(hang(broker, topic, is_known=True))
     assert statuses(broker, topic) == ["hanging"]

@@ -1,4 +1,4 @@
-"""The table of rights on real authorizers: a principal with none, with exactly those of one row, and with all."""
+"""The permissions table on real authorizers, for a principal with no ACLs, those of one row, or all."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ MISSING_PERMISSION: Final = re.compile("needs|requires|not authorized|denied", r
 
 
 class Guest:
-    """What the principal without rights of its own runs."""
+    """Runs commands as a principal that starts without permissions."""
 
     def __init__(self, secured: Secured) -> None:
         self.secured = secured
@@ -71,7 +71,7 @@ class Guest:
         return out if code == 0 else err
 
     def status(self) -> dict[str, str]:
-        """The reasons of `ktui status --json`, by what could not be read."""
+        """Return the reasons in `ktui status --json`, keyed by what could not be read."""
         _, out, _ = self.run("status", "--json")
         return {fault["what"]: fault["reason"] for fault in json.loads(out)["faults"]}
 
@@ -102,11 +102,11 @@ def commit(secured: Secured, group: str) -> None:
     consumer.close()
 
 
-# Each row of the table: what it gives, and what is said without it
+# Each row of the table: what the permission allows, and the error without it
 
 
 def seen_in(what: str, *words: str) -> Callable[[Guest], str | None]:
-    """None when a command's output has it, else what the command said."""
+    """Return a probe that gives None if the command's output contains `what`, and otherwise its error."""
 
     def look(guest: Guest) -> str | None:
         code, out, err = guest.run(*words)
@@ -119,8 +119,8 @@ def not_a_fault(what: str) -> Callable[[Guest], str | None]:
     return lambda guest: guest.status().get(what)
 
 
-def sizes_are_told(guest: Guest) -> str | None:
-    """Topics are seen by other rights, so only what is said of log directories counts."""
+def sizes_are_reported(guest: Guest) -> str | None:
+    """Check only the message about log directories, because listing topics needs other permissions."""
     _, _, err = guest.run("topic", "list")
     return next((line for line in err.splitlines() if "log dirs" in line), None)
 
@@ -153,7 +153,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "topics, leaders, in-sync replicas, throughput": seen_in(TOPIC, "topic", "list"),
     "topic configs": seen_in("retention.ms", "config", "get", "--topic", TOPIC, "--all"),
     "the controller and the quorum (KRaft)": not_a_fault("controller"),
-    "disk usage, failed log directories": sizes_are_told,
+    "disk usage, failed log directories": sizes_are_reported,
     "partition reassignments": not_a_fault("reassignments"),
     "broker configs": seen_in("log.retention", "config", "get", "--broker", "1", "--all"),
     "broker log levels": seen_in("root", "broker", "log-level", "1"),
@@ -182,23 +182,24 @@ WITHOUT_WORDS: Final = {
     "whether an open transaction is hanging",
     "the topic review",
 }
-"""What is only missing: brokers do not tell that it is there."""
+"""The rows whose data brokers omit silently, without an authorization error."""
 
 
 def probed() -> list[DataAccess]:
-    """What needs a right of brokers; the metadata log is asked of controllers.
+    """Return the rows that need a permission on brokers.
 
-    The upgrade check needs a cluster on an older release, so `test_upgrade_setups.py` probes its permissions.
+    The metadata log is read from controllers. The upgrade check needs an older release, so `test_upgrade_setups.py`
+    probes its permissions.
     """
     return [use for use in READ_ACCESS if use.needs and use.name not in ("live-log", "upgrade")]
 
 
-def test_every_row_has_a_probe() -> None:
+def test_every_documented_read_permission_has_a_probe() -> None:
     assert {use.what for use in probed()} == set(PROBES)
 
 
 @pytest.mark.parametrize("use", probed(), ids=lambda use: use.what)
-def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: DataAccess) -> None:
+def test_each_read_needs_its_documented_permission(guest: Guest, use: DataAccess) -> None:
     if ("KRaft" in use.what or use.what == "group configs") and guest.secured.mode is SandboxMode.ZOOKEEPER:
         pytest.skip(NEVER)
     guest.rights.set(())
@@ -257,7 +258,7 @@ def test_a_group_on_a_hidden_topic_is_not_said_to_keep_up(guest: Guest) -> None:
 
 
 def words_of(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[str, ...], str]:
-    """A command that makes such a change, on a topic or a group that may be spared, and what is typed."""
+    """Return a command that makes this change on an expendable topic or group, and its input."""
     if use.commands == ("config set --broker",):
         return ("config", "set", "--broker", "1", "log.cleaner.backoff.ms=15000"), ""
     if "config set --group" in use.commands:
@@ -299,8 +300,8 @@ CHANGED: Final = [
 
 
 @pytest.mark.parametrize(("name", "use"), CHANGED, ids=[use.what for _, use in CHANGED])
-def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: DocumentedChange) -> None:
-    """Whoever sees everything is told which right is missing; with that one it is done."""
+def test_each_change_needs_its_documented_permission(guest: Guest, name: str, use: DocumentedChange) -> None:
+    """A principal that can read everything gets an error naming the permission, and succeeds with it."""
     secured = guest.secured
     if "group configs" in use.what and secured.mode is SandboxMode.ZOOKEEPER:
         pytest.skip(NEVER)
@@ -323,7 +324,7 @@ def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: Docum
         assert (code, f"The deletion of {spare} is queued" in err) == (4, True), out + err
         wait_until(lambda: not secured.client.topic(spare), SERVER_PATIENCE_S, f"{spare} is deleted")
         return
-    # Nothing to move, where all is as it should be, is not a missing right.
+    # A reassignment with nothing to move fails, but not for lack of permission.
     assert code == 0 or not MISSING_PERMISSION.search(err), out + err
 
 
@@ -366,7 +367,7 @@ def interrupt_a_balance(guest: Guest) -> None:
 
 
 @pytest.mark.kraft
-def test_a_balance_needs_exactly_the_permissions_of_its_row(guest_of_two_brokers: Guest) -> None:
+def test_balance_needs_exactly_its_documented_permissions(guest_of_two_brokers: Guest) -> None:
     guest, client = guest_of_two_brokers, guest_of_two_brokers.secured.client
     needs = {
         RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
@@ -421,7 +422,7 @@ def go(terminal: Terminal, where: str) -> None:
         terminal.press(where)
 
 
-def test_every_screen_says_what_is_missing(guest: Guest) -> None:
+def test_every_screen_names_the_missing_permission(guest: Guest) -> None:
     guest.rights.set(())
     listener, config = guest.words
     with Terminal(
@@ -442,11 +443,11 @@ def test_every_screen_says_what_is_missing(guest: Guest) -> None:
 
 
 def joined(lines: list[str]) -> str:
-    """Sentences may be wrapped."""
+    """Join the lines, because messages may wrap."""
     return " ".join(" ".join(lines).split())
 
 
-def test_with_all_of_it_nothing_is_missing(guest: Guest) -> None:
+def test_monitoring_permissions_are_enough_for_every_screen(guest: Guest) -> None:
     guest.rights.set((*MONITORING_PERMISSIONS, READ_TOPIC))
     assert guest.status() == {}
     listener, config = guest.words
@@ -463,8 +464,8 @@ def test_with_all_of_it_nothing_is_missing(guest: Guest) -> None:
             assert not MISSING_PERMISSION.search(terminal.screen()), where
 
 
-def test_rights_that_come_are_used_at_once(guest: Guest) -> None:
-    """One after the other, without a restart."""
+def test_console_uses_newly_granted_permissions_without_a_restart(guest: Guest) -> None:
+    """The permissions are granted one at a time."""
     guest.rights.set(())
     listener, config = guest.words
     with Terminal(
@@ -481,7 +482,7 @@ def test_rights_that_come_are_used_at_once(guest: Guest) -> None:
             terminal.wait_for("◆ 101", 30)
 
 
-def test_the_doctor_says_what_is_lost(guest: Guest) -> None:
+def test_doctor_lists_the_features_that_missing_permissions_disable(guest: Guest) -> None:
     guest.rights.set((DESCRIBE_GROUP,))
     code, out, _ = guest.run("doctor")
     assert code == 0
@@ -494,8 +495,8 @@ def test_the_doctor_says_what_is_lost(guest: Guest) -> None:
     )
 
 
-def test_the_rules_of_the_manual_are_enough(guest: Guest) -> None:
-    """As they stand in docs/permissions.md, for this principal."""
+def test_acls_in_the_manual_are_enough_for_status(guest: Guest) -> None:
+    """The test runs the commands in docs/permissions.md for the guest principal."""
     guest.rights.set(())
     manual = (Path(__file__).parents[2] / "docs" / "permissions.md").read_text()
     for line in manual.splitlines():

@@ -1,7 +1,4 @@
-"""What is wrong with real clusters of both kinds: one row that tells the truth, and is gone once it is healed.
-
-Told by a console that watches, and by `ktui status`.
-"""
+"""Each fault on a real cluster is one accurate problem in the console and `ktui status`, until it is fixed."""
 
 from __future__ import annotations
 
@@ -30,13 +27,13 @@ pytestmark = pytest.mark.integration
 
 @pytest.fixture
 def watcher(healed: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
-    """Of a cluster that is well."""
+    """Watch a healthy cluster."""
     yield from watching_brokers(healed, tmp_path, report)
 
 
 @pytest.fixture
 def alone(watcher: Watcher) -> Iterator[str]:
-    """A topic that has one partition on each broker, without copies."""
+    """Create a topic with one single-replica partition on each broker."""
     name = f"alone-{uuid4().hex[:8]}"  # ZooKeeper keeps the name of a deleted topic for a while.
     watcher.real.client.create(name, assignment=[[1], [2], [3]])
     yield name
@@ -44,8 +41,8 @@ def alone(watcher: Watcher) -> Iterator[str]:
     watcher.real.client.delete(name)
 
 
-def writing_goes_on(watcher: Watcher, topic: str) -> None:
-    """The console says so, and it is true."""
+def assert_writes_work(watcher: Watcher, topic: str) -> None:
+    """Check that the console reports producing as working, and that it does work."""
     stopped = summarize_outage(watcher.live.snapshot, TimeFormatter(is_utc=True))
     assert stopped is not None
     assert "Working    producing and consuming" in plain(stopped.lines(200)[0])
@@ -55,8 +52,10 @@ def writing_goes_on(watcher: Watcher, topic: str) -> None:
 
 
 @pytest.mark.both_kinds
-def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None:
-    """Topics of other tests may have partitions that are nowhere else, too."""
+def test_killed_broker_is_critical_with_its_offline_partitions_until_it_restarts(
+    watcher: Watcher, alone: str
+) -> None:
+    """Other tests' topics may also have partitions only on this broker."""
     cluster, partitions = watcher.real.cluster, watcher.real.client.look().partitions
     lost = [topic for (topic, _), seen in partitions.items() if seen.replicas == (3,)]
     killed_at = time.time()
@@ -86,7 +85,9 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
 
 
 @pytest.mark.matrix
-def test_all_brokers_go_one_after_the_other(watcher: Watcher, alone: str) -> None:
+def test_each_killed_broker_is_reported_until_the_cluster_is_unreachable(
+    watcher: Watcher, alone: str
+) -> None:
     cluster = watcher.real.cluster
     cluster.inject_fault(FaultAction.KILL, "broker-3")
     watcher.wait("one of three is killed", "red broker-missing:3")
@@ -106,7 +107,7 @@ def test_all_brokers_go_one_after_the_other(watcher: Watcher, alone: str) -> Non
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_the_controllers_go_one_after_the_other(watcher: Watcher, alone: str) -> None:
+def test_killed_controllers_are_a_warning_until_the_quorum_is_lost(watcher: Watcher, alone: str) -> None:
     cluster, first = watcher.real.cluster, watcher.live.snapshot.controller
     assert first is not None
     others = [number for number in (101, 102, 103) if number != first.id]
@@ -121,19 +122,19 @@ def test_the_controllers_go_one_after_the_other(watcher: Watcher, alone: str) ->
     watcher.wait("two of three controllers are killed", "red no-controller")
     assert [*watcher.status()] == ["red no-controller"]
     watcher.check_late_console("red no-controller")
-    writing_goes_on(watcher, alone)
+    assert_writes_work(watcher, alone)
     cluster.inject_fault(FaultAction.KILL, f"controller-{others[1]}")
     watcher.wait_for("all are killed", lambda view: view.worst and len(view.worst.about.controllers) == 3)
     assert [*watcher.status()] == ["red no-controller"]
     watcher.check_late_console("red no-controller")
-    writing_goes_on(watcher, alone)
+    assert_writes_work(watcher, alone)
     cluster.up()
     watcher.wait("the controllers are back")
 
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_zookeeper_goes(
+def test_killed_zookeeper_is_critical_while_writes_continue(
     healed: Sandbox, new_topic: Callable[..., str], tmp_path: Path, report: Report
 ) -> None:
     assert healed.zookeeper is not None
@@ -143,13 +144,13 @@ def test_zookeeper_goes(
         watcher.wait("ZooKeeper is killed", "red zookeeper-unreachable")
         assert [*watcher.status()] == ["red zookeeper-unreachable"]
         watcher.check_late_console("red zookeeper-unreachable")
-        writing_goes_on(watcher, topic)
+        assert_writes_work(watcher, topic)
         healed.up()
         watcher.wait("ZooKeeper is back")
 
 
 @pytest.mark.matrix
-def test_a_group_stands_still_at_a_record(watcher: Watcher) -> None:
+def test_group_stuck_on_a_record_is_critical_and_suggests_group_why(watcher: Watcher) -> None:
     with UnhealthyGroups(watcher.real.cluster.bootstrap_servers) as groups:
         sick = groups.stuck_record(KINDS[1])
         key = f"red group-stuck:{sick.group}"
@@ -161,7 +162,9 @@ def test_a_group_stands_still_at_a_record(watcher: Watcher) -> None:
 
 
 @pytest.mark.matrix
-def test_a_throttle_was_left(watcher: Watcher, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_leftover_throttle_is_a_warning_until_it_is_cleared(
+    watcher: Watcher, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(throttles, "PERIOD_S", 2.0)
     watcher.real.client.create("slowed", 1, 3, settings={"leader.replication.throttled.replicas": "*"})
     watcher.real.done("config", "set", "--broker", "1", "leader.replication.throttled.rate=100000")

@@ -1,4 +1,4 @@
-"""`ktui produce` on real clusters of both kinds; librdkafka says what is there."""
+"""`ktui produce` on KRaft and ZooKeeper clusters, verified with librdkafka."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def own_topic(cluster: Sandbox, tmp_path: Path) -> OwnTopic:
 
 
 @pytest.mark.kraft
-def test_lines_become_records(own_topic: OwnTopic) -> None:
+def test_produce_writes_each_line_as_a_record_with_key_and_headers(own_topic: OwnTopic) -> None:
     done = own_topic.produce(
         b"k1\tv1\nk2\t\n\tv\xff\tx", "--key-separator", "\t", "--header", "a=1", "--header", "b="
     )
@@ -53,7 +53,7 @@ def test_lines_become_records(own_topic: OwnTopic) -> None:
 
 
 @pytest.mark.kraft
-def test_keys_land_where_javas_producer_puts_them(own_topic: OwnTopic) -> None:
+def test_produce_partitions_keys_like_the_java_producer(own_topic: OwnTopic) -> None:
     keys = [os.urandom(random.randrange(1, 30)).hex() for _ in range(300)]
     assert (
         own_topic.produce("\n".join(f"{key} v" for key in keys).encode(), "--key-separator", " ").returncode
@@ -96,7 +96,7 @@ def test_json_keeps_null_empty_bytes_headers_partition_and_time(own_topic: OwnTo
 
 
 @pytest.mark.thorough
-def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTopic) -> None:
+def test_produce_errors_have_a_message_and_exit_code_and_create_no_topic(own_topic: OwnTopic) -> None:
     cases = [
         ((b"v",), {"topic": "never-there"}, 1, "Topic never-there does not exist"),
         ((b"v", "--partition", "9"), {}, 2, "partition 9 does not exist"),
@@ -122,8 +122,8 @@ def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTo
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_small_records_go_into_a_topic_with_a_small_limit(own_topic: OwnTopic) -> None:
-    """Five of them would just fill a batch, and what cannot be compressed grows."""
+def test_produce_keeps_batches_within_a_small_max_message_bytes(own_topic: OwnTopic) -> None:
+    """Five records would just fill a batch, and incompressible data grows when it is compressed."""
     small = f"{own_topic.topic}-small"
     make_topic(own_topic.cluster, small, **{"max.message.bytes": "2000", "compression.type": "gzip"})
     values = [{"value": {"base64": b64encode(random.randbytes(378)).decode()}} for _ in range(50)]
@@ -136,7 +136,7 @@ def test_small_records_go_into_a_topic_with_a_small_limit(own_topic: OwnTopic) -
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_each_line_is_written_when_it_comes(own_topic: OwnTopic) -> None:
+def test_produce_writes_each_line_as_soon_as_it_arrives(own_topic: OwnTopic) -> None:
     command, env = own_topic.command("produce", own_topic.topic)
     with subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as running:
         assert running.stdin is not None
@@ -150,7 +150,7 @@ def test_each_line_is_written_when_it_comes(own_topic: OwnTopic) -> None:
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_what_was_written_is_told_however_it_ends(own_topic: OwnTopic) -> None:
+def test_produce_reports_written_records_after_an_interrupt_or_a_stdout_error(own_topic: OwnTopic) -> None:
     command, env = own_topic.command("produce", own_topic.topic, "--json")
     with subprocess.Popen(
         command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
@@ -178,7 +178,9 @@ def test_what_was_written_is_told_however_it_ends(own_topic: OwnTopic) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_a_broker_that_dies_costs_no_record_and_doubles_none(healed: Sandbox, tmp_path: Path) -> None:
+def test_produce_neither_loses_nor_duplicates_records_when_a_broker_dies(
+    healed: Sandbox, tmp_path: Path
+) -> None:
     own_topic = new_topic(healed, tmp_path)
     command, env = own_topic.command("produce", own_topic.topic)
     total = 60_000

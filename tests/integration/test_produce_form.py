@@ -1,4 +1,4 @@
-"""Records written by the form of the console on real clusters of both kinds; librdkafka says what is there."""
+"""Records written with the console's produce form on real clusters, verified with librdkafka."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def fill(terminal: Terminal, *fields: str) -> None:
     terminal.press("ctrl+s")
 
 
-def test_a_record_is_written_by_the_form(cluster: Sandbox, tmp_path: Path) -> None:
+def test_produce_form_writes_a_record_and_a_tombstone(cluster: Sandbox, tmp_path: Path) -> None:
     own_topic = new_topic(cluster, tmp_path)
     env = {"XDG_STATE_HOME": str(tmp_path)}
     command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", own_topic.topic)

@@ -1,4 +1,4 @@
-"""The controllers lose their majority, or ZooKeeper is gone: who is missing is told, and nothing of it stays."""
+"""Quorum loss and ZooKeeper outages: the missing nodes are reported, and the problems clear on recovery."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def wait_for(live: Live, fact: Callable[[ProblemsSnapshot], object], within_s: f
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> None:
+def test_quorum_loss_names_the_missing_controllers_and_clears_on_restart(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
         live.wait(is_whole)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
@@ -49,7 +49,7 @@ def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> N
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_zookeeper_is_killed_and_comes_back(healed: Sandbox) -> None:
+def test_zookeeper_outage_is_reported_and_clears_on_restart(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(is_whole)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)

@@ -23,7 +23,7 @@ pytestmark = pytest.mark.integration
 
 @pytest.fixture
 def real(cluster: Sandbox, tmp_path: Path) -> Iterator[Real]:
-    """Without quotas afterwards, too: others use the cluster."""
+    """Remove all quotas afterwards, because other tests share the cluster."""
     made = Real.of(cluster, tmp_path)
     yield made
     for quota in listed(made):
@@ -42,7 +42,7 @@ def limits(real: Real, **entity: str | None) -> dict[str, float]:
     return next((one["limits"] for one in listed(real) if one["entity"] == named), {})
 
 
-def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
+def test_quota_is_listed_until_it_is_deleted(real: Real) -> None:
     ann = ("--user", "ann", "--client-defaults")
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")
     tried = real.done("quota", "set", *ann, *words, "--validate-only")
@@ -61,7 +61,7 @@ def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
 
 
 @pytest.mark.thorough
-def test_limits_of_defaults_and_of_addresses(real: Real) -> None:
+def test_default_user_and_ip_quotas_are_set_and_deleted(real: Real) -> None:
     real.done("quota", "set", "--user-defaults", "--producer-rate", "50M")
     real.done("quota", "set", "--ip", "10.1.2.3", "--connection-rate", "50")
     assert "connection_creation_rate" in real.refused(
@@ -75,7 +75,7 @@ def test_limits_of_defaults_and_of_addresses(real: Real) -> None:
 
 
 @pytest.mark.matrix
-def test_a_producer_above_its_rate_is_slowed_down(real: Real) -> None:
+def test_producer_above_its_quota_is_throttled(real: Real) -> None:
     real.client.create("held", 1, 1)
     throttled: list[float] = []
     settings = {"bootstrap.servers": real.cluster.bootstrap_servers, "client.id": "hasty"}
@@ -95,7 +95,9 @@ def test_a_producer_above_its_rate_is_slowed_down(real: Real) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("size", [100, 200_000], ids=["within-quota", "over-quota"])
-def test_readers_work_or_name_the_fetch_quota(real: Real, new_topic: Callable[..., str], size: int) -> None:
+def test_commands_that_fetch_succeed_or_name_the_exceeded_quota(
+    real: Real, new_topic: Callable[..., str], size: int
+) -> None:
     """A broker never serves a batch that is larger than ten seconds of the quota."""
     topic = new_topic(3, 1)
     pen, group = TrackingProducer(real.cluster.bootstrap_servers, topic), f"{topic}-readers"

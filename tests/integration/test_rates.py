@@ -1,4 +1,4 @@
-"""Throughput against what librdkafka's producers were acknowledged, on both kinds of cluster."""
+"""Measured throughput compared with the records acknowledged to librdkafka producers."""
 
 from __future__ import annotations
 
@@ -35,17 +35,17 @@ SECONDS: Final = 13.0
 SPAN_S: Final = 10.0
 SHORT_S: Final = 3.0
 SLACK_S: Final = 5.0
-"""For a command that begins late, on a busy machine."""
+"""Allows for a command that starts late on a busy machine."""
 AFTER_S: Final = 4.0
 DELETED: Final = 50
-"""Records that are deleted by request."""
-PART: Final = 0.02
+"""The number of records that DeleteRecords removes."""
+TOLERANCE: Final = 0.02
 RECORDS: Final = 2
 
 
 @pytest.fixture
 def names(cluster: Sandbox) -> Iterator[dict[str, str]]:
-    """Topics of six partitions by the speed at which they are written."""
+    """Create a topic with six partitions for each rate, keyed by the rate's name."""
     suffix, client = uuid4().hex[:8], Librdkafka(cluster.bootstrap_servers)
     made = {speed: f"{speed}-{suffix}" for speed in RATES}
     for name in made.values():
@@ -56,19 +56,19 @@ def names(cluster: Sandbox) -> Iterator[dict[str, str]]:
 
 
 def counted(frames: Sequence[RateFrame], slot: int) -> float:
-    """Records in these moments; each is the mean of the time since the one before."""
+    """Return the records in these frames. Each value is the mean rate since the previous frame."""
     pairs = pairwise(frames)
     return sum((frame.value(slot) or 0.0) * (frame.clock - before.clock) for before, frame in pairs)
 
 
-def is_right(found: float, truth: float) -> bool:
-    return abs(found - truth) <= max(PART * truth, RECORDS)
+def is_close(found: float, truth: float) -> bool:
+    return abs(found - truth) <= max(TOLERANCE * truth, RECORDS)
 
 
-def test_all_that_is_written_is_counted_and_the_rest_is_zero(
+def test_rates_count_every_produced_record_and_return_to_zero(
     cluster: Sandbox, names: Mapping[str, str]
 ) -> None:
-    """By the console, and about as a command measures it meanwhile."""
+    """The console is checked exactly, and a concurrent command's measurement roughly."""
     rates = {names[speed]: RATES[speed] for speed in ("slow", "medium")}
     with watch(cluster) as live:
         live.wait(is_whole)
@@ -81,16 +81,18 @@ def test_all_that_is_written_is_counted_and_the_rest_is_zero(
     for name, rate in rates.items():
         slot, total = topics.slots[name], producers.acknowledged[name].counts[-1]
         values = [frame.value(slot) for frame in frames]
-        # When a machine stands still for seconds there is a gap: then less was seen than written, and never more.
+        # A machine that stalls for seconds leaves a gap, so the count can be too low, but never too high.
         has_gap = None in values[values.index(0.0) :]
         seen = counted(frames, slot)
-        assert is_right(seen, total) or (has_gap and seen < total), (name, seen, total, values)
+        assert is_close(seen, total) or (has_gap and seen < total), (name, seen, total, values)
         assert 0 < (found.topics[name].messages_per_s or 0) < 3 * rate
 
 
 @pytest.mark.matrix
-def test_steady_rates_are_right_and_every_step_is_seen(cluster: Sandbox, names: Mapping[str, str]) -> None:
-    """By the console, and by what a command measures over ten seconds meanwhile."""
+def test_steady_rates_are_accurate_and_their_start_and_end_are_detected(
+    cluster: Sandbox, names: Mapping[str, str]
+) -> None:
+    """Both the console and a concurrent ten-second measurement by a command are checked."""
     rates = {names[speed]: rate for speed, rate in RATES.items()}
     with watch(cluster) as live:
         live.wait(is_whole)
@@ -109,8 +111,8 @@ def test_steady_rates_are_right_and_every_step_is_seen(cluster: Sandbox, names: 
         slot = views[-1].topics.slots[name]
         truth = producers.acknowledged[name].between(inside[0].clock, inside[-1].clock)
         total = producers.acknowledged[name].counts[-1]
-        assert is_right(counted(frames, slot), total), (name, counted(frames, slot), total)
-        assert abs(counted(inside, slot) - truth) <= max(PART * truth, RECORDS) + 0.2 * rate
+        assert is_close(counted(frames, slot), total), (name, counted(frames, slot), total)
+        assert abs(counted(inside, slot) - truth) <= max(TOLERANCE * truth, RECORDS) + 0.2 * rate
         _has_the_steps(name, rate, views, began, producers.acknowledged[name])
     assert views[-1].per_s(CLUSTER) == 0
     assert {change.topic for change in views[-1].stopped} >= set(rates)
@@ -120,7 +122,7 @@ def test_steady_rates_are_right_and_every_step_is_seen(cluster: Sandbox, names: 
 async def _measured(
     cluster: Sandbox, seconds: float = SPAN_S
 ) -> tuple[ThroughputMeasurement, tuple[float, float]]:
-    """As a command does it, with the moments of its first and last sample."""
+    """Measure as a command does, and also return the times of the first and last sample."""
     async with open_cluster(target(cluster.bootstrap_servers, zookeeper=cluster.zookeeper)) as opened:
         snapshot = await opened.snapshot()
         began = time.monotonic()
@@ -135,7 +137,7 @@ def _is_measured(
     for name, produced in acknowledged.items():
         truth, rate = produced.between(*clocks) / (clocks[1] - clocks[0]), found.topics[name]
         assert rate.messages_per_s is not None
-        assert is_right(rate.messages_per_s * SPAN_S, truth * SPAN_S), (name, rate, truth)
+        assert is_close(rate.messages_per_s * SPAN_S, truth * SPAN_S), (name, rate, truth)
         assert rate.bytes_per_s is not None
         assert 50 < rate.bytes_per_s / rate.messages_per_s < 400
 
@@ -143,9 +145,9 @@ def _is_measured(
 def _has_the_steps(
     name: str, rate: float, views: Sequence[RatesSnapshot], began: float, produced: Acknowledged
 ) -> None:
-    """Up within two seconds of the first record, and down to zero within two of the last.
+    """Check that the rate rises within two seconds of the first record, and is zero within two of the last.
 
-    Brokers that are short of time advance in jumps, and tell the producer later than they tell others.
+    Overloaded brokers advance in jumps, and acknowledge records later than they show them to others.
     """
     numbers = [(view.clock, view.per_s(name)) for view in views]
     steady = [pair for pair in numbers if began + 2.2 < pair[0] < began + SECONDS - 0.5]
@@ -175,13 +177,13 @@ def test_a_hung_and_a_killed_broker_leave_gaps_on_their_topics_only(
         live.wait_for_rates([names["medium"], *single.values()])
         _hang(healed, live, single)
         _kill(healed, live, names["medium"], single[1])
-    # A client of its own: the one that is known may take a broker that was killed for the controller.
+    # Use a new client, because the old one may still take the killed broker for the controller.
     for name in single.values():
         Librdkafka(healed.bootstrap_servers).delete(name)
 
 
 def _hang(healed: Sandbox, live: Watched, single: Mapping[int, str]) -> None:
-    """Broker 3's topic has no number, and broker 1's gets new ones all the same."""
+    """Hang broker 3, and check that its topic's rate is unknown while broker 1's keeps updating."""
     healed.inject_fault(FaultAction.HANG, "broker-3")
     reported = set[float]()
 
@@ -202,10 +204,10 @@ def _is_in_sync(snapshot: ClusterSnapshot) -> bool:
 
 
 def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
-    """While both are written to: a gap until other brokers lead, in which the topic of another broker is known."""
+    """Kill broker 2 under load, and check that only its topic has a gap, until other brokers lead."""
 
     def pairs() -> list[tuple[float | None, float | None]]:
-        """Of both topics, moment by moment."""
+        """Return the rates of both topics in each frame."""
         rates = live.rates.topics
         slots = rates.slots[name], rates.slots[single]
         frames = [frame for frame in rates.tiers[0] if frame.clock > killed_at]
@@ -225,11 +227,11 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
     assert [value for gap, value in pairs() if gap is None and value is not None]
     assert all(value is None or value >= 0 for value, _ in pairs())
     rates, written = live.rates.topics, producers.acknowledged[name].counts[-1]
-    assert counted(rates.tiers[0], rates.slots[name]) <= (1 + PART) * written + RECORDS, "no spike"
+    assert counted(rates.tiers[0], rates.slots[name]) <= (1 + TOLERANCE) * written + RECORDS, "no spike"
 
 
 @pytest.mark.matrix
-def test_what_happens_to_logs_makes_no_negative_and_no_spike(cluster: Sandbox) -> None:
+def test_log_truncation_and_topic_recreation_cause_no_negative_rate_or_spike(cluster: Sandbox) -> None:
     name, client = f"harmed-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
     settings = {"cleanup.policy": "compact,delete", "segment.ms": "1000", "retention.ms": "1000"}
     client.create(name, 2, 3, settings=settings)
@@ -281,7 +283,7 @@ def test_compaction_changes_no_rate(cluster: Sandbox) -> None:
 
 
 def _is_seen_when_written(cluster: Sandbox, live: Watched, name: str) -> bool:
-    """Whether a rate above zero is there, soon after some more was written."""
+    """Write more records, and return whether the rate is above zero."""
     _write_in_transactions(cluster.bootstrap_servers, name, 2)
     return any(live.rates.spark(name, 300))
 

@@ -1,4 +1,4 @@
-"""How soon the screen says what happened, after the first answer that any reachable node gives to somebody else."""
+"""How soon the screen shows a change after an independent client first sees it on any node."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ pytestmark = pytest.mark.matrix
 SOON_S = 1.5
 NO_QUORUM_S = 5.0
 FROZEN_S = 2.0
-"""As long as a question waits for an answer; a screen that waits with it takes longer."""
+"""The timeout of a request. A screen that blocks on a request takes longer."""
 VISITS = 8
 GAP_S = 2.0
 DRAWN_S = 0.25
@@ -61,7 +61,7 @@ def note(report: Report, what: str, seconds: list[float], limit: float) -> None:
 
 
 @pytest.mark.kraft
-def test_a_new_quorum_leader_is_on_the_screen(healed: Sandbox, report: Report) -> None:
+def test_new_quorum_leader_is_shown_promptly(healed: Sandbox, report: Report) -> None:
     addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     took: list[float] = []
     with Terminal(ktui("-b", healed.bootstrap_servers, "--screen", "quorum")) as terminal:
@@ -81,7 +81,7 @@ def test_a_new_quorum_leader_is_on_the_screen(healed: Sandbox, report: Report) -
 
 
 @pytest.mark.zookeeper
-def test_a_new_controller_znode_is_on_the_screen(healed: Sandbox, report: Report) -> None:
+def test_new_controller_znode_is_shown_promptly(healed: Sandbox, report: Report) -> None:
     ensemble = healed.zookeeper
     assert ensemble is not None
     took: list[float] = []
@@ -106,8 +106,10 @@ def test_a_new_controller_znode_is_on_the_screen(healed: Sandbox, report: Report
     assert max(took) < SOON_S
 
 
-def test_broken_brokers_leave_gaps_soon_and_delay_no_others(healed: Sandbox, report: Report) -> None:
-    """One is dead and one hangs: a missing sample is a gap at once, and the third broker's go on coming."""
+def test_dead_and_hung_brokers_leave_rate_gaps_without_delaying_other_samples(
+    healed: Sandbox, report: Report
+) -> None:
+    """One broker is dead and one hangs. Their samples become gaps at once, and the third's keep arriving."""
     client, suffix = Librdkafka(healed.bootstrap_servers), uuid4().hex[:8]
     names = {broker: f"on-{broker}-{suffix}" for broker in (1, 2, 3)}
     for broker, name in names.items():
@@ -131,7 +133,7 @@ def test_broken_brokers_leave_gaps_soon_and_delay_no_others(healed: Sandbox, rep
 
 
 def created_and_drawn(terminal: Terminal, servers: str) -> Iterator[tuple[str, float, float]]:
-    """Topics one after the other: the name, when its row was drawn, and how long after the request was answered."""
+    """Create topics, yielding each name, the time its row was drawn, and the delay since the response."""
     admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
     terminal.press("/")
     terminal.type("new-")
@@ -154,7 +156,7 @@ def created_and_drawn(terminal: Terminal, servers: str) -> Iterator[tuple[str, f
 
 
 @pytest.mark.zookeeper
-def test_a_created_topic_is_on_the_screen(healed: Sandbox, report: Report) -> None:
+def test_created_topic_is_shown_promptly(healed: Sandbox, report: Report) -> None:
     ensemble = healed.zookeeper
     assert ensemble is not None
     after_ack, after_write = list[float](), list[float]()
@@ -174,7 +176,7 @@ def test_a_created_topic_is_on_the_screen(healed: Sandbox, report: Report) -> No
 
 
 @pytest.mark.kraft
-def test_a_created_topic_is_on_the_screen_by_the_metadata_log(healed: Sandbox, report: Report) -> None:
+def test_created_topic_is_shown_promptly_from_the_metadata_log(healed: Sandbox, report: Report) -> None:
     with Terminal(ktui("-b", healed.bootstrap_servers, "--live-log")) as terminal:
         terminal.wait_for(LOGGED, 30)
         terminal.press("3")
@@ -184,8 +186,8 @@ def test_a_created_topic_is_on_the_screen_by_the_metadata_log(healed: Sandbox, r
 
 
 @pytest.mark.kraft
-def test_a_fenced_broker_is_on_the_screen_by_the_metadata_log(healed: Sandbox, report: Report) -> None:
-    """Against the instant at which the controller wrote the record: committed is a little later."""
+def test_fenced_broker_is_shown_promptly_from_the_metadata_log(healed: Sandbox, report: Report) -> None:
+    """The delay counts from when the controller wrote the record, slightly before it was committed."""
     took: list[float] = []
     with (
         Live(log_target(healed)) as live,
@@ -195,11 +197,11 @@ def test_a_fenced_broker_is_on_the_screen_by_the_metadata_log(healed: Sandbox, r
         events = noted_events(live)
         for broker in (1, 2, 3):
             terminal.wait_for(LOGGED, 60)
-            terminal.wait_for(reads(broker, "●"), 60)
+            terminal.wait_for(shows_broker(broker, "●"), 60)
             events.clear()
             killed_at, killed = time.time(), time.monotonic()
             healed.inject_fault(FaultAction.KILL, f"broker-{broker}")
-            drawn = killed_at + terminal.wait_for(reads(broker, "▲✕"), 40, since=killed)
+            drawn = killed_at + terminal.wait_for(shows_broker(broker, "▲✕"), 40, since=killed)
             wait_until(lambda b=broker: fenced_at(events, b), 20, "the record is read")  # type: ignore[misc]
             took.append(drawn - (fenced_at(events, broker) or 0.0))
             heal(healed)
@@ -207,14 +209,14 @@ def test_a_fenced_broker_is_on_the_screen_by_the_metadata_log(healed: Sandbox, r
     assert statistics.median(took) < LOG_FENCED_S
 
 
-def reads(broker: int, signs: str) -> Callable[[list[str]], bool]:
-    """Whether the overview has one of these signs before a broker and its rack."""
+def shows_broker(broker: int, signs: str) -> Callable[[list[str]], bool]:
+    """Return a check that the Overview shows one of these symbols before the broker and its rack."""
     pattern = re.compile(rf"[{signs}] {broker} +r{broker}\b")
     return lambda lines: any(map(pattern.search, lines))
 
 
 def fenced_at(events: list[ClusterEvent], broker: int) -> float | None:
-    """When the controller wrote that this broker is fenced."""
+    """Return the time at which the controller recorded this broker as fenced."""
     emitted = (event for event in events if isinstance(event, BrokersChanged))
     away = (
         e.stamp for e in emitted if any(b.id == broker and b.state is not BrokerState.UP for b in e.brokers)
@@ -222,7 +224,7 @@ def fenced_at(events: list[ClusterEvent], broker: int) -> float | None:
     return next((stamp.happened_at for stamp in away), None)
 
 
-def test_a_killed_broker_reads_missing(healed: Sandbox, report: Report) -> None:
+def test_killed_broker_is_shown_as_missing_promptly(healed: Sandbox, report: Report) -> None:
     took: list[float] = []
     extra = ("-z", healed.zookeeper) if healed.zookeeper else ()
     with Terminal(ktui("-b", healed.bootstrap_servers, *extra), columns=160) as terminal:
@@ -257,7 +259,7 @@ def test_a_hung_broker_freezes_no_screen(healed: Sandbox, report: Report) -> Non
 
 
 @pytest.mark.kraft
-def test_without_a_quorum_the_screen_says_so(healed: Sandbox, report: Report) -> None:
+def test_quorum_loss_is_shown_promptly(healed: Sandbox, report: Report) -> None:
     addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     leader = quorum_leader(addresses)
     with Terminal(ktui("-b", healed.bootstrap_servers)) as terminal:

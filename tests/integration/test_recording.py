@@ -1,4 +1,4 @@
-"""Recordings of real clusters: what was live is played, also when the recorder is killed, and no secret is in them."""
+"""Recordings of real clusters replay the live state, survive a killed recorder and contain no secrets."""
 
 from __future__ import annotations
 
@@ -49,12 +49,12 @@ from tests.support.programs.recorder import Recorder, end_of, recording
 
 pytestmark = pytest.mark.integration
 
-LOOK_S: Final = 0.1
+POLL_S: Final = 0.1
 CI_S: Final = 120.0
 
 
-class Lived(Live):
-    """Also remembers the last pictures: a recorder that is killed may be a moment behind."""
+class LiveWithHistory(Live):
+    """Also keeps the latest snapshots, because a killed recorder may be slightly behind."""
 
     def __init__(self, of: ConnectionConfig) -> None:
         self.pictures: deque[ClusterSnapshot] = deque(maxlen=50)
@@ -69,11 +69,11 @@ def until(fact: Callable[[], bool], within_s: float = SERVER_PATIENCE_S) -> None
     limit = time.monotonic() + within_s
     while not fact():
         assert time.monotonic() < limit, "what was waited for did not come"
-        time.sleep(LOOK_S)
+        time.sleep(POLL_S)
 
 
 def until_same(recorder: Recorder, live: Live, fact: Callable[[ClusterSnapshot], bool] = is_whole) -> None:
-    """Wait until what has been recorded is what is live."""
+    """Wait until the recorded state equals the live state."""
     try:
         until(lambda: recorder.has(lambda s: fact(s) and essence(s) == essence(live.snapshot)))
     except AssertionError:
@@ -83,7 +83,7 @@ def until_same(recorder: Recorder, live: Live, fact: Callable[[ClusterSnapshot],
 
 
 def plant(sandbox: Sandbox, folder: Path) -> Path:
-    """Secrets of every kind that a cluster and its client have; gives the client's own file."""
+    """Plant every kind of secret in the cluster and a client file, and return that file."""
     admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
     wanted = NewTopic("planted-topic", 3, 3, config={"retention.ms": "123456789"})
     for done in admin.create_topics([wanted]).values():
@@ -104,7 +104,7 @@ def plant(sandbox: Sandbox, folder: Path) -> Path:
 
 
 def set_secrets(sandbox: Sandbox, mark: str = "") -> None:
-    """A user's password and a setting that brokers take for sensitive, which the metadata log holds in clear."""
+    """Set a SCRAM password and a sensitive broker config, which the metadata log stores in plain text."""
     admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
     password = f"{PLANTED}-scram{mark}".encode()
     scram = UserScramCredentialUpsertion(
@@ -120,7 +120,9 @@ def set_secrets(sandbox: Sandbox, mark: str = "") -> None:
 
 
 @pytest.mark.thorough
-def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_path: Path) -> None:
+def test_recording_of_a_killed_recorder_is_complete_and_has_no_secret(
+    healed: Sandbox, tmp_path: Path
+) -> None:
     client = plant(healed, tmp_path)
     path = tmp_path / "real.ktui"
     more = ["-c", str(client)] + ([] if healed.zookeeper else ["--live-log"])
@@ -128,7 +130,7 @@ def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_
     def is_missing(snapshot: ClusterSnapshot) -> bool:
         return any(broker.id == 2 and broker.state is BrokerState.MISSING for broker in snapshot.brokers)
 
-    with Lived(target_of(healed, live_log=not healed.zookeeper)) as live:
+    with LiveWithHistory(target_of(healed, live_log=not healed.zookeeper)) as live:
         live.wait(is_whole, SERVER_PATIENCE_S)
         with recording(healed, path, *more) as recorder:
             until(lambda: recorder.has(is_whole))
@@ -151,11 +153,11 @@ def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_
     assert b"planted-topic" in content
     assert healed.zookeeper or b"plugin.password" in content
     assert PLANTED.encode() not in content
-    goes_on_with_it(healed, path)
+    check_appending(healed, path)
 
 
-def goes_on_with_it(sandbox: Sandbox, path: Path) -> None:
-    """Another recorder, which is asked to end."""
+def check_appending(sandbox: Sandbox, path: Path) -> None:
+    """Check that a second recorder appends to the file and ends cleanly on SIGTERM."""
     before = Recording(path).begins_at
     with recording(sandbox, path) as again:
         until(lambda: "appending to" in again.said.read_text())
@@ -169,7 +171,9 @@ def goes_on_with_it(sandbox: Sandbox, path: Path) -> None:
 
 
 @pytest.mark.kraft
-def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: Sandbox, tmp_path: Path) -> None:
+def test_running_feed_records_groups_and_connectors_into_a_directory(
+    cluster: Sandbox, tmp_path: Path
+) -> None:
     """The worker is a stub whose trace repeats a password; the long run has a real one."""
     with UnhealthyGroups(cluster.bootstrap_servers) as groups, StubWorker() as worker:
         name = groups.topic(2)
@@ -201,8 +205,8 @@ def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: San
 
 
 @pytest.mark.kraft
-def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
-    """Of a controller and of a broker, while they write to it; only what happens meanwhile may be ahead of it."""
+def test_replaying_a_nodes_metadata_log_gives_the_live_state(cluster: Sandbox) -> None:
+    """The logs of a controller and a broker are read while they are still being written."""
     with Live(target_of(cluster)) as live:
         live.wait(is_whole, SERVER_PATIENCE_S)
         for node in ("controller-101", "broker-1"):
@@ -223,19 +227,21 @@ def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_two_minutes_of_harm_are_in_the_recording(healed: Sandbox, cluster_recorder: Recorder) -> None:
-    """What other tests did to the cluster counts; only where they did not last long enough more is done."""
-    with Lived(target_of(healed)) as live:
+def test_recording_matches_the_live_state_after_two_minutes_of_faults(
+    healed: Sandbox, cluster_recorder: Recorder
+) -> None:
+    """Faults from other tests count. More are injected only if the recording is still too short."""
+    with LiveWithHistory(target_of(healed)) as live:
         live.wait(is_whole, SERVER_PATIENCE_S)
         until(lambda: cluster_recorder.has(is_whole))
-        harm_for(CI_S - seconds_of(cluster_recorder.path), healed, live, cluster_recorder)
+        inject_faults_for(CI_S - seconds_of(cluster_recorder.path), healed, live, cluster_recorder)
         until(lambda: seconds_of(cluster_recorder.path) >= CI_S)
         until_same(cluster_recorder, live)
-        ends_as_it_was_live(cluster_recorder, live)
+        check_final_state(cluster_recorder, live)
 
 
-def harm_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -> None:
-    """Faults for about so long; after each what has been recorded is compared with what is live."""
+def inject_faults_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -> None:
+    """Inject faults for about this long, comparing the recorded and live state after each."""
     rng, ends_at = random.Random(5), time.monotonic() + seconds
     nodes = [node.name for node in sandbox.status().nodes if node.name.startswith(("broker", "controller"))]
     admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
@@ -254,8 +260,8 @@ def harm_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -
         until_same(recorder, live)
 
 
-def ends_as_it_was_live(recorder: Recorder, live: Lived) -> None:
-    """Also when it is killed."""
+def check_final_state(recorder: Recorder, live: LiveWithHistory) -> None:
+    """Kill the recorder, and check that the recording ends in a state that was live."""
     recorder.end(signal.SIGKILL)
     played = end_of(recorder.path)
     assert essence(played.snapshot) in map(essence, live.pictures)

@@ -1,4 +1,4 @@
-"""An hour of faults with traffic, groups and connectors, recorded into a folder by a recorder that is killed."""
+"""An hour of faults with traffic, groups and connectors, recorded into a directory by a recorder that is killed."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ from tests.support.programs.recorder import Recorder, end_of, recording
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 MINUTES: Final = float(os.environ.get("KTUI_TEST_RECORD_MINUTES", "60"))
-"""How long faults go on in test-all: some faults of ours showed after half an hour only."""
+"""How long test-all injects faults. Some past bugs appeared only after half an hour."""
 MOST_BYTES_AN_HOUR: Final = 150_000_000
 OPENS_S: Final = 1.0
 LOST_S: Final = 2.0
 """A frame is written once a second."""
 QUIET_S: Final = 20.0
-LOOK_S: Final = 1.0
+POLL_S: Final = 1.0
 NODES: Final = ("broker-1", "broker-2", "broker-3")
 LEAKY: Final = "leaky"
 
@@ -53,7 +53,7 @@ LEAKY: Final = "leaky"
     params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode]
 )
 def busy(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[WithConnect]:
-    """Three brokers, a worker, writers, and groups of which one keeps up, one is slow and one is stuck."""
+    """Start three brokers, a Connect worker, producers, and a healthy, a slow and a stuck group."""
     spec = SandboxSpec(request.param, tmp_path / "cluster", len(NODES), 1, connect_workers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     with ExitStack() as stack:
@@ -69,13 +69,13 @@ def until(fact: Callable[[], object], what: str) -> None:
     limit = time.monotonic() + 3 * SERVER_PATIENCE_S
     while not fact():
         assert time.monotonic() < limit, what
-        time.sleep(LOOK_S)
+        time.sleep(POLL_S)
 
 
 def seen_by_both(
     groups: GroupsSnapshot, connectors: ConnectorsSnapshot, problems: ProblemsSnapshot
 ) -> dict[str, Any]:
-    """What two who look at about the same time agree on; who looks for longer knows more of groups."""
+    """Return what two observers agree on. One that has run for longer knows more about groups."""
     return {
         "groups": [(group.name, group.type) for group in groups.listed],
         "connectors": {each.key: each.assignments for each in connectors.connectors or ()},
@@ -87,15 +87,18 @@ def seen_by_both(
 
 def shown_by(player: Player) -> dict[str, Any]:
     shown = player.shown
-    return {**essence(player.snapshot), **seen_by_both(shown.groups(), shown.connectors(), wrong_in(player))}
+    return {
+        **essence(player.snapshot),
+        **seen_by_both(shown.groups(), shown.connectors(), problems_in(player)),
+    }
 
 
-def wrong_in(player: Player) -> ProblemsSnapshot:
+def problems_in(player: Player) -> ProblemsSnapshot:
     return player.shown.problems() or NOT_CHECKED
 
 
 class Run:
-    """Harms the cluster, and takes down what the recording said at some moments."""
+    """Injects faults, and notes what the recording showed at certain times."""
 
     def __init__(self, busy: WithConnect, live: Live, recorder: Recorder) -> None:
         self.busy, self.live, self.recorder = busy, live, recorder
@@ -123,7 +126,7 @@ class Run:
             assert shown_by(end_of(self.recorder.path)) == lived(), self.recorder.said.read_text()
 
     def harm(self) -> None:
-        """One node, mostly a broker; then until all is well again."""
+        """Inject a fault into one node, usually a broker, and wait until the cluster has recovered."""
         sandbox, rng = self.busy.sandbox, self._rng
         others = [node.name for node in sandbox.status().nodes if node.name not in NODES]
         node = rng.choice((*NODES, *NODES, *others))
@@ -133,7 +136,7 @@ class Run:
         sandbox.inject_fault(fault, node)
         if node in NODES:
             keys = {f"broker-{state}:{node[-1]}" for state in ("missing", "fenced")}
-            self.until_recorded(f"{node} is away", lambda player: keys & wrong_in(player).by_key.keys())
+            self.until_recorded(f"{node} is away", lambda player: keys & problems_in(player).by_key.keys())
         time.sleep(rng.uniform(1, 12))
         sandbox.inject_fault(cure, node)
         self.faults += 1
@@ -150,7 +153,7 @@ class Run:
             self.harm()
 
     def kill_recorder(self) -> float:
-        """Returns how many seconds before that the recording ends."""
+        """Kill the recorder, and return how many seconds of the recording were lost."""
         flushed_at, killed_at = open_directory_tape(self.recorder.path).ends_at, time.time()
         self.recorder.end(signal.SIGKILL)
         tape = open_directory_tape(self.recorder.path)
@@ -179,14 +182,14 @@ def plant_a_leak(busy: WithConnect) -> None:
 
 
 def has_stuck_group(player: Player) -> bool:
-    """With its lag and its member."""
+    """Return whether the recording shows the stuck group with its lag and its member."""
     detail = player.shown.groups().details.get("reports")
     is_read = detail is not None and detail.seen is not None and bool(detail.seen.members and detail.parts)
-    return is_read and any(each.about.group == "reports" for each in wrong_in(player).problems)
+    return is_read and any(each.about.group == "reports" for each in problems_in(player).problems)
 
 
 def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float]:
-    """From the closed folder to the picture, in seconds of processor and clock; then until earlier events are in it."""
+    """Open the recording, and return its state, the CPU and wall time, and the CPU time with history."""
     began = time.thread_time(), time.monotonic()
     player = Player(open_directory_tape(folder))
     player.seek(at, with_past=False)
@@ -206,7 +209,7 @@ def test_a_long_run_of_faults_is_in_the_recording(busy: WithConnect, tmp_path: P
     of = replace(target_of(sandbox), connect=parse_web_addresses((busy.url,), "a worker"))
     with Live(of) as live, ExitStack() as stack:
         run = Run(busy, live, stack.enter_context(recording(sandbox, folder, *busy.at)))
-        run.until_recorded("the task that failed", lambda p: f"task-failed:{LEAKY}" in wrong_in(p).by_key)
+        run.until_recorded("the task that failed", lambda p: f"task-failed:{LEAKY}" in problems_in(p).by_key)
         began = time.monotonic()
         run.until_recorded("the group that is stuck", has_stuck_group)
         run.harm_until(began + 0.8 * 60 * MINUTES)

@@ -1,4 +1,4 @@
-"""What stands against a change is told at its key or in its dialog, and nothing is changed; on both kinds."""
+"""The console reports a refused change at its key or in its dialog, and changes nothing."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from tests.support.programs.terminal import Terminal, ktui
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 CLUSTER: Final = "till"
-"""Its name in the profile."""
+"""The name of the profile."""
 SOON_LOCKED: Final = """
 from ktui.tui.cli import main
 from ktui.tui.dialogs import unlock
 unlock.UNLOCKED_S = 8
 main()
 """
-"""The console, which locks itself again after seconds in place of minutes."""
+"""Runs the console with an unlock period of seconds instead of minutes."""
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ class FilledTopic:
         settings = {"bootstrap_servers": [self.real.cluster.bootstrap_servers], **profile}
         config = self.real.state / "config"
         (config / "ktui").mkdir(parents=True, exist_ok=True)
-        # A list of texts, a text and a flag are the same in TOML.
+        # String lists, strings and booleans have the same syntax in JSON and TOML.
         lines = [f"{key} = {json.dumps(value)}" for key, value in settings.items()]
         (config / "ktui" / "config.toml").write_text("\n".join([f"[profiles.{CLUSTER}]", *lines]))
         words = [*(command or ktui()), "-p", CLUSTER, "--topic", self.topic]
@@ -58,7 +58,7 @@ class FilledTopic:
 
     @property
     def has_sent_nothing(self) -> bool:
-        """Whether no change got as far as its intent."""
+        """Whether the audit log has no intent, so that no change was sent."""
         path = self.real.state / "ktui" / "audit.jsonl"
         return not path.exists() or all(line["phase"] == "refused" for line in self.real.audit())
 
@@ -72,13 +72,13 @@ def filled(cluster: Sandbox, tmp_path: Path) -> Iterator[FilledTopic]:
     made.real.client.delete(made.topic)
 
 
-def is_ready(terminal: Terminal) -> None:
+def wait_until_ready(terminal: Terminal) -> None:
     terminal.wait_for(has("[partitions]", "live"), 60)
 
 
-def test_read_only(filled: FilledTopic) -> None:
+def test_read_only_console_refuses_every_change(filled: FilledTopic) -> None:
     with filled.console(read_only=True) as terminal:
-        is_ready(terminal)
+        wait_until_ready(terminal)
         assert terminal.shows("read-only")
         for key in ("n", "+", "e", "M", "E", "L", "ctrl+d"):
             terminal.press(key)
@@ -94,7 +94,7 @@ def test_read_only(filled: FilledTopic) -> None:
 
 def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTopic) -> None:
     with filled.console(environment="production") as terminal:
-        is_ready(terminal)
+        wait_until_ready(terminal)
         terminal.press("ctrl+d")
         terminal.wait_for("Changes are locked. Press L to unlock them.", PATIENCE_S)
         assert not terminal.shows("╭")
@@ -118,9 +118,9 @@ def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTo
         terminal.wait_for("Changes are locked. Press L to unlock them.", PATIENCE_S)
 
 
-def test_it_locks_itself_again(filled: FilledTopic) -> None:
+def test_unlocked_console_locks_itself_after_a_timeout(filled: FilledTopic) -> None:
     with filled.console(command=[sys.executable, "-c", SOON_LOCKED], environment="production") as terminal:
-        is_ready(terminal)
+        wait_until_ready(terminal)
         terminal.press("L")
         terminal.wait_for("Type the cluster name", PATIENCE_S)
         terminal.type(CLUSTER)
@@ -133,9 +133,9 @@ def test_it_locks_itself_again(filled: FilledTopic) -> None:
     assert filled.is_untouched()
 
 
-def test_a_protected_topic(filled: FilledTopic) -> None:
+def test_console_refuses_changes_to_a_protected_topic(filled: FilledTopic) -> None:
     with filled.console(protected_topics=["kept-*"]) as terminal:
-        is_ready(terminal)
+        wait_until_ready(terminal)
         terminal.press("ctrl+d")
         terminal.wait_for("is protected by the pattern 'kept-*'", PATIENCE_S)
         terminal.wait_for("Delete (refused)", PATIENCE_S)
@@ -148,7 +148,7 @@ def test_a_protected_topic(filled: FilledTopic) -> None:
     assert filled.has_sent_nothing
 
 
-def test_another_cluster_than_expected(filled: FilledTopic) -> None:
+def test_console_refuses_a_cluster_with_an_unexpected_id(filled: FilledTopic) -> None:
     with filled.console(expect_cluster_id="other") as terminal:
         terminal.wait_for("not other as", 60)
         go(terminal, f"delete {filled.topic}", "Not connected to the cluster yet.")
@@ -157,10 +157,10 @@ def test_another_cluster_than_expected(filled: FilledTopic) -> None:
     assert filled.has_sent_nothing
 
 
-def test_a_topic_made_anew_while_its_dialog_is_open_survives(filled: FilledTopic) -> None:
+def test_topic_recreated_while_the_delete_dialog_is_open_is_not_deleted(filled: FilledTopic) -> None:
     client = filled.real.client
     with filled.console() as terminal:
-        is_ready(terminal)
+        wait_until_ready(terminal)
         terminal.press("ctrl+d")
         terminal.wait_for("definition will be saved", PATIENCE_S)
         client.delete(filled.topic)
@@ -173,7 +173,7 @@ def test_a_topic_made_anew_while_its_dialog_is_open_survives(filled: FilledTopic
 
 
 @pytest.mark.zookeeper
-def test_a_deletion_that_waits_for_a_broker_is_never_told_as_done(healed: Sandbox, tmp_path: Path) -> None:
+def test_deletion_that_waits_for_a_broker_is_reported_as_queued(healed: Sandbox, tmp_path: Path) -> None:
     real = Real.of(healed, tmp_path)
     real.client.create("stuck", assignment=[[1, 2], [3, 1]])
     healed.inject_fault(FaultAction.STOP, "broker-2")

@@ -1,4 +1,4 @@
-"""What Confluent's client wrote by a schema is changed in the console, and that client reads it again."""
+"""A record from Confluent's serializer is edited in the console and resent, and Confluent's client reads it."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Apicurio]:
 
 
 @pytest.mark.parametrize("kind", ["AVRO", "PROTOBUF", "JSON"])
-def test_a_changed_value_is_written_by_its_schema(
+def test_edited_record_is_resent_with_its_original_schema(
     cluster: Sandbox, new_topic: Callable[..., str], registry: Apicurio, tmp_path: Path, kind: str
 ) -> None:
     topic = new_topic(1)
@@ -35,7 +35,7 @@ def test_a_changed_value_is_written_by_its_schema(
         pen = TrackingProducer(cluster.bootstrap_servers, topic)
         pen.write(b"c42", serdes.write(CONTENT, serdes.context))
         pen.flush()
-        if kind == "AVRO":  # The newest schema is not the one that it was written by.
+        if kind == "AVRO":  # Make the newest schema differ from the writer's schema.
             registry.register(f"{topic}-value", {**ORDER, "fields": ORDER["fields"][:2]})
         command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", topic)
         env = {"XDG_STATE_HOME": str(tmp_path), "KTUI_SCHEMA_REGISTRY": registry.url}

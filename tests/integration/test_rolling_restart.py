@@ -1,4 +1,4 @@
-"""A whole round of restarts by the loop that the documentation has, while clients write and read."""
+"""A full rolling restart with the documented loop, while clients produce and consume."""
 
 from __future__ import annotations
 
@@ -40,9 +40,9 @@ def five(tmp_path: Path) -> Iterator[Real]:
 
 
 def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProcess[str]:
-    """In a shell where `ktui` is this one, and `restart` does as a service manager does.
+    """Run the loop in a shell where `ktui` is this checkout and `restart` acts like a service manager.
 
-    It returns when the node has gone and its start is under way, not when it serves.
+    `restart` returns when the node has stopped and is starting again, not when it serves requests.
     """
     status = real.cluster.status()
     cases = " ".join(
@@ -65,7 +65,7 @@ def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProc
     )
 
 
-def test_the_loop_of_the_guide_refuses_no_write_and_the_naive_one_does(five: Real, report: Report) -> None:
+def test_documented_rolling_restart_rejects_no_write_unlike_a_naive_one(five: Real, report: Report) -> None:
     (loop,) = LOOP.findall((ROOT / "docs/guide/restart-brokers.md").read_text())
     in_a_ring = [[(index + step) % 5 + 1 for step in range(3)] for index in range(PARTITIONS)]
     five.client.create("orders", assignment=in_a_ring, settings={"min.insync.replicas": "2"})
@@ -95,7 +95,7 @@ def test_the_loop_of_the_guide_refuses_no_write_and_the_naive_one_does(five: Rea
 
 
 def pids(real: Real) -> set[int]:
-    """All nodes run."""
+    """Return the process IDs, checking that all nodes are running."""
     found = {node.pid for node in real.cluster.status().nodes if node.pid is not None}
     assert len(found) == 8
     return found

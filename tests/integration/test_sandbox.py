@@ -23,7 +23,7 @@ pytestmark = pytest.mark.integration
 
 
 def brokers_seen(sandbox: Sandbox) -> set[int]:
-    """By librdkafka; nobody when it gets no answer."""
+    """Return the brokers that librdkafka sees, or none if it gets no response."""
     client = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
     try:
         return set(client.list_topics(timeout=5).brokers)
@@ -53,7 +53,7 @@ def test_status_names_every_node_and_a_second_up_changes_nothing(cluster: Sandbo
     assert [node["pid"] for node in shown["nodes"]] == [node.pid for node in status.nodes]
 
 
-def test_nothing_listens_beyond_this_machine(cluster: Sandbox) -> None:
+def test_sandbox_nodes_listen_only_on_loopback(cluster: Sandbox) -> None:
     for node in cluster.status().nodes:
         listening = [
             connection.laddr
@@ -65,7 +65,7 @@ def test_nothing_listens_beyond_this_machine(cluster: Sandbox) -> None:
 
 
 @pytest.mark.matrix
-def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
+def test_each_sandbox_fault_changes_only_the_state_of_its_node(healed: Sandbox) -> None:
     def fault(action: FaultAction) -> NodeState:
         healed.inject_fault(action, "broker-3")
         return state_of(healed, "broker-3")
@@ -89,14 +89,14 @@ def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
 
 
 @pytest.mark.matrix
-def test_the_keeper_of_the_metadata_comes_back(healed: Sandbox) -> None:
+def test_sandbox_metadata_node_restarts_after_a_kill_and_a_stop(healed: Sandbox) -> None:
     name = healed.status().nodes[-1].name
     for action in (FaultAction.KILL, FaultAction.RESTART, FaultAction.STOP, FaultAction.RESTART):
         healed.inject_fault(action, name)
     assert state_of(healed, name) is NodeState.RUNNING
 
 
-def test_an_unknown_node_or_action_is_one_sentence(cluster: Sandbox) -> None:
+def test_sandbox_fault_rejects_an_unknown_node_or_action_in_one_line(cluster: Sandbox) -> None:
     folder = str(cluster.status().data_dir)
     node = ktui_sandbox("fault", "kill", "broker-9", "--data-dir", folder)
     assert (node.returncode, node.stdout) == (2, "")
@@ -108,13 +108,13 @@ def test_an_unknown_node_or_action_is_one_sentence(cluster: Sandbox) -> None:
     assert len(action.stderr.splitlines()) == len(node.stderr.splitlines()) == 1
 
 
-def test_a_folder_of_another_shape_is_refused(cluster: Sandbox) -> None:
+def test_sandbox_up_refuses_a_data_directory_with_another_topology(cluster: Sandbox) -> None:
     result = ktui_sandbox("up", "--brokers", "5", "--data-dir", str(cluster.status().data_dir))
     assert result.returncode == 2
     assert ", 3 brokers, " in result.stderr
 
 
-def test_traffic_has_keys_headers_compression_transactions_and_readers(cluster: Sandbox) -> None:
+def test_sandbox_traffic_has_keys_headers_transactions_and_consumer_groups(cluster: Sandbox) -> None:
     write_burst(cluster.bootstrap_servers, 3)
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers})
     try:
@@ -143,7 +143,7 @@ def test_traffic_has_keys_headers_compression_transactions_and_readers(cluster: 
         lag = {group["name"]: group["lag"] for group in json.loads(result.stdout)["groups"]}
         assert lag["shipping"] == 0 < lag["billing"] < len(orders)
     finally:
-        # Groups first: a broker forgets an empty one by itself once its topic is gone.
+        # Delete groups first, because a broker removes an empty group once its topic is gone.
         for forgotten in admin.delete_consumer_groups([reader.group for reader in SAMPLE_CONSUMERS]).values():
             forgotten.result()
         for deleted in admin.delete_topics([stream.topic for stream in SAMPLE_TOPICS]).values():

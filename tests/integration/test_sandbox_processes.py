@@ -1,4 +1,4 @@
-"""A sandbox goes up and down, and leaves no process behind, whatever ends it."""
+"""A sandbox starts and stops, and leaves no process behind however it ends."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ sys.stdin.read()
 
 
 def small(mode: SandboxMode, folder: Path, **properties: str) -> Sandbox:
-    """One broker and one keeper of its metadata, gone with the test run."""
+    """Return a sandbox with one broker and one controller or ZooKeeper, which ends with the test run."""
     return Sandbox(
         SandboxSpec(mode, folder, brokers=1, controllers=1, properties=properties), is_guarded=True
     )
@@ -47,7 +47,7 @@ def small(mode: SandboxMode, folder: Path, **properties: str) -> Sandbox:
 
 @contextlib.contextmanager
 def owner(mode: SandboxMode, folder: Path) -> Iterator[subprocess.Popen[bytes]]:
-    """A process that brought up a small sandbox of its own."""
+    """Run a process that has started its own small sandbox."""
     command = [sys.executable, "-c", OWNER, mode.value, str(folder)]
     process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment())
     try:
@@ -65,7 +65,7 @@ def running_in(folder: Path) -> list[Any]:
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Iterator[Path]:
-    """A data folder whose servers do not outlive the test."""
+    """Yield a data directory whose servers do not outlive the test."""
     path = tmp_path.resolve() / "it's a folder"
     yield path
     for process in running_in(path):
@@ -74,7 +74,7 @@ def folder(tmp_path: Path) -> Iterator[Path]:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("mode", KINDS)
-def test_what_was_made_is_there_after_down_and_up(mode: SandboxMode, folder: Path) -> None:
+def test_sandbox_keeps_its_topics_across_down_and_up(mode: SandboxMode, folder: Path) -> None:
     sandbox = small(mode, folder)
     first = sandbox.up()
     admin = AdminClient({"bootstrap.servers": first.bootstrap_servers})
@@ -96,7 +96,7 @@ def test_what_was_made_is_there_after_down_and_up(mode: SandboxMode, folder: Pat
     pytest.param(SandboxMode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
     pytest.param(SandboxMode.ZOOKEEPER, "broker-1 exited during startup", marks=pytest.mark.zookeeper),
 ])  # fmt: skip
-def test_a_node_that_cannot_start_is_quoted_and_nothing_is_left(
+def test_sandbox_startup_failure_quotes_the_node_and_leaves_no_process(
     mode: SandboxMode, said: str, folder: Path
 ) -> None:
     sandbox = small(mode, folder, **{"num.io.threads": "0"})
@@ -120,7 +120,7 @@ def test_killing_the_owner_leaves_no_process(mode: SandboxMode, folder: Path) ->
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: Path) -> None:
+def test_sandbox_status_finds_orphaned_servers_and_offers_to_stop_them(folder: Path) -> None:
     leave_orphans(SandboxMode.KRAFT, folder)
     status = ktui_sandbox("status", "--data-dir", str(folder))
     assert status.returncode == 0
@@ -136,7 +136,7 @@ def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: 
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_what_outlived_even_its_guardian_may_be_taken_over(folder: Path) -> None:
+def test_sandbox_up_adopts_orphaned_servers(folder: Path) -> None:
     leave_orphans(SandboxMode.ZOOKEEPER, folder)
     before = Sandbox.at(folder).status()
     up = ktui_sandbox("up", "--data-dir", str(folder))
@@ -160,7 +160,7 @@ def leave_orphans(mode: SandboxMode, folder: Path) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_servers_that_no_file_remembers_are_ended_too(folder: Path) -> None:
+def test_sandbox_down_stops_servers_even_without_the_state_file(folder: Path) -> None:
     sandbox = small(SandboxMode.KRAFT, folder)
     sandbox.up()
     (folder / "sandbox.json").unlink()
@@ -170,7 +170,7 @@ def test_servers_that_no_file_remembers_are_ended_too(folder: Path) -> None:
 
 
 @pytest.mark.zookeeper
-def test_without_a_terminal_it_prints_the_picture_and_is_gone(tmp_path: Path) -> None:
+def test_sandbox_without_a_terminal_prints_the_status_and_stops(tmp_path: Path) -> None:
     state = tmp_path.resolve()
     done = ktui_sandbox("--mode", "zookeeper", "--brokers", "1", "--no-traffic", XDG_STATE_HOME=str(state))
     assert done.returncode == 0, done.stderr
@@ -181,7 +181,7 @@ def test_without_a_terminal_it_prints_the_picture_and_is_gone(tmp_path: Path) ->
 @pytest.mark.matrix
 @pytest.mark.zookeeper
 @pytest.mark.parametrize("end", ["left", "console killed", "terminal lost"])
-def test_the_cluster_lives_as_long_as_the_console_on_it(end: str, folder: Path) -> None:
+def test_sandbox_stops_when_its_console_ends(end: str, folder: Path) -> None:
     words = ["--mode", "zookeeper", "--brokers", "1", "--data-dir", str(folder)]
     with Terminal(ktui("sandbox", *words)) as terminal:
         terminal.wait_for("1/1 brokers", WAIT_S)
@@ -201,7 +201,7 @@ def test_the_cluster_lives_as_long_as_the_console_on_it(end: str, folder: Path) 
 @pytest.mark.thorough_except("15")
 @pytest.mark.kraft
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
-def test_a_signal_while_it_starts_leaves_nothing(number: signal.Signals, folder: Path) -> None:
+def test_signal_during_sandbox_startup_leaves_no_process(number: signal.Signals, folder: Path) -> None:
     words = ["--data-dir", str(folder), "--brokers", "1", "--controllers", "1"]
     process = subprocess.Popen(
         [sys.executable, "-m", "ktui", "sandbox", *words],
@@ -218,7 +218,7 @@ def test_a_signal_while_it_starts_leaves_nothing(number: signal.Signals, folder:
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_java_from_the_package_index_serves_as_well(folder: Path, tmp_path: Path) -> None:
+def test_sandbox_runs_on_the_packaged_java_without_a_system_java(folder: Path, tmp_path: Path) -> None:
     empty = tmp_path / "bin"
     empty.mkdir()
     done = ktui_sandbox(

@@ -1,4 +1,4 @@
-"""Records of each kind of schema, by a real registry."""
+"""Each schema type, and the schema commands, with a real registry."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Apicurio]:
         yield running
 
 
-def test_avro_protobuf_and_json_schema(
+def test_tail_decodes_avro_protobuf_and_json_schema_records(
     cluster: Sandbox, new_topic: Callable[..., str], registry: Apicurio
 ) -> None:
     registry.register("item", ITEM)
@@ -86,8 +86,8 @@ def schema(registry: Apicurio, *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, capture_output=True, text=True, check=False, timeout=SERVER_PATIENCE_S)
 
 
-def set_rule(registry: Apicurio, rule: str) -> None:
-    """For all subjects that have none."""
+def set_compatibility(registry: Apicurio, rule: str) -> None:
+    """Set the global compatibility level."""
     sent = json.dumps({"compatibility": rule}).encode()
     json_type = {"Content-Type": "application/json"}
     request = urllib.request.Request(f"{registry.url}/config", sent, json_type, method="PUT")
@@ -119,7 +119,7 @@ def test_subjects_are_listed_compared_and_checked(registry: Apicurio, tmp_path: 
         ("order-json", "+ id: integer"),
     ):
         assert schema(registry, "diff", subject).stdout == f"{line}\n"
-    set_rule(registry, "BACKWARD")
+    set_compatibility(registry, "BACKWARD")
     file = tmp_path / "item.avsc"
     file.write_text(json.dumps({**ITEM, "fields": [*ITEM["fields"], currency]}))  # type: ignore[misc]
     assert schema(registry, "check", "item", str(file)).returncode == 0
@@ -159,7 +159,7 @@ ITEM_JSON = {"type": "object", "properties": {"sku": {"type": "string"}}}
         ("json", "item.json", ITEM_JSON, ORDER_BY_REF),
     ],
 )
-def test_schemas_refer_to_others(
+def test_schema_references_are_registered_shown_and_block_deletion(
     cluster: Sandbox, registry: Apicurio, tmp_path: Path, kind: str, name: str, item: object, order: object
 ) -> None:
     files = {"item": item, "order": order}
@@ -183,11 +183,11 @@ def test_schemas_refer_to_others(
     )
 
 
-def test_rules_are_set_and_subjects_deleted(cluster: Sandbox, registry: Apicurio) -> None:
+def test_compatibility_levels_are_set_and_subjects_are_deleted(cluster: Sandbox, registry: Apicurio) -> None:
     address = ("-b", cluster.bootstrap_servers)
     for text in ('"int"', '"long"', '"double"'):
         registry.register("orders-value", text)
-    set_rule(registry, "BACKWARD")
+    set_compatibility(registry, "BACKWARD")
     for rule, expected in (("FULL", "FULL"), ("default", "BACKWARD")):
         done = schema(registry, "compatibility", "orders-value", "--set", rule, *address)
         assert done.returncode == 0, done.stderr

@@ -1,4 +1,4 @@
-"""One search in several topics of a real cluster, in the shell and in the console."""
+"""Searching several topics of a real cluster, from the shell and the console."""
 
 from __future__ import annotations
 
@@ -43,7 +43,9 @@ def steps(cluster: Sandbox, new_topic: Callable[..., str]) -> list[str]:
     return topics
 
 
-def test_a_key_a_trace_and_all_records(cluster: Sandbox, steps: list[str]) -> None:
+def test_multi_topic_search_finds_keys_and_traces_in_timestamp_order(
+    cluster: Sandbox, steps: list[str]
+) -> None:
     first, gap, last = steps
     by_key = run(cluster, f"{first}*", gap, last, "--key", "c42", "--from", "-1h")
     assert [line.split()[1:3] for line in by_key.stdout.splitlines()][1:] == [["+1.5s", first]]
@@ -65,7 +67,7 @@ def test_a_key_a_trace_and_all_records(cluster: Sandbox, steps: list[str]) -> No
     assert f"Topic {gap}x does not exist" in slip.stderr
 
 
-def test_no_gap_is_named_for_a_misplaced_key_or_behind_an_open_transaction(
+def test_search_reports_no_false_miss_for_a_misplaced_key_or_an_open_transaction(
     cluster: Sandbox, steps: list[str]
 ) -> None:
     first, gap, _ = steps
@@ -91,7 +93,7 @@ def test_no_gap_is_named_for_a_misplaced_key_or_behind_an_open_transaction(
 
 
 @pytest.mark.matrix
-def test_it_follows_until_it_is_interrupted(cluster: Sandbox, steps: list[str]) -> None:
+def test_multi_topic_search_follows_until_interrupted(cluster: Sandbox, steps: list[str]) -> None:
     with begin(cluster, *steps, "--key", "c42", "--from", "earliest", "-f", "--json") as process:
         try:
             assert process.stdout is not None
@@ -113,10 +115,10 @@ def test_it_follows_until_it_is_interrupted(cluster: Sandbox, steps: list[str]) 
 
 
 @pytest.mark.matrix
-def test_a_long_search_is_announced_and_keeps_what_it_has(
+def test_long_search_announces_its_size_and_prints_its_matches_when_interrupted(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
-    """The match is younger than all of the large topic, so it waits for that until the search is stopped."""
+    """The match is newer than the whole large topic, so it is held back until the search is stopped."""
     large, small = new_topic(1), new_topic(1)
     for topic, count, value in ((large, 3_000, b"x" * 1_000), (small, 1, b"wanted")):
         pen = TrackingProducer(cluster.bootstrap_servers, topic, **{"batch.size": 4_000})
@@ -135,7 +137,7 @@ def test_a_long_search_is_announced_and_keeps_what_it_has(
     assert f"Found in 1 of 2 topics; {large} not fully searched." in err
 
 
-def test_from_the_search_to_the_record_that_is_sent_again(
+def test_console_edits_and_resends_a_record_found_by_a_multi_topic_search(
     cluster: Sandbox, steps: list[str], tmp_path: Path
 ) -> None:
     first, gap, _ = steps

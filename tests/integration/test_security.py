@@ -1,4 +1,4 @@
-"""Logins and TLS against one real node: both roles in a process, a listener for each security protocol."""
+"""SASL and TLS on one real combined node, with a listener for each security protocol."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     ],
     ids=["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"],
 )
-async def test_login(node: Node, properties: str) -> None:
+async def test_sasl_plain_and_scram_authenticate(node: Node, properties: str) -> None:
     pool = node.pool("SASL_PLAINTEXT", properties)
     await ask(pool)
     await pool.close()
@@ -81,15 +81,17 @@ async def test_login(node: Node, properties: str) -> None:
         login("SCRAM-SHA-512", SCRAM, "nobody", "wrong"),
     ],
 )
-async def test_wrong_password(node: Node, properties: str) -> None:
+async def test_wrong_credentials_fail_at_the_sasl_step_without_leaking_the_password(
+    node: Node, properties: str
+) -> None:
     error = await refusal(node.pool("SASL_PLAINTEXT", properties))
     assert error.step is ConnectStep.SASL
     assert error.reason.startswith("Authentication failed")
     assert "wrong" not in str(error)
 
 
-async def test_a_login_that_ends_is_renewed_unnoticed(node: Node) -> None:
-    """KIP-368, in all lanes: asked at any time while several sessions come and go, nothing fails."""
+async def test_expiring_sasl_session_is_renewed_without_a_failed_request(node: Node) -> None:
+    """KIP-368: requests succeed on every lane across several sessions."""
     pool = node.pool("SASL_PLAINTEXT", ALICE)
     try:
         async with asyncio.timeout(SERVER_PATIENCE_S):
@@ -101,7 +103,7 @@ async def test_a_login_that_ends_is_renewed_unnoticed(node: Node) -> None:
         await pool.close()
 
 
-async def test_a_login_that_ended_while_idle(node: Node) -> None:
+async def test_request_succeeds_after_the_sasl_session_expired_while_idle(node: Node) -> None:
     pool = node.pool("SASL_PLAINTEXT", ALICE)
     await ask(pool)
     await asyncio.sleep(SESSION_MS / 1000 + 0.5)
@@ -109,42 +111,42 @@ async def test_a_login_that_ended_while_idle(node: Node) -> None:
     await pool.close()
 
 
-async def test_mutual_tls(node: Node) -> None:
+async def test_mutual_tls_connects(node: Node) -> None:
     pool = node.pool("SSL", f"security.protocol=SSL\n{TRUST}\n{IDENTITY}")
     await ask(pool)
     await pool.close()
 
 
-async def test_no_client_certificate(node: Node) -> None:
+async def test_missing_client_certificate_fails_at_the_tls_step(node: Node) -> None:
     error = await refusal(node.pool("SSL", f"security.protocol=SSL\n{TRUST}"))
     assert error.step is ConnectStep.TLS
     assert "client certificate" in error.reason
 
 
-async def test_an_unknown_authority(node: Node) -> None:
+async def test_server_certificate_from_an_unknown_ca_is_rejected(node: Node) -> None:
     error = await refusal(node.pool("SSL", "security.protocol=SSL"))
     assert error.step is ConnectStep.TLS
     assert error.reason.startswith("the server's certificate was rejected")
 
 
-async def test_tls_spoken_to_a_plaintext_listener(node: Node) -> None:
+async def test_tls_to_a_plaintext_listener_reports_that_it_does_not_use_tls(node: Node) -> None:
     error = await refusal(node.pool("PLAINTEXT", f"security.protocol=SSL\n{TRUST}"))
     assert error.step is ConnectStep.TLS
     assert "does not use TLS" in error.reason
 
 
-async def test_plaintext_spoken_to_a_tls_listener(node: Node) -> None:
+async def test_plaintext_to_a_tls_listener_reports_that_it_uses_tls(node: Node) -> None:
     error = await refusal(node.pool("SSL", ""))
     assert "TLS" in str(error)
 
 
-async def test_login_at_a_listener_without(node: Node) -> None:
+async def test_sasl_to_a_plaintext_listener_reports_that_it_does_not_use_sasl(node: Node) -> None:
     error = await refusal(node.pool("PLAINTEXT", ALICE))
     assert error.step is ConnectStep.SASL
     assert error.reason == "this listener does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
-async def test_no_login_at_a_listener_that_wants_one(node: Node) -> None:
+async def test_missing_credentials_on_a_sasl_listener_suggest_authentication(node: Node) -> None:
     pool = node.pool("SASL_PLAINTEXT", "")
     with pytest.raises(ConnectionLostError, match="the listener may require authentication"):
         await ask(pool)

@@ -1,4 +1,4 @@
-"""Every way to connect, and every way to fail, on real brokers of both kinds: by commands, a tail and the console."""
+"""Every connection method and connection failure on real brokers, in commands, a tail and the console."""
 
 from __future__ import annotations
 
@@ -44,26 +44,26 @@ WAYS: Final = {
 SESSIONS: Final = 3
 RECORDS: Final = 24
 PAUSE_S: Final = 0.5
-"""Times the records: more than three sessions of three seconds."""
+"""Multiplied by the number of records, this outlasts three sessions of three seconds."""
 
 
 @MATRIX
 @pytest.mark.parametrize("way", WAYS)
-def test_every_way_does_it_all(secured: Secured, way: str) -> None:
+def test_main_features_work_with_every_authentication_method(secured: Secured, way: str) -> None:
     check_main_features(secured, WAYS[way], secured.way(way), f"by-{way}")
 
 
 @MATRIX
-def test_scram_without_tls_does_it_all(secured: Secured) -> None:
+def test_main_features_work_with_scram_without_tls(secured: Secured) -> None:
     config = secured.changed("scram-sha-512", (SASL_TLS, "security.protocol=SASL_PLAINTEXT"))
     check_main_features(secured, "SCRAM", config, "by-scram-alone")
 
 
-# Tokens by client credentials
+# OAuth client credentials
 
 
 class TokenEndpoint(BaseHTTPRequestHandler):
-    """Gives tokens of a few seconds to whoever knows the secret."""
+    """Issues tokens that last a few seconds to clients that know the secret."""
 
     life_s = 4.0
     given = 0
@@ -83,7 +83,7 @@ class TokenEndpoint(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def tokens(secured: Secured, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[[str], Path]]:
-    """Makes properties for client credentials, by the client's secret."""
+    """Yield a function that writes the client properties for a client secret."""
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     TokenEndpoint.given = 0
     server = ThreadingHTTPServer(("127.0.0.1", 0), TokenEndpoint)
@@ -103,7 +103,9 @@ def tokens(secured: Secured, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callab
     server.server_close()
 
 
-def test_tokens_by_client_credentials(secured: Secured, tokens: Callable[[str], Path]) -> None:
+def test_oauth_client_credentials_get_a_token_and_a_wrong_secret_is_reported(
+    secured: Secured, tokens: Callable[[str], Path]
+) -> None:
     assert "TOPIC" in secured.done("SASL", tokens("secret-of-me"), "topic", "list")
     assert TokenEndpoint.given >= 1
     refusal = secured.refused(2, "SASL", tokens("wrong-secret"), "topic", "list")
@@ -113,12 +115,12 @@ def test_tokens_by_client_credentials(secured: Secured, tokens: Callable[[str], 
     assert "wrong-secret" not in refusal
 
 
-# What fails
+# Connection failures
 
 
 @dataclass(frozen=True)
 class Failure:
-    """Where one goes with which file, and what must be said."""
+    """A listener, a client config, and the phrases that the error must contain."""
 
     listener: str
     way: str | None
@@ -174,7 +176,7 @@ SHORT_CHOICE: Final = ("expired", "host-name", "client-expired")
     "which",
     [pytest.param(which, marks=[] if which in SHORT_CHOICE else [MATRIX], id=which) for which in failures()],
 )
-def test_a_failure_is_one_sentence_with_its_step_and_what_to_try(secured: Secured, which: str) -> None:
+def test_connection_error_names_the_failed_step_and_a_fix(secured: Secured, which: str) -> None:
     failure = failures()[which]
     config = None if failure.way is None else secured.changed(failure.way, *failure.changes)
     refusal = secured.refused(2, failure.listener, config, "topic", "list")
@@ -184,7 +186,7 @@ def test_a_failure_is_one_sentence_with_its_step_and_what_to_try(secured: Secure
 
 @MATRIX
 @pytest.mark.parametrize("which", ["expired", "plain-password", "no-client-certificate"])
-def test_the_doctor_and_the_console_say_the_same(secured: Secured, which: str) -> None:
+def test_doctor_and_console_report_the_same_connection_failure(secured: Secured, which: str) -> None:
     failure = failures()[which]
     assert failure.way is not None
     config = secured.changed(failure.way, *failure.changes)
@@ -202,11 +204,11 @@ def test_the_doctor_and_the_console_say_the_same(secured: Secured, which: str) -
     assert not [secret for secret in secured.secrets if secret in ran.stdout + ran.stderr + shown]
 
 
-# Certificates that end
+# Expiring certificates
 
 
 @pytest.mark.thorough
-def test_a_certificate_that_ends_soon_is_told(secured: Secured) -> None:
+def test_status_warns_of_a_certificate_that_expires_soon(secured: Secured) -> None:
     config = secured.way("tls")
     result = secured.ktui("ENDING", config, "status", "--json")
     (warning,) = [fault for fault in json.loads(result.stdout)["faults"] if fault["what"] == "certificate"]
@@ -215,7 +217,7 @@ def test_a_certificate_that_ends_soon_is_told(secured: Secured) -> None:
 
 
 @MATRIX
-def test_the_end_of_certificates_is_told_by_doctor_and_console(secured: Secured) -> None:
+def test_doctor_and_console_report_certificate_expiry(secured: Secured) -> None:
     doctor = secured.done("MTLS", secured.way("mtls"), "doctor").splitlines()
     assert [line[:31] for line in doctor if "certificate" in line] == [
         "  client     certificate expire",
@@ -228,11 +230,11 @@ def test_the_end_of_certificates_is_told_by_doctor_and_console(secured: Secured)
         terminal.wait_for(f"▲ certificate, {secured.at('ENDING')}: expires in 4 days, on 20", 30)
 
 
-# Logins that end
+# Expiring sessions
 
 
 class Watching(Live):
-    """Remembers every fault that was ever told."""
+    """Remembers every fault that was reported."""
 
     def __init__(self, secured: Secured, listener: str, config: Path) -> None:
         self.told: set[str] = set()
@@ -251,7 +253,7 @@ class Watching(Live):
 
 @MATRIX
 @pytest.mark.parametrize("way", ["plain", "scram-sha-512", "tokens"])
-def test_everything_goes_on_across_the_end_of_a_login(
+def test_feed_and_tails_continue_across_sasl_reauthentication(
     secured: Secured, tokens: Callable[[str], Path], way: str
 ) -> None:
     """KIP-368: sessions of 3 seconds, or tokens of 4. The feed, a tail and the console's tail miss nothing."""

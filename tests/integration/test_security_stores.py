@@ -65,7 +65,7 @@ def node(stores: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nod
 
 
 @pytest.mark.parametrize("name", VARIANTS)
-async def test_every_variant_connects(node: Node, stores: Path, name: str) -> None:
+async def test_every_keystore_variant_connects(node: Node, stores: Path, name: str) -> None:
     if not (stores / VARIANTS[name].keystore).exists():
         pytest.skip("creating this store needs a JDK")
     pool = node.pool("SSL", VARIANTS[name].properties(stores))

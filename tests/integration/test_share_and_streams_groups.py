@@ -1,4 +1,4 @@
-"""A share group and a streams group on a real coordinator: members, assignment, offsets and lag as they are."""
+"""Members, assignments, offsets and lag of a share group and a Streams group on a real coordinator."""
 
 from __future__ import annotations
 
@@ -31,12 +31,12 @@ def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
     folder = tmp_path_factory.mktemp("newer")
     with single_node(SandboxMode.KRAFT, folder, PROPERTIES) as node:
         made = Real(node, folder, Librdkafka(node.inner))  # type: ignore[arg-type]
-        make_the_topic_of_offsets(made)
+        create_offsets_topic(made)
         yield made
 
 
-def make_the_topic_of_offsets(real: Real) -> None:
-    """Brokers make it for the first who asks where a group is kept."""
+def create_offsets_topic(real: Real) -> None:
+    """Make the broker create `__consumer_offsets`, which it does on the first coordinator lookup."""
     real.client.create("read")
     with real.consumer() as consumer:
         consumer.commit(offsets=[TopicPartition("read", 0, 0)], asynchronous=False)
@@ -48,7 +48,7 @@ def described(real: Real, name: str) -> dict[str, Any]:
     return group
 
 
-def test_a_share_group(real: Real) -> None:
+def test_share_group_is_described_and_can_be_deleted_only_when_empty(real: Real) -> None:
     real.client.create("shared", 1)
     topic_id = id_of(real, "shared")
     member = ShareMember(port(real), "sharing", "shared")
@@ -96,7 +96,7 @@ def part_of(real: Real) -> tuple[int, int, int, int]:
     return part["partition"], part["committed"], part["end"], part["lag"]
 
 
-def test_a_streams_group(real: Real) -> None:
+def test_streams_group_is_described_and_can_be_deleted_only_when_empty(real: Real) -> None:
     real.client.create("streamed", 3)
     member = StreamsMember(port(real), "app", "streamed")
     wait_until(lambda: sorted(member.tasks()) == [0, 1, 2], WITHIN_S, "it has all tasks")

@@ -238,7 +238,7 @@ def test_a_restart_leaves_no_stale_or_negative_latency(real: Real) -> None:
         assert min([activity.produce_requests, activity.gc_share, *activity.produce_ms.values()]) >= 0
 
 
-def test_an_endpoint_that_needs_twenty_seconds_is_read_and_then_left_alone(real: Real) -> None:
+def test_slow_metrics_endpoint_is_read_but_polled_less_often(real: Real) -> None:
     port = urlsplit(real.cluster.status().nodes[0].metrics_url).port
     with slow_exporter(20, lambda: fetch(port, "/metrics")) as (url, starts):
         why = Why(real, metrics=f"1={url}")

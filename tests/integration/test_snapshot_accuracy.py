@@ -1,4 +1,4 @@
-"""What ktui says equals what independent clients say, while all is well and while brokers are down."""
+"""ktui's snapshot matches independent clients, on a healthy cluster and while brokers are down."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Partitions = dict[tuple[str, int], ObservedPartition]
 
 @pytest.fixture
 def topic(cluster: Sandbox) -> Iterator[str]:
-    """Six partitions on three brokers each, min ISR 2."""
+    """Create a topic with six partitions, three replicas and a min ISR of 2."""
     name = f"truth-{uuid4().hex[:8]}"
     client = Librdkafka(cluster.bootstrap_servers)
     client.create(name, 6, 3, settings={"min.insync.replicas": "2"})
@@ -84,7 +84,7 @@ def test_brokers_and_partitions_equal_librdkafkas_also_while_a_broker_is_down(
 
 @pytest.mark.both_kinds
 @pytest.mark.parametrize("way", ["brokers", "zookeeper"])
-def test_each_way_in_alone_shows_the_same_cluster(cluster: Sandbox, topic: str, way: str) -> None:
+def test_each_metadata_source_alone_shows_the_same_cluster(cluster: Sandbox, topic: str, way: str) -> None:
     if way == "zookeeper" and cluster.zookeeper is None:
         pytest.skip("a KRaft cluster has no ZooKeeper")
     of = target(cluster.bootstrap_servers) if way == "brokers" else target(zookeeper=cluster.zookeeper)
@@ -95,9 +95,7 @@ def test_each_way_in_alone_shows_the_same_cluster(cluster: Sandbox, topic: str, 
 
 
 @pytest.mark.matrix
-def test_each_class_of_trouble_is_listed_with_its_partitions_and_vanishes(
-    healed: Sandbox, topic: str
-) -> None:
+def test_partitions_are_classified_as_brokers_fail_and_clear_on_recovery(healed: Sandbox, topic: str) -> None:
     client = Librdkafka(healed.bootstrap_servers)
     single = f"{topic}-single"
     client.create(single, assignment=[[3]])
@@ -179,7 +177,7 @@ def test_zookeeper_controller_is_the_znode_before_and_after_it_is_killed(healed:
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_without_a_quorum_there_is_no_controller_and_the_rest_goes_on(healed: Sandbox) -> None:
+def test_brokers_are_still_polled_without_a_quorum_leader(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
         first = live.wait(is_whole).controller
         assert first is not None
@@ -196,7 +194,7 @@ def test_without_a_quorum_there_is_no_controller_and_the_rest_goes_on(healed: Sa
         wait_until(lambda: (live.feed.heard_at() or 0) > (before or 0), 10, "brokers go on answering")
 
 
-def test_a_hung_broker_delays_nobody_else(healed: Sandbox, topic: str) -> None:
+def test_hung_broker_does_not_delay_updates_from_other_brokers(healed: Sandbox, topic: str) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(is_whole)
         healed.inject_fault(FaultAction.HANG, "broker-1")

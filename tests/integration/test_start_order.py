@@ -1,4 +1,4 @@
-"""With both replicas of a partition down, the stale one is never simply to be started."""
+"""With both replicas of a partition down, the advice never starts the stale one first."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 
-def test_the_replica_that_stopped_last_is_started_first(healed: Sandbox, tmp_path: Path) -> None:
+def test_status_advises_starting_the_replica_that_stopped_last_first(healed: Sandbox, tmp_path: Path) -> None:
     real, name = Real.of(healed, tmp_path), "start-order"
     real.client.create(name, assignment=[[2, 3]])
     try:

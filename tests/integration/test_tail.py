@@ -1,4 +1,4 @@
-"""What comes out of a tail against what librdkafka's producers put in, on both kinds of cluster."""
+"""The records that a tail reads, compared with those that librdkafka produced."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same,
 
 
 @pytest.mark.both_kinds
-def test_everything_comes_out_as_it_went_in(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_reads_every_record_exactly_as_produced(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(4)
     sent = write_varied_records(cluster, name)
     view = read(cluster, whole(name))
@@ -31,7 +31,9 @@ def test_everything_comes_out_as_it_went_in(cluster: Sandbox, new_topic: Callabl
     assert view.partitions_read == (0, 1, 2, 3)
 
 
-def test_following_and_changing_what_is_wanted(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_running_tail_applies_a_new_filter_and_start_position(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(3)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     for number in range(100):

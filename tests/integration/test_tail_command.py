@@ -1,4 +1,4 @@
-"""`ktui tail` as a process, on real clusters: what it prints, how it ends, and how it treats who reads it."""
+"""`ktui tail` as a process on real clusters: its output, how it ends, and how it handles its pipe."""
 
 from __future__ import annotations
 
@@ -44,14 +44,16 @@ def sent_of(line: str) -> Sent:
     return Sent(record["partition"], record["offset"], key, value, headers)
 
 
-def is_held(process: psutil.Process) -> bool:
-    """Whether it neither writes nor computes any more."""
+def is_blocked(process: psutil.Process) -> bool:
+    """Return whether the process has stopped both writing and using CPU time."""
     before = process.io_counters().write_chars, process.cpu_times()[:2]
     time.sleep(1.0)
     return before == (process.io_counters().write_chars, process.cpu_times()[:2])
 
 
-def test_json_of_every_kind(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_json_preserves_every_kind_of_record_and_prints_a_summary(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(4)
     sent = write_varied_records(cluster, name, 100)
     done = run(cluster, name, "--json")
@@ -70,7 +72,9 @@ def test_json_of_every_kind(cluster: Sandbox, new_topic: Callable[..., str]) -> 
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_exit_codes_for_an_interrupt_and_a_deleted_or_unknown_topic(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(2)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     done = threading.Event()
@@ -86,7 +90,7 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
         assert following.stderr is not None
         lines = [following.stdout.readline() for _ in range(3)]
         following.send_signal(signal.SIGINT)
-        # `communicate` would pass over lines that came together with the third one.
+        # `communicate` would skip lines that were buffered together with the third one.
         rest, errors = following.stdout.read(), following.stderr.read()
         following.wait(SERVER_PATIENCE_S)
     done.set()
@@ -111,7 +115,9 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_who_reads_slowly_or_not_at_all(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_waits_for_a_slow_pipe_and_exits_when_the_pipe_closes(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(3, 1)
     pen = TrackingProducer(cluster.bootstrap_servers, name, **{"compression.type": "lz4"})
     for number in range(8_000):
@@ -121,7 +127,7 @@ def test_who_reads_slowly_or_not_at_all(cluster: Sandbox, new_topic: Callable[..
         assert stalled.stdout is not None
         lines = [stalled.stdout.readline()]
         process = psutil.Process(stalled.pid)
-        wait_until(lambda: is_held(process), 60, "the pipe is full and it waits")
+        wait_until(lambda: is_blocked(process), 60, "the pipe is full and it waits")
         assert process.memory_info().rss < 150_000_000
         lines += stalled.stdout.readlines()
         assert json.loads(stalled.stderr.read() if stalled.stderr else "")["matched"] == 8_000
@@ -142,7 +148,7 @@ def test_who_reads_slowly_or_not_at_all(cluster: Sandbox, new_topic: Callable[..
         assert held.stdout is not None
         held.stdout.readline()
         process = psutil.Process(held.pid)
-        wait_until(lambda: is_held(process), 60, "the pipe is full and it waits")
+        wait_until(lambda: is_blocked(process), 60, "the pipe is full and it waits")
         held.send_signal(signal.SIGTERM)
         assert held.wait(30) == 143
         assert held.stderr is not None
@@ -150,7 +156,7 @@ def test_who_reads_slowly_or_not_at_all(cluster: Sandbox, new_topic: Callable[..
 
 
 @pytest.mark.kraft
-def test_fields_of_values_that_a_schema_was_used_for(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_filters_on_fields_of_avro_values(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(1)
     schema = {"type": "record", "name": "Order", "fields": [{"name": "amount", "type": "int"}]}
     pen = TrackingProducer(cluster.bootstrap_servers, name)
@@ -184,8 +190,10 @@ def copy_records(cluster: Sandbox, source: str, copy: str, state: Path, *words: 
 
 
 @pytest.mark.kraft
-def test_copying_by_schema(cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path) -> None:
-    """Each record stays the type that it was, though both have the same fields."""
+def test_tail_piped_to_produce_keeps_the_protobuf_message_type(
+    cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path
+) -> None:
+    """The two message types have the same fields, so only the type name distinguishes them."""
     source, copy = new_topic(1), new_topic(1)
     messages = (
         'syntax = "proto3"; message Created { int32 cents = 1; } message Cancelled { int32 cents = 1; }'
@@ -205,7 +213,9 @@ def test_copying_by_schema(cluster: Sandbox, new_topic: Callable[..., str], tmp_
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_copying_with_produce(cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path) -> None:
+def test_tail_piped_to_produce_copies_every_record(
+    cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path
+) -> None:
     source, copy = new_topic(3), new_topic(3)
     sent = write_varied_records(cluster, source, 40)
     copy_records(cluster, source, copy, tmp_path)

@@ -1,4 +1,4 @@
-"""Tails while leaders move, a broker dies, and the topic is deleted; transactions, odd sizes, odd logs."""
+"""Tails during leader changes, broker failures and topic deletion, and on transactional or unusual logs."""
 
 from __future__ import annotations
 
@@ -26,18 +26,22 @@ def client(cluster: Sandbox) -> AdminClient:
 
 
 @pytest.mark.matrix
-def test_a_broker_dies_while_it_is_read(new_topic: Callable[..., str], healed: Sandbox) -> None:
-    """Its leaders move to others; every record comes once all the same."""
-    harm_while_reading(healed, new_topic(6, 3), [(FaultAction.KILL, "broker-2")])
+def test_tail_reads_every_record_once_when_a_broker_dies(
+    new_topic: Callable[..., str], healed: Sandbox
+) -> None:
+    """The dead broker's partitions get new leaders during the tail."""
+    check_tail_with_faults(healed, new_topic(6, 3), [(FaultAction.KILL, "broker-2")])
 
 
 @pytest.mark.matrix
-def test_brokers_come_and_go_while_they_are_read(new_topic: Callable[..., str], healed: Sandbox) -> None:
+def test_tail_reads_every_record_once_across_broker_restarts(
+    new_topic: Callable[..., str], healed: Sandbox
+) -> None:
     harm = [(FaultAction.STOP, "broker-1"), (FaultAction.RESTART, "broker-1"), (FaultAction.KILL, "broker-2")]
-    harm_while_reading(healed, new_topic(6, 3), [*harm, (FaultAction.RESTART, "broker-2")])
+    check_tail_with_faults(healed, new_topic(6, 3), [*harm, (FaultAction.RESTART, "broker-2")])
 
 
-def harm_while_reading(cluster: Sandbox, name: str, faults: Sequence[tuple[FaultAction, str]]) -> None:
+def check_tail_with_faults(cluster: Sandbox, name: str, faults: Sequence[tuple[FaultAction, str]]) -> None:
     pen = TrackingProducer(cluster.bootstrap_servers, name)
 
     def write() -> None:
@@ -60,7 +64,7 @@ def harm_while_reading(cluster: Sandbox, name: str, faults: Sequence[tuple[Fault
     assert_same(read(cluster, whole(name)), pen.sent)
 
 
-def test_a_deleted_topic_ends_it(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_stops_when_its_topic_is_deleted(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(2, 3)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     pen.write(b"k", b"v")
@@ -74,8 +78,8 @@ def test_a_deleted_topic_ends_it(cluster: Sandbox, new_topic: Callable[..., str]
         assert view.counts.shown == 1
 
 
-def is_made(client: Librdkafka, name: str) -> bool:
-    """With ZooKeeper a topic is only marked for deletion at first, and its name is taken until it is gone."""
+def try_create(client: Librdkafka, name: str) -> bool:
+    """Try to create the topic. In ZooKeeper mode, its name stays taken until the deletion completes."""
     try:
         client.create(name, 1, 1)
     except KafkaException:
@@ -83,19 +87,21 @@ def is_made(client: Librdkafka, name: str) -> bool:
     return True
 
 
-def test_another_topic_of_the_same_name_ends_it(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_stops_when_its_topic_is_recreated(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(1, 1)
     with Watched(cluster, TailSpec(name, EARLIEST)) as watched:
         watched.wait(lambda view: view.state is TailState.WAITING)
         librdkafka = Librdkafka(cluster.bootstrap_servers)
         librdkafka.delete(name)
-        wait_until(lambda: is_made(librdkafka, name), 30, "another topic has the name")
+        wait_until(lambda: try_create(librdkafka, name), 30, "another topic has the name")
         view = watched.ended()
         assert view.stopped is StopReason.DELETED
         assert view.sentence is not None
 
 
-def test_transactions(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_skips_aborted_records_and_holds_back_open_transactions(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name, committed, written = new_topic(2, 3), [], 0
     producer = Producer({
         "bootstrap.servers": cluster.bootstrap_servers, "transactional.id": name, "log_level": 0, "linger.ms": 0,
@@ -130,7 +136,9 @@ def test_transactions(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
         watched.wait(lambda view: view.counts.matched == len(committed) + 1 and view.counts.held_back == 0)
 
 
-def test_a_large_message_and_many_headers(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_reads_a_20_mb_record_and_truncates_it_only_while_following(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(1, 1, max_message_bytes="30000000")
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     pen.write(b"before", b"x")
@@ -147,7 +155,7 @@ def test_a_large_message_and_many_headers(cluster: Sandbox, new_topic: Callable[
         assert as_sent(record) in pen.sent
 
 
-def test_empty_and_cut_off_logs(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_handles_empty_logs_and_deleted_records(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     empty = read(cluster, whole(new_topic(3, 1)))
     assert (empty.stopped, empty.counts.seen, empty.progress.part) == (StopReason.END, 0, None)
     name = new_topic(1, 1)
@@ -173,7 +181,7 @@ def test_empty_and_cut_off_logs(cluster: Sandbox, new_topic: Callable[..., str])
 
 
 @pytest.mark.matrix
-def test_a_compacted_topic_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_of_a_compacted_topic_reaches_the_end(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(
         1, 1, cleanup_policy="compact", segment_bytes="1048576", min_cleanable_dirty_ratio="0.01",
         segment_ms="500", max_compaction_lag_ms="1000",
@@ -194,7 +202,9 @@ def test_a_compacted_topic_ends(cluster: Sandbox, new_topic: Callable[..., str])
     assert [record.offset for record in back.window] == [599]
 
 
-def test_from_a_moment_and_within_a_time(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_starts_at_a_timestamp_and_filters_by_time_range(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(2, 1, retention_ms="-1")
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     for minute in range(100):
@@ -211,7 +221,7 @@ def test_from_a_moment_and_within_a_time(cluster: Sandbox, new_topic: Callable[.
     assert read(cluster, whole(name, start=Since(4_000_000_000_000))).counts.seen == 0
 
 
-def test_nothing_is_left_behind(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_creates_no_group_offset_or_topic(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(3, 3)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     for number in range(30):

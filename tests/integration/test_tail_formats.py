@@ -37,7 +37,9 @@ ROWS: Final = [
 ]
 
 
-def test_real_writers(cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path) -> None:
+def test_tail_detects_the_formats_of_java_serializers_connect_and_streams(
+    cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path
+) -> None:
     clicks, topic = new_topic(), new_topic(retention_ms="-1")
     jars = ensure_jars([*locked_jars("connect-4.3.0"), STREAMS], "Kafka Streams", lambda _: None)
     command = [

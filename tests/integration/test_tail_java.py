@@ -1,4 +1,4 @@
-"""What Java's own producer wrote, by Kafka's console producer of the ZooKeeper release, to clusters of both kinds."""
+"""Tails of records from Kafka's Java console producer, and fetching from a follower."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ RECORDS: Final = 300
 
 
 def write_with_java(cluster: Sandbox, name: str, codec: str) -> list[tuple[object, ...]]:
-    """Keys, headers and null values; what was written, without the offsets."""
+    """Write keys, headers and null values, and return the records without their offsets."""
     lines, written = [], []
     for number in range(RECORDS):
         key, value = f"c{number % 40}", f"{codec} {number}" if number % 9 else "NULL"
@@ -59,7 +59,9 @@ CODECS: Final = [
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("codec", CODECS)
-def test_javas_producer(cluster: Sandbox, new_topic: Callable[..., str], codec: str) -> None:
+def test_tail_reads_records_of_the_java_producer_with_every_codec(
+    cluster: Sandbox, new_topic: Callable[..., str], codec: str
+) -> None:
     name = new_topic(6)
     written = write_with_java(cluster, name, codec)
     view = read(cluster, whole(name))
@@ -73,7 +75,7 @@ def test_javas_producer(cluster: Sandbox, new_topic: Callable[..., str], codec: 
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_a_follower_in_our_rack_is_read(tmp_path: Path) -> None:
+def test_tail_fetches_from_a_follower_in_its_rack_until_that_broker_dies(tmp_path: Path) -> None:
     selector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
     spec = SandboxSpec(
         SandboxMode.KRAFT, tmp_path / "racks", controllers=1, properties={"replica.selector.class": selector}

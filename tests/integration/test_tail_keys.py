@@ -1,4 +1,4 @@
-"""One key in many partitions: what is left out on evidence, and when everything is read after all."""
+"""Key searches: when the sampled partitioner lets a tail skip partitions, and when it reads them all."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ WANTED = next(
     for key in (b"customer-%d" % number for number in range(KEYS))
     if partition_for_key("murmur2", key, 12) != partition_for_key("murmur2", key, 6)
 )
-"""It moves when six partitions become twelve."""
+"""A key whose partition changes when the topic grows from six partitions to twelve."""
 
 
 def fill(pen: TrackingProducer, count: int, *, keys: int = KEYS) -> None:
-    """The same keys again and again."""
+    """Write `count` records, cycling through the keys."""
     for number in range(count):
         pen.write(b"customer-%d" % (number % keys), b"v" * 200)
     pen.flush()
@@ -58,7 +58,7 @@ def of_key(*sent: Sequence[Sent]) -> list[Sent]:
         pytest.param("fnv1a_random", marks=pytest.mark.matrix),
     ],
 )
-def test_one_partition_is_read_and_a_tenth_of_the_bytes(
+def test_key_search_reads_one_partition_and_a_tenth_of_the_bytes(
     cluster: Sandbox, new_topic: Callable[..., str], partitioner: str
 ) -> None:
     name = new_topic(12, 1)
@@ -80,7 +80,9 @@ def test_one_partition_is_read_and_a_tenth_of_the_bytes(
     assert view.counts.bytes * 10 <= scan.counts.bytes, (view.counts.bytes, scan.counts.bytes)
 
 
-def test_a_tenth_by_another_partitioner_is_noticed(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_key_search_reads_all_partitions_if_samples_show_a_second_partitioner(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(12, 1)
     most = TrackingProducer(cluster.bootstrap_servers, name)
     fill(most, 9_000)
@@ -93,7 +95,7 @@ def test_a_tenth_by_another_partitioner_is_noticed(cluster: Sandbox, new_topic: 
     assert "murmur2 matches" in (view.evidence.why_all or "")
 
 
-def test_others_in_the_middle_are_noticed_while_reading(
+def test_key_search_detects_a_second_partitioner_in_the_middle_of_the_log(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(4, 1)
@@ -109,7 +111,9 @@ def test_others_in_the_middle_are_noticed_while_reading(
     assert "several partitioners" in (view.evidence.why_all or "")
 
 
-def test_a_topic_that_was_expanded(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_key_search_reads_all_partitions_of_an_expanded_topic(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(6, 1)
     before = TrackingProducer(cluster.bootstrap_servers, name)
     fill(before, 3_000)
@@ -124,9 +128,7 @@ def test_a_topic_that_was_expanded(cluster: Sandbox, new_topic: Callable[..., st
 
 
 @pytest.mark.thorough
-def test_everything_is_followed_into_partitions_that_are_added(
-    cluster: Sandbox, new_topic: Callable[..., str]
-) -> None:
+def test_running_tail_follows_added_partitions(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(2, 1)
     before = TrackingProducer(cluster.bootstrap_servers, name)
     fill(before, 500)
@@ -140,7 +142,9 @@ def test_everything_is_followed_into_partitions_that_are_added(
 
 
 @pytest.mark.thorough
-def test_partitions_that_are_added_while_it_runs(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_running_key_search_widens_to_all_partitions_when_partitions_are_added(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(6, 1)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     fill(pen, 6_000)
@@ -161,7 +165,7 @@ def test_partitions_that_are_added_while_it_runs(cluster: Sandbox, new_topic: Ca
         watched.wait(lambda view: view.counts.matched == 9_000)
 
 
-def test_another_key_and_all_partitions_while_it_runs(
+def test_running_key_search_switches_to_another_key_and_to_all_partitions(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(6, 1)

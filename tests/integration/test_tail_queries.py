@@ -37,7 +37,7 @@ LATEST: Final = "(select *, max(offset) from records where key is not null group
 
 
 class Topic:
-    """A topic that both ktui and the independent tools answer questions about."""
+    """A topic that is queried both with ktui and with independent tools."""
 
     def __init__(self, cluster: Sandbox, name: str, **producer: Any) -> None:
         self.cluster, self.name = cluster, name
@@ -83,7 +83,9 @@ def topic(cluster: Sandbox, new_topic: Callable[..., str]) -> Topic:
 
 
 @pytest.mark.matrix
-def test_transactions(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_count_excludes_aborted_records_and_is_incomplete_with_an_open_transaction(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name, total = new_topic(), "select count(*) from records"
     topic = Topic(cluster, name, **{"transactional.id": name, "transaction.timeout.ms": 300_000})
     producer = topic.pen.producer
@@ -110,7 +112,9 @@ def test_transactions(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
 
 
 @pytest.mark.matrix
-def test_latest_before_and_after_compaction(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_latest_per_key_is_the_same_before_and_after_compaction(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     topic = Topic(
         cluster, new_topic(cleanup_policy="compact", segment_ms="60000", min_cleanable_dirty_ratio="0")
     )
@@ -128,7 +132,7 @@ def test_latest_before_and_after_compaction(cluster: Sandbox, new_topic: Callabl
     assert topic.csv("--count") == topic.sql("select count(*) from records")
 
 
-def test_a_key_in_two_partitions(topic: Topic) -> None:
+def test_latest_per_key_reports_a_key_that_is_in_two_partitions(topic: Topic) -> None:
     for partition in (0, 2, 0):
         topic.pen.write(b"k", b"", partition=partition)
     done = topic.tail("--latest-per-key", "--key", "k", "--fields", "partition,offset")
@@ -138,7 +142,7 @@ def test_a_key_in_two_partitions(topic: Topic) -> None:
     assert "1 key is in more than one partition" in done.stderr
 
 
-def test_types_have_their_own_rows(topic: Topic) -> None:
+def test_count_by_keeps_values_of_different_json_types_apart(topic: Topic) -> None:
     for copies, value in enumerate(
         (b'{"f":1}', b'{"f":"1"}', b'{"f":true}', b'{"f":null}', b"{}", b"\xff\x01\x02", None), 1
     ):
@@ -160,7 +164,7 @@ def test_types_have_their_own_rows(topic: Topic) -> None:
     assert result["count"] == 28
 
 
-def test_large_ids_stay_exact(topic: Topic) -> None:
+def test_count_by_keeps_large_integers_exact(topic: Topic) -> None:
     ids = [2**53, 2**53 + 1]
     for number in ids:
         topic.pen.write(None, b'{"id":%d}' % number)
@@ -180,7 +184,7 @@ def use_profile(topic: Topic, settings: str, directory: Path, monkeypatch: pytes
     monkeypatch.setenv("XDG_CONFIG_HOME", str(directory))
 
 
-def test_json_avro_and_protobuf_agree(
+def test_count_by_agrees_for_json_avro_and_protobuf(
     topic: Topic, new_topic: Callable[..., str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     avro, proto = Topic(topic.cluster, new_topic()), Topic(topic.cluster, new_topic())
@@ -200,7 +204,9 @@ def test_json_avro_and_protobuf_agree(
     assert topic.json(avro.name, proto.name, "--count") == {"count": 9, "complete": True}
 
 
-def test_masks(topic: Topic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_masked_fields_are_hidden_from_count_by_and_fields(
+    topic: Topic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     use_profile(topic, 'masks = { "*" = [".card.number"] }', tmp_path, monkeypatch)
     topic.pen.write(b"a", b'{"card":{"number":"secret","brand":"visa"}}')
     topic.pen.write(b"b", b'{"card":{"number":"secret"')
@@ -210,7 +216,7 @@ def test_masks(topic: Topic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
         assert "secret" not in done.stdout + done.stderr
 
 
-def test_hostile_text(topic: Topic) -> None:
+def test_csv_and_tables_escape_formulas_and_control_characters(topic: Topic) -> None:
     for value in (b'a,"b"', b"two\nlines", b"\x1b[2J", b"=1+1"):
         topic.pen.write(b"k", value)
     assert topic.csv("--fields", "value") == topic.sql("select replace(value, '=', '''=') from records")
@@ -218,7 +224,7 @@ def test_hostile_text(topic: Topic) -> None:
     assert (len(table.splitlines()), "\x1b" in table) == (5, False)
 
 
-def test_seeded_updates(topic: Topic) -> None:
+def test_latest_per_key_and_counts_match_sqlite_on_random_updates(topic: Topic) -> None:
     rng, now = random.Random(5), round(time.time() * 1000)
     for _ in range(5_000):
         value = None if rng.random() < 0.1 else b'{"n":%d}' % rng.randrange(9)

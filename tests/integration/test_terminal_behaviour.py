@@ -1,4 +1,4 @@
-"""Manners towards terminals and networks, in a pseudo-terminal: nothing blocks, nothing is left behind."""
+"""The console in a pseudo-terminal: it never blocks on the network, and always restores the terminal."""
 
 from __future__ import annotations
 
@@ -24,21 +24,21 @@ from tests.support.programs.terminal import ROOT, Terminal, ktui
 pytestmark = pytest.mark.integration
 
 TIMEOUT_S: Final = 3.0
-FOR_EVER_S: Final = 3600.0
-"""A time-out: whoever waits for such an answer is not patient but stuck."""
+ENDLESS_TIMEOUT_S: Final = 3600.0
+"""A timeout so long that any code that waits for it fails the test."""
 COLOUR: Final = re.compile(rb"\x1b\[(?:\d+;)*(?:3[0-8]|4[0-8]|9[0-7]|10[0-7])(?:;\d+)*m")
 MANY_COLOURS: Final = re.compile(rb"\x1b\[(?:\d+;)*[34]8[;:]")
 
 
 def leave(terminal: Terminal) -> None:
-    """Quit; with success, and with the terminal as it was."""
+    """Quit, and check that the exit code is 0 and the terminal is restored."""
     terminal.press("q")
     assert terminal.wait_exit() == 0
     assert_restored(terminal)
 
 
 def assert_restored(terminal: Terminal) -> None:
-    """The first screen is back, the cursor shown, the mouse not reported."""
+    """Check that the main screen is back, the cursor is visible and mouse reporting is off."""
     assert not terminal.emulator.is_alternate
     assert terminal.emulator.is_cursor_shown
     for mode in (b"1000", b"1003", b"1004", b"2004"):
@@ -55,7 +55,7 @@ def assert_restored(terminal: Terminal) -> None:
         (non_kafka_servers.tls_server, "TLS"),
     ],
 )
-def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
+def test_console_reports_a_non_kafka_server_and_retries(
     stranger: Callable[[], LocalServer], sentence: str
 ) -> None:
     with stranger() as server:
@@ -70,7 +70,7 @@ def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
 
 
 @pytest.mark.thorough
-def test_an_address_where_nothing_listens_and_one_without_a_name() -> None:
+def test_console_reports_a_closed_port_and_an_unresolvable_host() -> None:
     # The empty label fails in the IDNA codec, so no DNS server is queried.
     cases = (
         (non_kafka_servers.closed_port(), "refused"),
@@ -82,16 +82,16 @@ def test_an_address_where_nothing_listens_and_one_without_a_name() -> None:
             leave(terminal)
 
 
-def test_the_first_paint_waits_for_no_answer_and_leaving_for_none_either() -> None:
+def test_first_paint_and_quit_do_not_wait_for_a_response() -> None:
     with non_kafka_servers.black_hole() as server:
-        command = ktui("-b", server.address, "--timeout", str(FOR_EVER_S))
+        command = ktui("-b", server.address, "--timeout", str(ENDLESS_TIMEOUT_S))
         with Terminal(command, keeps_bytes=True) as terminal:
             terminal.wait_for("connecting…")
             leave(terminal)
 
 
 @pytest.mark.thorough
-def test_a_name_server_that_does_not_answer_holds_nothing() -> None:
+def test_hung_dns_lookup_does_not_block_the_console() -> None:
     program = (
         "import socket, sys, time; ask = socket.getaddrinfo\n"
         "def silent(*a, flags=0, **k):\n"
@@ -108,7 +108,7 @@ def test_a_name_server_that_does_not_answer_holds_nothing() -> None:
 
 
 @pytest.mark.matrix
-def test_it_connects_by_itself_when_the_cluster_comes(cluster: Sandbox) -> None:
+def test_console_connects_automatically_once_the_cluster_is_reachable(cluster: Sandbox) -> None:
     with non_kafka_servers.black_hole() as taken:
         port = int(taken.address.rpartition(":")[2])
     address = f"127.0.0.1:{port}"
@@ -120,7 +120,7 @@ def test_it_connects_by_itself_when_the_cluster_comes(cluster: Sandbox) -> None:
 
 
 @pytest.mark.matrix
-def test_a_hung_broker_is_told_and_every_screen_can_be_visited(healed: Sandbox) -> None:
+def test_console_reports_a_hung_broker_and_every_screen_still_opens(healed: Sandbox) -> None:
     with live(healed) as terminal:
         healed.inject_fault(FaultAction.HANG, "broker-1")
         visit_all(terminal)
@@ -130,7 +130,7 @@ def test_a_hung_broker_is_told_and_every_screen_can_be_visited(healed: Sandbox) 
 
 
 @pytest.mark.matrix
-def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
+def test_console_reports_a_hung_bootstrap_broker_and_still_quits(healed: Sandbox) -> None:
     healed.inject_fault(FaultAction.HANG, "broker-1")
     only = healed.bootstrap_servers.split(",")[0]
     with Terminal(
@@ -158,7 +158,7 @@ def test_the_console_reports_a_lost_zookeeper_and_still_quits(healed: Sandbox) -
 
 @pytest.mark.thorough_except("kraft-15-143")
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129)])
-def test_signals_end_it_with_their_code_and_a_restored_terminal(
+def test_signal_ends_the_console_with_its_exit_code_and_a_restored_terminal(
     cluster: Sandbox, number: signal.Signals, code: int
 ) -> None:
     with live(cluster) as terminal:
@@ -168,7 +168,7 @@ def test_signals_end_it_with_their_code_and_a_restored_terminal(
 
 
 @pytest.mark.thorough
-def test_interrupting_ends_it_with_130(cluster: Sandbox) -> None:
+def test_ctrl_c_ends_the_console_with_exit_code_130(cluster: Sandbox) -> None:
     with live(cluster) as terminal:
         terminal.press("ctrl+c")
         assert terminal.wait_exit(5) == 130
@@ -176,7 +176,7 @@ def test_interrupting_ends_it_with_130(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_a_lost_terminal_ends_it(cluster: Sandbox) -> None:
+def test_terminal_hangup_ends_the_console(cluster: Sandbox) -> None:
     with live(cluster) as terminal:
         terminal.hang_up()
         assert terminal.wait_exit(10) == 129
@@ -192,7 +192,7 @@ def test_a_lost_terminal_is_noticed_without_a_signal(cluster: Sandbox) -> None:
         assert terminal.wait_exit(10) == 129
 
 
-def test_without_a_terminal_it_is_refused() -> None:
+def test_console_refuses_to_start_without_a_terminal() -> None:
     done = subprocess.run(
         ktui("-b", non_kafka_servers.closed_port()),
         stdin=subprocess.DEVNULL,
@@ -213,7 +213,7 @@ def test_without_a_terminal_it_is_refused() -> None:
     ("options", "word"),
     [({"stdin": os.devnull}, "standard input"), ({"env": {"TERM": "dumb"}}, "TERM is dumb")],
 )
-def test_poor_terminals_are_refused_in_a_sentence(options: dict[str, object], word: str) -> None:
+def test_console_refuses_a_dumb_terminal_or_redirected_stdin(options: dict[str, object], word: str) -> None:
     with Terminal(ktui("-b", non_kafka_servers.closed_port()), **options) as terminal:  # type: ignore[arg-type]
         assert terminal.wait_exit() == 2
         assert terminal.shows(word)
@@ -237,7 +237,7 @@ def test_a_terminal_of_sixteen_colours_gets_no_others(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_80x24_holds_everything(cluster: Sandbox) -> None:
+def test_every_screen_fits_80x24(cluster: Sandbox) -> None:
     with live(cluster, columns=80, rows=24) as terminal:
         visit_all(terminal)
         for key, title in (("n", "Create a topic"), ("?", "Help  Topics")):
@@ -252,7 +252,7 @@ def test_80x24_holds_everything(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_resizing_keeps_the_frame(cluster: Sandbox) -> None:
+def test_resizing_keeps_the_header_and_footer(cluster: Sandbox) -> None:
     with live(cluster, "--screen", "topics") as terminal:
         for columns, rows in ((60, 18), (200, 50), (80, 24)):
             terminal.resize(columns, rows)

@@ -217,7 +217,7 @@ def logs(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-def test_the_broker_misses_records_in_these_logs(logs: Logs, name: str) -> None:
+def test_list_offsets_misses_matching_records_in_the_seeded_logs(logs: Logs, name: str) -> None:
     times = range(logs.start_ms, logs.start_ms + RECORDS * STEP_MS, STEP_MS)
     assert any(logs.broker_misses(name, at_ms) for at_ms in times)
 

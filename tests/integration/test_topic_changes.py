@@ -1,4 +1,4 @@
-"""Topics created and deleted on real clusters of both kinds; an independent client says what is there."""
+"""Topic creation and deletion on KRaft and ZooKeeper clusters, verified by an independent client."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ WITHIN_S = SERVER_PATIENCE_S
 
 @dataclass
 class Real:
-    """A real cluster, `ktui topic` on it with a state folder of its own, and librdkafka beside it."""
+    """Runs `ktui topic` on a real cluster with its own state directory, and provides a librdkafka client."""
 
     cluster: Sandbox
     state: Path
@@ -56,7 +56,7 @@ class Real:
         )
 
     def replicas(self) -> dict[tuple[str, int], tuple[int, ...]]:
-        """Of every partition, as librdkafka sees it now."""
+        """Return the replicas of every partition according to librdkafka."""
         return {key: seen.replicas for key, seen in self.client.look().partitions.items()}
 
     def audit(self) -> list[dict[str, object]]:
@@ -79,7 +79,7 @@ def harmed(healed: Sandbox, tmp_path: Path) -> Real:
 
 
 @pytest.mark.both_kinds
-def test_created_as_asked_and_deleted(real: Real) -> None:
+def test_topic_is_created_as_requested_then_deleted_and_both_are_audited(real: Real) -> None:
     words = ("--partitions", "3", "--replication-factor", "2", "--config", "retention.ms=3600000")
     made = real.ktui("create", "made", *words, "--config", "min.insync.replicas=1")
     assert (made.returncode, made.stdout) == (0, "Created made: 3 partitions, replication factor 2.\n"), (
@@ -99,7 +99,7 @@ def test_created_as_asked_and_deleted(real: Real) -> None:
     ]
 
 
-def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> None:
+def test_deleting_a_topic_saves_its_definition(real: Real) -> None:
     real.client.create("again", 4, 2, settings={"cleanup.policy": "compact"})
     assert real.ktui("delete", "again", "--confirm", "again").returncode == 0
     saved = real.audit()[-2]["parameters"]
@@ -135,7 +135,7 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
         (["alter", "takne", "--partitions", "9"], 1, "Did you mean 'taken'"),
     ],
 )
-def test_refused_in_one_sentence_and_nothing_changed(
+def test_invalid_topic_command_prints_one_error_line_and_changes_nothing(
     real: Real, words: list[str], code: int, sentence: str
 ) -> None:
     for name in ("taken", "taken_too"):
@@ -164,7 +164,7 @@ def test_validate_only_changes_nothing(real: Real) -> None:
     assert real.replicas() == before
 
 
-def test_what_is_listed_and_described_is_what_an_independent_client_sees(real: Real) -> None:
+def test_topic_list_and_describe_match_librdkafka(real: Real) -> None:
     real.client.create("seen", 3, 2)
     result = real.ktui("describe", "seen", "--json")
     (topic,) = json.loads(result.stdout)["topics"]
@@ -180,7 +180,7 @@ def test_what_is_listed_and_described_is_what_an_independent_client_sees(real: R
     real.client.delete("seen")
 
 
-async def test_a_topic_made_anew_while_the_name_is_typed_survives(real: Real) -> None:
+async def test_topic_recreated_between_plan_and_confirmation_is_not_deleted(real: Real) -> None:
     await asyncio.to_thread(real.client.create, "race")
     of = target(real.cluster.bootstrap_servers)
     async with open_cluster(of) as cluster:
@@ -226,7 +226,7 @@ async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: 
 
 
 @pytest.mark.matrix
-async def test_a_controller_that_moves_in_between_is_found_again(harmed: Real) -> None:
+async def test_create_topic_finds_the_new_controller_after_a_failover(harmed: Real) -> None:
     of = target(harmed.cluster.bootstrap_servers)
     async with open_cluster(of) as cluster:
         snapshot = await cluster.snapshot()
@@ -247,7 +247,7 @@ async def test_a_controller_that_moves_in_between_is_found_again(harmed: Real) -
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("mode", list(SandboxMode))
-def test_a_question_about_a_topic_never_creates_it(mode: SandboxMode, tmp_path: Path) -> None:
+def test_querying_a_topic_never_auto_creates_it(mode: SandboxMode, tmp_path: Path) -> None:
     properties = {"auto.create.topics.enable": "true"}
     spec = SandboxSpec(mode, tmp_path / "sandbox", brokers=1, controllers=1, properties=properties)
     sandbox = Sandbox(spec, is_guarded=True)

@@ -204,13 +204,13 @@ def test_sizes_cover_all_replicas_and_count_once(kafka: Cluster, review: Json) -
     assert review["reclaimable_bytes"] == sum(largest.values())
 
 
-def test_the_idle_time_can_be_chosen(kafka: Cluster, review: Json) -> None:
+def test_idle_threshold_is_configurable(kafka: Cluster, review: Json) -> None:
     age = "over 30d" if kafka.version == "2.4.1" else "40d"
     assert findings(review, "idle")["idle"]["summary"] == f"no writes for {age}"
     assert findings(kafka.review("idl*", "--idle", "60d"), "idle").keys() == {"no-consumer-seen"}
 
 
-def test_a_reader_without_a_group_is_not_seen(review: Json) -> None:
+def test_consumer_without_a_group_is_not_detected_and_the_finding_says_so(review: Json) -> None:
     finding = findings(review, "unread")["no-consumer-seen"]
     assert "No consumer seen" in finding["evidence"]
     assert "commit no offsets are not visible" in finding["caveat"]
@@ -227,7 +227,7 @@ def test_the_broker_without_a_cleaner_is_named(review: Json) -> None:
     assert findings(review, "uncleaned")["cleaner-stalled"]["summary"] == "broker 2 does not compact it"
 
 
-def test_skews_have_their_causes(review: Json) -> None:
+def test_skew_findings_distinguish_a_hot_key_from_few_keys(review: Json) -> None:
     hot, few = findings(review, "hot-key")["skewed"], findings(review, "few-keys")["skewed"]
     assert (hot["cause"], few["cause"]) == ("hot-key", "few-keys")
     assert hot["skew"] == pytest.approx(7.6, abs=0.2)

@@ -110,7 +110,7 @@ def applications(source: Real, tmp_path_factory: pytest.TempPathFactory) -> Iter
 @pytest.mark.usefixtures("applications")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 class TestRunningApplication:
-    def test_owns_its_internal_topics(self, source: Real, protocol: str) -> None:
+    def test_streams_application_owns_its_internal_topics(self, source: Real, protocol: str) -> None:
         changelog = f"{protocol}-app-counts-changelog"
         for topic in (changelog, f"{protocol}-app-counts-repartition"):
             assert users(source, topic) == {("kafka-streams", "owner", f"{protocol}-app", False)}
@@ -119,7 +119,9 @@ class TestRunningApplication:
         assert "recreate the topic empty" in deletion
         assert "lose the state" not in plan(source, f"topic delete {protocol}-words")
 
-    def test_is_named_before_partitions_are_added_to_its_input(self, source: Real, protocol: str) -> None:
+    def test_adding_partitions_to_its_input_names_the_streams_application(
+        self, source: Real, protocol: str
+    ) -> None:
         addition = plan(source, f"topic alter {protocol}-words --partitions 2")
         assert f"input of Kafka Streams application {protocol}-app." in addition
 
@@ -147,7 +149,7 @@ def test_deletions_count_the_records_that_were_not_mirrored(source: Real, target
     assert "may not have been copied" not in plan(source, f"{truncation} {RECORDS}")
 
 
-def test_both_clusters_know_the_flow(source: Real, target: Real) -> None:
+def test_source_and_target_both_name_mirror_maker_as_a_topic_user(source: Real, target: Real) -> None:
     assert users(source, "orders") == {
         ("mirror-maker", "consumer", "b", False),
         ("consumer-group", "consumer", "billing", False),

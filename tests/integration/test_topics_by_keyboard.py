@@ -1,4 +1,4 @@
-"""Topics created and deleted with nothing but keys, on clusters that create topics by themselves when asked for one."""
+"""Topics created and deleted by keyboard, on clusters that create topics automatically."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ BROKERS: Final = 2
 FORM: Final = "Create a topic"
 DIALOG: Final = "Delete a topic"
 RETURNS_S: Final = 6.0
-"""Several rounds of every question of the console: time for a topic to come back."""
+"""Several cycles of every console poll, which is long enough for a topic to be auto-created."""
 
 
 @dataclass(frozen=True)
 class WatchedCluster:
-    """A cluster, librdkafka on it, and how to open the console on it."""
+    """A cluster with a librdkafka client, on which consoles can be opened."""
 
     sandbox: Sandbox
     client: Librdkafka
@@ -63,7 +63,7 @@ def watched(
 
 @pytest.fixture
 def console(watched: WatchedCluster) -> Iterator[Terminal]:
-    """The list of topics, live."""
+    """Open the Topics screen and wait until it is live."""
     with watched.console() as terminal:
         terminal.wait_for("OK", 60)  # The groups need not be known.
         terminal.wait_for("live", 30)
@@ -81,7 +81,7 @@ def field_end(terminal: Terminal, row: int, start: int) -> int:
 
 
 def has_focus(terminal: Terminal, label: str) -> bool:
-    """Whether the cursor is in the field behind this label: one cell unlike the rest, or all of them light."""
+    """Return whether the labelled field has the cursor: one cell differs, or all are highlighted."""
     for row, text in enumerate(terminal.screen_text()):
         start = text.find(">")
         if start >= 0 and text[:start].strip("│ *") == label:
@@ -91,7 +91,7 @@ def has_focus(terminal: Terminal, label: str) -> bool:
 
 
 def value_of(terminal: Terminal, label: str) -> str | None:
-    """What stands in the field behind this label; None: it is not there."""
+    """Return the text in the labelled field, or None if the field is not shown."""
     for row, text in enumerate(terminal.screen_text()):
         start = text.find(">")
         if start >= 0 and text[:start].strip("│ *") == label:
@@ -100,14 +100,14 @@ def value_of(terminal: Terminal, label: str) -> str | None:
 
 
 def fill(terminal: Terminal, label: str, value: str) -> None:
-    """Replace what stands in the field that has the focus, or will have it in a moment."""
+    """Wait until the field has the focus, and replace its text."""
     terminal.wait_for(lambda _: has_focus(terminal, label), 10)
     terminal.type(value)
     terminal.wait_for(lambda _: value_of(terminal, label) == value, 5)
 
 
 def fill_all(terminal: Terminal, **values: str) -> None:
-    """Fill in the form from its first field on; what is not named is left as it is offered."""
+    """Fill in the form from its first field, keeping the defaults of the fields not given."""
     for label in ("Name", "Partitions", "Replication factor", "Min ISR", "Cleanup policy", "Retention"):
         value = values.get(label.split()[0].split("-")[0].lower())
         if value is not None:
@@ -134,7 +134,7 @@ def open_form(terminal: Terminal) -> None:
 
 
 def open_dialog(terminal: Terminal, name: str) -> None:
-    """The deletion dialog of a topic that is in the list, once it shows what would be deleted."""
+    """Open the delete dialog of a listed topic, and wait until it shows the plan."""
     type_into_bar(terminal, "/", name)
     terminal.wait_for(lambda lines: lines[2].startswith("Topics  1 of ") and name in lines[4], 15)
     terminal.press("ctrl+d")
@@ -174,9 +174,9 @@ def test_a_topic_is_created_and_deleted_by_keys_only(watched: WatchedCluster, co
 
 
 @pytest.mark.thorough
-def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: WatchedCluster) -> None:
+def test_open_topic_screen_does_not_auto_create_the_deleted_topic(watched: WatchedCluster) -> None:
     requested_name = new_name()
-    ask_for(watched, requested_name)
+    request_auto_creation(watched, requested_name)
     wait_until(
         lambda: watched.client.topic(requested_name), 20, "this cluster creates topics that are asked for"
     )
@@ -211,7 +211,7 @@ def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: Wa
         ("colliding", "collides"),
     ],
 )
-def test_what_cannot_be_created_is_refused_clearly(
+def test_create_form_rejects_an_invalid_name_or_replication_factor(
     watched: WatchedCluster, console: Terminal, field: str, sentence: str
 ) -> None:
     taken = f"taken.{uuid4().hex[:8]}"
@@ -233,7 +233,7 @@ def test_what_cannot_be_created_is_refused_clearly(
 
 
 @pytest.mark.thorough
-def test_what_the_controller_refuses_is_told_in_its_words_and_the_form_kept(
+def test_create_form_shows_the_controllers_error_and_stays_open(
     watched: WatchedCluster, console: Terminal
 ) -> None:
     before, name = watched.topics(), new_name()
@@ -247,7 +247,9 @@ def test_what_the_controller_refuses_is_told_in_its_words_and_the_form_kept(
 
 
 @pytest.mark.thorough
-def test_a_wrong_name_deletes_nothing(watched: WatchedCluster, console: Terminal) -> None:
+def test_delete_dialog_deletes_nothing_if_the_wrong_name_is_typed(
+    watched: WatchedCluster, console: Terminal
+) -> None:
     name = new_name()
     watched.client.create(name, 1, 2)
     console.wait_for(name, 20)
@@ -261,8 +263,8 @@ def test_a_wrong_name_deletes_nothing(watched: WatchedCluster, console: Terminal
     watched.client.delete(name)
 
 
-def ask_for(watched: WatchedCluster, name: str) -> None:
-    """As a consumer that knows no better asks for a topic."""
+def request_auto_creation(watched: WatchedCluster, name: str) -> None:
+    """Request a topic's metadata as a consumer that allows auto-creation does."""
     consumer = Consumer({
         "bootstrap.servers": watched.sandbox.bootstrap_servers,
         "group.id": "test",

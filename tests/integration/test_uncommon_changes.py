@@ -1,4 +1,4 @@
-"""What is done less often: a topic like another, replicas by hand, off a broker, a broker's settings."""
+"""Less common changes: copying a topic, manual assignments, draining a broker, broker configs."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
     return Real.of(cluster, tmp_path)
 
 
-def test_a_topic_like_another_by_keyboard(real: Real) -> None:
+def test_console_creates_a_topic_with_the_settings_of_another(real: Real) -> None:
     real.client.create("model", 2, 2, settings={"retention.ms": "7200000", "max.message.bytes": "2000"})
     command = ktui("-b", real.cluster.bootstrap_servers, "--topic", "model")
     with Terminal(command, columns=100, rows=34, env=real.env) as terminal:
@@ -36,8 +36,8 @@ def test_a_topic_like_another_by_keyboard(real: Real) -> None:
     real.client.delete("model")
 
 
-def test_a_broker_by_keyboard(real: Real) -> None:
-    """Its settings, and a topic moved off it; then records deleted up to a time."""
+def test_console_edits_broker_configs_drains_a_broker_and_deletes_records_by_time(real: Real) -> None:
+    """The drain moves one topic off the broker."""
     real.client.create("leaving", assignment=[[2, 1], [3, 2]])
     real.produce("leaving", 5)
     with Terminal(ktui("-b", real.cluster.bootstrap_servers), columns=100, rows=34, env=real.env) as terminal:
@@ -81,7 +81,7 @@ def test_a_broker_by_keyboard(real: Real) -> None:
     real.client.delete("leaving")
 
 
-def test_by_hand_off_a_broker_and_every_leader_from_the_shell(real: Real) -> None:
+def test_commands_assign_replicas_drain_a_broker_and_elect_all_preferred_leaders(real: Real) -> None:
     real.done("topic", "create", "placed", "--replica-assignment", "2:1,3:2")
     assert {index: one.replicas for index, one in real.client.topic("placed").items()} == {
         0: (2, 1),

@@ -1,4 +1,4 @@
-"""SCRAM users made, changed and deleted on real brokers of both kinds: librdkafka tries to log in as each."""
+"""SCRAM users created, changed and deleted on real brokers, verified by authenticating with librdkafka."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = pytest.mark.integration
 NAME = "carol, of =1"
-"""SCRAM writes commas and equals signs in a way of its own."""
+"""SCRAM escapes commas and equals signs in user names."""
 
 
-def logs_in(secured: Secured, password: str) -> bool:
-    """Whether the broker takes this password; whoever does neither take nor refuse it in time fails."""
+def can_authenticate(secured: Secured, password: str) -> bool:
+    """Return whether the broker accepts this password. Fails if it does not decide in time."""
     errors: list[KafkaError] = []
     client = AdminClient({
         "bootstrap.servers": secured.at("SCRAM"),
@@ -51,7 +51,7 @@ def users(secured: Secured) -> dict[str, list[tuple[str, int]]]:
     return {one["name"]: [(m["name"], m["iterations"]) for m in one["mechanisms"]] for one in found}
 
 
-def test_a_user_is_made_listed_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:
+def test_scram_user_is_created_listed_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:
     real, name = Real.of(cluster, tmp_path), tmp_path.name
     password = ("--password-command", "echo secret")
     assert real.done("user", "set", name, *password) == f"Created user {name}.\n"
@@ -62,7 +62,7 @@ def test_a_user_is_made_listed_and_deleted(cluster: Sandbox, tmp_path: Path) -> 
 
 
 @pytest.mark.matrix
-def test_a_new_password_is_taken_and_the_old_one_is_not(secured: Secured, tmp_path: Path) -> None:
+def test_new_scram_password_is_accepted_and_the_old_one_rejected(secured: Secured, tmp_path: Path) -> None:
     def set_password(password: str, *words: str) -> str:
         file = tmp_path / "password"
         file.write_text(password)
@@ -70,21 +70,21 @@ def test_a_new_password_is_taken_and_the_old_one_is_not(secured: Secured, tmp_pa
         return secured.done(PLAINTEXT, None, "user", "set", NAME, "--password-file", str(file), *words)
 
     assert set_password("fïrst one") == f"Created user {NAME}.\n"
-    wait_until(lambda: logs_in(secured, "fïrst one"), SERVER_PATIENCE_S, "the password works")
+    wait_until(lambda: can_authenticate(secured, "fïrst one"), SERVER_PATIENCE_S, "the password works")
     both = ("--mechanism", "SCRAM-SHA-256", "--mechanism", "SCRAM-SHA-512", "--iterations", "8192")
     assert set_password("second", *both) == f"Set the password of {NAME}.\n"
     assert users(secured)[NAME] == [("SCRAM-SHA-256", 8192), ("SCRAM-SHA-512", 8192)]
-    wait_until(lambda: logs_in(secured, "second"), SERVER_PATIENCE_S, "the new password works")
-    assert not logs_in(secured, "fïrst one")
+    wait_until(lambda: can_authenticate(secured, "second"), SERVER_PATIENCE_S, "the new password works")
+    assert not can_authenticate(secured, "fïrst one")
     assert set_password("third") == f"Set the password of {NAME}.\n"
-    wait_until(lambda: logs_in(secured, "third"), SERVER_PATIENCE_S, "the third password works")
-    assert not logs_in(secured, "second")
+    wait_until(lambda: can_authenticate(secured, "third"), SERVER_PATIENCE_S, "the third password works")
+    assert not can_authenticate(secured, "second")
 
     one = ("user", "delete", NAME, "--mechanism", "SCRAM-SHA-256", "--confirm", NAME)
     assert secured.done(PLAINTEXT, None, *one) == f"{NAME} now has only SCRAM-SHA-512 credentials.\n"
     secured.done(PLAINTEXT, None, "user", "delete", NAME, "--confirm", NAME)
     assert NAME not in users(secured)
-    wait_until(lambda: not logs_in(secured, "third"), SERVER_PATIENCE_S, "nobody logs in any more")
+    wait_until(lambda: not can_authenticate(secured, "third"), SERVER_PATIENCE_S, "nobody logs in any more")
     assert "the SCRAM user does not exist" in secured.refused(
         1, PLAINTEXT, None, "user", "delete", NAME, "--confirm", NAME
     )

@@ -1,4 +1,4 @@
-"""What people do most, on two brokers of every Kafka version that the sandbox has, in each mode that it can be."""
+"""The most common tasks on two brokers of every Kafka version and mode that the sandbox supports."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ KINDS: Final = [
     for mode in modes
 ]
 RATE: Final = 100_000
-"""Bytes a second of the throttled move."""
+"""The throttle of the reassignment, in bytes per second."""
 
 
 @pytest.fixture(scope="module", params=KINDS)
 def real(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
-    """Everybody may do everything that no access rule is about."""
+    """Start a cluster that allows everything on resources without ACLs."""
     version, mode = request.param
     try:
         class_path(release_name(version), print)
@@ -44,7 +44,7 @@ def real(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     properties = {
         "authorizer.class.name": AUTHORIZERS[mode],
         "allow.everyone.if.no.acl.found": "true",
-        # With small batches: replicas are copied in steps that are small beside RATE.
+        # Small fetches make replicas advance in steps that are small relative to RATE.
         "replica.fetch.max.bytes": "20000",
     }
     folder = tmp_path_factory.mktemp("cluster")
@@ -58,7 +58,7 @@ def real(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 @pytest.fixture
 def topic(real: Real) -> Iterator[str]:
-    """A name; what the test creates by it is deleted afterwards."""
+    """Yield a topic name, and delete that topic afterwards."""
     name = f"topic-{uuid4().hex[:6]}"
     yield name
     real.client.delete(name)
@@ -100,7 +100,7 @@ def test_records_are_written_and_found_by_key_and_time(real: Real, topic: str) -
 
 
 def tailed(real: Real, *words: str) -> set[str]:
-    """The values that `ktui tail` finds."""
+    """Return the values that `ktui tail` finds."""
     return {json.loads(line)["value"] for line in real.done("tail", *words, "--json").splitlines()}
 
 
@@ -119,7 +119,7 @@ def test_a_group_is_shown_reset_and_deleted(real: Real, topic: str) -> None:
     assert group not in real.done("group", "list")
 
 
-def test_who_writes_is_told_or_why_not(real: Real, topic: str) -> None:
+def test_topic_producers_lists_producers_or_names_the_required_version(real: Real, topic: str) -> None:
     real.client.create(topic)
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "enable.idempotence": True})
     producer.produce(topic, "x")
@@ -146,9 +146,9 @@ def lag(real: Real, group: str) -> int:
     return int(described["lag"])
 
 
-def test_an_access_rule_holds_until_it_is_deleted(real: Real, topic: str) -> None:
+def test_deny_acl_blocks_writes_until_it_is_deleted(real: Real, topic: str) -> None:
     def refusal() -> str:
-        """Of a record that is written now."""
+        """Produce a record, and return the error output."""
         return real.ktui("produce", topic, typed="x\n").stderr
 
     real.client.create(topic)
@@ -160,7 +160,7 @@ def test_an_access_rule_holds_until_it_is_deleted(real: Real, topic: str) -> Non
     wait_until(lambda: not refusal(), WITHIN_S, "everybody may write")
 
 
-def test_a_quota_holds_until_it_is_deleted(real: Real) -> None:
+def test_quota_is_listed_until_deleted_or_names_the_required_version(real: Real) -> None:
     words = ("quota", "set", "--user", "ann", "--producer-rate", "20M")
     if real.cluster.status().kafka_version == "2.4.1":
         assert "requires Kafka 2.6 or later" in real.refused(1, *words)
@@ -171,7 +171,7 @@ def test_a_quota_holds_until_it_is_deleted(real: Real) -> None:
     assert "ann" not in real.done("quota", "list")
 
 
-def test_a_throttle_that_was_left_on_a_broker_is_changed_and_taken_off(real: Real) -> None:
+def test_leftover_broker_throttle_is_changed_reported_and_cleared(real: Real) -> None:
     for rate in ("1000000", "2000000"):
         real.done("config", "set", "--broker", "1", f"leader.replication.throttled.rate={rate}")
     wait_until(lambda: real.throttles(), WITHIN_S, "a broker is throttled")
@@ -184,7 +184,7 @@ def clear_throttle(real: Real) -> None:
     wait_until(lambda: not real.throttles(), WITHIN_S, "no broker is throttled")
 
 
-def test_a_throttled_move_is_slow_and_a_broker_restarts_meanwhile(real: Real, topic: str) -> None:
+def test_throttled_reassignment_is_slow_and_survives_a_broker_restart(real: Real, topic: str) -> None:
     def copied() -> int:
         """Bytes that the new replica has on its disk."""
         folder = real.cluster.status().data_dir / "data" / "broker-2" / f"{topic}-0"

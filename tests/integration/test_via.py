@@ -1,4 +1,4 @@
-"""A cluster in a network of its own, by names that mean nothing here: through ssh, a proxy and a program."""
+"""A cluster in its own network, with names that resolve only there, reached by SSH, a proxy or a command."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ TAIL: Final = next(screen.argument for screen in SCREENS if screen.name == "tail
 ARGUMENTS: Final = {
     topics.TOPIC: TOPIC, topics.TOPICS: TOPIC, TAIL: TOPIC, GROUP_NAME: GROUP, BROKER: "1",
 }  # fmt: skip
-TROUBLE: Final = (
+ERROR_PHRASES: Final = (
     "cannot reach",
     "cannot connect",
     "no response",
@@ -85,7 +85,7 @@ ssl.keystore.location={folder}/client.pem
 
 @dataclass(frozen=True)
 class Far:
-    """The cluster, and the way there. Its broker wants a certificate, and shows one for the name it has there."""
+    """The cluster and the route to it. The broker requires mTLS, and its certificate has its remote name."""
 
     network: RemoteNetwork
     gate: Sshd
@@ -113,7 +113,7 @@ class Far:
 
 
 def tls_of_broker(folder: Path) -> dict[str, str]:
-    """Its properties; `folder` gets the certificates."""
+    """Write the certificates to `folder`, and return the broker's TLS properties."""
     authority = CertificateAuthority(folder)
     authority.create()
     authority.issue(CertificateSpec("broker", "broker", hosts=[f"DNS:{NAMES[0]}"]))
@@ -162,7 +162,7 @@ def far(request: pytest.FixtureRequest, by_ssh: Far) -> Far:
 
 
 @BY_SSH
-def test_nothing_is_reached_from_here(by_ssh: Far) -> None:
+def test_remote_cluster_is_unreachable_without_a_tunnel(by_ssh: Far) -> None:
     for name in NAMES:
         with pytest.raises(socket.gaierror):
             socket.getaddrinfo(name, 1)
@@ -172,7 +172,7 @@ def test_nothing_is_reached_from_here(by_ssh: Far) -> None:
 
 @pytest.mark.thorough
 @WAYS
-def test_every_screen(far: Far) -> None:
+def test_every_screen_works_through_the_tunnel(far: Far) -> None:
     client = Librdkafka(far.node.inner)
     if not client.topic(TOPIC):
         client.create(TOPIC, 1)
@@ -187,14 +187,14 @@ def test_every_screen(far: Far) -> None:
             type_into_bar(console, ":", f"{screen.name} {ARGUMENTS.get(screen.argument, '')}".rstrip())
             console.wait_quiet(0.3)
             assert console.shows("● OK"), console.screen()
-            assert not [word for word in TROUBLE if word in console.screen()], console.screen()
+            assert not [word for word in ERROR_PHRASES if word in console.screen()], console.screen()
 
 
 @pytest.mark.thorough
 @WAYS
-def test_records(far: Far, request: pytest.FixtureRequest) -> None:
-    """Written and read through it; a tail that follows loses nothing."""
-    topic = f"records-{request.node.callspec.indices['far']}"  # "ssh" on a screen would be taken for trouble
+def test_records_are_produced_and_tailed_through_the_tunnel(far: Far, request: pytest.FixtureRequest) -> None:
+    """A following tail loses no record."""
+    topic = f"records-{request.node.callspec.indices['far']}"  # "ssh" in the name would look like an error
     far.run("topic", "create", topic, "--partitions", "3")
     far.run("produce", topic, typed="one\ntwo\n")
     command = far.command("tail", topic, "-f", "--json", "--max", str(RECORDS + 2), "--from", "earliest")
@@ -224,8 +224,8 @@ def is_ssh_master(process: psutil.Process) -> bool:
 
 @pytest.mark.matrix
 @BY_SSH
-def test_a_gate_that_is_away_for_a_while(by_ssh: Far) -> None:
-    """And no ssh is left of a console that was killed."""
+def test_console_reconnects_after_an_ssh_outage(by_ssh: Far) -> None:
+    """Also check that a killed console leaves no ssh process behind."""
     with by_ssh.console() as console:
         console.wait_for("● OK")
         by_ssh.gate.end()
@@ -241,7 +241,7 @@ def test_a_gate_that_is_away_for_a_while(by_ssh: Far) -> None:
 
 
 @pytest.mark.zookeeper
-def test_zookeeper_by_a_name_of_its_own_network(cluster: Sandbox) -> None:
+def test_zookeeper_host_name_is_resolved_through_the_tunnel(cluster: Sandbox) -> None:
     assert cluster.zookeeper is not None
     keeper = cluster.zookeeper.replace("127.0.0.1", "keeper.invalid")
     with Socks() as proxy:

@@ -1,5 +1,7 @@
-"""Ten breakages with their real holds, told to a real Alertmanager and to a webhook by a watcher that is killed
-again and again. It takes a quarter of an hour."""
+"""Ten faults with their real pending periods, sent to a real Alertmanager and a webhook.
+
+The watcher is killed repeatedly meanwhile. The test takes a quarter of an hour.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +42,7 @@ RESTARTS: Final = 5
 
 
 class OnTwoBrokers(UnhealthyGroups):
-    """Their topics are served whatever becomes of the third."""
+    """Groups whose topics stay available whatever happens to the third broker."""
 
     def topic(
         self,
@@ -53,7 +55,7 @@ class OnTwoBrokers(UnhealthyGroups):
 
 @dataclass
 class Pager:
-    """What was broken when, and what the receivers heard."""
+    """Tracks when each alert is due, and what the receivers got."""
 
     hooks: Mapping[str, Webhook]
     due_at: dict[str, float] = field(default_factory=dict)
@@ -87,7 +89,7 @@ class Pager:
 
 @pytest.fixture
 def connect(tmp_path: Path) -> Iterator[WithConnect]:
-    """Three brokers, three controllers and a worker; all is well."""
+    """Start a healthy cluster with three brokers, three controllers and a Connect worker."""
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", connect_workers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
@@ -101,14 +103,14 @@ def connect(tmp_path: Path) -> Iterator[WithConnect]:
 
 
 def configuration(connect: WithConnect, expected: str = "") -> str:
-    """`other` is the same cluster, of which only blindness is told."""
+    """Return the config. `other` is the same cluster, and alerts only when it cannot be monitored."""
     servers = f'bootstrap_servers = "{connect.sandbox.bootstrap_servers}"'
     other = f"{servers}\nproblems.ignore = {json.dumps([*ProblemKind, f'{BLIND}:*'])}\n{expected}"
     return f'[profiles.prod]\n{servers}\nkafka_connect = "{connect.url}"\n[profiles.other]\n{other}'
 
 
 def kill_and_start(watch: WatchProcess) -> None:
-    """Not in the milliseconds between a receiver's answer and the note of it: that alert would be sent again."""
+    """Restart the watcher once all is delivered. A kill before a delivery is recorded would repeat it."""
 
     def waiting() -> float:
         return sum(
@@ -121,7 +123,7 @@ def kill_and_start(watch: WatchProcess) -> None:
 
 
 def followers(cluster: Sandbox) -> list[str]:
-    """The names of the controllers that do not lead."""
+    """Return the names of the standby controllers."""
     leader = quorum_leader(cluster.bootstrap_controllers or "").id
     return [
         one.name for one in cluster.status().nodes if one.name.startswith("controller") and one.id != leader
@@ -141,7 +143,7 @@ def groups_and_connectors(
             )
             pager.broke(
                 keys[0]
-            )  # its records were made old beforehand: it is late from when that can be known
+            )  # its records were backdated, so the delay counts from when the lag is detected
     pager.wait("firing", BLIND)
     watch.config.write_text(configuration(connect))
     kill_and_start(watch)
@@ -164,8 +166,8 @@ def fail_task(connect: WithConnect, pager: Pager) -> str:
     return pager.broke("task-failed:choking")
 
 
-def a_broker_flaps(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
-    """While a controller is gone."""
+def flap_a_broker(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
+    """Let a broker flap while a controller is down."""
     first, _ = followers(cluster)
     cluster.inject_fault(FaultAction.KILL, first)
     (gone,) = (node.id for node in cluster.status().nodes if node.name == first)
@@ -184,7 +186,7 @@ def a_broker_flaps(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
     watch.wait_for({"kafka_brokers": 3}, "/metrics/prod")
 
 
-def nobody_decides_or_answers(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
+def lose_quorum_and_brokers(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
     running = {node.name for node in cluster.status().nodes if node.pid is not None}
     cluster.inject_fault(FaultAction.KILL, next(name for name in followers(cluster) if name in running))
     pager.wait("firing", pager.broke("no-controller"))
@@ -199,7 +201,7 @@ def nobody_decides_or_answers(cluster: Sandbox, watch: WatchProcess, pager: Page
 
 
 @pytest.mark.timeout(3_600)
-def test_ten_breakages_are_told_once_and_healed_once(
+def test_ten_faults_each_fire_and_resolve_once_across_watcher_restarts(
     connect: WithConnect, tmp_path: Path, report: Report
 ) -> None:
     with Webhook() as direct, Webhook() as behind, alertmanager(tmp_path / "alertmanager", behind.url) as url:
@@ -209,17 +211,17 @@ def test_ten_breakages_are_told_once_and_healed_once(
             pager.broke(BLIND)
             with OnTwoBrokers(connect.sandbox.bootstrap_servers) as groups:
                 groups_and_connectors(connect, groups, watch, pager)
-                a_broker_flaps(connect.sandbox, watch, pager)
+                flap_a_broker(connect.sandbox, watch, pager)
             # Without brokers `other` would be blind a second time, and say so.
             watch.config.write_text(configuration(connect).partition("[profiles.other]")[0])
             kill_and_start(watch)
-            nobody_decides_or_answers(connect.sandbox, watch, pager)
+            lose_quorum_and_brokers(connect.sandbox, watch, pager)
         assert len(pager.due_at) == 10
         pager.check(report)
 
 
-def test_a_refused_login_is_not_begun_anew_by_a_restart(tmp_path: Path) -> None:
-    """The broker's own log counts. The second try is due after half a minute, the third after ten more."""
+def test_watcher_restart_does_not_reset_the_authentication_backoff(tmp_path: Path) -> None:
+    """Failures are counted in the broker's log. Retries are due after half a minute, then ten more."""
     (tmp_path / "state").mkdir()
     secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path / "state")
 

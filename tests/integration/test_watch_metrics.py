@@ -1,4 +1,4 @@
-"""The metrics of a real cluster: as they are served, as a real Prometheus has them, and as Kafka's own tools do."""
+"""The metrics of a real cluster, as served and as stored by Prometheus, compared with Kafka's own tools."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ pytestmark = pytest.mark.integration
 RATE: Final = 50
 ODD: Final = 'a "b" \\c ü'
 ADVICE: Final = re.compile(r'kafka_consumergroup_(lag|current_offset)_sum .* should not have "_sum" suffix')
-"""Dashboards know them by these names."""
+"""The promtool complaints that are accepted, because existing dashboards use these names."""
 Values = Mapping[tuple[str, ...], float]
 
 
@@ -57,9 +57,7 @@ def watching(cluster: Sandbox, home: Path, *words: str) -> Iterator[WatchProcess
         assert "Traceback" not in watch.printed
 
 
-def test_a_group_without_members_is_there_and_a_deleted_topic_is_not(
-    cluster: Sandbox, tmp_path: Path
-) -> None:
+def test_metrics_include_an_empty_group_and_drop_a_deleted_topic(cluster: Sandbox, tmp_path: Path) -> None:
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 5})
@@ -83,7 +81,7 @@ def test_a_group_without_members_is_there_and_a_deleted_topic_is_not(
 
 
 class KafkasTools:
-    """What they print, by the labels of the metrics."""
+    """Runs Kafka's tools, and keys their output by the labels of the metrics."""
 
     def __init__(self, cluster: Sandbox) -> None:
         self._servers = cluster.bootstrap_servers
@@ -126,7 +124,7 @@ class KafkasTools:
         return {row[:3]: int(row[3]) for row in rows}, {row[:3]: int(row[4]) for row in rows}
 
     def partitions(self, topics: str) -> Mapping[str, Values]:
-        """By the ends of the names of metrics."""
+        """Return the partition values, keyed by the suffix of the metric's name."""
         output = self._run("kafka.admin.TopicCommand", "--describe", "--topic", topics)
         found = re.findall(
             r"Topic: (\S+)\s+Partition: (\d+)\s+Leader: (\d+)\s+Replicas: (\S+)\s+Isr: (\S+)", output
@@ -141,35 +139,37 @@ class KafkasTools:
         }
 
 
-def becomes(server: Prometheus, query: str, by: str, wanted: object) -> None:
+def wait_for_values(server: Prometheus, query: str, by: str, wanted: object) -> None:
     try:
         wait_until(lambda: server.values(query, *by.split()) == wanted, SERVER_PATIENCE_S, query)
     except AssertionError:
         assert server.values(query, *by.split()) == wanted, query
 
 
-def partitions_are_as_told(server: Prometheus, tools: KafkasTools, topics: str, count: int) -> None:
+def check_partition_metrics(server: Prometheus, tools: KafkasTools, topics: str, count: int) -> None:
     for name, wanted in tools.partitions(topics).items():
         assert len(wanted) == count
-        becomes(server, f'kafka_topic_partition_{name}{{topic=~"{topics}"}}', "topic partition", wanted)
+        wait_for_values(
+            server, f'kafka_topic_partition_{name}{{topic=~"{topics}"}}', "topic partition", wanted
+        )
 
 
-def offsets_are_as_told(server: Prometheus, tools: KafkasTools, read: str, left: str) -> None:
+def check_offset_metrics(server: Prometheus, tools: KafkasTools, read: str, left: str) -> None:
     topics = f"{read}|{left}"
     of = f'{{topic=~"{topics}"}}'
     for when, old, new in (("latest", "current", "latest"), ("earliest", "oldest", "earliest")):
         wanted = tools.offsets(topics, when)
         assert len(wanted) == 4
-        becomes(server, f"kafka_topic_partition_{old}_offset{of}", "topic partition", wanted)
-        becomes(server, f"kafka_partition_{new}_offset{of}", "topic partition", wanted)
+        wait_for_values(server, f"kafka_topic_partition_{old}_offset{of}", "topic partition", wanted)
+        wait_for_values(server, f"kafka_partition_{new}_offset{of}", "topic partition", wanted)
     offsets, lags = tools.groups(read, left, ODD)
     assert (len(lags), sum(lags.values())) == (5, 13 + 11_996 + 7)
     for old, new, wanted in (("current_offset", "offset", offsets), ("lag", "lag", lags)):
-        becomes(server, f"kafka_consumergroup_{old}{of}", "consumergroup topic partition", wanted)
-        becomes(server, f"kafka_consumergroup_group_{new}{of}", "group topic partition", wanted)
+        wait_for_values(server, f"kafka_consumergroup_{old}{of}", "consumergroup topic partition", wanted)
+        wait_for_values(server, f"kafka_consumergroup_group_{new}{of}", "group topic partition", wanted)
 
 
-def dashboards_and_rules_are_right(server: Prometheus, port: int, read: str, left: str, busy: str) -> None:
+def check_dashboard_queries(server: Prometheus, port: int, read: str, left: str, busy: str) -> None:
     of, groups = f'{{topic=~"{read}|{left}"}}', f'{{group=~"{read}|{left}"}}'
     for label, value in (("job", "ktui"), ("instance", f"127.0.0.1:{port}")):
         assert server.ask(f"label/{label}/values", **{"match[]": "kafka_consumergroup_current_offset"}) == [
@@ -197,13 +197,13 @@ def dashboards_and_rules_are_right(server: Prometheus, port: int, read: str, lef
         ("ALERTS", "alertname", {}),
         (rate, "topic", {(busy,): pytest.approx(RATE, rel=0.1)}),
     ):
-        becomes(server, query, by, wanted)
+        wait_for_values(server, query, by, wanted)
     assert server.values('count({job="ktui"}) - count({job="ktui"} > -Inf)') == {(): 0}, "NaN"
 
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: Path, report: Report) -> None:
+def test_metrics_in_prometheus_match_kafkas_tools(healed: Sandbox, tmp_path: Path, report: Report) -> None:
     tools, admin = KafkasTools(healed), AdminClient({"bootstrap.servers": healed.bootstrap_servers})
     with (
         UnhealthyGroups(healed.bootstrap_servers) as groups,
@@ -225,9 +225,9 @@ def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: 
         commit(healed, ODD, read, {0: 13})
         for done in admin.delete_records([TopicPartition(left, 0, 100)]).values():
             done.result(SERVER_PATIENCE_S)
-        partitions_are_as_told(server, tools, f"{read}|{left}", 4)
-        offsets_are_as_told(server, tools, read, left)
-        dashboards_and_rules_are_right(server, watch.port, read, left, busy)
+        check_partition_metrics(server, tools, f"{read}|{left}", 4)
+        check_offset_metrics(server, tools, read, left)
+        check_dashboard_queries(server, watch.port, read, left, busy)
         assert [
             line for line in promtool_complaints(fetch(watch.port, "/metrics")) if not ADVICE.match(line)
         ] == []
@@ -238,12 +238,14 @@ def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: 
         )
         report("a deleted group is gone from the metrics", f"{took_s:.1f} s")
         healed.inject_fault(FaultAction.HANG, "broker-3")
-        becomes(server, "ktui_problem{kind='broker-missing'}", "key", {("broker-missing:3",): 1})
-        becomes(server, "kafka_brokers", "", {(): 2})
+        wait_for_values(server, "ktui_problem{kind='broker-missing'}", "key", {("broker-missing:3",): 1})
+        wait_for_values(server, "kafka_brokers", "", {(): 2})
         at_min = {(read, "0"): 1, (read, "1"): 1}
-        becomes(server, f'kafka_cluster_partition_atminisr{{topic="{read}"}}', "topic partition", at_min)
-        partitions_are_as_told(server, tools, read, 2)
-        becomes(server, "min_over_time(up[30s])", "", {(): 1})
+        wait_for_values(
+            server, f'kafka_cluster_partition_atminisr{{topic="{read}"}}', "topic partition", at_min
+        )
+        check_partition_metrics(server, tools, read, 2)
+        wait_for_values(server, "min_over_time(up[30s])", "", {(): 1})
         (slowest_s,) = server.values("max_over_time(scrape_duration_seconds[10m])").values()
         report("the slowest answer to Prometheus, also while a broker hangs", f"{slowest_s:.3f} s")
         healed.up()

@@ -249,7 +249,9 @@ def audit_log() -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize("operation", KAFKA_OPERATIONS)
-def test_every_change_is_refused(crossed: Clusters, operation: str) -> None:
+def test_every_change_is_refused_when_a_broker_address_leads_to_another_cluster(
+    crossed: Clusters, operation: str
+) -> None:
     code, output = run(f"{CHANGES[operation]} -b {crossed.servers}")
     assert code == WRONG_CLUSTER, output
     assert crossed.is_named_in(output)
@@ -275,7 +277,9 @@ def test_no_command_shows_the_other_cluster(crossed: Clusters, command: str) -> 
     assert ONLY_IN_B not in output
 
 
-def test_health_checks_fail(crossed: Clusters, tmp_path: Path) -> None:
+def test_health_checks_fail_when_a_broker_address_leads_to_another_cluster(
+    crossed: Clusters, tmp_path: Path
+) -> None:
     (tmp_path / "ktui").mkdir(exist_ok=True)
     (tmp_path / "ktui" / "config.toml").write_text(
         f'[profiles.a]\nbootstrap_servers = ["{crossed.servers}"]\n'
@@ -353,7 +357,9 @@ def test_a_console_stays_with_its_cluster_when_the_port_forward_changes(crossed:
     assert ONLY_IN_B.encode() not in terminal.raw
 
 
-async def test_addresses_that_are_crossed_after_the_last_check(crossed: Clusters, tmp_path: Path) -> None:
+async def test_changes_are_refused_when_addresses_are_crossed_after_planning(
+    crossed: Clusters, tmp_path: Path
+) -> None:
     """Only the connections protect B: this operator checks no addresses in advance. It changes A, so it runs last."""
     crossed.uncross()
     of, paths = (

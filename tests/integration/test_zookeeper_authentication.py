@@ -1,4 +1,4 @@
-"""SASL, digest ACLs and TLS against a real ZooKeeper that hides Kafka's nodes: who reads, and what others are told."""
+"""SASL, digest ACLs and TLS on a real ZooKeeper that hides Kafka's znodes from anonymous clients."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     ("config", "tls"), [(LOGIN, False), (DIGEST, False), (LOGIN + TLS, True), (DIGEST + TLS, True)],
     ids=["sasl", "digest", "sasl over tls", "digest over tls"],
 )  # fmt: skip
-async def test_who_logs_in_reads_what_is_hidden(server: Server, config: str, *, tls: bool) -> None:
+async def test_authenticated_client_reads_protected_znodes(server: Server, config: str, *, tls: bool) -> None:
     found = await told(server, config, tls=tls)
     assert not found.faults
     assert list(found.tables) == ["orders"]
@@ -49,18 +49,18 @@ async def test_who_logs_in_reads_what_is_hidden(server: Server, config: str, *, 
     ["", "zookeeper.auth=digest:ann:wrong\n", LOGIN.replace("ops", "stranger")],
     ids=["nobody", "wrong digest", "a name that the server does not know, whom it lets in as nobody"],
 )
-async def test_what_is_hidden_is_named(server: Server, config: str) -> None:
+async def test_znodes_hidden_by_an_acl_are_named_in_the_fault(server: Server, config: str) -> None:
     found = await told(server, config, wants="hidden by a ZooKeeper ACL")
     assert any("/brokers/" in reason for reason in found.faults.values())
     assert not found.tables
 
 
-async def test_a_login_that_is_refused_says_so(server: Server) -> None:
+async def test_rejected_authentication_is_reported_without_the_password(server: Server) -> None:
     found = await told(server, LOGIN.replace(PASSWORD, "mistaken"), wants="authentication failed")
     assert all("mistaken" not in reason for reason in found.faults.values())
 
 
-async def test_tls_without_a_certificate_and_tls_on_the_plain_port(server: Server) -> None:
+async def test_missing_client_certificate_and_tls_on_a_plaintext_port_are_reported(server: Server) -> None:
     alone = "".join(line for line in TLS.splitlines(keepends=True) if "keystore" not in line)
     await told(server, alone, tls=True, wants="client certificate")
     await told(server, TLS, wants="perhaps the port does not use TLS")

@@ -87,7 +87,7 @@ def run(state: dict[str, str], *words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize("has_zookeeper_address", [True, False], ids=["with-z", "without-z"])
-def test_brokers_keep_serving(
+def test_brokers_keep_serving_while_ktui_polls_during_the_outage(
     sandbox: Sandbox,
     tmp_path: Path,
     has_zookeeper_address: bool,

@@ -1,4 +1,4 @@
-"""The source of ZooKeeper-mode clusters against a real ZooKeeper: what it tells equals what others see."""
+"""The ZooKeeper source on a real ZooKeeper, compared with independent clients."""
 
 from __future__ import annotations
 
@@ -54,8 +54,8 @@ asyncio.run(main())
 """
 
 
-class Told:
-    """A running source and the picture that its events draw."""
+class ObservedSource:
+    """A running source and the cluster state that its events describe."""
 
     def __init__(self, source: ZooKeeperSource) -> None:
         self.source = source
@@ -102,7 +102,7 @@ class Told:
         }
 
     async def until(self, fact: Callable[[], object]) -> None:
-        """Wait for a fact."""
+        """Wait until the condition holds."""
         until = time.monotonic() + SERVER_PATIENCE_S
         while not fact():
             assert time.monotonic() < until, f"faults {self.faults}, controller {self.controller}"
@@ -115,9 +115,9 @@ def ensemble(healed: Sandbox) -> Ensemble:
 
 
 @pytest.fixture
-async def told(ensemble: Ensemble) -> AsyncIterator[Told]:
-    """A source that has told everything."""
-    observed = Told(ZooKeeperSource(ensemble))
+async def told(ensemble: Ensemble) -> AsyncIterator[ObservedSource]:
+    """Yield a source that has loaded the whole cluster."""
+    observed = ObservedSource(ZooKeeperSource(ensemble))
     run = asyncio.create_task(observed.source.run(observed.sink))
     await observed.until(lambda: observed.is_complete and observed.brokers and observed.controller)
     yield observed
@@ -127,7 +127,7 @@ async def told(ensemble: Ensemble) -> AsyncIterator[Told]:
 
 
 def create_as_soon_as_possible(cluster: Sandbox, name: str) -> Librdkafka:
-    """The brokers need a while after their ZooKeeper is back."""
+    """Create a topic, retrying while the brokers reconnect to ZooKeeper."""
     created: list[Librdkafka] = []
 
     def tries() -> bool:
@@ -141,13 +141,17 @@ def create_as_soon_as_possible(cluster: Sandbox, name: str) -> Librdkafka:
     return created[0]
 
 
-async def test_a_look_names_the_cluster_and_its_brokers(healed: Sandbox, ensemble: Ensemble) -> None:
+async def test_look_up_cluster_returns_the_cluster_id_and_brokers(
+    healed: Sandbox, ensemble: Ensemble
+) -> None:
     found = await look_up_cluster(ensemble)
     assert ",".join(map(str, found.brokers)) == healed.bootstrap_servers
     assert found.cluster_id
 
 
-async def test_partitions_equal_librdkafkas_from_creation_to_deletion(healed: Sandbox, told: Told) -> None:
+async def test_partitions_equal_librdkafkas_from_creation_to_deletion(
+    healed: Sandbox, told: ObservedSource
+) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"states-{uuid4().hex[:8]}"
     settings = {"min.insync.replicas": "2"}
     await asyncio.to_thread(client.create, name, 12, 3, settings=settings)
@@ -162,7 +166,9 @@ async def test_partitions_equal_librdkafkas_from_creation_to_deletion(healed: Sa
 
 
 @pytest.mark.matrix
-async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: Sandbox, told: Told) -> None:
+async def test_controller_and_brokers_match_the_znodes_before_and_after_a_kill(
+    healed: Sandbox, told: ObservedSource
+) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"kill-{uuid4().hex[:8]}"
     doomed = f"{name}-doomed"
     await asyncio.to_thread(client.create, name, 6, 3)
@@ -203,8 +209,8 @@ async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: 
 
 
 @pytest.mark.matrix
-async def test_a_zookeeper_that_hangs_makes_the_picture_stale_and_not_empty(
-    healed: Sandbox, told: Told
+async def test_hung_zookeeper_makes_the_state_stale_but_not_empty(
+    healed: Sandbox, told: ObservedSource
 ) -> None:
     before = (told.topics, told.brokers, told.controller)
     healed.inject_fault(FaultAction.HANG, ZOOKEEPER)
@@ -217,7 +223,7 @@ async def test_a_zookeeper_that_hangs_makes_the_picture_stale_and_not_empty(
     await told.until(lambda: not told.faults)
 
 
-async def test_a_zookeeper_that_was_gone_is_read_again(healed: Sandbox, told: Told) -> None:
+async def test_zookeeper_is_read_again_after_a_restart(healed: Sandbox, told: ObservedSource) -> None:
     await asyncio.to_thread(healed.inject_fault, FaultAction.KILL, ZOOKEEPER)
     await told.until(lambda: "connection" in told.faults)
     await asyncio.to_thread(healed.inject_fault, FaultAction.RESTART, ZOOKEEPER)
@@ -230,7 +236,7 @@ async def test_a_zookeeper_that_was_gone_is_read_again(healed: Sandbox, told: To
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("harm", [FaultAction.KILL, FaultAction.HANG])
-def test_a_process_that_lost_its_zookeeper_ends(healed: Sandbox, harm: FaultAction) -> None:
+def test_process_exits_cleanly_after_losing_zookeeper(healed: Sandbox, harm: FaultAction) -> None:
     command = [sys.executable, "-c", RUN_AND_LOSE_ZOOKEEPER, str(healed.zookeeper)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdin is not None
