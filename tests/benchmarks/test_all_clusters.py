@@ -1,7 +1,7 @@
-"""Twenty clusters on one screen cost little, and one that hangs or is dead delays no other.
+"""Twenty clusters on one screen cost little, and a hung or dead cluster delays no other.
 
-Each profile has connections and a model of its own, so several of them may name the same servers: eighteen name a real
-cluster that is written to and read, two a cluster of made-up brokers, which can hold no groups.
+Each profile has its own connections and model, so profiles can share servers. Eighteen point to a real cluster with
+producers and consumers, and two to simulated brokers, which cannot coordinate groups.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ pytestmark = pytest.mark.bench
 REAL, MADE_UP = 18, 2
 TOPICS, PARTITIONS, GROUPS = 100, 10, 20
 WRITTEN: Final = 20
-"""Topics, each with ten messages a second."""
+"""The number of topics that receive ten messages per second each."""
 SETTLED_S, MEASURED_S = 60.0, 60.0
 CORE_PERCENT, MOST_MB, DELAY_MS = 5.0, 200.0, 100.0
 ROUNDS: Final = 15
@@ -48,7 +48,7 @@ ROUNDS: Final = 15
 
 @contextmanager
 def reading(servers: str, topics: list[str]) -> Iterator[None]:
-    """Groups that share the topics among them, and keep up."""
+    """Run groups that divide the topics among them and keep up."""
     settings = {
         "bootstrap.servers": servers,
         "log_level": 0,
@@ -85,7 +85,7 @@ def reading(servers: str, topics: list[str]) -> Iterator[None]:
 
 @pytest.fixture(scope="module")
 def twenty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
-    """Their profiles."""
+    """Start the clusters, and yield the twenty profiles."""
     sandbox = Sandbox(
         SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("real"), controllers=1), is_guarded=True
     )
@@ -118,15 +118,17 @@ def in_trouble() -> Iterator[list[str]]:
         yield [profile("hung", hung.address), profile("dead", closed_port())]
 
 
-def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report) -> None:
+def test_twenty_clusters_stay_within_the_cpu_and_memory_limits(
+    twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
+) -> None:
     reported: set[str] = set()
 
-    def are_all_told(lines: list[str]) -> bool:
+    def are_all_shown(lines: list[str]) -> bool:
         reported.update(line[3:].split()[0] for line in lines if f"{GROUPS} ok" in line)
         return len(reported) == REAL
 
     with Terminal(ktui(), columns=160, rows=45, env=configured(tmp_path, *twenty, *in_trouble)) as terminal:
-        took_s = terminal.wait_for(are_all_told, 180)
+        took_s = terminal.wait_for(are_all_shown, 180)
         time.sleep(SETTLED_S)
         share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
         screen = terminal.screen()
@@ -147,10 +149,10 @@ async def describe(cluster: LiveCluster) -> None:
     await describe_cluster(cluster.pool.bootstrap_link(Lane.READ, timeout_s=30))
 
 
-def answers_ms(known: KnownClusters, names: list[str]) -> dict[str, float]:
-    """A question to each, by its own thread and connections, while those in trouble are asked for everything.
+def response_times_ms(known: KnownClusters, names: list[str]) -> dict[str, float]:
+    """Time one request to each cluster, while the hung and the dead cluster are being refreshed.
 
-    One after the other: all at once they wait for each other, as they share their servers.
+    The requests are sequential, because the clusters share servers and would delay each other.
     """
     for name in known.by_name.keys() - set(names):
         known.by_name[name].refresh(with_login=False)
@@ -163,10 +165,10 @@ def answers_ms(known: KnownClusters, names: list[str]) -> dict[str, float]:
     return took
 
 
-def test_one_hung_and_one_dead_delay_no_other(
+def test_hung_and_dead_clusters_delay_no_other_cluster(
     twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
 ) -> None:
-    """With them and without in turn, so that a busy moment of the machine falls on both."""
+    """Rounds with and without the faulty clusters alternate, so that machine load affects both alike."""
 
     def config_of(profiles: list[str]) -> Config:
         (tmp_path / "config.toml").write_text("".join(profiles))
@@ -182,7 +184,7 @@ def test_one_hung_and_one_dead_delay_no_other(
             for config, taken in zip((alone, beside), rounds, strict=True):
                 known.apply_config(config)
                 time.sleep(0.5)
-                taken.append(answers_ms(known, names))
+                taken.append(response_times_ms(known, names))
     finally:
         known.stop()
     without, with_them = (

@@ -89,7 +89,9 @@ def round_trip(real: Real, topic: str, file: Path, count: int) -> tuple[Run, Run
     return backup, restore
 
 
-def test_a_million_records(real: Real, report: Report) -> None:
+def test_backup_and_restore_of_a_million_records_stay_close_to_their_peers(
+    real: Real, report: Report
+) -> None:
     topic, servers, rounds = filled_topic(real, RECORDS), real.cluster.bootstrap_servers, []
     for number in range(RUNS):
         file, loaded = real.state / f"copy-{number}.gz", create(real, PARTITIONS)
@@ -110,7 +112,7 @@ def test_a_million_records(real: Real, report: Report) -> None:
     assert max(run.resident_mb for runs in rounds for run in runs[:2]) < MAX_MB
 
 
-def test_memory_with_ten_million_records(real: Real, report: Report) -> None:
+def test_ten_million_records_are_backed_up_and_restored_within_200_mb(real: Real, report: Report) -> None:
     backup, restore = round_trip(real, filled_topic(real, 10 * RECORDS), real.state / "copy.gz", 10 * RECORDS)
     report("ktui topic backup", str(backup), "< 200 MB")
     report("ktui topic restore", str(restore), "< 200 MB")

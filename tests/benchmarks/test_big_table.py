@@ -1,4 +1,4 @@
-"""How fast the big table is; times are reported, only counts are asserted."""
+"""The speed of the virtualised table. Times are reported, and only counts are asserted."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def report(what: str, seconds: list[float]) -> None:
         ("end and home", ["end", "home"] * (ROUNDS // 2)),
     ],
 )
-def test_key_to_paint(name: str, keys: list[str], tmp_path: Path) -> None:
+def test_big_table_repaints_after_each_navigation_key(name: str, keys: list[str], tmp_path: Path) -> None:
     command = [sys.executable, "-m", "tests.widgets.swapping_app", str(tmp_path / "notes")]
     paths = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "COLORTERM": "truecolor"}
     with Terminal(command, columns=120, rows=40, env=paths) as terminal:
@@ -54,7 +54,7 @@ def test_key_to_paint(name: str, keys: list[str], tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("name", "changed"), [("equal", 0), ("one row in view", 1), ("every row in view", BODY)]
 )
-async def test_show(name: str, changed: int) -> None:
+async def test_big_table_renders_only_the_changed_visible_rows(name: str, changed: int) -> None:
     app = TableApp()
     async with app.run_test(size=(120, 40)) as pilot:
         table = app.table

@@ -1,4 +1,4 @@
-"""Where the memory of the whole console ends on a real cluster whose brokers die and come back, again and again."""
+"""The console's memory on a real cluster whose brokers fail and return repeatedly."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ SESSION_S = 3.0
 LIMIT_MB = 250
 KILLED = 45
 LEFT_MB = 0.15
-"""By each, at most: 240 partitions, what happened to them, and no connection."""
+"""The most that each kill may add: the events of 240 partitions, but no connection."""
 
 
-def test_the_memory_of_the_console_ends(report: Report) -> None:
-    """The controller fences brokers and takes them back: each time leaders and ISR of their partitions change."""
+def test_memory_of_the_console_levels_off_under_repeated_broker_failures(report: Report) -> None:
+    """The controller fences and unfences brokers, which changes leaders and ISRs each time."""
     held_mb = []
     with BigCluster(12, 20, simulated_broker_count=BROKERS, session_timeout_s=SESSION_S) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
@@ -46,8 +46,8 @@ def test_the_memory_of_the_console_ends(report: Report) -> None:
     assert held_mb[-1] < 1.05 * held_mb[-2], "it has an end"
 
 
-def test_dead_connections_leave_nothing(report: Report, tmp_path: Path) -> None:
-    """A real broker is killed and started anew, with all that the console asks it."""
+def test_connections_to_a_killed_broker_leak_no_memory(report: Report, tmp_path: Path) -> None:
+    """A real broker is killed and restarted while the console polls it."""
     held_mb = []
     sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path), is_guarded=True)
     try:
@@ -70,7 +70,7 @@ def test_dead_connections_leave_nothing(report: Report, tmp_path: Path) -> None:
 
 
 def _fault(cluster: BigCluster, client: Librdkafka, first: int) -> None:
-    """Some brokers are silent until the cluster has done without them, and come back."""
+    """Silence some brokers until they are fenced, and then bring them back."""
     assert cluster.made_up is not None
     cluster.made_up.silent = {FIRST_SIMULATED_ID + (first + number) % BROKERS for number in range(AT_ONCE)}
     wait_until(lambda: len(client.brokers()) <= 1 + BROKERS - AT_ONCE, SERVER_PATIENCE_S, "they are fenced")

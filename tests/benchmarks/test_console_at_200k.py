@@ -1,4 +1,4 @@
-"""The console on a cluster of 200,000 partitions: real controller, one real broker, 30 made-up brokers."""
+"""The console on 200,000 partitions: a real controller, one real broker and 30 simulated brokers."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ RESIDENT_MB: Final = 250.0
 CORE_PERCENT: Final = 5.0
 RUNS: Final = 5
 KEYS: Final = 100
-SLOW_QUESTIONS_S: Final = 30.0
-"""The period of the slowest questions, such as log directories."""
+SLOWEST_POLL_S: Final = 30.0
+"""The period of the slowest polls, such as that of log directories."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
 SIZES: Final = [
     pytest.param((10_000, 20), id="10000x20"),
@@ -45,12 +45,12 @@ SIZES: Final = [
 
 @dataclass(frozen=True)
 class Big:
-    """A cluster that librdkafka sees whole, and what its figures are called."""
+    """A cluster that librdkafka lists completely, and its name in the report."""
 
     cluster: BigCluster
     name: str
     is_told_only: bool
-    """The limits are set for 20 and more partitions a topic; what many small topics take is told."""
+    """The limits apply from 20 partitions per topic. Figures for smaller topics are only reported."""
 
     @property
     def arguments(self) -> tuple[str, ...]:
@@ -62,7 +62,7 @@ class Big:
 
     @contextmanager
     def console(self, *command: str) -> Iterator[Terminal]:
-        """The console with the whole table on it, quiet after its first questions."""
+        """Open the console, and wait until the table is complete and live."""
         with Terminal(command or ktui(*self.arguments)) as terminal:
             terminal.wait_for(self.whole_table, 60)
             terminal.wait_for("live", 30)
@@ -107,12 +107,12 @@ def test_the_first_full_table_comes_within_twice_the_time_of_a_listing(big: Big,
     assert connected < LISTING_RATIO * listing
 
 
-def test_keys_memory_and_idle_refreshes(big: Big, report: Report) -> None:
+def test_key_latency_memory_and_idle_cpu_stay_within_limits(big: Big, report: Report) -> None:
     with big.console() as terminal:
         _settle(terminal, big)
         share = core_share(terminal.pid, 30.0)
-        answers = [_answer(terminal, "down") for _ in range(KEYS)]
-        pages = [_answer(terminal, key) for key in ("pagedown", "end", "pageup", "home") * 5]
+        answers = [_key_latency(terminal, "down") for _ in range(KEYS)]
+        pages = [_key_latency(terminal, key) for key in ("pagedown", "end", "pageup", "home") * 5]
         resident = resident_mb(terminal.pid)
     report(
         f"{big.name}: unchanged refreshes, default pace",
@@ -136,7 +136,7 @@ def test_keys_memory_and_idle_refreshes(big: Big, report: Report) -> None:
     assert resident < RESIDENT_MB
 
 
-def test_refreshes_do_not_hold_the_loop_of_the_screen(big: Big, report: Report, tmp_path: Path) -> None:
+def test_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Report, tmp_path: Path) -> None:
     notes = tmp_path / "lag.json"
     command = (sys.executable, str(LOOP_LAG), str(notes), *big.arguments)
     with MachineStalls() as stalls, big.console(*command) as terminal:
@@ -175,17 +175,17 @@ def test_refreshes_do_not_hold_the_loop_of_the_screen(big: Big, report: Report, 
 
 
 def _settle(terminal: Terminal, big: Big) -> None:
-    """Wait until everything was asked once: the settings of the last topic are there, and the slow questions over."""
+    """Wait until every poll has run once, including the last topic's configs and the slowest polls."""
     last = big.cluster.topic_names[-1]
     terminal.press("end")
     terminal.wait_for(lambda lines: any(last in line and re.search(r" 3/3 +1 ", line) for line in lines), 60)
     terminal.press("home")
     terminal.wait_for(big.cluster.topic_names[0], 10)
-    time.sleep(SLOW_QUESTIONS_S)
+    time.sleep(SLOWEST_POLL_S)
 
 
-def _answer(terminal: Terminal, key: str) -> float:
-    """Seconds from a key to the first byte of the answer; nothing else is being written meanwhile."""
+def _key_latency(terminal: Terminal, key: str) -> float:
+    """Return the seconds from a key press to the first byte of output, on an otherwise quiet terminal."""
     terminal.wait_quiet(0.05)
     return terminal.wait_bytes(terminal.press(key), 5)
 

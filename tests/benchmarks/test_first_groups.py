@@ -1,4 +1,4 @@
-"""How soon the first page of ten thousand groups is there with its lag, and that nothing else was asked for."""
+"""The time to the first page of ten thousand groups with their lag, and the requests that it takes."""
 
 from __future__ import annotations
 
@@ -33,12 +33,12 @@ ROUNDS: Final = 10
 PAGE_S: Final = 1.0
 NAME: Final = re.compile(r"group-\d{5}")
 WHOLE_ROW: Final = re.compile(rf"group-\d{{5}} +(Empty|NO CONSUMERS) +\d+[smh] +{RECORDS - COMMITTED} .* 0 ")
-"""Name, state, time behind, lag, members."""
+"""Matches the name, state, time lag, lag and member count."""
 
 
 @pytest.fixture(scope="module", params=KINDS)
 def many(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[SingleNode]:
-    """One coordinator of ten thousand groups, each with a committed offset."""
+    """Start one coordinator with ten thousand groups, each with a committed offset."""
     folder = tmp_path_factory.mktemp("groups")
     with single_node(request.param, folder, is_outer_elsewhere=True) as node:
         Librdkafka(node.inner).create("read")
@@ -62,7 +62,7 @@ def commit_for_all(admin: AdminClient) -> None:
 
 
 def first_page(servers: str) -> tuple[float, float, set[str]]:
-    """In a fresh console: seconds from the key to the names, and to all that a row has; the groups in sight."""
+    """In a new console, return the seconds to the names and to complete rows, and the visible groups."""
     with Terminal(ktui("-b", servers), columns=120, rows=40) as terminal:
         terminal.wait_for("● OK", 60)
         terminal.wait_quiet(1.0)
@@ -77,7 +77,9 @@ def is_whole(lines: list[str]) -> bool:
     return len(rows) > 30 and all(WHOLE_ROW.search(row) for row in rows)
 
 
-def test_the_first_page(many: SingleNode, request: pytest.FixtureRequest, report: Report) -> None:
+def test_first_page_of_ten_thousand_groups_is_complete_within_a_second(
+    many: SingleNode, request: pytest.FixtureRequest, report: Report
+) -> None:
     kind = request.node.callspec.id
     rounds = [first_page(many.inner) for _ in range(ROUNDS)]
     for what, seconds in (
@@ -92,7 +94,7 @@ def test_the_first_page(many: SingleNode, request: pytest.FixtureRequest, report
     assert max(page_s for _, page_s, _ in rounds) < PAGE_S
 
 
-def test_nothing_is_asked_for_that_is_not_shown(many: SingleNode, report: Report) -> None:
+def test_only_the_first_page_of_groups_is_requested(many: SingleNode, report: Report) -> None:
     with CuttingProxy(int(many.outer.rpartition(":")[2]), many.outer_port) as proxy:
         proxy.listen_to(
             ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.CONSUMER_GROUP_DESCRIBE, ApiKey.OFFSET_FETCH
@@ -108,7 +110,7 @@ def test_nothing_is_asked_for_that_is_not_shown(many: SingleNode, report: Report
 
 
 def read_request(request: bytes) -> tuple[ApiKey, set[str]]:
-    """What is asked, and of which groups."""
+    """Return a request's API key and the groups that it names."""
     key, version, _, client_id_length = struct.unpack_from(">hhih", request)
     api, schema = ApiKey(key), load_request_schema(key, version)
     start = struct.calcsize(">hhih") + client_id_length + bool(schema.__flexible__)

@@ -1,4 +1,4 @@
-"""What it costs to watch a thousand groups that nobody looks at: processor time and traffic of one round a minute."""
+"""The CPU time and traffic of polling a thousand groups once a minute in the background."""
 
 from __future__ import annotations
 
@@ -25,13 +25,15 @@ CORE_PERCENT: Final = 1.0
 BYTES_PER_S: Final = 20_000
 
 
-async def test_a_thousand_groups_a_minute(monkeypatch: pytest.MonkeyPatch, report: Report) -> None:
+async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits(
+    monkeypatch: pytest.MonkeyPatch, report: Report
+) -> None:
     monkeypatch.setattr(schedule, "START_S", 0.0)
     cluster = FakeGroupCluster(GROUPS, PARTITIONS, BROKERS)
     watch = GroupPoller(cluster, lambda: cluster.snapshot)
     running = asyncio.create_task(watch.run())
     async with asyncio.timeout(2 * MAX_CYCLE_S):
-        while len(watch.view.details) < GROUPS:  # noqa: ASYNC110 - the watcher does not tell
+        while len(watch.view.details) < GROUPS:  # noqa: ASYNC110 - the poller has no event to wait for
             await asyncio.sleep(0.1)
     gc.collect()
     gc.freeze()

@@ -1,4 +1,4 @@
-"""A console on an idle healthy cluster costs nothing: no byte to the terminal, next to no processor time."""
+"""A console on an idle healthy cluster writes nothing to the terminal and uses almost no CPU time."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ KINDS: Final = [
 
 @pytest.fixture(scope="module", params=KINDS)
 def idle(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
-    """Three brokers and a few topics that nobody uses."""
+    """Start three brokers with a few unused topics."""
     sandbox = Sandbox(SandboxSpec(request.param, tmp_path_factory.mktemp("idle")), is_guarded=True)
     try:
         sandbox.up()
@@ -40,8 +40,8 @@ def idle(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 @pytest.mark.parametrize("screen", ["overview", "brokers", "topics", "partitions", "problems", "quorum"])
-def test_idle_costs_nothing(idle: Sandbox, screen: str, report: Report) -> None:
-    # The log of a KRaft quorum grows by two records a second also when nothing happens, and this screen shows it.
+def test_idle_console_writes_nothing_and_uses_little_cpu(idle: Sandbox, screen: str, report: Report) -> None:
+    # An idle KRaft quorum still appends two records per second, and this screen shows its offsets.
     is_moving = screen == "quorum" and not idle.zookeeper
     arguments = ["-b", idle.bootstrap_servers, "--screen", screen]
     if idle.zookeeper:

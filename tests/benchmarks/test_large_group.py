@@ -1,4 +1,4 @@
-"""A group with up to 100,000 partitions in sight: how long the loop that asks is kept, and what it costs."""
+"""A visible group with up to 100,000 partitions: how long polling blocks the event loop, and its CPU time."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ from tests.support.figures import Report
 pytestmark = pytest.mark.bench
 
 MEMBERS: Final = 300
-LOOKS: Final = 4
+POLLS: Final = 4
 MOST_MS: Final = 50
 CORE_PERCENT: Final = 20
-"""With `USUAL` partitions; what more take is told."""
+"""Applies to `USUAL` partitions. The figure for more is only reported."""
 USUAL: Final = 10_000
 
 
 class PieceTimes:
-    """Processor seconds of each callback of the loop, without what the made-up brokers take."""
+    """Measures the CPU time of each event loop callback, excluding that of the simulated brokers."""
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         self.longest_s = self.whole_s = self._own_s = 0.0
@@ -52,7 +52,7 @@ class PieceTimes:
 
 
 @pytest.mark.parametrize("partitions", [USUAL, 10 * USUAL])
-async def test_a_large_group_in_sight(
+async def test_polling_a_visible_large_group_does_not_block_the_event_loop(
     partitions: int, monkeypatch: pytest.MonkeyPatch, report: Report
 ) -> None:
     pieces = PieceTimes(monkeypatch)
@@ -61,18 +61,18 @@ async def test_a_large_group_in_sight(
     collect_with_short_pauses()
     freeze_loaded_objects()
     await asyncio.sleep(0)
-    pieces.longest_s = 0.0  # The first look counts too.
+    pieces.longest_s = 0.0  # The first poll counts too.
     watching = asyncio.create_task(watch.run())
     watch.set_interest(GroupInterest(has_list=True, groups=frozenset({NAME})))
     async with asyncio.timeout(30 * GROUPS_INTERVAL_S):
         while NAME not in watch.view.details or watch.view.details[NAME].lag is None:  # noqa: ASYNC110
             await asyncio.sleep(0.1)
     pieces.whole_s = 0.0
-    await asyncio.sleep(LOOKS * GROUPS_INTERVAL_S)
+    await asyncio.sleep(POLLS * GROUPS_INTERVAL_S)
     watching.cancel()
     gc.unfreeze()
     longest_ms = 1_000 * typical_core_seconds(pieces.longest_s)
-    share = 100 * typical_core_seconds(pieces.whole_s) / (LOOKS * GROUPS_INTERVAL_S)
+    share = 100 * typical_core_seconds(pieces.whole_s) / (POLLS * GROUPS_INTERVAL_S)
     report(
         f"a group with {partitions:,} late partitions in sight",
         f"longest piece {longest_ms:.0f} ms, {share:.1f} % of a usual core",

@@ -1,4 +1,4 @@
-"""Decoding a metadata log of a million partitions, beside the least that Python needs to cut them out of it."""
+"""Decoding a metadata log of a million partitions, compared with the fastest extraction in plain Python."""
 
 from __future__ import annotations
 
@@ -24,14 +24,16 @@ pytestmark = pytest.mark.bench
 TOPICS, EACH = 10_000, 100
 RUNS = 5
 CUT = struct.Struct(">13s13s2xi")
-"""Replicas and in-sync replicas, each behind its count, and the leader."""
+"""The replicas and the ISR, each after its length, and the leader."""
 TAIL = CUT.size + 59
-"""From there to the end of the record."""
+"""The bytes from the replicas to the end of the record."""
 INT = struct.Struct(">i")
 
 
 @pytest.mark.parametrize("down", [None, DEAD], ids=["all in sync", "a broker is down"])
-def test_decoding_beside_the_least(down: int | None, report: Report) -> None:
+def test_log_of_a_million_partitions_is_decoded_and_timed_against_baselines(
+    down: int | None, report: Report
+) -> None:
     log = b"".join(LogStorm(TOPICS, EACH, down=down).state())
     image = decoded(log)
     assert sum(count_partitions(topic.table) for topic in image.state.topics.by_id.values()) == TOPICS * EACH
@@ -51,7 +53,7 @@ def test_decoding_beside_the_least(down: int | None, report: Report) -> None:
 
 
 def quickest(work: Callable[[], object]) -> float:
-    """Seconds of the processor, without collections of garbage."""
+    """Return the lowest CPU time of several runs, with garbage collection disabled."""
     taken = []
     gc.disable()
     try:
@@ -65,7 +67,7 @@ def quickest(work: Callable[[], object]) -> float:
 
 
 def decoded(log: bytes) -> MetadataImage:
-    """As a follower loads it."""
+    """Load the log as a follower does."""
     image = MetadataImage()
     for batch in iter_log_batches(log):
         run_steps_sync(image.load_batch(batch))
@@ -74,17 +76,17 @@ def decoded(log: bytes) -> MetadataImage:
 
 
 def cut(log: bytes, places: Sequence[int]) -> list[tuple[bytes, bytes, int]]:
-    """The plainest loop."""
+    """Extract the fields with the simplest possible loop."""
     return [CUT.unpack_from(log, place) for place in places]
 
 
 def cut_runs(log: bytes, runs: Sequence[tuple[struct.Struct, int]]) -> list[tuple[bytes | int, ...]]:
-    """The quickest that was found: one call for many partitions that follow each other."""
+    """Extract the fields in the fastest known way: one call for many consecutive partitions."""
     return [form.unpack_from(log, place) for form, place in runs]
 
 
 def places_in(log: bytes) -> list[int]:
-    """Where the replicas of each partition stand: as far from the end of each record, as all replicas are in sync."""
+    """Return the position of each partition's replicas, which is fixed from the record's end with a full ISR."""
     places, at = [], 0
     while at < len(log):
         (length,), (records,) = INT.unpack_from(log, at + 8), INT.unpack_from(log, at + 57)
@@ -100,7 +102,7 @@ def places_in(log: bytes) -> list[int]:
 
 
 def runs_of(places: Sequence[int]) -> list[tuple[struct.Struct, int]]:
-    """Neighbours that are as far from each other, at most a topic's."""
+    """Group evenly spaced positions into runs of at most one topic."""
     runs: list[tuple[struct.Struct, int]] = []
     first = 0
     while first < len(places):

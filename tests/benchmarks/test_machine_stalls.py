@@ -3,5 +3,5 @@ from __future__ import annotations
 from tests.benchmarks.machine_stalls import joined
 
 
-def test_stalls_of_several_processors_are_joined() -> None:
+def test_overlapping_stalls_of_several_cpus_are_merged() -> None:
     assert joined([(5.0, 6.0), (1.0, 2.0), (1.5, 3.0), (3.0, 3.5)]) == [(1.0, 3.5), (5.0, 6.0)]

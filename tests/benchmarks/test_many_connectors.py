@@ -1,4 +1,4 @@
-"""How soon 500 connectors with 2,000 tasks are on the screen, and what was asked for that."""
+"""The time and requests that it takes to show 500 connectors with 2,000 tasks."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ WITHIN_S: Final = 1.0
 
 
 @pytest.mark.parametrize("state", ["RUNNING", "FAILED"])
-async def test_the_first_page(state: str, report: Report) -> None:
+async def test_first_page_of_500_connectors_is_shown_within_a_second(state: str, report: Report) -> None:
     with StubWorker() as stub:
         for number in range(CONNECTORS):
             stub.put(f"c{number:03}", *[state] * TASKS)
@@ -33,7 +33,7 @@ async def test_the_first_page(state: str, report: Report) -> None:
             worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=10)
             watch = ConnectorPoller(worker, lambda view: ui.feed.give(connectors=view))
             running = asyncio.create_task(watch.run())
-            while not stub.asked:  # noqa: ASYNC110 - the stub does not tell
+            while not stub.asked:  # noqa: ASYNC110 - the stub has no event to wait for
                 await asyncio.sleep(0.001)
             answered_at = time.monotonic()
             stub.goes_on.set()

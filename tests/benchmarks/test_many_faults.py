@@ -1,4 +1,4 @@
-"""Where the memory of a console ends that sees brokers die and come back, with the limits that it has."""
+"""The memory that the timeline and rates retain, at their default limits, as brokers fail and return."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ FAULTS = 2_000
 LIMIT_MB = 40
 
 
-def test_two_thousand_faults(report: Report) -> None:
+def test_memory_levels_off_within_two_thousand_faults(report: Report) -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=MEMORY_BYTES)
     held_mb = []
     for number in range(FAULTS):

@@ -34,7 +34,7 @@ def sets() -> list[tuple[int, ...]]:
 
 
 def parts(per_topic: int, short_share: float) -> Iterator[tuple[int, list[tuple[tuple[int, ...], int]]]]:
-    """Topic number, and the replicas of its partitions with the size of their ISR."""
+    """Yield each topic's number, and the replicas and ISR size of its partitions."""
     rng, all_sets = random.Random(2), sets()
     for topic in range(PARTITIONS // per_topic):
         yield (
@@ -82,7 +82,7 @@ def version_5(per_topic: int) -> bytes:
 
 
 def cpu_ms(work: Callable[[], object], rounds: int = ROUNDS) -> float:
-    """The least of some rounds."""
+    """Return the lowest CPU time of several rounds, in milliseconds."""
     times = []
     for _ in range(rounds):
         gc.collect()
@@ -93,7 +93,7 @@ def cpu_ms(work: Callable[[], object], rounds: int = ROUNDS) -> float:
 
 
 def decode(decoder: MetadataDecoder, data: bytes) -> tuple[WholeMetadata, float]:
-    """The answer and the longest step in CPU seconds."""
+    """Return the decoded response and the CPU seconds of the longest step."""
     steps, longest = decoder.decode_all(RawMetadata(12, data)), 0.0
     while True:
         start = time.thread_time()
@@ -105,7 +105,7 @@ def decode(decoder: MetadataDecoder, data: bytes) -> tuple[WholeMetadata, float]
 
 
 @pytest.mark.parametrize("per_topic", [3, 20, 100])
-def test_decoding_against_other_libraries(per_topic: int, report: Report) -> None:
+def test_metadata_decoding_is_faster_than_aiokafka_and_kio(per_topic: int, report: Report) -> None:
     data = version_12(per_topic)
     decoder = MetadataDecoder()
     first, longest_step = decode(decoder, data)
@@ -137,7 +137,7 @@ def read_by_kio_without_check(data: bytes) -> object:
     return entity_reader(MetadataResponse)(data, 0)
 
 
-def test_memory_of_what_is_kept(report: Report) -> None:
+def test_decoder_retains_less_than_twice_the_response_size(report: Report) -> None:
     data = version_12(20)
     tracemalloc.start()
     decoder = MetadataDecoder()

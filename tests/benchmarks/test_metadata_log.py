@@ -1,4 +1,4 @@
-"""The metadata log of a real controller with made-up brokers: a million partitions and more."""
+"""The metadata log of a real controller with simulated brokers and a million partitions or more."""
 
 from __future__ import annotations
 
@@ -41,13 +41,13 @@ RUNS: Final = 3
 CHANGES: Final = 15
 SEEN_TO_DIE: Final = 1001
 DEAD: Final = 1002
-TOLD_TO_DIE: Final = 1003
+FENCED_FOR_EVENTS: Final = 1003
 SHRANK: Final = EventKind.ISR_SHRANK
 SESSION_S: Final = 20.0
-"""A controller that makes a million partitions hears heartbeats late."""
+"""A controller that is creating a million partitions handles heartbeats late."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
 LIMITED: Final = (10_000, 100)
-"""Topics and partitions of each, for which the limits are; those of other sizes are told."""
+"""The topics and partitions per topic that the limits apply to. Other sizes are only reported."""
 SIZES: Final = [
     pytest.param(size, id=f"{size[0]}x{size[1]}")
     for size in (LIMITED, (50_000, 20), (333_333, 3), (20_000, 100))
@@ -56,7 +56,7 @@ SIZES: Final = [
 
 @dataclass(frozen=True)
 class Big:
-    """A cluster, and whether the limits are for its size."""
+    """A cluster, and whether the limits apply to its size."""
 
     cluster: BigCluster
     name: str
@@ -91,7 +91,7 @@ def big(request: pytest.FixtureRequest, report: Report) -> Iterator[Big]:
         yield Big(cluster, name, is_told_only=(topics, partitions) != LIMITED)
 
 
-def test_connecting_until_every_row_can_be_browsed(big: Big, report: Report) -> None:
+def test_all_partitions_load_from_the_log_within_the_time_and_memory_limits(big: Big, report: Report) -> None:
     listings, connected, whole, residents = [], [], [], []
     for _ in range(1 if big.is_told_only else RUNS):
         listing = time_listing(big.cluster.bootstrap_servers)
@@ -117,8 +117,10 @@ def test_connecting_until_every_row_can_be_browsed(big: Big, report: Report) -> 
     assert resident < RESIDENT_MB
 
 
-def test_the_screen_while_a_broker_of_thirty_dies(big: Big, report: Report, tmp_path: Path) -> None:
-    """Loading and the storm hold the loop of the screen no longer than that; keys are answered meanwhile."""
+def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
+    big: Big, report: Report, tmp_path: Path
+) -> None:
+    """Neither loading nor the burst of changes blocks the UI event loop or delays keys beyond the limits."""
     notes = tmp_path / "lag.json"
     keys: list[tuple[float, float]] = []
     with (
@@ -158,8 +160,8 @@ def test_the_screen_while_a_broker_of_thirty_dies(big: Big, report: Report, tmp_
         assert max(answers) < KEY_S
 
 
-def test_a_broker_s_partitions_change_at_once(big: Big, report: Report) -> None:
-    """From the record that fences it, which follows those of its partitions, to the snapshot that has them all."""
+def test_partition_changes_of_a_fenced_broker_are_applied_within_a_second(big: Big, report: Report) -> None:
+    """The time runs from the fencing record, which follows the partition changes, to the full snapshot."""
     with big.live() as live:
         live.wait(big.is_whole, 120)
         time.sleep(5)
@@ -179,8 +181,8 @@ def test_a_broker_s_partitions_change_at_once(big: Big, report: Report) -> None:
         assert took < APPLIED_S
 
 
-def test_a_change_is_on_the_screen_as_soon_as_it_is_acknowledged(big: Big, report: Report) -> None:
-    """The limit is for an ordinary cluster; what it takes in a big one is told."""
+def test_created_topic_is_shown_soon_after_it_is_acknowledged(big: Big, report: Report) -> None:
+    """The limit is meant for an ordinary cluster, so the figure for a large one is only reported."""
     in_snapshot = []
     with big.live() as live:
         live.wait(big.is_whole, 120)
@@ -207,8 +209,8 @@ def test_a_change_is_on_the_screen_as_soon_as_it_is_acknowledged(big: Big, repor
         report(f"{big.name}: acknowledged to {what}, median", median, f"< {1000 * CHANGE_S:.0f} ms")
 
 
-def test_the_cause_comes_before_what_it_caused(big: Big, report: Report) -> None:
-    """The controller writes it seconds after the changes of all its partitions."""
+def test_fencing_event_precedes_the_partition_events_it_caused(big: Big, report: Report) -> None:
+    """The controller writes the fencing record seconds after the changes to the broker's partitions."""
     with LineReader(ktui("events", "--json", *big.arguments[:-2])) as reader:
 
         def tells() -> bool:
@@ -218,27 +220,27 @@ def test_the_cause_comes_before_what_it_caused(big: Big, report: Report) -> None
         wait_until(tells, 120, "it tells of a topic")
         start = len(reader.documents)
         share = 0.9 * 3 * big.cluster.partitions / 30
-        with _silent(big.cluster, TOLD_TO_DIE):
+        with _silent(big.cluster, FENCED_FOR_EVENTS):
             lines = reader.wait(lambda lines: sum(line["kind"] == SHRANK for line in lines) > share, 120)[
                 start:
             ]
     cause = next(number for number, line in enumerate(lines) if line["kind"] == EventKind.BROKER_FENCED)
     caused = [number for number, line in enumerate(lines) if line["kind"] in (SHRANK, EventKind.LEADER_MOVED)]
     report(f"{big.name}: changes told behind their cause", f"{len(caused):,}")
-    assert lines[cause]["broker"] == TOLD_TO_DIE
+    assert lines[cause]["broker"] == FENCED_FOR_EVENTS
     assert cause < min(caused)
     assert {lines[number]["cause"]["seq"] for number in caused} == {lines[cause]["seq"]}
 
 
 class Storm:
-    """Watches a feed for what one broker's death does."""
+    """Watches a feed for the effects of one broker's death."""
 
     def __init__(self, live: Live) -> None:
         self.fenced_at: float | None = None
-        """When the batch was written that fenced it, by the controller's clock, which is ours."""
+        """When the fencing batch was written, by the controller's clock, which is also ours."""
         self.applied_at: float | None = None
         self.partitions = live.snapshot.shares[DEAD].in_sync
-        """In whose ISR it was."""
+        """The number of partitions that had the broker in their ISR."""
         self._live = live
         log = live.feed.cluster.sources[0]
         assert log is not None
@@ -251,7 +253,7 @@ class Storm:
         return broker is not None and broker.state is BrokerState.UP
 
     def line(self) -> str | None:
-        """The story of its death in one line, once all of it is in there."""
+        """Return the one-line summary of the broker's event group, once that is complete."""
         for story in self._live.timeline.stories:
             if story.broker == DEAD and story.counts.get(EventKind.ISR_SHRANK) == self.partitions:
                 return summarize_event_group(story)
@@ -275,7 +277,7 @@ def _is_fenced(broker: Broker | None) -> bool:
 
 @contextmanager
 def _silent(cluster: BigCluster, broker: int) -> Iterator[None]:
-    """The heartbeats of one made-up broker stop; the controller fences it."""
+    """Stop the heartbeats of one simulated broker, so that the controller fences it."""
     assert cluster.made_up is not None
     cluster.made_up.silent.add(broker)
     try:

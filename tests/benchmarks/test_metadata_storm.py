@@ -1,6 +1,6 @@
-"""A broker of thirty dies among a million partitions: from the bytes of the log to the snapshot and the folded line.
+"""One of thirty brokers dies among a million partitions: from log bytes to the snapshot and event summary.
 
-What one thread does for it, without a controller, a connection and a screen; told as CPU seconds and as wall time.
+This measures one thread, without a controller, connection or screen, in CPU time and wall time.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ class Watch:
         self.lap()
 
     def lap(self) -> tuple[float, float]:
-        """Since the last one."""
+        """Return the CPU and wall seconds since the previous lap."""
         now = time.thread_time(), time.perf_counter()
         took = (0.0, 0.0) if not hasattr(self, "_at") else (now[0] - self._at[0], now[1] - self._at[1])
         self._at = now

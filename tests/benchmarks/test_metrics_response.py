@@ -1,4 +1,4 @@
-"""How long Prometheus waits for the metrics of 2,000 groups with 100,000 partitions, while the watcher goes on."""
+"""The scrape time for the metrics of 2,000 groups with 100,000 partitions, while the watcher keeps polling."""
 
 from __future__ import annotations
 
@@ -38,17 +38,17 @@ pytestmark = pytest.mark.bench
 
 GROUPS: Final = 2_000
 PARTITIONS: Final = 50
-"""Of each."""
+"""Per group."""
 FIRST_S: Final = 0.2
 ALL_S: Final = 2.0
-ANSWERS: Final = 30
+SCRAPES: Final = 30
 PAUSE_S: Final = 2.0
-"""Together they last for longer than one look at all groups."""
+"""All pauses together outlast one poll of all groups."""
 BOTH_WAYS: Final = pytest.mark.parametrize("each", [False, True], ids=["sums", "each partition"])
 
 
 def timed(port: int) -> tuple[float, float, int]:
-    """Seconds to the first byte of the page and to the last, and its bytes; asked as Prometheus does."""
+    """Scrape as Prometheus does, and return the seconds to the first and last byte, and the size."""
     with closing(http.client.HTTPConnection(HOST, port)) as connection:
         began = time.monotonic()
         connection.request("GET", "/metrics", headers={"Accept-Encoding": "gzip"})
@@ -61,19 +61,19 @@ def timed(port: int) -> tuple[float, float, int]:
 
 def measure(port: int, what: str, report: Report, pause_s: float) -> None:
     times = []
-    for _ in range(ANSWERS):
+    for _ in range(SCRAPES):
         times.append(timed(port))
         time.sleep(pause_s)
     first_s, all_s, size = (max(column) for column in zip(*times, strict=True))
-    report(f"{what}: first byte, slowest of {ANSWERS}", f"{first_s:.3f} s", f"< {FIRST_S} s")
-    report(f"{what}: all {size / 1e6:.1f} MB, slowest of {ANSWERS}", f"{all_s:.3f} s", f"< {ALL_S} s")
+    report(f"{what}: first byte, slowest of {SCRAPES}", f"{first_s:.3f} s", f"< {FIRST_S} s")
+    report(f"{what}: all {size / 1e6:.1f} MB, slowest of {SCRAPES}", f"{all_s:.3f} s", f"< {ALL_S} s")
     assert first_s < FIRST_S
     assert all_s < ALL_S
 
 
 @pytest.fixture(scope="module")
 def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
-    """One real broker; each group is 3 records behind in each partition of one topic."""
+    """Start one real broker, where each group has a lag of 3 on each partition of one topic."""
     sandbox = Sandbox(
         SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("crowded"), 1, 1), is_guarded=True
     )
@@ -96,7 +96,9 @@ def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
 
 
 @BOTH_WAYS
-def test_groups_of_a_real_broker(crowded: Sandbox, tmp_path: Path, report: Report, each: bool) -> None:
+def test_scrape_of_2000_real_groups_is_within_the_time_limits(
+    crowded: Sandbox, tmp_path: Path, report: Report, each: bool
+) -> None:
     words = ["-b", crowded.bootstrap_servers, *(["--each-partition"] if each else [])]
     what = f"{GROUPS:,} real groups, {'each partition' if each else 'sums'}"
     with WatchProcess(tmp_path, *words) as watch:
@@ -108,14 +110,14 @@ def test_groups_of_a_real_broker(crowded: Sandbox, tmp_path: Path, report: Repor
             return counts == ((2 if each else 4) * GROUPS, GROUPS)
 
         report(f"{what}: all are there", f"{wait_until(are_all_there, 5 * SERVER_PATIENCE_S, what):.0f} s")
-        share = core_share(watch.pid, 2 * ANSWERS * PAUSE_S)
+        share = core_share(watch.pid, 2 * SCRAPES * PAUSE_S)
         report(f"{what}: the watcher", f"{share:.0f} % of a core, {resident_mb(watch.pid):.0f} MB")
         measure(watch.port, what, report, PAUSE_S)
 
 
 @BOTH_WAYS
-def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Report, each: bool) -> None:
-    """Made up: each group reads a topic of its own."""
+def test_scrape_is_within_the_time_limits_while_the_next_page_is_built(report: Report, each: bool) -> None:
+    """The cluster is simulated, and each group consumes its own topic."""
     snapshot = large(GROUPS, PARTITIONS)
     keys = [(topic.name, index) for topic in snapshot.topics for index in range(PARTITIONS)]
     ranges = LeaderRanges(

@@ -30,7 +30,7 @@ AIOKAFKAS: Final = 3
 
 
 def cpu_ms(work: Callable[[], object], rounds: int = ROUNDS) -> float:
-    """The least of some rounds."""
+    """Return the lowest CPU time of several rounds, in milliseconds."""
     times = []
     for _ in range(rounds):
         gc.collect()
@@ -41,7 +41,7 @@ def cpu_ms(work: Callable[[], object], rounds: int = ROUNDS) -> float:
 
 
 def longest_step(steps: Steps[Any]) -> float:
-    """CPU seconds."""
+    """Return the CPU seconds of the longest step."""
     longest = 0.0
     while True:
         start = time.thread_time()
@@ -53,7 +53,7 @@ def longest_step(steps: Steps[Any]) -> float:
 
 
 @pytest.mark.parametrize("per_topic", [2, 20, 100])
-def test_sweep_of_200_000_partitions(per_topic: int, report: Report) -> None:
+def test_offsets_sweep_of_200_000_partitions_is_faster_than_aiokafka(per_topic: int, report: Report) -> None:
     what = f"sweep of {PARTITIONS:,} partitions, {per_topic} a topic"
     newest, same = Sweep(NEWEST, per_topic), Sweep(AIOKAFKAS, per_topic)
     first = cpu_ms(newest.run, rounds=1)

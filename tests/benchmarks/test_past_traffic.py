@@ -120,7 +120,9 @@ def first_row_ratio(servers: str, row: str, directory: Path) -> float:
     return statistics.median((first + last) / sum(without) for first, *without, last in rounds)
 
 
-def test_the_first_row_of_200_topics_is_not_delayed(servers: str, tmp_path: Path, report: Report) -> None:
+def test_backfill_does_not_delay_the_first_row_of_200_topics(
+    servers: str, tmp_path: Path, report: Report
+) -> None:
     judge(
         report,
         "first row of 200 topics",
@@ -130,7 +132,7 @@ def test_the_first_row_of_200_topics_is_not_delayed(servers: str, tmp_path: Path
     )
 
 
-def test_the_first_row_of_200_000_partitions_is_not_delayed(tmp_path: Path, report: Report) -> None:
+def test_backfill_does_not_delay_the_first_row_of_200_000_partitions(tmp_path: Path, report: Report) -> None:
     with BigCluster(2_000, 100, session_timeout_s=60) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(

@@ -1,6 +1,6 @@
-"""What is wrong with 200,000 partitions, 1,000 groups and 500 connectors: while nothing changes, and when all does.
+"""Problem detection on 200,000 partitions, 1,000 groups and 500 connectors, when nothing or everything changes.
 
-The answers of the cluster are made up; they are read, reduced and judged as in the console.
+The responses are simulated, but they are decoded, reduced and checked as in the console.
 """
 
 from __future__ import annotations
@@ -36,12 +36,12 @@ CORE_PERCENT: Final = 1.0
 SECONDS: Final = 30
 SCREENS: Final = ("overview", "problems", "brokers", "topics", "partitions", "groups", "connectors", "events")
 NAME: Final = "200,000 partitions, 1,000 groups, 500 connectors"
-A_SECOND: Final = made.GROUPS // 60
-"""Groups that are asked for."""
+GROUPS_PER_S: Final = made.GROUPS // 60
+"""The number of groups that are polled each second."""
 
 
 class Watched:
-    """A cluster whose answers a test gives, and the newest picture of it."""
+    """A cluster whose responses the test supplies, and its latest state."""
 
     def __init__(self) -> None:
         self.pictures = StatePublisher(lambda cluster_state: self.changed.set(), is_beside=True)
@@ -60,7 +60,7 @@ class Watched:
             self.judging_s += time.thread_time() - began
 
     async def read(self, raw: made.RawMetadata) -> list[ClusterEvent]:
-        """What an answer about all topics tells."""
+        """Return the events from a Metadata response for all topics."""
         self._told.clear()
         self.topics._prefetched = asyncio.create_task(asyncio.sleep(0, raw))
         await self.topics.poll()
@@ -94,7 +94,7 @@ async def loaded(raw: made.RawMetadata, pieces: LoopSlices | None = None) -> Asy
     gc.set_threshold(*thresholds)
 
 
-async def test_everything_changes_at_once(report: Report) -> None:
+async def test_problems_update_promptly_when_everything_changes_at_once(report: Report) -> None:
     before, after = made.metadata(), made.metadata(made.DEAD)
     stuck, failed = made.groups(are_stuck=True), made.connectors(have_failed=True)
     at_first, later = LoopSlices(), LoopSlices()
@@ -136,8 +136,8 @@ async def test_everything_changes_at_once(report: Report) -> None:
     assert typical_core_seconds(took_s) < UP_TO_DATE_S
 
 
-async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
-    """The controllers' log grows, and groups are asked in turn."""
+async def test_problem_checks_use_little_cpu_while_a_broker_stays_down(report: Report) -> None:
+    """Only the metadata log grows, and groups are polled in turn."""
     details = dict(made.groups(are_stuck=False).details)
     async with loaded(made.metadata(made.DEAD)) as watched:
         watched.pictures([made.brokers(time.time(), made.DEAD)])
@@ -150,7 +150,7 @@ async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
             ]
             watched.pictures(events)
             details |= {
-                f"group-{n:04}": made.group(n, is_stuck=False) for n in range(second, second + A_SECOND)
+                f"group-{n:04}": made.group(n, is_stuck=False) for n in range(second, second + GROUPS_PER_S)
             }
             view: GroupsSnapshot = made.groups_of(dict(details))
             watched.pictures.take_groups(view)
@@ -164,8 +164,8 @@ async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
     assert share < CORE_PERCENT
 
 
-async def test_the_screen_takes_it(report: Report) -> None:
-    """The picture before and after a broker has died, on each screen that shows something of it."""
+async def test_no_screen_blocks_the_event_loop_when_a_broker_dies(report: Report) -> None:
+    """Each affected screen gets the state from before and after the broker's death."""
     longest = LoopSlices()
     async with loaded(made.metadata()) as watched:
         before = watched.pictures.picture

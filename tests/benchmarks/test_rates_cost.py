@@ -1,4 +1,4 @@
-"""What throughput costs while it is watched: processor time and traffic of the questions, at the defaults."""
+"""The CPU time and traffic of polling throughput with the default settings."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ VISIBLE: Final = 40
 LONGEST_STEP_S: Final = 0.015
 
 
-class MadeUpLeader:
-    """Answers ListOffsets at once; some topics move. Notes the processor time that it takes itself."""
+class SimulatedLeader:
+    """Responds to ListOffsets at once, with some topics active, and records its own CPU time."""
 
-    def __init__(self, pool: MadeUpPool) -> None:
+    def __init__(self, pool: SimulatedPool) -> None:
         self._pool = pool
 
     async def versions(self) -> Mapping[int, VersionRange]:
@@ -73,8 +73,8 @@ class MadeUpLeader:
         return b"".join(parts)
 
 
-class MadeUpPool:
-    """Leads to such leaders."""
+class SimulatedPool:
+    """A pool of simulated leaders."""
 
     def __init__(self, active: set[str]) -> None:
         self.own_s = 0.0
@@ -83,8 +83,8 @@ class MadeUpPool:
         self._active = active
         self._began = time.monotonic()
 
-    def link(self, _node: int | Address, _lane: Lane, *, timeout_s: float) -> MadeUpLeader:
-        return MadeUpLeader(self)
+    def link(self, _node: int | Address, _lane: Lane, *, timeout_s: float) -> SimulatedLeader:
+        return SimulatedLeader(self)
 
     def offset(self, name: str) -> int:
         return int((time.monotonic() - self._began) * 1000) if name in self._active else 0
@@ -94,9 +94,9 @@ class MadeUpPool:
 
 
 class LongestStep:
-    """Of the loop, in processor time without that of the made-up leaders."""
+    """Measures the event loop's longest step in CPU time, excluding that of the simulated leaders."""
 
-    def __init__(self, pool: MadeUpPool) -> None:
+    def __init__(self, pool: SimulatedPool) -> None:
         self.most_s = 0.0
         self._pool = pool
 
@@ -117,12 +117,12 @@ class LongestStep:
         (200_000, 3, 30, 500, 40.0),
     ],
 )
-async def test_cost_at_the_defaults(
+async def test_rate_polling_stays_within_the_cpu_and_traffic_limits(
     partitions: int, per_topic: int, brokers: int, active: int, warm_s: float, report: Report
 ) -> None:
     snapshot = cluster(partitions, per_topic, brokers)
     names = [topic.name for topic in snapshot.topics]
-    pool = MadeUpPool(set(random.Random(2).sample(names, min(active, len(names) // 2))))
+    pool = SimulatedPool(set(random.Random(2).sample(names, min(active, len(names) // 2))))
     poll = PollState(ConnectionConfig(), cast(BrokerPool, pool), cast(BrokerPool, pool), lambda events: None)
     poll.watched = frozenset(names[:VISIBLE])
     rates = RatesPoller(poll, lambda: snapshot)

@@ -1,4 +1,4 @@
-"""Rates over ten seconds on a machine whose processors are all busy, against the times at which the broker appended."""
+"""Rates over ten seconds while all CPUs are busy, compared with the broker's log append times."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ EXACT_FROM: Final = 1_000.0
 
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """One broker with a topic for each rate, whose records carry the time at which it took them."""
+    """Start one broker with a LogAppendTime topic for each rate."""
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("rates"), brokers=1, controllers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
@@ -53,7 +53,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @contextmanager
 def busy() -> Iterator[None]:
-    """Every processor has something to do."""
+    """Keep every CPU busy."""
     command = [sys.executable, "-c", "while True: pass"]
     burners = [subprocess.Popen(command) for _ in range(os.cpu_count() or 1)]
     try:
@@ -70,7 +70,7 @@ async def measured(servers: str) -> ThroughputMeasurement:
 
 
 class Log:
-    """What the broker says it had appended by when."""
+    """Looks up the broker's end offsets at given times."""
 
     def __init__(self, servers: str) -> None:
         self._consumer = Consumer({"bootstrap.servers": servers, "group.id": "none"})
@@ -82,7 +82,7 @@ class Log:
         return int(found.offset if found.offset >= 0 else self._consumer.get_watermark_offsets(place)[1])
 
     def rate(self, topic: str, first: Any, second: Any) -> float:
-        """Between the two looks, at the moments that they are said to be of."""
+        """Return the true rate between the times of the two samples."""
         total = 0.0
         for index in range(PARTITIONS):
             began, ended = (sample.offsets[topic][index][0] for sample in (first, second))
@@ -90,7 +90,7 @@ class Log:
         return total
 
 
-def test_rates_are_exact_while_all_processors_are_busy(
+def test_rates_are_exact_while_all_cpus_are_busy(
     servers: str, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     samples: list[Any] = []

@@ -1,4 +1,4 @@
-"""A recording of two thousand groups that are read all the time, as by a watcher: its size, and a jump into it."""
+"""The size and seek time of a recording of two thousand groups that are polled constantly."""
 
 from __future__ import annotations
 
@@ -25,8 +25,10 @@ SECONDS: Final = 3_600
 READ_S: Final = 10
 
 
-def test_an_hour_of_a_hundred_thousand_partitions_of_groups(tmp_path: Path, report: Report) -> None:
-    """Their numbers are random, and no two groups in a row are alike: real ones compress better."""
+def test_hour_long_recording_of_100_000_group_partitions_is_under_150_mb(
+    tmp_path: Path, report: Report
+) -> None:
+    """The offsets are random and neighbouring groups differ, so real groups would compress better."""
     studio = RecordedCluster(tmp_path / "r").studio
     kinds = [group(f"kind-{number}", studio.now, partitions=PARTITIONS) for number in range(97)]
     view = groups(*(replace(kinds[n % 97], name=f"g{n:04}") for n in range(GROUPS)))

@@ -29,13 +29,13 @@ PARTITIONS: Final = 12
 ORDERS: Final = 416_670
 VALUE: Final = b'{"amount": 12345, "state": "delivered", "note": "nothing that matters very much here"}'
 GAPS: Final = {b"order-%07d" % (20_011 * number + 7): TOPICS[1 + number % 10] for number in range(20)}
-"""By key the topic that it never reaches: the step before that one hands it to the topic after it."""
+"""The topic that each key never reaches, because the previous step skips it."""
 WITHIN_S: Final = 3.0
 
 
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """One broker, on which each step has read its topic and written the next one."""
+    """Start one broker, on which each step has consumed its topic and produced the next."""
     if shutil.which("kcat") is None:
         pytest.skip("install kcat")
     sandbox = Sandbox(
@@ -115,7 +115,7 @@ def followed(servers: str, key: bytes) -> Timed:
 
 
 def grepped(servers: str, key: bytes) -> Timed:
-    """All topics at once, and without the pause that librdkafka makes when its queue is full."""
+    """Search all topics in parallel, without librdkafka's pause on a full queue."""
     kcat = f"kcat -b {servers} -C -e -q -X queued.min.messages=1000000 -X fetch.wait.max.ms=10 -f '%T %t %k %s\\n'"
     each = f"{kcat} -t $topic | grep -F ' {key.decode()} ' &"
     ran = timed(["sh", "-c", f"(for topic in {' '.join(TOPICS)}; do {each} done; wait) | sort -n"])

@@ -1,4 +1,4 @@
-"""Over a line of 20 kB/s every key is answered, also when all of a cluster changes once a second."""
+"""Keys stay responsive over a 20 kB/s link, even when the whole cluster changes once per second."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ ENV: Final = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "SSH_CONNECTION": "1 2 3 4
 TITLES: Final = {key: SCREENS[key] for key in "23451"}
 ROUNDS: Final = 4
 PAUSE_S: Final = 1.0
-"""Between two keys of a person who looks at what came."""
+"""The time that a user spends reading between two keys."""
 ANSWER_S: Final = 0.5
 
 
 def waits(terminal: SlowTerminal) -> list[float]:
-    """Seconds from each key to the frame that answers it."""
+    """Return the seconds from each key to the frame that it causes."""
     found: list[float] = []
     for _ in range(ROUNDS):
         for key, title in TITLES.items():
@@ -40,15 +40,15 @@ def waits(terminal: SlowTerminal) -> list[float]:
     return found
 
 
-def told(found: list[float]) -> str:
+def describe_times(found: list[float]) -> str:
     return f"{statistics.median(found) * 1000:.0f} ms, worst {max(found) * 1000:.0f} ms"
 
 
-def test_every_key_is_answered(report: Report) -> None:
+def test_keys_stay_responsive_over_a_slow_link(report: Report) -> None:
     with SlowTerminal(CONSOLE, columns=100, rows=30, env=ENV) as terminal:
         terminal.wait_for("● OK", 60)
         terminal.wait_for("Messages per second", 30)
-        waits(terminal)  # the first visit of a screen makes it
+        waits(terminal)  # the first visit builds each screen
         still = waits(terminal)
         is_over = threading.Event()
 
@@ -64,6 +64,6 @@ def test_every_key_is_answered(report: Report) -> None:
             is_over.set()
             changing.join()
     limit = f"< {ANSWER_S * 1000:.0f} ms"
-    report("screen by a key over 20 kB/s", told(still), limit)
-    report("the same, all of the cluster changing at 1 Hz", told(moving), limit)
+    report("screen by a key over 20 kB/s", describe_times(still), limit)
+    report("the same, all of the cluster changing at 1 Hz", describe_times(moving), limit)
     assert max(*still, *moving) < ANSWER_S

@@ -1,4 +1,4 @@
-"""What fifty sparklines and an open chart cost at one sample a second, in a real terminal of 120x40."""
+"""The cost of fifty sparklines and an open chart at one sample per second, in a real 120x40 terminal."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def sparking(per_cell: int) -> Terminal:
 
 
 @pytest.mark.parametrize("per_cell", [1, 5, 15])
-def test_fifty_sparklines(per_cell: int, report: Report) -> None:
+def test_fifty_sparklines_stay_within_the_cpu_and_output_limits(per_cell: int, report: Report) -> None:
     with sparking(per_cell) as terminal:
         time.sleep(2)
         before = terminal.bytes_received
@@ -51,7 +51,7 @@ def test_fifty_sparklines(per_cell: int, report: Report) -> None:
 
 
 def opened() -> tuple[Terminal, float, float]:
-    """A program that opened its first chart; seconds from the key to the chart, and of processor time for it."""
+    """Open the first chart, and return the terminal and the wall and CPU seconds from the key."""
     terminal = sparking(1)
     terminal.wait_quiet(0.3)
     before = processor_s(terminal)
@@ -65,8 +65,8 @@ def processor_s(terminal: Terminal) -> float:
     return float(times.user + times.system)
 
 
-def test_first_chart(report: Report) -> None:
-    """Other work on the machine adds to the time, so it is only told while there is much of it."""
+def test_first_chart_opens_within_the_time_limit(report: Report) -> None:
+    """Other load adds to the wall time, so on a busy machine that is only reported."""
     took: list[float] = []
     worked: list[float] = []
     for _ in range(STARTS):
@@ -84,7 +84,7 @@ def test_first_chart(report: Report) -> None:
     assert is_busy or statistics.median(took) < CHART_FIRST_S
 
 
-def test_open_chart(report: Report) -> None:
+def test_open_chart_stays_within_the_cpu_limit(report: Report) -> None:
     terminal, *_ = opened()
     with terminal:
         time.sleep(2)

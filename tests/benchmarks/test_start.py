@@ -1,4 +1,4 @@
-"""How long until something is to be seen, against the least that can be done in the same run."""
+"""Startup and exit times, compared with minimal baselines in the same run."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ KEY_BAR: Final = "q quit"
 
 
 def seconds_to(command: Sequence[str], text: str) -> float:
-    """From the start of the process to the bytes that made this text stand on the screen."""
+    """Return the seconds from the start of the process until this text is on the screen."""
     with Terminal(command) as terminal:
         return terminal.wait_for(text, 30, since=terminal.started_at)
 
 
-def test_the_first_paint_is_as_quick_as_the_least_application(report: Report) -> None:
+def test_first_paint_is_nearly_as_fast_as_a_minimal_textual_app(report: Report) -> None:
     with non_kafka_servers.black_hole() as server:
         console = ktui("-b", server.address)
         static, first, whole = medians(
@@ -51,7 +51,7 @@ def test_the_first_paint_is_as_quick_as_the_least_application(report: Report) ->
     assert first < PAINT_RATIO * static
 
 
-def test_leaving_waits_for_no_answer(report: Report) -> None:
+def test_quitting_does_not_wait_for_a_response(report: Report) -> None:
     took: list[float] = []
     with non_kafka_servers.black_hole() as server:
         for _ in range(ROUNDS):
@@ -64,7 +64,7 @@ def test_leaving_waits_for_no_answer(report: Report) -> None:
     assert max(took) < LEAVING_S
 
 
-def test_version_and_help_answer_at_once(report: Report) -> None:
+def test_version_and_help_cost_little_more_than_starting_python(report: Report) -> None:
     nothing, version, help_ = medians(
         lambda: seconds_of("-c", "pass"),
         lambda: seconds_of(*ktui("--version")[1:]),

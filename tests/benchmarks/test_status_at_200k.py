@@ -1,6 +1,6 @@
-"""`ktui status` on 200,000 partitions, healthy and with one of 30 brokers gone, beside a listing and plain settings.
+"""`ktui status` on 200,000 partitions, healthy and with one of 30 brokers down, against a plain listing.
 
-The made-up brokers either accept connections, or refuse them: `status` then also works out a total outage.
+The simulated brokers either accept connections or refuse them, which `status` must analyse as an outage.
 """
 
 from __future__ import annotations
@@ -45,7 +45,9 @@ def big(brokers: str) -> Iterator[BigCluster]:
         yield cluster
 
 
-def test_a_healthy_cluster(big: BigCluster, brokers: str, report: Report) -> None:
+def test_status_of_a_healthy_cluster_stays_close_to_a_plain_listing(
+    big: BigCluster, brokers: str, report: Report
+) -> None:
     name = f"30 {brokers} brokers"
     ratio = _compare(big, report, name, big.topic_names)
     judge(report, f"status, {name}, beside the listing alone", ratio, target=1.7, limit=1.7)
@@ -64,7 +66,9 @@ def test_describing_one_topic_does_not_download_the_cluster(big: BigCluster, rep
     assert link.total_bytes() < 100_000
 
 
-def test_a_broker_is_gone(big: BigCluster, brokers: str, report: Report) -> None:
+def test_status_with_a_fenced_broker_stays_close_to_a_plain_listing(
+    big: BigCluster, brokers: str, report: Report
+) -> None:
     assert big.made_up is not None
     big.made_up.silent.add(FIRST_SIMULATED_ID)
     wait_until(lambda: _status(big)["counts"]["under_replicated"], 120, "its partitions are under-replicated")
@@ -75,7 +79,7 @@ def test_a_broker_is_gone(big: BigCluster, brokers: str, report: Report) -> None
 
 
 def _compare(big: BigCluster, report: Report, name: str, topics: list[str]) -> float:
-    """Return the ratio to the listing alone. Each run has its own peers beside it: machines change their speed."""
+    """Return the ratio to the listing alone. Each run has its own baseline, because machine speed varies."""
     _status(big)  # compiles the bytecode
     ratios, taken, of_listing = [], [], []
     for _ in range(RUNS):

@@ -1,4 +1,4 @@
-"""Looking for a key that is not there in five million records of 100 bytes, on a real broker, against others."""
+"""Scanning five million 100-byte records on a real broker for an absent key, compared with other clients."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ ROOT: Final = Path(__file__).resolve().parents[2]
 
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """One broker with the topic on it."""
+    """Start one broker with the filled topic."""
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("scan"), brokers=1, controllers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
@@ -64,7 +64,7 @@ def _fill(servers: str) -> None:
     assert producer.flush(120) == 0
 
 
-def looked(way: str, servers: str) -> dict[str, Any]:
+def scan_with(way: str, servers: str) -> dict[str, Any]:
     done = subprocess.run(
         [sys.executable, "-m", "tests.benchmarks.tail_readers", way, servers, TOPIC],
         cwd=ROOT,
@@ -78,14 +78,14 @@ def looked(way: str, servers: str) -> dict[str, Any]:
     return found
 
 
-def test_a_key_that_is_not_there(servers: str, report: Report) -> None:
+def test_scan_for_an_absent_key_is_faster_than_aiokafka_and_librdkafka(servers: str, report: Report) -> None:
     ours, theirs, tool = [], [], []
     with MachineStalls() as stalls:
         for _ in range(RUNS):
-            ours.append(looked("ktui", servers))
-            tool.append(looked("librdkafka", servers))
-        theirs = [looked(way, servers) for way in ("aiokafka", "aiokafka-500")]
-        ours.append(looked("ktui", servers))
+            ours.append(scan_with("ktui", servers))
+            tool.append(scan_with("librdkafka", servers))
+        theirs = [scan_with(way, servers) for way in ("aiokafka", "aiokafka-500")]
+        ours.append(scan_with("ktui", servers))
     assert {run["records"] for run in ours} == {RECORDS}
     best = min(run["seconds"] for run in ours)
     fastest = min(run["seconds"] * RECORDS / run["records"] for run in theirs)

@@ -1,4 +1,4 @@
-"""Following fifty thousand records a second on the screen: what it costs, and what a bad terminal changes."""
+"""The cost of following 50,000 records per second on screen, also with a slow or stalled terminal."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ KEY_S: Final = 0.050
 TERMINAL_BYTES_PER_S: Final = 100_000
 RESIDENT_MB: Final = 200.0
 CAUGHT_UP_S: Final = 5.0
-"""After a terminal reads again: the frames that waited for it, and the newest counts behind them."""
+"""The time for a resumed terminal to receive the queued frames and then the latest counts."""
 COUNTS: Final = re.compile(r"([\d,]+) records: .*? live(?:.*?  ([\d,]+) to read)?")
 KINDS: Final = [
     pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
@@ -43,7 +43,7 @@ KINDS: Final = [
 
 @pytest.fixture(scope="module", params=KINDS)
 def cluster(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
-    """One broker: on a machine with few cores the brokers must not take what is measured."""
+    """Start only one broker, so that brokers do not take the CPU time that is being measured."""
     spec = SandboxSpec(request.param, tmp_path_factory.mktemp("screen"), brokers=1, controllers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
@@ -55,7 +55,7 @@ def cluster(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
 
 @contextmanager
 def following(cluster: Sandbox, topic: str) -> Iterator[Terminal]:
-    """The console on a tail of an empty topic."""
+    """Open the console on a tail of an empty topic."""
     Librdkafka(cluster.bootstrap_servers).create(topic, 3, 1)
     arguments = ("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", topic)
     with Terminal(ktui(*arguments), columns=COLUMNS) as terminal:
@@ -64,7 +64,7 @@ def following(cluster: Sandbox, topic: str) -> Iterator[Terminal]:
 
 
 def counts_on(terminal: Terminal) -> tuple[int, ...]:
-    """Seen, and still to read; nothing where they are not on the screen."""
+    """Return the records seen and still to read, or nothing if the counts are not shown."""
     found = COUNTS.search(terminal.screen())
     return tuple(int(text.replace(",", "")) for text in found.groups("0")) if found else ()
 
@@ -77,12 +77,12 @@ def settled(terminal: Terminal, total: int, within_s: float) -> float:
 
 
 def total_of(producers: SteadyProducers, topic: str) -> int:
-    """The acknowledged ones, and the one that was written before."""
+    """Return the number of acknowledged records, including the initial one."""
     return producers.acknowledged[topic].counts[-1]
 
 
-def answers(terminal: Terminal) -> list[tuple[float, float]]:
-    """When a key was pressed, and after how long its answer was there."""
+def key_latencies(terminal: Terminal) -> list[tuple[float, float]]:
+    """Return the time of each key press, and how long the screen took to respond."""
     took = []
     for number in range(KEYS):
         words = "Paused" if number % 2 == 0 else "following"
@@ -91,7 +91,9 @@ def answers(terminal: Terminal) -> list[tuple[float, float]]:
     return took
 
 
-def test_fifty_thousand_records_a_second(cluster: Sandbox, report: Report) -> None:
+def test_tail_screen_follows_fifty_thousand_records_per_second_within_limits(
+    cluster: Sandbox, report: Report
+) -> None:
     with following(cluster, "followed") as terminal, MachineStalls() as stalls:
         with SteadyProducers(cluster.bootstrap_servers, MEASURED_S + 20, {"followed": RATE}) as producers:
             terminal.wait_for("following", 30)
@@ -100,7 +102,7 @@ def test_fifty_thousand_records_a_second(cluster: Sandbox, report: Report) -> No
             share = core_share(terminal.pid, MEASURED_S)
             written = (terminal.bytes_received - before) / (time.monotonic() - began)
             pace = (counts_on(terminal)[0] - seen) / (time.monotonic() - began)
-            took = answers(terminal)
+            took = key_latencies(terminal)
             resident = resident_mb(terminal.pid)
         total = total_of(producers, "followed")
         settled(terminal, total, 30)
@@ -122,7 +124,7 @@ def test_fifty_thousand_records_a_second(cluster: Sandbox, report: Report) -> No
 
 
 @pytest.mark.parametrize("kind", ["slow", "stalled"])
-def test_a_bad_terminal_changes_no_count(cluster: Sandbox, report: Report, kind: str) -> None:
+def test_slow_or_stalled_terminal_loses_no_record(cluster: Sandbox, report: Report, kind: str) -> None:
     with following(cluster, kind) as terminal:
         with SteadyProducers(cluster.bootstrap_servers, STALLED_S + 4, {kind: RATE}) as producers:
             terminal.wait_for("following", 30)

@@ -1,4 +1,4 @@
-"""A cluster behind ssh: how much a full scan reads of what `ssh -W` carries, and how soon a dead server is told."""
+"""A cluster behind SSH: scan throughput relative to `ssh -W`, and how soon a dead server is reported."""
 
 from __future__ import annotations
 
@@ -29,15 +29,15 @@ RECORDS: Final = 400_000
 VALUE: Final = b"x" * 800
 SIZE: Final = RECORDS * len(VALUE)
 RUNS: Final = 5
-LEAST_PART: Final = 0.8
-TOLD_S: Final = 3.0
+MIN_THROUGHPUT_SHARE: Final = 0.8
+REPORTED_WITHIN_S: Final = 3.0
 AWAY_S: Final = 8.0
-"""Long enough for ktui to look after it less often."""
+"""Long enough for ktui to back off its retries."""
 
 
 @dataclass(frozen=True)
 class Far:
-    """A broker that is called by a name which only the ssh server knows."""
+    """A broker whose host name only the SSH server can resolve."""
 
     node: SingleNode
     gate: Sshd
@@ -51,7 +51,7 @@ class Far:
         return ["-b", self.node.outer, "--via", self.gate.via]
 
     def ssh(self, *words: str) -> list[str]:
-        """Over a connection of its own."""
+        """Return an ssh command that uses its own connection."""
         host, _, port = self.gate.address.rpartition(":")
         return ["ssh", "-S", "none", "-p", port, *words[:-1], host, *words[-1:]]
 
@@ -75,7 +75,7 @@ def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
         yield Far(node, gate)
 
 
-def test_a_scan(far: Far, report: Report) -> None:
+def test_scan_reaches_most_of_the_raw_ssh_throughput(far: Far, report: Report) -> None:
     Librdkafka(far.node.inner).create(TOPIC, 3)
     pen = TrackingProducer(far.node.inner, TOPIC)
     for _ in range(RECORDS):
@@ -90,12 +90,12 @@ def test_a_scan(far: Far, report: Report) -> None:
             alone.append(far.seconds(bare) - far.seconds(far.ssh("true")))
     part = median(alone) / median(scans)
     report("scan through ssh", f"{SIZE / median(scans) / 1e6:.0f} MB/s")
-    limit = f"scan {part:.0%}, limit {LEAST_PART:.0%}"
+    limit = f"scan {part:.0%}, limit {MIN_THROUGHPUT_SHARE:.0%}"
     report("ssh -W alone", f"{SIZE / median(alone) / 1e6:.0f} MB/s", limit)
-    assert part >= LEAST_PART
+    assert part >= MIN_THROUGHPUT_SHARE
 
 
-def test_a_server_that_is_away_for_a_while(far: Far, report: Report) -> None:
+def test_ssh_outage_and_recovery_are_shown_promptly(far: Far, report: Report) -> None:
     with Terminal(ktui(*far.words), env=far.env, columns=120, rows=40) as console:
         console.wait_for("● OK")
         far.gate.end()
@@ -103,7 +103,7 @@ def test_a_server_that_is_away_for_a_while(far: Far, report: Report) -> None:
         time.sleep(AWAY_S)
         far.gate.start()
         whole_s = console.wait_for("● OK")
-    report("a dead ssh server is told", f"{reported_s:.1f} s", f"< {TOLD_S:.0f} s")
-    report("whole after it is back", f"{whole_s:.1f} s", f"< {TOLD_S:.0f} s")
-    assert reported_s < TOLD_S
-    assert whole_s < TOLD_S
+    report("a dead ssh server is told", f"{reported_s:.1f} s", f"< {REPORTED_WITHIN_S:.0f} s")
+    report("whole after it is back", f"{whole_s:.1f} s", f"< {REPORTED_WITHIN_S:.0f} s")
+    assert reported_s < REPORTED_WITHIN_S
+    assert whole_s < REPORTED_WITHIN_S

@@ -1,4 +1,4 @@
-"""100,000 partitions change at once: compared column by column, tied to their cause and folded."""
+"""100,000 partitions change at once, and are diffed, linked to their cause and folded into one event group."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def states(each: int) -> list[TopicState]:
 
 
 def struck(held: list[TopicState]) -> list[TopicState]:
-    """The same topics after broker 2 died."""
+    """Return the same topics after broker 2 has died."""
     after = without(held[0], 2).table
     return [TopicState(s.name, s.id, False, bytes(bytearray(after))) for s in held]
 
@@ -58,7 +58,7 @@ def test_a_storm_is_folded_in_well_under_a_second(each: int, report: Report) -> 
 
 
 def _folded(before: list[TopicState]) -> tuple[float, EventGroup]:
-    """Everything that the timeline does with one storm, and nothing else; gives the seconds."""
+    """Run only the timeline's work for one storm, and return its seconds and the event group."""
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
     scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now))
     scripted.load(*before)
@@ -76,8 +76,8 @@ def _folded(before: list[TopicState]) -> tuple[float, EventGroup]:
 
 
 @pytest.mark.parametrize("each", [3, 20, 100])
-def test_a_storm_as_it_comes_is_folded_a_tenth_of_a_second_after_its_end(each: int, report: Report) -> None:
-    """In slices, as the feed reduces them: the last one and the cause are all that is left to do at the end."""
+def test_sliced_storm_is_folded_within_a_tenth_of_a_second_of_its_end(each: int, report: Report) -> None:
+    """The feed reduces changes in slices, so only the last slice and the cause remain at the end."""
     before = states(each)
     after, size = struck(before), -(-len(before) // SLICES)
     scripted = ScriptedCluster(SourceName.METADATA_LOG)

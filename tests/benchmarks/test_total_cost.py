@@ -1,4 +1,4 @@
-"""What the whole console costs on a real cluster of 10,000 partitions: a core's share, and the brokers' traffic."""
+"""The whole console's CPU share and network traffic on a real cluster of 10,000 partitions."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ AT_ONCE: Final = 100
 MOVING: Final = 100
 PER_S: Final = 10.0
 BROKERS_SETTLE_S: Final = 60.0
-"""In the first minute with 10,000 new partitions they take all processors."""
+"""Brokers use all CPUs for the first minute after 10,000 partitions are created."""
 SETTLES_S: Final = 25.0
 MEASURED_S: Final = 40.0
 CORE_PERCENT: Final = 3.0
@@ -48,18 +48,18 @@ CALM: Final = {
     "replica.fetch.wait.max.ms": "1000",
     "num.replica.fetchers": "16",
 }
-"""As seldom as on a usual broker: a sandbox looks through its few logs all the time, and fences after two seconds.
+"""Production-like intervals, because a sandbox checks its logs constantly and fences after two seconds.
 
-For each record and each follower that waits, a leader goes through all partitions that this fetcher copies: with one
-fetcher, 3,333, and the brokers would take both processors.
+For each record and waiting follower, a leader iterates over all partitions of that fetcher. With one fetcher that
+is 3,333 partitions, and the brokers would use both CPUs.
 """
 IN_MEMORY: Final = "/dev/shm" if Path("/dev/shm").is_dir() else None
-"""Brokers make 150,000 files for it: seconds there, more than ten minutes on a slow disk."""
+"""The brokers create 150,000 files, which takes seconds in memory and over ten minutes on a slow disk."""
 
 
 @pytest.fixture(scope="module")
 def big() -> Iterator[Sandbox]:
-    """Three real brokers that hold 10,000 partitions, each three times."""
+    """Start three real brokers with 10,000 partitions of three replicas each."""
     with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory(dir=IN_MEMORY) as folder:
         patch.setitem(launch.HEAP_MB, Role.BROKER, HEAP_MB)
         sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, Path(folder), properties=CALM), is_guarded=True)
@@ -94,7 +94,9 @@ def is_there(client: Librdkafka) -> bool:
 
 @pytest.mark.skipif(SS is None, reason="the kernel's counters are read by ss")
 @pytest.mark.parametrize("screen", ["topics", "overview"])
-def test_the_whole_console(big: Sandbox, screen: str, report: Report) -> None:
+def test_console_on_10_000_partitions_stays_within_the_cpu_and_traffic_limits(
+    big: Sandbox, screen: str, report: Report
+) -> None:
     moving = {name_of(number * TOPICS // MOVING): PER_S for number in range(MOVING)}
     seconds = SETTLES_S + MEASURED_S + 10
     terminal = Terminal(ktui("-b", big.bootstrap_servers, "--screen", screen), columns=120, rows=40)

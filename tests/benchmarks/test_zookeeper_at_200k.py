@@ -45,7 +45,7 @@ epochs = count(OLD_EPOCHS)
 
 @pytest.fixture(scope="module", autouse=True)
 def as_in_the_console() -> Iterator[None]:
-    """Threads hand over, and garbage is collected, as the console wants it."""
+    """Use the console's thread switch interval and garbage collection thresholds."""
     interval_s, collect_at = sys.getswitchinterval(), gc.get_threshold()
     tune_for_responsiveness()
     yield
@@ -60,7 +60,7 @@ def big() -> Iterator[BigZooKeeper]:
 
 
 def plain_gets(address: str, gets: int) -> float:
-    """Seconds that kazoo takes to get so many states, a thousand under way."""
+    """Return the seconds that kazoo takes to get this many states, with a thousand in flight."""
     client = KazooClient(address)
     client.start()
     paths = [state_path(number % TOPICS, number // TOPICS) for number in range(gets)]
@@ -84,7 +84,7 @@ def plain_gets(address: str, gets: int) -> float:
 
 @asynccontextmanager
 async def storm(big: BigZooKeeper, epoch: int) -> AsyncIterator[asyncio.subprocess.Process]:
-    """A process that will write 20,000 states within two seconds once it is told to."""
+    """Start a process that writes 20,000 states within two seconds."""
     words = map(str, (big.port, STORM_S, epoch, TOPICS, ROWS, WRITES))
     process = await asyncio.create_subprocess_exec(
         sys.executable, "-m", "tests.support.clients.raw_zookeeper", *words,
@@ -104,7 +104,7 @@ async def storm(big: BigZooKeeper, epoch: int) -> AsyncIterator[asyncio.subproce
 
 
 async def seconds_of(process: asyncio.subprocess.Process) -> float:
-    """How long the writes took; returns when the last one is acknowledged."""
+    """Wait until the last write is acknowledged, and return how long the writes took."""
     assert process.stdout is not None
     return float(json.loads(await process.stdout.read())["seconds"])
 
@@ -119,7 +119,9 @@ def expected_rows(epoch: int) -> dict[tuple[str, int], tuple[int, int]]:
     }
 
 
-async def test_loading(big: BigZooKeeper, report: Report) -> None:
+async def test_200_000_partition_states_load_much_faster_than_plain_gets(
+    big: BigZooKeeper, report: Report
+) -> None:
     loads: list[float] = []
     for _ in range(RUNS):
         async with loaded_source(big.address) as (observed, seconds):
@@ -134,7 +136,9 @@ async def test_loading(big: BigZooKeeper, report: Report) -> None:
     assert load < LOAD_S
 
 
-async def test_a_storm(big: BigZooKeeper, report: Report) -> None:
+async def test_storm_of_changes_is_reported_exactly_without_delaying_other_clients(
+    big: BigZooKeeper, report: Report
+) -> None:
     epoch = next(epochs)
     threads = threading.active_count()
     async with loaded_source(big.address) as (observed, _):
@@ -144,7 +148,7 @@ async def test_a_storm(big: BigZooKeeper, report: Report) -> None:
                 took = await seconds_of(process)
                 after = await observed.until(lambda: observed.of_epoch(epoch) == WRITES, 30)
         assert threading.active_count() <= running
-        exact(observed, epoch)
+        assert_exact(observed, epoch)
     assert threading.active_count() <= threads + 1
     report(f"{WRITES:,} changes, written within", f"{took:.2f} s", f"{STORM_S} s")
     report("    the last one is told after it was written", f"{1000 * after:.0f} ms")
@@ -153,7 +157,7 @@ async def test_a_storm(big: BigZooKeeper, report: Report) -> None:
     assert quantile(waits, 0.99) < PING_S
 
 
-async def test_a_reconnect_in_the_middle_of_a_storm(
+async def test_reconnect_during_a_storm_loses_no_change(
     big: BigZooKeeper, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     sessions: list[KazooSession] = []
@@ -174,12 +178,12 @@ async def test_a_reconnect_in_the_middle_of_a_storm(
         back = time.monotonic() - began
         await seconds_of(process)
         await observed.until(lambda: observed.of_epoch(epoch) == WRITES, 30)
-        exact(observed, epoch)
+        assert_exact(observed, epoch)
     report("connection cut amid the storm: whole again after", f"{back:.2f} s", f"< {LOAD_S} s")
     assert back < LOAD_S
 
 
-async def test_the_console_in_a_storm(big: BigZooKeeper, report: Report) -> None:
+async def test_console_keys_stay_responsive_during_a_storm(big: BigZooKeeper, report: Report) -> None:
     epoch = next(epochs)
     whole = f"{big.total:,} of {big.total:,}"
     with Terminal(ktui("-z", big.address, "--screen", "partitions")) as terminal:
@@ -189,7 +193,7 @@ async def test_the_console_in_a_storm(big: BigZooKeeper, report: Report) -> None
         async with storm(big, epoch) as process:
             until = time.monotonic() + STORM_S
             while time.monotonic() < until:
-                answers.append(await asyncio.to_thread(answer, terminal))
+                answers.append(await asyncio.to_thread(key_latency, terminal))
             await seconds_of(process)
         resident = resident_mb(terminal.pid)
     report(
@@ -199,8 +203,8 @@ async def test_the_console_in_a_storm(big: BigZooKeeper, report: Report) -> None
     assert statistics.median(answers) < KEY_S
 
 
-def exact(observed: ObservedSource, epoch: int) -> None:
-    """Every write was told, none twice, and the tables say what was written."""
+def assert_exact(observed: ObservedSource, epoch: int) -> None:
+    """Check that every write was reported exactly once, and that the tables hold the written values."""
     from ktui.adapters.cluster.partitions import partition_at
 
     wanted = expected_rows(epoch)
@@ -215,7 +219,7 @@ def exact(observed: ObservedSource, epoch: int) -> None:
 
 @contextmanager
 def pings(big: BigZooKeeper) -> Iterator[list[float]]:
-    """How long another client's question takes, again and again."""
+    """Measure another client's request latency repeatedly."""
     waits: list[float] = []
     over = threading.Event()
 
@@ -233,8 +237,8 @@ def pings(big: BigZooKeeper) -> Iterator[list[float]]:
         asking.join()
 
 
-def answer(terminal: Terminal) -> float:
-    """Seconds from a key to the next bytes; others may come first while rows change."""
+def key_latency(terminal: Terminal) -> float:
+    """Return the seconds from a key to the next output, which may come from changing rows instead."""
     return terminal.wait_bytes(terminal.press("down"), 5)
 
 

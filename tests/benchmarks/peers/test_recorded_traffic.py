@@ -1,4 +1,4 @@
-"""What was asked through the proxy is asked again, and as much comes back."""
+"""Requests recorded by the proxy are replayed, and return the same bytes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.support.network.recorded_traffic import LARGE, RecordingProxy
 
 
 def answering(connection: socket.socket, filling: bytes = b"\0") -> None:
-    """Each question is the length of its answer."""
+    """Respond to each request with as many bytes as it specifies."""
     stream = connection.makefile("rb")
     while head := stream.read(4):
         (wanted,) = struct.unpack(">i", stream.read(int.from_bytes(head, "big")))
@@ -27,7 +27,7 @@ def ask(connection: socket.socket, wanted: int) -> int:
 
 
 def note(proxy: RecordingProxy, server: LocalServer, sizes: list[int]) -> None:
-    """Ask for answers of these sizes through the proxy."""
+    """Request responses of these sizes through the proxy."""
     host, port = proxy.address.split(":")
     with socket.create_connection((host, int(port)), 10) as connection:
         connection.sendall(b"\5\1\0")
@@ -38,7 +38,7 @@ def note(proxy: RecordingProxy, server: LocalServer, sizes: list[int]) -> None:
         assert [ask(connection, size) for size in sizes] == sizes
 
 
-def test_the_large_answers_are_received_again() -> None:
+def test_replay_receives_the_large_responses_again() -> None:
     with LocalServer(answering) as server, RecordingProxy() as proxy:
         note(proxy, server, [7, 3 * LARGE, 20, LARGE])
         seconds, received = proxy.time_replay()
@@ -46,7 +46,7 @@ def test_the_large_answers_are_received_again() -> None:
     assert received == 7 + 3 * LARGE + LARGE
 
 
-def test_other_bytes_than_those_that_were_noted_are_no_measure() -> None:
+def test_replay_fails_if_the_responses_differ_from_the_recorded_ones() -> None:
     fillings = count()
 
     def changing(connection: socket.socket) -> None:

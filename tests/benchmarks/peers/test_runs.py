@@ -1,4 +1,4 @@
-"""No tool is counted as fast that failed or gave a wrong answer."""
+"""A tool that fails or gives wrong output gets no timing."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import pytest
 from tests.benchmarks.peers.runs import Command, Ran, at_once, run
 
 
-def test_all_lines_together_give_the_answer() -> None:
+def test_output_of_parallel_commands_is_checked_together() -> None:
     assert isinstance(run(Command(at_once(["echo found", "echo found | cat"]), "^found$", 2)), Ran)
 
 
@@ -15,6 +15,6 @@ def test_all_lines_together_give_the_answer() -> None:
     ("second", "told"),
     [("echo nothing", "wrong answer"), ("(echo found; exit 3) | cat", "failed with 3")],
 )
-def test_one_line_that_goes_wrong_leaves_no_figure(second: str, told: str) -> None:
+def test_one_failed_or_wrong_command_yields_no_timing(second: str, told: str) -> None:
     slower = "(sleep 0.1; echo found)"  # The second line then ends before the shell waits for it.
     assert run(Command(at_once([slower, second]), "^found$", 2)) == told
