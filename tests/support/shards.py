@@ -20,49 +20,78 @@ def integration(names: str) -> tuple[str, ...]:
 
 
 SHARDS: Final = {
+    # Everything outside `tests/integration`.
     # Of `benchmarks/`, `test-all` selects only the tests of the harness: the rest is marked `bench`.
     "unit": ("test_*", "adapters/*", "benchmarks/*", "tui/*", "widgets/*"),
+    # Changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
     "changes": integration(
         "administration* application_acls wrong_cluster topics_by_keyboard lost_responses quotas"
         " uncommon_changes refusals_by_keyboard topic_changes users"
     ),
+    # Authentication, permissions and tunnels.
     "security": integration(
         "client_requests docker_page missing_permission permissions security* via zookeeper_authentication"
     ),
+    # Slow brokers and their causes, with three kinds of metrics endpoint.
     "latency": integration("slow_broker*"),
+    # Existing client and broker files; the bundle in a minimal Debian.
     "hosts": integration("bundle existing_files"),
+    # The console, `watch` and commands at 300 ms and 2 Mbit/s, with slow logins and a dropped link.
     "remote": integration("remote"),
+    # Expiring and rotated keytabs, tickets, OAuth tokens and certificates.
     "credentials": integration("certificate_rotation kerberos oauth"),
+    # Tail, search, produce, dead-letter queues, schemas and connectors.
     "records": integration(
         "connectors dead_letters* hostile_records confluent_serializers produce* schema_registry search resend tail*"
         " topic_keys"
     ),
+    # Consumer groups, lag and open transactions.
     "groups": integration("group* lag share_and_streams_groups open_transactions"),
+    # The three metadata sources, events, rates and recordings.
     "metadata": integration(
         "controller_failover events connect_form metadata_log* migration quorum_loss polling_requests"
         " rates reaction_time placement_map recording request_counts snapshot_accuracy zookeeper_source"
     ),
+    # Every kind of problem, and several clusters at once.
     "problems": integration(
         "all_clusters false_healthy full_disk connector_problems cluster_problems* start_order"
         " unclean_election problems_screen"
     ),
+    # `may-stop`, rolling restarts and a ZooKeeper outage.
     "restarts": integration(
         "may_stop may_stop_accuracy may_stop_topologies quorum rolling_restart zookeeper_outage"
     ),
+    # Hanging transactions, unclean leader elections and broker log levels.
     "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
+    # Topic backups and restores: from Kafka 2.8 to the newest release, and with killed leaders.
     "backup": integration("backup* interrupted_backups"),
+    # Batched reassignments: 1 GB of records on four brokers, with a broker and ktui killed; Kafka 2.4;
+    # controller failovers.
     "balance": integration("balance*"),
+    # `may-stop` under seeded random faults (`KTUI_TEST_SEED`).
     "random-faults": integration("may_stop_under_random_faults"),
+    # The console, `status`, `topic list`, `topic describe` and the exporter against the truth, under seeded
+    # random faults, throttles, a reassignment, a deletion, an emptied disk and a flapping broker.
     "outages": integration("console_under_random_faults"),
+    # Metrics and alerts, with Prometheus and Alertmanager.
     "watch": integration("watch_*"),
+    # The sandbox's processes, the first run and terminal behaviour.
     "sandbox": integration("first_run terminal_behaviour sandbox* common_tasks"),
+    # The migration from ZooKeeper to the newest release, both following and ignoring the advice of `ktui
+    # upgrade`.
     "upgrade": integration("upgrade*"),
+    # `ktui topic review`, `ktui topic traffic` and lookups by time on three Kafka versions; tiered storage,
+    # and changes and advice that can lose records.
     "review": integration(
         "config_risks data_loss time_lookup topic_review topic_traffic topic_users undo_advice"
     ),
+    # A real MirrorMaker between two clusters, dedicated and on Kafka Connect; `ktui topic diff`.
     "mirror": integration("mirror* topic_diff"),
+    # Each Kafka version that the sandbox has.
     "versions": integration("versions"),
+    # franz-go's kfake, plain and imitating hosted services.
     "compatible": integration("kfake"),
+    # An hour of recording and half an hour of a busy cluster.
     "soak": integration("busy_cluster recording_long"),
 }
 """The files of each shard, as shell patterns relative to `tests/`."""
