@@ -67,7 +67,7 @@ PROPERTIES: Final = {
 }
 """The meaning of each properties block, in page order."""
 PROFILES: Final = {
-    "connect": ["b1:9093 SSL", "b1:9093 PLAINTEXT", "b1:9093 PLAINTEXT"],
+    "connect": ["b1:9093 SSL"],
     "tunnels": ["localhost:19093 PLAINTEXT"],
     "amazon-msk": ["boot-abc123.c1.kafka-serverless.eu-west-1.amazonaws.com:9098 SSL"],
     "confluent-cloud": [
