@@ -36,11 +36,11 @@ def documented(heading: str) -> set[str]:
         ("Secrets", secret_sources.SOURCES),
     ],
 )
-def test_the_reference_lists_exactly_the_accepted_keys(heading: str, keys: tuple[str, ...]) -> None:
+def test_config_reference_lists_exactly_the_accepted_keys(heading: str, keys: tuple[str, ...]) -> None:
     assert documented(heading) == set(keys)
 
 
-def test_the_reference_lists_every_environment_variable() -> None:
+def test_config_reference_lists_every_environment_variable() -> None:
     sources = (path for package in ("adapters", "tui", "widgets") for path in (ROOT / package).rglob("*.py"))
     used = {name for path in sources for name in re.findall(r'"(KTUI_[A-Z_]+)"', path.read_text())}
     internal = {paths.VARIABLE}  # `ktui serve` sets it for its own child processes

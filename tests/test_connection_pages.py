@@ -158,7 +158,7 @@ def test_documented_command_lines_parse(page: str) -> None:
                 parse(text)
 
 
-def test_the_msk_host_names_include_a_region(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_documented_msk_host_names_include_a_region(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_REGION", "elsewhere")
     hosts = re.findall(r"[\w.-]+\.amazonaws\.com", PAGES["amazon-msk"])
     assert set(map(aws_region, hosts)) == {"eu-west-1"}
@@ -175,6 +175,6 @@ def test_every_code_block_in_the_connection_pages_is_tested() -> None:
 
 
 @pytest.mark.parametrize("page", PLATFORMS, ids=lambda page: page.stem)
-def test_each_platform_is_listed_and_says_what_was_tested(page: Path) -> None:
+def test_connection_docs_list_each_platform_and_what_was_tested(page: Path) -> None:
     assert f"(connect/{page.name})" in PAGES["connect"]
     assert "\n## What was tested\n" in page.read_text()

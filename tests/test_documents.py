@@ -39,7 +39,7 @@ def string_constants() -> Iterator[str]:
                 yield node.value
 
 
-def test_every_quoted_message_is_in_the_code() -> None:
+def test_every_message_quoted_in_the_docs_exists_in_the_code() -> None:
     messages = re.findall(r"^- `([^`]+)`", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE)
     assert len(messages) > 40
     code = "\n".join(string_constants())
@@ -48,7 +48,7 @@ def test_every_quoted_message_is_in_the_code() -> None:
 
 
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: path.name)
-def test_every_link_points_to_an_existing_file_and_heading(document: Path) -> None:
+def test_every_documentation_link_points_to_an_existing_file_and_heading(document: Path) -> None:
     links = re.findall(r"\]\(([^)#\s:]*)(?:#([^)]*))?\)", document.read_text())
     targets = [(document.parent / path if path else document, heading) for path, heading in links]
     assert [path for path, _ in targets if not path.exists()] == []
@@ -60,7 +60,7 @@ def anchors(document: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def test_the_guide_lists_each_of_its_pages() -> None:
+def test_user_guide_lists_each_of_its_pages() -> None:
     contents = ROOT / "docs/README.md"
     listed = {contents.parent / path for path in re.findall(r"\]\(([^)]+\.md)\)", contents.read_text())}
     assert listed == set(contents.parent.rglob("*.md")) - {contents}
@@ -93,7 +93,7 @@ def is_a_command(words: list[str]) -> bool:
     return {word for word in words if word.startswith("--")} <= options
 
 
-def test_every_path_that_the_architecture_names_exists() -> None:
+def test_every_path_in_the_architecture_document_exists() -> None:
     text = (ROOT / "ARCHITECTURE.md").read_text()
     named = {match[1] for match in PATH.finditer(text) if not match[1].startswith(("ktui.", "_"))}
     lost = [

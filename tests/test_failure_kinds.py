@@ -47,17 +47,17 @@ def text_decisions(tree: ast.AST) -> Iterator[int]:
     "code",
     ['"refused" in str(error)', 'fault.reason.startswith("needs ")', "unavailable_reason != NO_LEADER"],
 )
-def test_the_check_finds_each_form_of_matching(code: str) -> None:
+def test_lint_for_error_message_matching_detects_each_form(code: str) -> None:
     assert re.search(CANDIDATE, code)
     assert list(text_decisions(ast.parse(code))) == [1]
 
 
-def test_no_code_decides_by_the_wording_of_a_message() -> None:
+def test_no_code_branches_on_the_wording_of_an_error_message() -> None:
     found = {name: lines for name, tree in sources(CANDIDATE) if (lines := list(text_decisions(tree)))}
     assert {name: lines for name, lines in found.items() if name not in MAY_MATCH_TEXT} == {}
 
 
-def test_every_connect_error_is_given_its_kind() -> None:
+def test_every_connect_error_is_raised_with_a_failure_kind() -> None:
     without_kind = [
         f"{name}:{node.lineno}"
         for name, tree in sources(r"ConnectError\(")

@@ -96,7 +96,7 @@ def test_a_frozen_class_behaves_like_a_frozen_dataclass(
     assert ours == theirs
 
 
-def test_frozen_with_eq_false_compares_by_identity() -> None:
+def test_frozen_class_with_eq_false_compares_by_identity() -> None:
     @frozen(eq=False)
     class Alone:
         x: int
@@ -106,7 +106,7 @@ def test_frozen_with_eq_false_compares_by_identity() -> None:
     assert len({one, Alone(1), one}) == 2
 
 
-def test_frozen_with_kw_only_rejects_positional_arguments() -> None:
+def test_frozen_class_with_kw_only_rejects_positional_arguments() -> None:
     @frozen(kw_only=True)
     class Wide:
         x: int

@@ -39,13 +39,13 @@ def modules(folder: str) -> list[str]:
     return sorted("ktui." + ".".join(parts).removesuffix(".__init__") for parts in names)
 
 
-def test_version_loads_no_library() -> None:
+def test_version_option_imports_no_library() -> None:
     printed, loaded = loaded_by(RUN_KTUI, "--version")
     assert "0." in printed
     assert loaded.isdisjoint((*TERMINAL, *KAFKA, "click", "cramjam", "platformdirs", "asyncio"))
 
 
-def test_help_loads_few_modules_and_no_heavy_library() -> None:
+def test_help_option_loads_few_modules_and_no_heavy_library() -> None:
     _, bare = loaded_by(REPORT)
     printed, loaded = loaded_by(RUN_KTUI_TO_ITS_HELP, "--help")
     assert "Usage: ktui" in printed
@@ -65,7 +65,7 @@ def test_the_startup_preview_does_not_load_textual() -> None:
     assert loaded.isdisjoint(("textual", "plotext", "ktui.tui.application.app"))
 
 
-def test_the_overview_loads_no_tail_view_or_change_operation() -> None:
+def test_overview_screen_imports_no_tail_view_or_change_operation() -> None:
     _, loaded = loaded_by(
         f"import ktui.tui.application.app, ktui.tui.views.overview.view, ktui.adapters.live.feed\n{REPORT}"
     )
@@ -105,7 +105,7 @@ def test_adapters_and_widgets_import_nothing_from_other_layers(folder: str, fore
     assert loaded.isdisjoint(foreign)
 
 
-def test_a_one_shot_snapshot_loads_no_rate_record_or_change_modules() -> None:
+def test_cli_snapshot_loads_no_rate_record_or_change_modules() -> None:
     _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
     for part in ("changes.executor", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part
@@ -123,7 +123,9 @@ def test_a_one_shot_snapshot_loads_no_rate_record_or_change_modules() -> None:
         ("status", ("adapters.groups.store", "adapters.rates")),
     ],
 )
-def test_a_one_shot_command_loads_only_what_it_uses(command: str, also_unused: tuple[str, ...]) -> None:
+def test_cli_command_imports_only_the_modules_that_it_uses(
+    command: str, also_unused: tuple[str, ...]
+) -> None:
     # The refused connection ends the command early, so the modules that print a status are imported here.
     printers = "from ktui.tui.cli.cluster import status_json, status_text, status_problems as status_wrong\n"
     program = printers * (command == "status") + RUN_KTUI_TO_ITS_END
@@ -134,7 +136,7 @@ def test_a_one_shot_command_loads_only_what_it_uses(command: str, also_unused: t
     assert loaded.isdisjoint(("textual", "plotext", "kazoo", "kio"))
 
 
-def test_the_requests_of_one_shot_commands_do_not_load_kio() -> None:
+def test_requests_of_cli_commands_do_not_load_kio() -> None:
     _, loaded = loaded_by(
         "from ktui.adapters.client.connections.codec import ApiKey, get_codec\n"
         f"get_codec(ApiKey.DESCRIBE_CONFIGS, 4), get_codec(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"

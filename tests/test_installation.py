@@ -34,7 +34,7 @@ def test_dev_py_switches_to_a_newer_python_that_works(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="the bundle is built on Linux")
-def test_the_bundle_says_how_to_get_its_build_tools(tmp_path: Path) -> None:
+def test_bundle_build_explains_how_to_install_missing_build_tools(tmp_path: Path) -> None:
     result = run_as(sys.version_info[:2], tmp_path, ROOT / "dev.py", "bundle")
     assert result.returncode == 2
     assert "micromamba-releases" in result.stderr
@@ -47,7 +47,7 @@ def test_the_conda_lock_has_only_names_versions_builds_and_hashes() -> None:
     assert all(re.fullmatch(r"[\w.-]+=[\w.]+=\w+ [0-9a-f]{64}", pin) for pin in pins)
 
 
-def test_a_package_with_another_hash_is_not_installed(
+def test_conda_package_with_another_hash_is_not_installed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(conda, "LOCK", tmp_path / "lock")
@@ -68,7 +68,7 @@ def test_a_package_with_another_hash_is_not_installed(
         (sys.version_info[:2], "raise OSError(30, 'Read-only file system')", 2, "file system. Set SHIV_ROOT"),
     ],
 )
-def test_the_single_file_explains_why_it_cannot_start(
+def test_single_file_executable_explains_why_it_cannot_start(
     tmp_path: Path, version: tuple[int, ...], startup: str, code: int, message: str
 ) -> None:
     source, file = tmp_path / "source", tmp_path / "ktui.pyz"

@@ -87,7 +87,7 @@ def test_import_contracts_hold() -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_every_import_contract_has_a_planted_violation() -> None:
+def test_every_import_contract_is_tested_with_a_deliberate_violation() -> None:
     assert {contract["id"] for contract in contracts()} == {contract for contract, _, _ in PLANTS}
 
 
@@ -111,7 +111,7 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("number", range(len(PLANTS)), ids=[f"{plant[0]}: {plant[2]}" for plant in PLANTS])
-def test_contract_catches_a_violation(found: dict[str, str], number: int) -> None:
+def test_import_contract_catches_a_violation(found: dict[str, str], number: int) -> None:
     contract = PLANTS[number][0]
     (name,) = [each["name"] for each in contracts() if each["id"] == contract]
     assert re.search(rf"\bplanted_{number}\b", found[name])

@@ -42,14 +42,14 @@ def run(program: str, text: str = "") -> str:
     return done.stdout
 
 
-def test_every_released_name_is_found() -> None:
+def test_every_released_python_api_name_still_resolves() -> None:
     found = json.loads(run(LOOK_UP, RELEASED.read_text(encoding="utf-8")))
 
     assert len(found) > 4_000
     assert not {old: answer for old, answer in found.items() if answer[0] != "found"}
 
 
-def test_a_replaced_name_returns_its_successor_with_a_deprecation_warning() -> None:
+def test_renamed_api_name_returns_its_successor_with_a_deprecation_warning() -> None:
     program = """
 import warnings
 from ktui.adapters.cluster.health import classify
@@ -79,7 +79,7 @@ for successor in tables()["gone"].values():
     run(program, RELEASED.read_text(encoding="utf-8"))
 
 
-def test_an_old_name_is_the_same_class() -> None:
+def test_deprecated_class_name_resolves_to_the_same_class() -> None:
     program = """
 from ktui.adapters.zookeeper.wire import Node
 from ktui.adapters.zookeeper.connection.wire import ZNode
@@ -100,7 +100,7 @@ except ModuleNotFoundError as error:
     assert run(program) == "No module named 'ktui.adapters.kafka.nonsense'\n"
 
 
-def test_current_imports_do_not_load_the_old_names_table() -> None:
+def test_current_imports_do_not_load_the_deprecated_alias_table() -> None:
     assert run("import sys, ktui.tui.cli.root; print('ktui.old_names' in sys.modules)") == "False\n"
 
 
@@ -115,7 +115,7 @@ print(Lane.READ, At.LATEST.name, list_offsets.__name__, Refused is RequestError)
     assert run(program) == "read LATEST list_offsets True\n"
 
 
-def test_a_method_alias_finds_the_override_of_a_subclass() -> None:
+def test_deprecated_method_alias_finds_the_override_of_a_subclass() -> None:
     @method_aliases(wish="retry_now", shut_out="is_locked")
     class Base:
         is_locked = False
@@ -163,7 +163,7 @@ def override(name, base, label):
 
 
 @pytest.mark.parametrize("names", ["old", "old old", "old new", "new old", "new old old new"])
-def test_each_override_in_a_chain_runs_once_under_either_name(names) -> None:
+def test_each_override_of_a_renamed_method_runs_once_under_either_name(names) -> None:
     cls = Renamed
     for depth, name in enumerate(names.split()):
         cls = override(name, cls, depth)
@@ -198,7 +198,7 @@ def test_an_unknown_name_in_a_current_module_is_an_import_error() -> None:
         from ktui.adapters.common.errors import nonsense  # noqa: F401
 
 
-def test_an_old_module_loads_while_another_thread_loads_the_table() -> None:
+def test_deprecated_module_imports_while_another_thread_loads_the_alias_table() -> None:
     program = """
 import faulthandler, sys, threading
 import ktui.adapters.zookeeper

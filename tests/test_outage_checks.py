@@ -42,7 +42,9 @@ def truth(tmp_path: Path) -> ClusterTruth:
         "controller 3 is down",
     ],
 )
-def test_naming_a_running_node_is_a_mismatch(truth: ClusterTruth, advice: str) -> None:
+def test_outage_test_oracle_rejects_advice_that_blames_a_running_node(
+    truth: ClusterTruth, advice: str
+) -> None:
     screen = f"broker 2 is missing\n{advice}"
     assert list(checks.problems(truth, screen)) == ["running nodes are blamed: {3}"]
     assert not list(checks.problems(truth, screen.replace("3", "2")))
@@ -71,7 +73,9 @@ def test_naming_a_running_node_is_a_mismatch(truth: ClusterTruth, advice: str) -
         (checks.events, "controller moved", "quorum  lost"),
     ],
 )
-def test_a_wrong_screen_is_a_mismatch(truth: ClusterTruth, check, right: str, wrong: str) -> None:
+def test_outage_test_oracle_rejects_an_incorrect_screen(
+    truth: ClusterTruth, check, right: str, wrong: str
+) -> None:
     assert not list(check(truth, right))
     assert list(check(truth, wrong))
 
@@ -88,5 +92,5 @@ def test_a_wrong_screen_is_a_mismatch(truth: ClusterTruth, check, right: str, wr
         health_checks.topic_describe_json,
     ],
 )
-def test_an_output_without_the_facts_is_a_mismatch(truth: ClusterTruth, check) -> None:
+def test_outage_test_oracle_rejects_output_that_lacks_the_expected_facts(truth: ClusterTruth, check) -> None:
     assert list(check(truth, "ktui: connection refused"))

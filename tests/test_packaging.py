@@ -40,7 +40,7 @@ def in_repository(path: Path) -> str:
     return str(path.relative_to(ROOT))
 
 
-def test_version_is_the_installed_one() -> None:
+def test_reported_version_matches_the_installed_package() -> None:
     try:
         installed = importlib.metadata.version("kafka-ktui")
     except importlib.metadata.PackageNotFoundError:
@@ -49,7 +49,7 @@ def test_version_is_the_installed_one() -> None:
 
 
 @pytest.mark.parametrize("name", [*LOCKS, "requirements-bundle.lock"])
-def test_lock_is_pinned_hashed_and_free_of_urls_and_paths(name: str) -> None:
+def test_lock_file_is_pinned_hashed_and_free_of_urls_and_paths(name: str) -> None:
     text = (ROOT / "locks" / name).read_text()
     entries = re.findall(r"^[a-z0-9].*\n(?:[ ].*\n)*", text, re.MULTILINE)
     assert entries
@@ -57,7 +57,7 @@ def test_lock_is_pinned_hashed_and_free_of_urls_and_paths(name: str) -> None:
     assert not re.search(r"://|\s/|file:|--index|--find-links|--trusted", text)
 
 
-def test_developers_run_the_versions_that_are_shipped() -> None:
+def test_development_dependencies_match_the_shipped_versions() -> None:
     shipped, run, developers, bundled = (
         set(re.findall(r"^([a-z0-9.-]+==\S+)", (ROOT / "locks" / name).read_text(), re.MULTILINE))
         for name in (*LOCKS, "requirements-bundle.lock")
@@ -149,11 +149,11 @@ def test_every_module_has_a_docstring() -> None:
     assert [in_repository(path) for path in PACKAGE if outline(path).lacks_docstring] == []
 
 
-def test_private_names_use_the_current_terms() -> None:
+def test_private_names_use_the_glossary_terms() -> None:
     assert [f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).old_terms] == []
 
 
-def test_local_variables_in_tests_use_the_current_terms() -> None:
+def test_local_variables_in_tests_use_the_glossary_terms() -> None:
     sources = ((path.read_text(), in_repository(path)) for path in TESTS)
     modules = (compile(source, name, "exec") for source, name in sources if re.search(r"\btold\b", source))
     assert [function for module in modules for function in old_locals(module)] == []

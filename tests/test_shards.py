@@ -17,11 +17,11 @@ def test_every_test_file_is_in_exactly_one_shard():
     assert misplaced == {}, "edit SHARDS in tests/support/shards.py"
 
 
-def test_every_pattern_matches_a_file():
+def test_every_shard_pattern_matches_a_file():
     assert [each for patterns in SHARDS.values() for each in patterns if not any(TESTS.glob(each))] == []
 
 
-def test_the_option_collects_one_shard_and_nothing_else():
+def test_shard_option_collects_one_shard_and_nothing_else():
     command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "-m", "not bench", "--shard", "soak"]
     done = subprocess.run(
         command, cwd=TESTS.parent, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=True

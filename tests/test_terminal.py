@@ -42,7 +42,7 @@ def python(program: str, **options: object) -> Iterator[Terminal]:
         yield terminal
 
 
-def test_a_program_gets_a_controlling_terminal_of_the_requested_size() -> None:
+def test_test_terminal_gives_the_program_a_controlling_tty_of_the_requested_size() -> None:
     asks = (
         "import os; print(os.get_terminal_size().columns, os.tcgetpgrp(0) == os.getpid(), os.environ['TERM'])"
     )
@@ -51,7 +51,7 @@ def test_a_program_gets_a_controlling_terminal_of_the_requested_size() -> None:
         assert terminal.wait_exit() == 0
 
 
-def test_keys_reach_the_program_and_its_output_reaches_the_screen() -> None:
+def test_test_terminal_passes_keys_to_the_program_and_shows_its_output() -> None:
     with python("print('got', input('name? '))") as terminal:
         terminal.wait_for("name? ")
         sent_at = terminal.press("ärger", "enter")
@@ -59,7 +59,7 @@ def test_keys_reach_the_program_and_its_output_reaches_the_screen() -> None:
         assert terminal.bytes_received > 0
 
 
-def test_a_stalled_or_slow_terminal_blocks_the_program_and_loses_no_output() -> None:
+def test_stalled_or_slow_test_terminal_blocks_the_program_and_loses_no_output() -> None:
     program = "import sys; sys.stdout.write('x' * 300_000); sys.stdout.flush(); input(); print('end')"
     with python(program) as terminal:
         terminal.wait_for("x")
@@ -74,12 +74,12 @@ def test_a_stalled_or_slow_terminal_blocks_the_program_and_loses_no_output() -> 
         assert terminal.bytes_received >= 300_000
 
 
-def test_a_wait_timeout_includes_the_screen_contents() -> None:
+def test_test_terminal_wait_timeout_includes_the_screen_contents() -> None:
     with python("print('something else')") as terminal, pytest.raises(NeverShown, match="something else"):
         terminal.wait_for("the thing", within_s=0.5)
 
 
-def test_wait_exit_reports_exit_codes_and_signals() -> None:
+def test_test_terminal_wait_exit_reports_exit_codes_and_signals() -> None:
     with python("raise SystemExit(7)") as terminal:
         assert terminal.wait_exit() == 7
     with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
@@ -88,14 +88,14 @@ def test_wait_exit_reports_exit_codes_and_signals() -> None:
         assert terminal.wait_exit() == 143
 
 
-def test_hanging_up_ends_the_session() -> None:
+def test_test_terminal_hangup_ends_the_session() -> None:
     with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
         terminal.wait_for("up")
         terminal.hang_up()
         assert terminal.wait_exit() == 129
 
 
-def test_close_leaves_no_process() -> None:
+def test_test_terminal_close_leaves_no_process() -> None:
     ignores = "import signal, time; signal.signal(signal.SIGHUP, signal.SIG_IGN)"
     stubborn = f"{ignores}; print('up', flush=True); time.sleep(60)"
     with python(stubborn) as terminal:
@@ -104,14 +104,14 @@ def test_close_leaves_no_process() -> None:
         os.kill(terminal.pid, 0)
 
 
-def test_standard_input_can_be_redirected_from_a_file() -> None:
+def test_test_terminal_can_redirect_standard_input_from_a_file() -> None:
     with python(
         "import sys; print(sys.stdin.read() == '', sys.stdout.isatty())", stdin=os.devnull
     ) as terminal:
         terminal.wait_for("True True")
 
 
-def test_a_half_written_frame_is_not_seen() -> None:
+def test_test_terminal_never_exposes_a_half_written_frame() -> None:
     writes = (
         "import sys, time; w = sys.stdout; w.write('\\x1b[?2026h\\x1b[Hhalf'); w.flush(); time.sleep(0.5);"
         "w.write('\\x1b[Hwhole\\x1b[?2026l'); w.flush(); time.sleep(0.5)"
@@ -121,7 +121,7 @@ def test_a_half_written_frame_is_not_seen() -> None:
         assert not terminal.shows("half")
 
 
-def test_the_emulator_handles_escape_sequences_split_across_writes() -> None:
+def test_terminal_emulator_handles_escape_sequences_split_across_writes() -> None:
     writes = (
         "import sys, time; w = sys.stdout; w.write('\\x1b[>1u\\x1b[<u\\x1b]0;tit'); w.flush(); time.sleep(0.1);"
         "w.write('le\\x07\\x1b[3'); w.flush(); time.sleep(0.1); w.write('1mred\\x1b[0m'); w.flush()"
@@ -132,7 +132,7 @@ def test_the_emulator_handles_escape_sequences_split_across_writes() -> None:
         assert "red" in terminal.emulator.colours()
 
 
-def test_a_textual_app_is_driven_and_leaves_the_terminal_as_it_was() -> None:
+def test_test_terminal_drives_a_textual_app_and_is_restored_afterwards() -> None:
     with python(TEXTUAL_APP, columns=60, rows=12) as terminal:
         terminal.wait_for("ready", 15)
         assert terminal.emulator.is_alternate

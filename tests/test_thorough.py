@@ -17,11 +17,11 @@ def test_others(size): pass
 """
 
 
-def test_every_pattern_matches_a_case_of_its_test(pytestconfig):
+def test_every_thorough_marker_pattern_matches_a_case_of_its_test(pytestconfig):
     assert pytestconfig.stash[UNMATCHED] == []
 
 
-def test_patterns_select_cases_by_id_and_stale_patterns_are_reported(pytester):
+def test_thorough_marker_patterns_select_cases_by_id_and_stale_patterns_are_reported(pytester):
     pytester.makeini("[pytest]\nmarkers =\n thorough\n thorough_cases\n thorough_except")
     pytester.makepyfile(test_cases=CASES)
     collected, _ = pytester.inline_genitems("-p", "tests.support.thorough", "-p", "no:asyncio")

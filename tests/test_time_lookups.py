@@ -40,7 +40,7 @@ def sends_timestamp(call: ast.Call) -> bool:
     return bool(candidates) and not any(ast.unparse(one).startswith("OffsetSpec.") for one in candidates)
 
 
-def test_no_code_outside_the_client_sends_a_lookup_by_time() -> None:
+def test_no_code_outside_the_kafka_client_looks_up_offsets_by_timestamp() -> None:
     found = {
         f"{path.relative_to(ROOT)}:{function}"
         for package in ("adapters", "tui")
@@ -61,5 +61,5 @@ def test_no_code_outside_the_client_sends_a_lookup_by_time() -> None:
         ("client.list_offsets(keys, OffsetSpec.LATEST, leaders)", False),
     ],
 )
-def test_the_check_recognizes_a_lookup_by_time(call: str, is_found: bool) -> None:
+def test_lint_for_offset_lookups_by_timestamp_detects_a_violation(call: str, is_found: bool) -> None:
     assert list(raw_lookups(f"def read(): {call}")) == ["read"] * is_found

@@ -118,7 +118,7 @@ def in_trouble() -> Iterator[list[str]]:
         yield [profile("hung", hung.address), profile("dead", closed_port())]
 
 
-def test_twenty_clusters_stay_within_the_cpu_and_memory_limits(
+def test_monitoring_twenty_clusters_stay_within_the_cpu_and_memory_limits(
     twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
 ) -> None:
     reported: set[str] = set()
@@ -165,7 +165,7 @@ def response_times_ms(known: KnownClusters, names: list[str]) -> dict[str, float
     return took
 
 
-def test_hung_and_dead_clusters_delay_no_other_cluster(
+def test_hung_and_dead_clusters_delay_no_other_monitored_cluster(
     twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
 ) -> None:
     """Rounds with and without the faulty clusters alternate, so that machine load affects both alike."""

@@ -89,7 +89,7 @@ def round_trip(real: Real, topic: str, file: Path, count: int) -> tuple[Run, Run
     return backup, restore
 
 
-def test_backup_and_restore_of_a_million_records_stay_close_to_their_peers(
+def test_backup_and_restore_of_a_million_records_are_nearly_as_fast_as_other_tools(
     real: Real, report: Report
 ) -> None:
     topic, servers, rounds = filled_topic(real, RECORDS), real.cluster.bootstrap_servers, []

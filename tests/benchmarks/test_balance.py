@@ -13,7 +13,7 @@ from tests.support.figures import Report
 pytestmark = [pytest.mark.bench, pytest.mark.timeout(1_200)]
 
 
-def test_a_plan_takes_at_most_five_times_as_long_as_a_status(report: Report) -> None:
+def test_balance_planning_takes_at_most_five_times_as_long_as_the_status_command(report: Report) -> None:
     with TenThousandTopics() as cluster:
         status_s, balance_s, output = compare_with_status(cluster, "partition", "balance", "--json")
         stored = {broker: cluster.stored_bytes(broker) for broker in BROKERS}

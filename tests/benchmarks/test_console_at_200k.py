@@ -80,7 +80,9 @@ def big(request: pytest.FixtureRequest) -> Iterator[Big]:
         yield Big(cluster, f"{topics:,} x {partitions}", is_told_only=partitions < 20)
 
 
-def test_the_first_full_table_comes_within_twice_the_time_of_a_listing(big: Big, report: Report) -> None:
+def test_first_full_partition_table_appears_within_twice_the_time_of_a_metadata_listing(
+    big: Big, report: Report
+) -> None:
     listings: list[Listing] = []
     from_start, from_paint, to_paint = [], [], []
     for _ in range(RUNS):
@@ -107,7 +109,7 @@ def test_the_first_full_table_comes_within_twice_the_time_of_a_listing(big: Big,
     assert connected < LISTING_RATIO * listing
 
 
-def test_key_latency_memory_and_idle_cpu_stay_within_limits(big: Big, report: Report) -> None:
+def test_console_key_latency_memory_and_idle_cpu_stay_within_limits(big: Big, report: Report) -> None:
     with big.console() as terminal:
         _settle(terminal, big)
         share = core_share(terminal.pid, 30.0)
@@ -136,7 +138,7 @@ def test_key_latency_memory_and_idle_cpu_stay_within_limits(big: Big, report: Re
     assert resident < RESIDENT_MB
 
 
-def test_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Report, tmp_path: Path) -> None:
+def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Report, tmp_path: Path) -> None:
     notes = tmp_path / "lag.json"
     command = (sys.executable, str(LOOP_LAG), str(notes), *big.arguments)
     with MachineStalls() as stalls, big.console(*command) as terminal:

@@ -129,7 +129,7 @@ def compare(
     ],
     ids=["list", "describe", "produce", "tail"],
 )
-def test_a_command_stays_close_to_kcat(
+def test_commands_on_a_high_latency_cluster_are_nearly_as_fast_as_kcat(
     distant: Distant, report: Report, name: str, row: str, target: float
 ) -> None:
     tools: dict[str, Callable[[], float]] = {
@@ -138,6 +138,8 @@ def test_a_command_stays_close_to_kcat(
     compare(report, distant.link, name, tools, target)
 
 
-def test_the_first_topic_row_with_tls_and_scram_stays_close_to_kcat(distant: Distant, report: Report) -> None:
+def test_first_topic_row_with_tls_and_scram_appears_nearly_as_fast_as_with_kcat(
+    distant: Distant, report: Report
+) -> None:
     tools: dict[str, Callable[[], float]] = {"ktui": distant.first_row_s, "kcat": distant.kcat_with_login_s}
     compare(report, distant.link, "first topic row with TLS and SCRAM (kcat: PLAIN + 0.3 s)", tools, 1.5)

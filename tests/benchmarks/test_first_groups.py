@@ -94,7 +94,9 @@ def test_first_page_of_ten_thousand_groups_is_complete_within_a_second(
     assert max(page_s for _, page_s, _ in rounds) < PAGE_S
 
 
-def test_only_the_first_page_of_groups_is_requested(many: SingleNode, report: Report) -> None:
+def test_at_console_startup_only_the_first_page_of_groups_is_requested(
+    many: SingleNode, report: Report
+) -> None:
     with CuttingProxy(int(many.outer.rpartition(":")[2]), many.outer_port) as proxy:
         proxy.listen_to(
             ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.CONSUMER_GROUP_DESCRIBE, ApiKey.OFFSET_FETCH

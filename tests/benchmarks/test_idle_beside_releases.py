@@ -95,7 +95,9 @@ def usages(tmp_path_factory: pytest.TempPathFactory) -> Usages:
     }
 
 
-def test_idle_cpu_time_does_not_exceed_the_first_release(usages: Usages, report: Report) -> None:
+def test_console_idle_cpu_time_does_not_exceed_that_of_the_first_release(
+    usages: Usages, report: Report
+) -> None:
     screen = "topics"  # The Overview animates past traffic, which the first release did not show.
     for version in (CURRENT, CPU_REFERENCE):
         usage = usages[version, screen]
@@ -105,7 +107,7 @@ def test_idle_cpu_time_does_not_exceed_the_first_release(usages: Usages, report:
     judge(report, f"idle CPU, {screen}", ratio, target=1.0, limit=LIMIT_FACTOR)
 
 
-def test_idle_traffic_on_the_overview_is_halved(usages: Usages, report: Report) -> None:
+def test_idle_network_traffic_of_the_overview_screen_is_halved(usages: Usages, report: Report) -> None:
     current, reference = (usages[version, "overview"].traffic_mb for version in (CURRENT, TRAFFIC_REFERENCE))
     report(f"idle traffic, {CURRENT}", f"{current:.2f} MB per minute")
     report(f"idle traffic, {TRAFFIC_REFERENCE}", f"{reference:.2f} MB per minute")

@@ -137,7 +137,7 @@ def read_by_kio_without_check(data: bytes) -> object:
     return entity_reader(MetadataResponse)(data, 0)
 
 
-def test_decoder_retains_less_than_twice_the_response_size(report: Report) -> None:
+def test_metadata_decoder_retains_less_than_twice_the_response_size(report: Report) -> None:
     data = version_12(20)
     tracemalloc.start()
     decoder = MetadataDecoder()

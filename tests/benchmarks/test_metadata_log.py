@@ -91,7 +91,9 @@ def big(request: pytest.FixtureRequest, report: Report) -> Iterator[Big]:
         yield Big(cluster, name, is_told_only=(topics, partitions) != LIMITED)
 
 
-def test_all_partitions_load_from_the_log_within_the_time_and_memory_limits(big: Big, report: Report) -> None:
+def test_all_partitions_load_from_the_metadata_log_within_the_time_and_memory_limits(
+    big: Big, report: Report
+) -> None:
     listings, connected, whole, residents = [], [], [], []
     for _ in range(1 if big.is_told_only else RUNS):
         listing = time_listing(big.cluster.bootstrap_servers)

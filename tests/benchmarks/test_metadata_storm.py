@@ -49,7 +49,7 @@ class Watch:
     [(10_000, 100, False), (50_000, 20, True), (333_333, 3, True)],
     ids=["10000x100", "50000x20", "333333x3"],
 )
-def test_a_storm_is_applied_within_a_second(
+def test_burst_of_metadata_log_changes_is_applied_within_a_second(
     topics: int, each: int, is_told_only: bool, report: Report
 ) -> None:
     made = LogStorm(topics, each)

@@ -96,7 +96,7 @@ def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
 
 
 @BOTH_WAYS
-def test_scrape_of_2000_real_groups_is_within_the_time_limits(
+def test_metrics_scrape_of_2000_real_groups_is_within_the_time_limits(
     crowded: Sandbox, tmp_path: Path, report: Report, each: bool
 ) -> None:
     words = ["-b", crowded.bootstrap_servers, *(["--each-partition"] if each else [])]
@@ -116,7 +116,9 @@ def test_scrape_of_2000_real_groups_is_within_the_time_limits(
 
 
 @BOTH_WAYS
-def test_scrape_is_within_the_time_limits_while_the_next_page_is_built(report: Report, each: bool) -> None:
+def test_metrics_scrape_is_within_the_time_limits_while_the_next_page_is_built(
+    report: Report, each: bool
+) -> None:
     """The cluster is simulated, and each group consumes its own topic."""
     snapshot = large(GROUPS, PARTITIONS)
     keys = [(topic.name, index) for topic in snapshot.topics for index in range(PARTITIONS)]

@@ -122,7 +122,7 @@ def read_with_kcat(pair: TwoProfiles, output: Path) -> float:
     return total_s
 
 
-def test_a_status_takes_at_most_three_times_as_long_as_kcat(
+def test_mirror_status_takes_at_most_three_times_as_long_as_kcat(
     tmp_path_factory: pytest.TempPathFactory, tmp_path: Path, report: Report
 ) -> None:
     command = [

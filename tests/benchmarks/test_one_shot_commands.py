@@ -50,7 +50,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     ("command", "target"),
     [("topic list", 2.5), (f"topic describe {TOPICS[0]}", 2.5), ("group list", 2.5), ("status", 3.0)],
 )
-def test_a_command_costs_little_more_than_starting_python(
+def test_cli_command_takes_little_longer_than_starting_python(
     servers: str, report: Report, command: str, target: float
 ) -> None:
     arguments = ktui(*command.split(), "-b", servers)[1:]

@@ -88,7 +88,9 @@ def seconds_to_chart_a_day(servers: str) -> float:
         return terminal.wait_for(lambda lines: is_loaded("[1 day]", lines), 120, since=terminal.press("]"))
 
 
-def test_a_day_takes_at_most_three_times_the_plain_lookups(servers: str, report: Report) -> None:
+def test_one_day_of_traffic_history_takes_at_most_three_times_as_long_as_plain_offset_lookups(
+    servers: str, report: Report
+) -> None:
     rounds = []
     for _ in range(ROUNDS):
         process_s, lookups_s = timed(sys.executable, "-c", PLAIN_CLIENT, servers)
@@ -120,7 +122,7 @@ def first_row_ratio(servers: str, row: str, directory: Path) -> float:
     return statistics.median((first + last) / sum(without) for first, *without, last in rounds)
 
 
-def test_backfill_does_not_delay_the_first_row_of_200_topics(
+def test_rate_history_backfill_does_not_delay_the_first_row_of_200_topics(
     servers: str, tmp_path: Path, report: Report
 ) -> None:
     judge(
@@ -132,7 +134,9 @@ def test_backfill_does_not_delay_the_first_row_of_200_topics(
     )
 
 
-def test_backfill_does_not_delay_the_first_row_of_200_000_partitions(tmp_path: Path, report: Report) -> None:
+def test_rate_history_backfill_does_not_delay_the_first_row_of_200_000_partitions(
+    tmp_path: Path, report: Report
+) -> None:
     with BigCluster(2_000, 100, session_timeout_s=60) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(

@@ -65,7 +65,9 @@ def measure(variant: str, cpu_file: Path) -> dict[str, list[float]]:
         return {**seconds, "key, broker flapping": press_keys(terminal)}
 
 
-def test_the_map_delays_neither_keys_nor_the_first_row(report: Report, tmp_path: Path) -> None:
+def test_replica_placement_map_delays_neither_key_presses_nor_the_first_row(
+    report: Report, tmp_path: Path
+) -> None:
     samples: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
     for run, variant in enumerate(("no-map", "map") * RUNS):
         for name, seconds in measure(variant, tmp_path / str(run)).items():

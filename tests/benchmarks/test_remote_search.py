@@ -49,7 +49,7 @@ def seconds_to_find(command: list[str]) -> float:
     return time.monotonic() - started_at
 
 
-def test_a_distant_key_search_is_no_slower_than_kcat(tmp_path: Path, report: Report) -> None:
+def test_record_key_search_on_a_remote_cluster_is_no_slower_than_kcat(tmp_path: Path, report: Report) -> None:
     with single_node(SandboxMode.KRAFT, tmp_path) as node, SlowLink(rtt_s=0.3) as link:
         fill(node.inner, TOPIC)
         servers = link.route(node.outer)

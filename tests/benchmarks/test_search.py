@@ -125,7 +125,9 @@ def grepped(servers: str, key: bytes) -> Timed:
     return ran
 
 
-def test_twenty_orders_are_followed_through_twelve_topics(servers: str, report: Report) -> None:
+def test_search_for_a_key_across_twelve_topics_finishes_within_the_time_limit(
+    servers: str, report: Report
+) -> None:
     theirs = min((grepped(servers, key) for key in list(GAPS)[:2]), key=lambda ran: ran.seconds)
     ours = [followed(servers, key) for key in GAPS]
     usual, slowest = median(ran.seconds for ran in ours), max(ran.seconds for ran in ours)

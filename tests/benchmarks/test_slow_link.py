@@ -44,7 +44,7 @@ def describe_times(found: list[float]) -> str:
     return f"{statistics.median(found) * 1000:.0f} ms, worst {max(found) * 1000:.0f} ms"
 
 
-def test_keys_stay_responsive_over_a_slow_link(report: Report) -> None:
+def test_console_key_presses_stay_responsive_over_a_slow_network(report: Report) -> None:
     with SlowTerminal(CONSOLE, columns=100, rows=30, env=ENV) as terminal:
         terminal.wait_for("● OK", 60)
         terminal.wait_for("Messages per second", 30)

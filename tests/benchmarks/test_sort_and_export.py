@@ -71,7 +71,7 @@ def export(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
 
 @pytest.mark.parametrize("work", [sort, export])
 @pytest.mark.parametrize("screen", SCREENS)
-def test_keys_stay_responsive_during_sort_and_export(
+def test_console_key_presses_stay_responsive_during_sort_and_export(
     screen: str, work: Callable[[Keyboard, Path, int], list[float]], tmp_path: Path, report: Report
 ) -> None:
     rows, column = SCREENS[screen]

@@ -37,7 +37,7 @@ def seconds_to(command: Sequence[str], text: str) -> float:
         return terminal.wait_for(text, 30, since=terminal.started_at)
 
 
-def test_first_paint_is_nearly_as_fast_as_a_minimal_textual_app(report: Report) -> None:
+def test_console_first_paint_is_nearly_as_fast_as_a_minimal_textual_app(report: Report) -> None:
     with non_kafka_servers.black_hole() as server:
         console = ktui("-b", server.address)
         static, first, whole = medians(
@@ -51,7 +51,7 @@ def test_first_paint_is_nearly_as_fast_as_a_minimal_textual_app(report: Report) 
     assert first < PAINT_RATIO * static
 
 
-def test_quitting_does_not_wait_for_a_response(report: Report) -> None:
+def test_quitting_the_console_does_not_wait_for_a_broker_response(report: Report) -> None:
     took: list[float] = []
     with non_kafka_servers.black_hole() as server:
         for _ in range(ROUNDS):

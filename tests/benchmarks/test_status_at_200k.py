@@ -45,7 +45,7 @@ def big(brokers: str) -> Iterator[BigCluster]:
         yield cluster
 
 
-def test_status_of_a_healthy_cluster_stays_close_to_a_plain_listing(
+def test_status_of_a_healthy_cluster_is_nearly_as_fast_as_a_metadata_listing(
     big: BigCluster, brokers: str, report: Report
 ) -> None:
     name = f"30 {brokers} brokers"
@@ -53,7 +53,7 @@ def test_status_of_a_healthy_cluster_stays_close_to_a_plain_listing(
     judge(report, f"status, {name}, beside the listing alone", ratio, target=1.7, limit=1.7)
 
 
-def test_describing_one_topic_does_not_download_the_cluster(big: BigCluster, report: Report) -> None:
+def test_describing_one_topic_does_not_download_all_cluster_metadata(big: BigCluster, report: Report) -> None:
     """The topic has one partition, because each simulated leader rejects ListOffsets and causes retries."""
     admin = AdminClient({"bootstrap.servers": big.bootstrap_servers, "log_level": 0})
     admin.create_topics([NewTopic("small", 1, 3)])["small"].result(120)
@@ -66,7 +66,7 @@ def test_describing_one_topic_does_not_download_the_cluster(big: BigCluster, rep
     assert link.total_bytes() < 100_000
 
 
-def test_status_with_a_fenced_broker_stays_close_to_a_plain_listing(
+def test_status_with_a_fenced_broker_is_nearly_as_fast_as_a_metadata_listing(
     big: BigCluster, brokers: str, report: Report
 ) -> None:
     assert big.made_up is not None

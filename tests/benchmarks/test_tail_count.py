@@ -77,7 +77,7 @@ def tail(servers: str, options: str) -> Run:
 @pytest.mark.parametrize(
     ("options", "pipeline"), [("--count", "wc -l"), ("--count-by .status", "jq -r .status | sort | uniq -c")]
 )
-def test_counting_is_no_slower_than_a_kcat_pipeline(
+def test_record_counting_is_no_slower_than_a_kcat_pipeline(
     servers: str, report: Report, options: str, pipeline: str
 ) -> None:
     kcat = f"kcat -Ceq -b {servers} -t {ORDERS}"
@@ -123,7 +123,9 @@ def test_free_text_search_with_auto_formats_keeps_up_with_kcat(servers: str, rep
     judge(report, "free-text search with auto formats", ratio, target=1.0, limit=1.25)
 
 
-def test_two_million_distinct_keys_stay_within_the_memory_limits(servers: str, report: Report) -> None:
+def test_counting_two_million_distinct_record_keys_stays_within_the_memory_limits(
+    servers: str, report: Report
+) -> None:
     groups, latest = (
         tail(servers, f"{KEYS} --count-by key 2>&1"),
         tail(servers, f"{KEYS} --latest-per-key --count"),

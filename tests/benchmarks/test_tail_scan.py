@@ -78,7 +78,9 @@ def scan_with(way: str, servers: str) -> dict[str, Any]:
     return found
 
 
-def test_scan_for_an_absent_key_is_faster_than_aiokafka_and_librdkafka(servers: str, report: Report) -> None:
+def test_topic_scan_for_an_absent_key_is_faster_than_aiokafka_and_librdkafka(
+    servers: str, report: Report
+) -> None:
     ours, theirs, tool = [], [], []
     with MachineStalls() as stalls:
         for _ in range(RUNS):

@@ -124,7 +124,9 @@ def test_tail_screen_follows_fifty_thousand_records_per_second_within_limits(
 
 
 @pytest.mark.parametrize("kind", ["slow", "stalled"])
-def test_slow_or_stalled_terminal_loses_no_record(cluster: Sandbox, report: Report, kind: str) -> None:
+def test_tail_loses_no_record_on_a_slow_or_stalled_terminal(
+    cluster: Sandbox, report: Report, kind: str
+) -> None:
     with following(cluster, kind) as terminal:
         with SteadyProducers(cluster.bootstrap_servers, STALLED_S + 4, {kind: RATE}) as producers:
             terminal.wait_for("following", 30)

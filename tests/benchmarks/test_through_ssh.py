@@ -75,7 +75,7 @@ def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
         yield Far(node, gate)
 
 
-def test_scan_reaches_most_of_the_raw_ssh_throughput(far: Far, report: Report) -> None:
+def test_topic_scan_through_a_tunnel_reaches_most_of_the_raw_ssh_throughput(far: Far, report: Report) -> None:
     Librdkafka(far.node.inner).create(TOPIC, 3)
     pen = TrackingProducer(far.node.inner, TOPIC)
     for _ in range(RECORDS):

@@ -43,7 +43,7 @@ def struck(held: list[TopicState]) -> list[TopicState]:
 
 
 @pytest.mark.parametrize("each", [3, 20, 100])
-def test_a_storm_is_folded_in_well_under_a_second(each: int, report: Report) -> None:
+def test_timeline_groups_a_burst_of_partition_changes_in_under_a_second(each: int, report: Report) -> None:
     before = states(each)
     took: list[float] = []
     for _ in range(3):
@@ -76,7 +76,9 @@ def _folded(before: list[TopicState]) -> tuple[float, EventGroup]:
 
 
 @pytest.mark.parametrize("each", [3, 20, 100])
-def test_sliced_storm_is_folded_within_a_tenth_of_a_second_of_its_end(each: int, report: Report) -> None:
+def test_incremental_event_grouping_finishes_within_100_ms_of_the_end_of_a_change_burst(
+    each: int, report: Report
+) -> None:
     """The feed reduces changes in slices, so only the last slice and the cause remain at the end."""
     before = states(each)
     after, size = struck(before), -(-len(before) // SLICES)

@@ -17,7 +17,9 @@ from tests.support.programs.terminal import Terminal, ktui
 pytestmark = [pytest.mark.bench, pytest.mark.timeout(1_800)]
 
 
-def test_a_review_takes_at_most_five_times_a_status(tmp_path: Path, report: Report) -> None:
+def test_topic_review_takes_at_most_five_times_as_long_as_the_status_command(
+    tmp_path: Path, report: Report
+) -> None:
     """No topic has a consumer, so every topic has a finding, which is the most work."""
     with TenThousandTopics() as cluster:
         status_s, review_s, output = compare_with_status(cluster, "topic", "review", "--json")

@@ -119,7 +119,7 @@ def expected_rows(epoch: int) -> dict[tuple[str, int], tuple[int, int]]:
     }
 
 
-async def test_200_000_partition_states_load_much_faster_than_plain_gets(
+async def test_200_000_partition_states_load_much_faster_than_plain_zookeeper_reads(
     big: BigZooKeeper, report: Report
 ) -> None:
     loads: list[float] = []
@@ -136,7 +136,7 @@ async def test_200_000_partition_states_load_much_faster_than_plain_gets(
     assert load < LOAD_S
 
 
-async def test_storm_of_changes_is_reported_exactly_without_delaying_other_clients(
+async def test_burst_of_znode_changes_is_reported_exactly_without_delaying_other_clients(
     big: BigZooKeeper, report: Report
 ) -> None:
     epoch = next(epochs)
@@ -157,7 +157,7 @@ async def test_storm_of_changes_is_reported_exactly_without_delaying_other_clien
     assert quantile(waits, 0.99) < PING_S
 
 
-async def test_reconnect_during_a_storm_loses_no_change(
+async def test_zookeeper_reconnect_during_a_burst_of_changes_loses_no_change(
     big: BigZooKeeper, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     sessions: list[KazooSession] = []
@@ -183,7 +183,9 @@ async def test_reconnect_during_a_storm_loses_no_change(
     assert back < LOAD_S
 
 
-async def test_console_keys_stay_responsive_during_a_storm(big: BigZooKeeper, report: Report) -> None:
+async def test_console_key_presses_stay_responsive_during_a_burst_of_znode_changes(
+    big: BigZooKeeper, report: Report
+) -> None:
     epoch = next(epochs)
     whole = f"{big.total:,} of {big.total:,}"
     with Terminal(ktui("-z", big.address, "--screen", "partitions")) as terminal:

@@ -170,7 +170,9 @@ def test_running_reassignment_is_listed_and_can_be_cancelled(real: Real) -> None
     real.client.delete("slow")
 
 
-async def test_deleting_several_topics_needs_the_count_and_saves_their_definitions(real: Real) -> None:
+async def test_deleting_several_topics_requires_confirming_their_count_and_saves_their_definitions(
+    real: Real,
+) -> None:
     for name in ("many1", "many2", "many3"):
         await asyncio.to_thread(real.client.create, name, 2, 2)
     change = DeleteTopics((DeleteTopic("many1"), DeleteTopic("many2")))
@@ -210,7 +212,7 @@ CHANGES: list[Change] = [
         ({"protected_topics": ("kept*",)}, GuardName.PROTECTED),
     ],
 )
-async def test_guards_block_every_kind_of_topic_change(
+async def test_safety_guards_block_every_kind_of_topic_change(
     real: Real, given: dict[str, object], guard: GuardName
 ) -> None:
     with contextlib.suppress(Exception):
@@ -238,7 +240,7 @@ async def wait_for_new_topic_id(operator: ChangeExecutor, name: str, old_id: byt
             await asyncio.sleep(0.1)
 
 
-async def test_planned_changes_are_refused_after_the_topic_is_recreated(real: Real) -> None:
+async def test_planned_topic_changes_are_refused_after_the_topic_is_recreated(real: Real) -> None:
     await asyncio.to_thread(real.client.create, "anew", 1)
     await asyncio.to_thread(real.produce, "anew", 5)
     async with real.operator() as operator:
@@ -269,7 +271,7 @@ async def test_planned_changes_are_refused_after_the_topic_is_recreated(real: Re
     await asyncio.to_thread(real.client.delete, "anew")
 
 
-async def test_election_is_refused_when_the_preferred_leader_already_leads(real: Real) -> None:
+async def test_leader_election_is_refused_when_the_preferred_leader_already_leads(real: Real) -> None:
     await asyncio.to_thread(lambda: real.client.create("led", assignment=[[1, 2]]))
     async with real.operator() as operator:
         with pytest.raises(RequestError, match="preferred leader"):

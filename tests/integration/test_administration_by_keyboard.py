@@ -22,7 +22,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
 
 
 @pytest.mark.matrix
-def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
+def test_topic_can_be_administered_in_the_console_with_the_keyboard_alone(real: Real) -> None:
     name = "keyed"
     real.client.create(name, assignment=[[1, 2]])
     real.produce(name, 5)

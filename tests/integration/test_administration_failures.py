@@ -121,7 +121,7 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         (("acl", "create", *ACL_OPTIONS), "on Cluster"),
     ],
 )
-def test_change_without_permission_fails_and_names_the_missing_acl(
+def test_change_without_permission_fails_and_reports_the_missing_acl(
     guarded: Guarded, tmp_path: Path, words: tuple[str, ...], right: str
 ) -> None:
     real = Real(None, tmp_path, None)  # type: ignore[arg-type]
@@ -138,7 +138,9 @@ def test_change_without_permission_fails_and_names_the_missing_acl(
         assert guarded.committed() == {f"{TOPIC}-0": 1}
 
 
-def test_console_names_the_missing_permission_before_a_group_change(guarded: Guarded, tmp_path: Path) -> None:
+def test_console_reports_the_missing_permission_before_a_group_change(
+    guarded: Guarded, tmp_path: Path
+) -> None:
     real = Real(None, tmp_path, None)  # type: ignore[arg-type]
     command = ktui("-b", guarded.login, "-c", str(guarded.properties))
     with Terminal(command, columns=80, rows=24, env=real.env) as terminal:
@@ -159,7 +161,7 @@ def test_console_names_the_missing_permission_before_a_group_change(guarded: Gua
 
 
 @MODES
-def test_policy_violation_shows_the_message_of_the_policy(mode: SandboxMode, tmp_path: Path) -> None:
+def test_topic_policy_violation_shows_the_message_of_the_policy(mode: SandboxMode, tmp_path: Path) -> None:
     jars, folder = tmp_path / "classes", tmp_path / "node"
     jars.mkdir()
     folder.mkdir()

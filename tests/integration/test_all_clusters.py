@@ -94,7 +94,7 @@ def three(tmp_path: Path) -> Iterator[list[Sandbox]]:
 
 
 @pytest.mark.matrix
-def test_cluster_list_sorts_three_incidents_by_severity_without_input(
+def test_cluster_list_sorts_three_failing_clusters_by_severity_without_user_input(
     three: list[Sandbox], tmp_path: Path, report: Report
 ) -> None:
     loses, sticks, away = three

@@ -101,7 +101,7 @@ def large(real: Real, file: str) -> str:
     return topic
 
 
-def test_offsets_are_translated_around_transactions(real: Real, file: str) -> None:
+def test_backup_restore_translates_group_offsets_around_transactions(real: Real, file: str) -> None:
     topic, writer = create(real), producer(real, is_transactional=True)
     for number in range(10):
         with transaction(writer, commits=number != 2):
@@ -124,7 +124,7 @@ def test_offsets_are_translated_around_transactions(real: Real, file: str) -> No
 
 
 @pytest.mark.parametrize(("seed", "is_compacted"), [(1, False), (2, True)])
-def test_restore_reproduces_records_configs_and_group_positions(
+def test_backup_restore_reproduces_records_configs_and_group_positions(
     real: Real, file: str, seed: int, is_compacted: bool
 ) -> None:
     topic, groups = seeded_topic(real, seed, is_compacted=is_compacted)
@@ -162,7 +162,7 @@ def test_backup_round_trips_between_zookeeper_kafka_2_8_and_kraft(
             assert (contents(side, name), [next_records(side, group, name) for group in groups]) == expected
 
 
-def test_keys_keep_their_partitions_in_an_emptied_topic(real: Real, file: str) -> None:
+def test_restore_into_an_emptied_topic_keeps_each_key_in_its_partition(real: Real, file: str) -> None:
     topic, target, writer = create(real, 6), create(real, 7), producer(real)
     for number in range(100):
         writer.produce(topic, b"v", b"key-%d" % number)
@@ -180,7 +180,7 @@ def test_keys_keep_their_partitions_in_an_emptied_topic(real: Real, file: str) -
     assert committed(real, f"{topic}-skipped", target) < 0
 
 
-def test_old_records_are_not_restored_into_the_inherited_retention(real: Real, file: str) -> None:
+def test_restore_refuses_records_that_the_inherited_retention_would_delete(real: Real, file: str) -> None:
     now_ms = round(time.time() * 1000)
     records = [
         stored(0, timestamp=now_ms - 30 * DAY_MS),
@@ -201,7 +201,9 @@ def test_old_records_are_not_restored_into_the_inherited_retention(real: Real, f
     )
 
 
-def test_old_records_that_a_marker_keeps_alive_are_not_restored_into_retention(real: Real, file: str) -> None:
+def test_restore_refuses_expired_records_that_only_a_transaction_marker_kept_on_the_source(
+    real: Real, file: str
+) -> None:
     topic, writer = create(real, retention_ms=str(DAY_MS)), producer(real, is_transactional=True)
     with transaction(writer, commits=True):
         writer.produce(topic, b"reprocessed", timestamp=round(time.time() * 1000) - 2 * DAY_MS)
@@ -213,7 +215,7 @@ def test_old_records_that_a_marker_keeps_alive_are_not_restored_into_retention(r
     assert len(contents(real, topic)[0]) == 1
 
 
-def test_a_record_larger_than_a_segment_is_compressed(real: Real, file: str) -> None:
+def test_restore_compresses_a_record_larger_than_a_segment(real: Real, file: str) -> None:
     topic = create(real, segment_bytes=str(1 << 20), max_message_bytes=str(10 << 20))
     writer = producer(real, compression_type="lz4", message_max_bytes=10 << 20)
     writer.produce(topic, b"x" * (2 << 20))
@@ -224,7 +226,7 @@ def test_a_record_larger_than_a_segment_is_compressed(real: Real, file: str) -> 
 
 
 @pytest.mark.parametrize("codec", ["gzip", "snappy", "lz4", "zstd"])
-async def test_the_smallest_limit_that_the_plan_accepts_fits_the_brokers_codec(
+async def test_restore_succeeds_at_the_smallest_max_message_bytes_that_its_plan_accepts(
     real: Real, file: str, codec: str
 ) -> None:
     chance = random.Random(1)
@@ -236,7 +238,9 @@ async def test_the_smallest_limit_that_the_plan_accepts_fits_the_brokers_codec(
     real.done(*words, "--config", f"max.message.bytes={limit}")
 
 
-def test_the_plan_for_an_emptied_topic_states_the_consequences(real: Real, file: str) -> None:
+def test_restore_plan_for_an_emptied_topic_warns_of_shifted_offsets_and_reprocessing(
+    real: Real, file: str
+) -> None:
     topic = create(real, message_timestamp_type="LogAppendTime")
     real.produce(topic, 50)
     commit(real, group := f"{topic}-group", topic, {0: 50})
@@ -251,7 +255,9 @@ def test_the_plan_for_an_emptied_topic_states_the_consequences(real: Real, file:
     assert "message.timestamp.type=LogAppendTime" in result["notes"][0]
 
 
-def test_a_deletion_saves_the_offsets_that_were_committed_during_its_backup(real: Real, large: str) -> None:
+def test_topic_deletion_saves_the_offsets_that_were_committed_during_its_backup(
+    real: Real, large: str
+) -> None:
     change = DeleteTopic(large, backup_directory=real.state / "backups")
     outcome = apply_with_fault(real, change, "Verifying", lambda: commit(real, large, large, {0: 5_500}))
     assert outcome.notes[-1].endswith(f": {large}.")
@@ -259,7 +265,7 @@ def test_a_deletion_saves_the_offsets_that_were_committed_during_its_backup(real
     assert committed(real, large, large) == 5_500
 
 
-def test_a_backup_from_before_final_offsets_is_restored_whole(real: Real) -> None:
+def test_old_format_backup_without_final_offsets_is_restored_completely(real: Real) -> None:
     real.done("topic", "restore", str(FORMAT_1_DELETION), *EVERYTHING)
     assert contents(real, "restore-sample") == [
         [b"%d 2 k%d 9 value %d.%d h=%d" % (1_700_000_000_000 + n, n, p, n, n) for n in range(5)]
@@ -280,7 +286,7 @@ def test_restore_keeps_log_append_time_and_a_record_that_fits_only_compressed(re
     assert real.client.settings(copy)["message.timestamp.type"] == "LogAppendTime"
 
 
-def test_the_stored_sample_is_restored_unless_it_is_damaged(real: Real, file: str) -> None:
+def test_stored_sample_backup_is_restored_unless_it_is_corrupted(real: Real, file: str) -> None:
     data = FORMAT_1.read_bytes()
     for damaged in (data[:-1], data[:-40] + bytes([data[-40] ^ 1]) + data[-39:]):
         Path(file).write_bytes(damaged)
@@ -294,7 +300,9 @@ def test_the_stored_sample_is_restored_unless_it_is_damaged(real: Real, file: st
     ]
 
 
-def test_records_deleted_ahead_of_a_backup_are_a_gap(real: Real, file: str) -> None:
+def test_backup_is_marked_incomplete_if_records_are_deleted_before_it_reads_them(
+    real: Real, file: str
+) -> None:
     topic = create(real)
     real.produce(topic, 1_000, size=1_000, batch_bytes=10_000)
     with backup_in_progress(real, topic, Path(file), "30k") as process:
@@ -344,7 +352,7 @@ def test_restore_survives_a_lost_response_without_duplicates(
     assert (contents(real, copy), committed(real, large, copy)) == (contents(real, large), 5_000)
 
 
-def test_a_restore_that_loses_the_cluster_exits_4(
+def test_restore_exits_4_when_the_cluster_becomes_unreachable(
     real: Real, large: str, file: str, proxy: CuttingProxy
 ) -> None:
     proxy.cut(ApiKey.PRODUCE, stays_dark=True)
@@ -355,7 +363,7 @@ def test_a_restore_that_loses_the_cluster_exits_4(
     assert "not empty" in real.refused(3, *words)
 
 
-def test_another_producer_is_reported_and_no_record_is_skipped(real: Real, large: str, file: str) -> None:
+def test_restore_reports_a_concurrent_producer_and_skips_no_record(real: Real, large: str, file: str) -> None:
     change = RestoreTopic(Path(file), copy := f"{large}-copy", all_groups=True)
     outcome = apply_with_fault(real, change, "Restored", lambda: real.produce(copy, 7))
     assert "7 records" in outcome.notes[0]
@@ -367,7 +375,7 @@ def test_another_producer_is_reported_and_no_record_is_skipped(real: Real, large
     ("setting", "reason"),
     [("read_only = true", "read-only"), ('protected_topics = ["backup-*"]', "protected")],
 )
-def test_guards_allow_a_backup_but_no_restore(
+def test_safety_guards_allow_a_backup_but_no_restore(
     real: Real, file: str, monkeypatch: pytest.MonkeyPatch, setting: str, reason: str
 ) -> None:
     config, topic = real.state / "ktui" / "config.toml", create(real)
@@ -421,7 +429,7 @@ def test_an_open_transaction_fails_the_backup_and_the_deletion(real: Real, file:
     assert real.client.topic(topic)
 
 
-def test_the_console_backs_up_deletes_and_recreates(real: Real, large: str) -> None:
+def test_console_backs_up_deletes_and_recreates_a_topic(real: Real, large: str) -> None:
     before = contents(real, large)
     command = ktui("-b", real.cluster.bootstrap_servers, "--screen", "topics")
     steps = (

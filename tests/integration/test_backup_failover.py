@@ -33,7 +33,7 @@ pytestmark = [
 @pytest.mark.parametrize(
     "mode", [pytest.param(mode, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode]
 )
-def test_a_seeded_topic_survives_killed_leaders(mode: SandboxMode, tmp_path: Path) -> None:
+def test_topic_backup_and_restore_survive_killed_partition_leaders(mode: SandboxMode, tmp_path: Path) -> None:
     with started(
         SandboxSpec(mode, tmp_path / "cluster", brokers=2, controllers=1, properties=PATIENT)
     ) as sandbox:

@@ -108,7 +108,9 @@ def survive_faults(real: Real) -> None:
 
 
 @pytest.mark.kraft
-def test_a_balance_survives_the_death_of_a_broker_and_of_ktui(tmp_path: Path, report: Report) -> None:
+def test_partition_balancing_survives_the_death_of_a_broker_and_of_ktui(
+    tmp_path: Path, report: Report
+) -> None:
     topics, pairs = ("orders", "clicks"), [[1, 2], [2, 3], [3, 1], [2, 1], [3, 2], [1, 3]] * 4
     with own_cluster(SandboxMode.KRAFT, 4, tmp_path) as real:
         ledger = Ledger(real.cluster.bootstrap_servers)
@@ -140,7 +142,7 @@ def test_a_balance_survives_the_death_of_a_broker_and_of_ktui(tmp_path: Path, re
 
 
 @pytest.mark.zookeeper
-def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(
+def test_partition_balancing_survives_a_controller_change_and_kafkas_tool_can_roll_it_back(
     tmp_path: Path, report: Report
 ) -> None:
     earlier = {"1 follower.replication.throttled.rate": "900000000"}
@@ -175,7 +177,9 @@ def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(
 
 
 @pytest.mark.zookeeper
-def test_the_oldest_kafka_is_balanced_and_its_wait_for_a_dead_broker_is_reported(tmp_path: Path) -> None:
+def test_balancing_works_on_the_oldest_kafka_version_and_reports_waiting_for_a_dead_broker(
+    tmp_path: Path,
+) -> None:
     pace = ("--throttle", "1M", "--max-moves", "1")
     with own_cluster(SandboxMode.ZOOKEEPER, 3, tmp_path, version="2.4.1") as real:
         fill(real, Ledger(real.cluster.bootstrap_servers), "orders", [[1, 2], [2, 1]] * 3, 6 * MB)
@@ -201,7 +205,9 @@ def test_the_oldest_kafka_is_balanced_and_its_wait_for_a_dead_broker_is_reported
 
 
 @pytest.mark.kraft
-def test_a_balance_survives_a_kraft_failover_and_is_refused_without_a_quorum(tmp_path: Path) -> None:
+def test_partition_balancing_survives_a_kraft_failover_and_is_refused_without_a_quorum(
+    tmp_path: Path,
+) -> None:
     with own_cluster(SandboxMode.KRAFT, 2, tmp_path, controllers=3) as real:
         controllers = real.cluster.bootstrap_controllers or ""
         ledger = Ledger(real.cluster.bootstrap_servers)
@@ -232,7 +238,7 @@ def test_a_balance_survives_a_kraft_failover_and_is_refused_without_a_quorum(tmp
 
 
 @pytest.mark.kraft
-def test_a_throttle_that_is_too_low_is_reported_and_the_run_can_be_cancelled(tmp_path: Path) -> None:
+def test_balancing_reports_a_throttle_that_is_too_low_and_can_be_cancelled(tmp_path: Path) -> None:
     with own_cluster(SandboxMode.KRAFT, 2, tmp_path) as real:
         ledger = Ledger(real.cluster.bootstrap_servers)
         fill(real, ledger, "orders", [[1], [1]], 60 * MB)
@@ -270,7 +276,7 @@ def add_log_directory(real: Real, name: str, monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.mark.parametrize("mode", list(SandboxMode))
-async def test_new_replicas_go_to_the_named_log_directory(
+async def test_reassignment_places_new_replicas_in_the_requested_log_directory(
     tmp_path: Path, mode: SandboxMode, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with own_cluster(mode, 2, tmp_path) as real:

@@ -71,7 +71,9 @@ def expect(real: Real, topic: str, *replicas: tuple[int, ...]) -> None:
     )
 
 
-def test_a_colleague_can_stop_a_run_and_cancelling_restores_the_order(own: Real) -> None:
+def test_batched_reassignment_can_be_cancelled_by_another_user_and_restores_the_replica_order(
+    own: Real,
+) -> None:
     create(own, "moving", [1, 2], [1, 2])
     colleague = replace(own, state=own.state / "colleague")
     with running(own, "reassign", "--move", "moving:0=3:2", "--move", "moving:1=3:2", *SLOW) as run:
@@ -89,7 +91,7 @@ def test_a_colleague_can_stop_a_run_and_cancelling_restores_the_order(own: Real)
     assert (throttles(own), journals(own)) == ({}, [])
 
 
-def test_a_permanent_rate_is_shown_kept_and_restored(own: Real) -> None:
+def test_balancing_reports_and_preserves_an_existing_replication_throttle(own: Real) -> None:
     create(own, "skewed", *[[1]] * 4)
     own.done("config", "set", "--broker", "1", *(f"{key}=20000" for key in RATE_CONFIGS))
     own.done("config", "set", "--topic", "skewed", *(f"{key}=*" for key in REPLICA_CONFIGS))
@@ -102,7 +104,7 @@ def test_a_permanent_rate_is_shown_kept_and_restored(own: Real) -> None:
     assert before.items() <= throttles(own).items()
 
 
-def test_a_removed_throttle_is_set_again_once(own: Real) -> None:
+def test_batched_reassignment_reapplies_a_removed_throttle_only_once(own: Real) -> None:
     create(own, "cleared", [1], [1])
     with running(own, "reassign", "--move", "cleared:0=2", "--move", "cleared:1=2", *SLOW) as run:
         run.wait_for("(?s)Reassigning:.*Reassigning:")
@@ -118,7 +120,7 @@ def test_a_removed_throttle_is_set_again_once(own: Real) -> None:
     assert throttles(own) == {}
 
 
-def test_a_resumed_drain_lists_what_remains_and_its_rollback_command_works(own: Real) -> None:
+def test_resumed_broker_drain_lists_what_remains_and_its_rollback_command_works(own: Real) -> None:
     create(own, "old", [3, 1])
     create(own, "removed", [3, 1])
     with running(own, "reassign", "--from-broker", "3", "--limit", "99.9", *SLOW) as run:
@@ -134,7 +136,7 @@ def test_a_resumed_drain_lists_what_remains_and_its_rollback_command_works(own: 
     expect(own, "old", (3, 1))
 
 
-def test_a_move_is_cancelled_when_its_disk_passes_the_limit(own: Real) -> None:
+def test_reassignment_is_cancelled_when_the_destination_disk_exceeds_the_usage_limit(own: Real) -> None:
     create(own, "large", [1, 2])
     disk, filler, margin = shutil.disk_usage(own.state), own.state / "filler", 1_000 * MB
     if disk.free < 10 * margin or not hasattr(os, "posix_fallocate"):
@@ -153,7 +155,7 @@ def test_a_move_is_cancelled_when_its_disk_passes_the_limit(own: Real) -> None:
     assert throttles(own) == {}
 
 
-def test_a_leader_whose_throttle_is_too_low_for_two_destinations_is_named(own: Real) -> None:
+def test_reassignment_reports_a_leader_whose_throttle_is_too_low_for_two_destinations(own: Real) -> None:
     ledger = create(own, "busy", [1], [1])
     pace = ("--throttle", "300k", "--max-moves", "2", "--execute")
     with (
@@ -163,7 +165,7 @@ def test_a_leader_whose_throttle_is_too_low_for_two_destinations_is_named(own: R
         run.wait_for("The throttle is too low for the moves from broker 1")
 
 
-def test_a_drain_continues_when_its_broker_dies(own: Real) -> None:
+def test_broker_drain_continues_when_the_drained_broker_dies(own: Real) -> None:
     create(own, "alone", [3])
     create(own, "failing", [1, 3], [3, 1])
     pace = ("--throttle", "600k", "--max-moves", "2", *NO_LIMIT, "--execute")

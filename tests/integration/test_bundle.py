@@ -99,7 +99,9 @@ def node(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secur
         yield node
 
 
-def test_bundle_is_under_80_mb_and_has_a_checksum_and_all_licences(archive: Path, unpacked: Path) -> None:
+def test_standalone_bundle_is_under_80_mb_and_has_a_checksum_and_all_licences(
+    archive: Path, unpacked: Path
+) -> None:
     assert archive.stat().st_size < 80_000_000
     output_of("sha256sum", "--check", f"{archive.name}.sha256", cwd=archive.parent)
     licensed = {
@@ -111,24 +113,24 @@ def test_bundle_is_under_80_mb_and_has_a_checksum_and_all_licences(archive: Path
     assert {"python", "openssl", "gssapi", "kafka-ktui", "textual", *locked} <= licensed
 
 
-def test_no_binary_needs_more_than_rhel_8_has(unpacked: Path) -> None:
+def test_bundled_binaries_need_nothing_newer_than_rhel_8(unpacked: Path) -> None:
     listing = output_of("readelf", "--version-info", unpacked / "bin/python3", *unpacked.rglob("*.so*"))
     for library, newest in (("GLIBC", (2, 28)), ("GLIBCXX", (3, 4, 25))):
         versions = re.findall(rf"Name: {library}_([\d.]+)", listing)
         assert max(tuple(map(int, version.split("."))) for version in versions) <= newest
 
 
-def test_openssl_reads_nothing_from_the_build_directory(unpacked: Path) -> None:
+def test_bundled_openssl_reads_nothing_from_the_build_directory(unpacked: Path) -> None:
     script = "import ssl; print(ssl.get_default_verify_paths().openssl_capath)"
     assert output_of(unpacked / "bin/python3", "-c", script).startswith("/nonexistent/")
 
 
-def test_the_host_has_no_python_and_no_writable_home(root: Path) -> None:
+def test_bundle_test_host_has_no_python_and_no_writable_home(root: Path) -> None:
     assert not [*root.glob("usr/bin/python*"), *root.glob("usr/lib/python*")]
     assert "Permission denied" in output_of(*as_user(root, "touch", "/home/ops/file"), code=1)
 
 
-def test_the_extras_load_whatever_python_settings_the_user_has(root: Path) -> None:
+def test_bundled_extras_load_regardless_of_the_users_python_settings(root: Path) -> None:
     script = (
         "import gssapi, fastavro, jsonschema, google.protobuf.descriptor, proto_schema_parser, puresasl.client, "
         "aws_msk_iam_sasl_signer.MSKAuthTokenProvider, plotext, sys; print(*sys.path, sep=':')"
@@ -137,14 +139,14 @@ def test_the_extras_load_whatever_python_settings_the_user_has(root: Path) -> No
     assert all(entry.startswith(f"/{BUNDLE}/") for entry in output_of(*command).split(":"))
 
 
-def test_bundle_runs_the_console(root: Path, node: SecuredNode) -> None:
+def test_standalone_bundle_runs_the_console(root: Path, node: SecuredNode) -> None:
     with Terminal(as_user(root, "ktui", "-c", "/etc/kcat.conf", "--screen", "topics")) as terminal:
         terminal.wait_for("orders")
         terminal.press("q")
         assert terminal.wait_exit() == 0
 
 
-def test_bundle_decodes_avro_records(root: Path, node: SecuredNode) -> None:
+def test_standalone_bundle_decodes_avro_records(root: Path, node: SecuredNode) -> None:
     directory = root / "home/ops/.config/ktui"
     (directory / "order.avsc").write_text(json.dumps(SCHEMA))
     (directory / "config.toml").write_text(
@@ -155,7 +157,7 @@ def test_bundle_decodes_avro_records(root: Path, node: SecuredNode) -> None:
     assert json.loads(output_of(*as_user(root, "ktui", *tail)))["decoded"]["value"] == {"cents": 4711}
 
 
-def test_tls_trusts_the_systems_cas(root: Path, node: SecuredNode) -> None:
+def test_bundle_trusts_the_system_ca_certificates(root: Path, node: SecuredNode) -> None:
     (root / "etc/tls.properties").write_text(f"bootstrap.servers={node.tls}\nsecurity.protocol=SSL\n")
     command = as_user(root, "ktui", "topic", "list", "-c", "/etc/tls.properties")
     assert "certificate was rejected" in output_of(*command, code=2)
@@ -164,7 +166,9 @@ def test_tls_trusts_the_systems_cas(root: Path, node: SecuredNode) -> None:
     assert "orders" in output_of(*command)
 
 
-def test_bundle_connects_through_an_ssh_tunnel(root: Path, node: SecuredNode, tmp_path: Path) -> None:
+def test_standalone_bundle_connects_through_an_ssh_tunnel(
+    root: Path, node: SecuredNode, tmp_path: Path
+) -> None:
     if reason := sshd.skip_reason():
         pytest.skip(reason)
     with sshd.Sshd(tmp_path) as server:
@@ -178,7 +182,9 @@ def test_bundle_connects_through_an_ssh_tunnel(root: Path, node: SecuredNode, tm
         assert "orders" in output_of(*as_user(root, "ktui", "topic", "list", *options))
 
 
-def test_a_change_says_where_the_audit_log_can_go(root: Path, node: SecuredNode) -> None:
+def test_bundle_suggests_xdg_state_home_when_the_audit_log_is_not_writable(
+    root: Path, node: SecuredNode
+) -> None:
     create = ("ktui", "topic", "create", "audited", "-c", "/etc/kcat.conf")
     assert "XDG_STATE_HOME" in output_of(*as_user(root, *create), code=3)
     output_of(*as_user(root, "XDG_STATE_HOME=/tmp/state", *create))

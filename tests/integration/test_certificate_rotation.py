@@ -52,7 +52,9 @@ def client_settings(directory: Path) -> dict[str, Path | str]:
     return {"keystore": directory / "keystore", "files": directory / "files", "table": table}
 
 
-def test_watch_follows_an_expiry_and_a_move_to_a_new_ca(broker: Secured, tmp_path: Path) -> None:
+def test_watch_recovers_from_an_expired_client_certificate_and_a_ca_rotation(
+    broker: Secured, tmp_path: Path
+) -> None:
     old_ca, new_ca = CertificateAuthority(broker.file("")), CertificateAuthority(tmp_path / "new-ca")
     new_ca.create()
     truststore, profiles = tmp_path / "ca.pem", client_settings(tmp_path)

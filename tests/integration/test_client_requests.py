@@ -145,7 +145,7 @@ def seen_partitions(answer: WholeMetadata) -> dict[tuple[str, int], ObservedPart
 
 
 @pytest.mark.both_kinds
-async def test_metadata_equals_librdkafkas_at_every_version(
+async def test_client_metadata_equals_librdkafkas_at_every_version(
     cluster: Sandbox, pool: BrokerPool, topic: str
 ) -> None:
     link = any_broker(pool)

@@ -65,7 +65,7 @@ def without_topics(watcher: Watcher) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("without_topics")
-def test_failed_log_directory_explains_its_offline_and_under_replicated_partitions(
+def test_failed_log_directory_is_reported_as_the_cause_of_offline_and_under_replicated_partitions(
     watcher: Watcher, tmp_path: Path
 ) -> None:
     """One of the broker's two log directories fails."""
@@ -134,7 +134,7 @@ def test_broker_that_cannot_reach_the_controllers_is_reported_fenced(
     "mode",
     [pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode],
 )
-def test_mixed_broker_versions_are_noted_until_they_match(
+def test_mixed_broker_versions_are_reported_until_they_match(
     mode: SandboxMode, tmp_path: Path, report: Report
 ) -> None:
     older, newer = VERSIONS[mode]

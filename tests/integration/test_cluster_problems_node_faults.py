@@ -85,7 +85,7 @@ def wait_for_isr(watcher: Watcher, topic: str, size: int) -> None:
 
 
 @pytest.mark.parametrize("mode", BOTH_MODES)
-def test_a_throttled_catch_up_is_one_problem_that_names_the_broker(
+def test_throttled_replica_catch_up_is_reported_as_one_problem_of_its_broker(
     mode: SandboxMode, tmp_path: Path, report: Report
 ) -> None:
     with observed(SandboxSpec(mode, tmp_path / "cluster", 2, 1), report) as (watcher, hook, _):
@@ -121,7 +121,7 @@ def test_a_throttled_catch_up_is_one_problem_that_names_the_broker(
 
 
 @pytest.mark.parametrize("mode", BOTH_MODES)
-def test_a_broker_that_keeps_dropping_out_stays_a_problem_between_drops(
+def test_flapping_broker_stays_reported_between_its_outages(
     mode: SandboxMode, tmp_path: Path, report: Report
 ) -> None:
     with observed(SandboxSpec(mode, tmp_path / "cluster", 2, 1), report) as (watcher, hook, process):
@@ -178,7 +178,9 @@ def test_a_broker_with_an_empty_disk_and_a_new_address_is_reported(tmp_path: Pat
 
 
 @pytest.mark.kraft
-def test_a_voter_with_a_new_disk_must_be_replaced(tmp_path: Path, report: Report) -> None:
+def test_quorum_voter_with_a_new_disk_is_reported_as_needing_replacement(
+    tmp_path: Path, report: Report
+) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 3, is_combined=True)
     with observed(spec, report) as (watcher, hook, _):
         cluster, key = watcher.real.cluster, "controller-missing:3"
@@ -268,7 +270,7 @@ def test_a_broker_that_is_cut_off_from_the_quorum_is_not_shown_as_up(
 
 
 @pytest.mark.kraft
-def test_a_rolling_restart_and_a_failover_raise_no_broker_fault(tmp_path: Path, report: Report) -> None:
+def test_rolling_restart_and_a_failover_raise_no_broker_problem(tmp_path: Path, report: Report) -> None:
     with observed(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 2, 3), report) as (watcher, hook, _):
         cluster, seen = watcher.real.cluster, set()
         for topic in ("orders", "payments"):

@@ -46,7 +46,7 @@ def header(words: str) -> Callable[[list[str]], object]:
     return lambda lines: words in lines[0]
 
 
-def test_a_sandbox_has_connectors_to_practise_on(connect: WithConnect) -> None:
+def test_sandbox_provides_sample_connectors(connect: WithConnect) -> None:
     connect.wait_for(SOURCE, "RUNNING", "RUNNING")
     connect.wait_for(SINK, "RUNNING", "RUNNING")
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
@@ -56,7 +56,7 @@ def test_a_sandbox_has_connectors_to_practise_on(connect: WithConnect) -> None:
     assert listed[0]["tasks"] == {"running": 0, "failed": 1, "total": 1}
 
 
-def test_failed_connector_is_inspected_and_restarted_with_four_keys(
+def test_failed_connector_is_inspected_and_restarted_with_four_keystrokes(
     connect: WithConnect, tmp_path: Path
 ) -> None:
     """The test starts on the Overview, which shows the failure and its cause."""
@@ -200,7 +200,7 @@ def test_connector_secrets_appear_in_no_output_or_file(
 
 
 @pytest.mark.matrix
-def test_console_shows_a_dead_connect_worker_and_list_survives_a_hung_one(
+def test_console_reports_a_dead_connect_worker_and_connector_list_survives_a_hung_worker(
     connect: WithConnect, console: Terminal
 ) -> None:
     """The tasks of a dead worker stay unassigned while the other workers wait for it."""

@@ -45,7 +45,9 @@ CASES: Final = {
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_change_succeeds_during_a_controller_failover(healed: Sandbox, tmp_path: Path, case: Case) -> None:
+def test_admin_change_succeeds_during_a_controller_failover(
+    healed: Sandbox, tmp_path: Path, case: Case
+) -> None:
     real, name = Real.of(healed, tmp_path), f"moving-{uuid4().hex[:6]}"
     controller = controller_of(healed)
     leader, preferred = [broker for broker in (1, 2, 3) if controller != f"broker-{broker}"][:2]

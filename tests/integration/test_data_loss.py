@@ -106,7 +106,7 @@ def start_after_retention(real: Real, topic: str) -> int:
     return real.bounds(topic)[0]
 
 
-def test_fewer_replicas_than_min_isr_are_refused_where_they_stop_writes(tmp_path: Path) -> None:
+def test_replication_factor_below_min_isr_is_refused_where_it_would_block_writes(tmp_path: Path) -> None:
     patient = {"broker.session.timeout.ms": "30000"}
     spec = SandboxSpec(
         SandboxMode.KRAFT, tmp_path / "kafka", 2, 1, patient, kafka_version="3.6.2", is_combined=True
@@ -128,7 +128,7 @@ def test_fewer_replicas_than_min_isr_are_refused_where_they_stop_writes(tmp_path
         sandbox.down(deletes_data=True, at_once=True)
 
 
-async def test_a_topic_in_remote_storage_does_not_look_empty(real: Real, tiered: str) -> None:
+async def test_topic_with_records_in_remote_storage_is_not_reported_as_empty(real: Real, tiered: str) -> None:
     assert "local size 0" in real.done("topic", "describe", tiered)
     async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
         described = (await cluster.snapshot()).topics.get(tiered)
@@ -144,7 +144,7 @@ async def test_a_topic_in_remote_storage_does_not_look_empty(real: Real, tiered:
             assert previous < offset <= RECORDS
 
 
-def test_a_deletion_by_time_keeps_the_records_behind_a_partly_deleted_remote_segment(
+def test_delete_records_by_time_keeps_the_records_after_a_partly_deleted_remote_segment(
     real: Real, topic: str
 ) -> None:
     settings = {"remote.storage.enable": "true", "local.retention.ms": "1000"}
@@ -179,7 +179,7 @@ def test_only_turning_tiered_storage_off_deletes_the_remote_records(real: Real, 
 
 
 @pytest.mark.usefixtures("tiered")
-def test_the_index_of_tiered_storage_is_guarded(real: Real) -> None:
+def test_tiered_storage_metadata_topic_is_protected_from_changes(real: Real) -> None:
     refused = (
         f"topic delete {INDEX} --confirm {INDEX}",
         f"topic delete-records {INDEX} --before-offset 1 --confirm {INDEX}",
@@ -201,7 +201,9 @@ def test_the_index_of_tiered_storage_is_guarded(real: Real) -> None:
         assert ("every tiered topic" in warnings, "blocked" in warnings) == (True, False), change
 
 
-def test_a_consumer_without_membership_is_in_use(real: Real, topic: str) -> None:
+def test_recently_committing_group_without_members_counts_as_an_active_consumer(
+    real: Real, topic: str
+) -> None:
     writer, job, left = Writer(real), f"job-{topic}", f"left-{topic}"
     writer.topic(topic, ages_s=[2 * DAY_S] * RECORDS)
     settings = {"bootstrap.servers": real.cluster.bootstrap_servers, "auto.offset.reset": "earliest"}
@@ -246,7 +248,7 @@ def test_a_group_counts_as_stopped_only_minutes_after_its_last_commit(real: Real
         live.wait(lambda _: key not in live.feed.picture.problems.by_key)
 
 
-def test_a_timestamp_two_hours_ahead_gets_no_advice_that_deletes(real: Real, topic: str) -> None:
+def test_topic_review_suggests_no_deletion_for_a_timestamp_two_hours_ahead(real: Real, topic: str) -> None:
     Writer(real).topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [0, -2.5 * HOUR_S, 0])
     finding = review(real, topic, "future-timestamp")
     assert (finding["command"], finding["reclaimable"]) == (None, False)
@@ -254,7 +256,7 @@ def test_a_timestamp_two_hours_ahead_gets_no_advice_that_deletes(real: Real, top
     assert "nothing to delete" in finding["fix"]
 
 
-def test_deleting_by_offset_frees_a_segment_with_a_future_timestamp(real: Real, topic: str) -> None:
+def test_deleting_records_by_offset_frees_a_segment_with_a_future_timestamp(real: Real, topic: str) -> None:
     writer = Writer(real)
     writer.topic(topic, {"segment.bytes": str(MIB)}, [20 * DAY_S, -365 * DAY_S, *[20 * DAY_S] * 12_000])
     writer.write(topic, [0] * 10)
@@ -267,7 +269,7 @@ def test_deleting_by_offset_frees_a_segment_with_a_future_timestamp(real: Real, 
     assert real.bounds(topic) == (12_002, 12_012)
 
 
-def test_the_fix_for_long_segments_deletes_only_expired_records(real: Real, topic: str) -> None:
+def test_topic_review_fix_for_long_segments_deletes_only_expired_records(real: Real, topic: str) -> None:
     writer = Writer(real)
     writer.topic(
         topic, {"retention.ms": str(HOUR_S * 1000)}, [*[3 * HOUR_S] * 9, HOUR_S - SERVER_PATIENCE_S / 4]
@@ -281,7 +283,9 @@ def test_the_fix_for_long_segments_deletes_only_expired_records(real: Real, topi
     assert real.bounds(topic) == (10, 20)
 
 
-def test_the_fix_for_large_segments_keeps_what_retention_bytes_allows(real: Real, topic: str) -> None:
+def test_topic_review_fix_for_large_segments_keeps_what_retention_bytes_allows(
+    real: Real, topic: str
+) -> None:
     Writer(real).topic(topic, {"retention.bytes": str(MIB)})
     real.produce(topic, 170, size=100_000)
     follow(real, review(real, topic, "retention-bytes"))
@@ -290,7 +294,9 @@ def test_the_fix_for_large_segments_keeps_what_retention_bytes_allows(real: Real
 
 
 @pytest.mark.parametrize("kind", ["never-written", "idle"])
-def test_the_fix_for_an_unused_topic_deletes_only_that_topic(real: Real, topic: str, kind: str) -> None:
+def test_topic_review_fix_for_an_unused_topic_deletes_only_that_topic(
+    real: Real, topic: str, kind: str
+) -> None:
     writer = Writer(real)
     ages_s = [40 * DAY_S] if kind == "idle" else []
     writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, ages_s)
@@ -301,14 +307,16 @@ def test_the_fix_for_an_unused_topic_deletes_only_that_topic(real: Real, topic: 
     assert real.bounds(f"{topic}-2") == (0, 1)
 
 
-def test_a_topic_that_a_user_emptied_gets_no_command(real: Real, topic: str) -> None:
+def test_topic_review_suggests_no_command_for_a_topic_that_a_user_emptied(real: Real, topic: str) -> None:
     writer = Writer(real)
     writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [0])
     writer.delete_records(topic, 1)
     assert review(real, topic, "emptied")["command"] is None
 
 
-def test_a_topic_that_a_short_retention_emptied_gets_no_command(real: Real, topic: str) -> None:
+def test_topic_review_suggests_no_command_for_a_topic_emptied_by_short_retention(
+    real: Real, topic: str
+) -> None:
     Writer(real).topic(topic, {"retention.ms": "1000"}, [0])
     assert start_after_retention(real, topic) == 1
     assert review(real, topic, "emptied")["command"] is None

@@ -65,7 +65,7 @@ def fill(real: Real, dlq: str, target: str, count: int) -> list[Written]:
     return due
 
 
-def test_spring_quarkus_and_streams_dead_letters_are_counted_and_sent_back(
+def test_spring_quarkus_and_streams_dead_letters_are_counted_and_redriven(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq = real.cluster.bootstrap_servers, new_topic(2)
@@ -109,7 +109,7 @@ def test_spring_quarkus_and_streams_dead_letters_are_counted_and_sent_back(
     assert (intent["parameters"]["records"], result["outcome"]) == (counts, "done")
 
 
-def test_describe_says_that_a_topic_holds_dead_letters(real: Real) -> None:
+def test_topic_describe_identifies_a_dead_letter_topic(real: Real) -> None:
     named, vague, ordinary = (f"{uuid4().hex[:8]}{end}" for end in ("-dlq", "_error", "_errors"))
     for name in (named, vague, ordinary):
         real.client.create(name, 1, 1)
@@ -127,7 +127,7 @@ def test_describe_says_that_a_topic_holds_dead_letters(real: Real) -> None:
         real.client.delete(name)
 
 
-def test_send_back_is_exactly_once_when_killed_at_each_step_of_a_batch(
+def test_dlq_redrive_is_exactly_once_when_killed_at_each_step_of_a_batch(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
@@ -156,7 +156,7 @@ def test_send_back_is_exactly_once_when_killed_at_each_step_of_a_batch(
 
 
 @pytest.mark.matrix
-def test_send_back_of_ten_thousand_records_is_exactly_once_across_five_kills(
+def test_dlq_redrive_of_ten_thousand_records_is_exactly_once_across_five_kills(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
@@ -187,7 +187,7 @@ def test_send_back_of_ten_thousand_records_is_exactly_once_across_five_kills(
 
 
 @pytest.mark.matrix
-def test_send_back_partitions_by_key_after_the_target_gained_partitions(
+def test_dlq_redrive_partitions_by_key_after_the_destination_topic_gained_partitions(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target, like = real.cluster.bootstrap_servers, new_topic(1), new_topic(2), new_topic(5)
@@ -208,7 +208,7 @@ def test_send_back_partitions_by_key_after_the_target_gained_partitions(
     assert again == {one.key: one.partition for one in read_all(servers, like)}
 
 
-def test_an_inherited_header_does_not_steer_a_record_into_another_topic(
+def test_dlq_redrive_ignores_an_inherited_header_that_points_to_another_topic(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, orders, payments = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(1)
@@ -225,7 +225,7 @@ def test_an_inherited_header_does_not_steer_a_record_into_another_topic(
 
 
 @pytest.mark.matrix
-def test_send_back_keeps_partitions_if_the_target_never_gained_partitions(
+def test_dlq_redrive_keeps_partitions_if_the_destination_topic_never_gained_partitions(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(12)
@@ -246,7 +246,7 @@ def test_send_back_keeps_partitions_if_the_target_never_gained_partitions(
 
 
 @pytest.mark.matrix
-def test_resend_after_a_trial_topic_uses_the_partitioner_of_the_target(
+def test_dlq_redrive_after_a_trial_topic_uses_the_partitioner_of_the_destination_topic(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, scratch, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(3)
@@ -264,7 +264,7 @@ def test_resend_after_a_trial_topic_uses_the_partitioner_of_the_target(
 
 
 @pytest.mark.matrix
-def test_console_starts_and_stops_sending_back_dead_letters(real: Real, new_topic: NewTopic) -> None:
+def test_console_starts_and_stops_redriving_dead_letters(real: Real, new_topic: NewTopic) -> None:
     servers, target, dlq = real.cluster.bootstrap_servers, new_topic(1), f"billing-{uuid4().hex[:8]}_error"
     real.client.create(dlq, 1, 3)
     records = [Written(target, 0, b"c%d" % n, b'{"order": %d}' % n) for n in range(3_000)]

@@ -63,7 +63,7 @@ def sink(connect: WithConnect, topic: str, converter: str) -> None:
     connect.wait_for(f"{topic}-sink", "RUNNING", "RUNNING")
 
 
-def test_connect_dead_letters_are_grouped_by_cause_and_sent_back_at_most_twice(connect: WithConnect) -> None:
+def test_connect_dead_letters_are_grouped_by_cause_and_redriven_at_most_twice(connect: WithConnect) -> None:
     real, servers = connect.real, connect.sandbox.bootstrap_servers
     real.client.create("orders", 2, 1)
     real.client.create("orders-dlq", 1, 1)
@@ -125,7 +125,7 @@ def reject(member: ShareMember, topic_id: bytes, offsets: range) -> None:
 
 
 @pytest.mark.parametrize("copies", [False, True], ids=["no copy", "with a copy"])
-def test_share_group_dead_letters_are_sent_back_at_most_twice(connect: WithConnect, *, copies: bool) -> None:
+def test_share_group_dead_letters_are_redriven_at_most_twice(connect: WithConnect, *, copies: bool) -> None:
     real, servers, topic = connect.real, connect.sandbox.bootstrap_servers, f"jobs-{uuid.uuid4().hex[:8]}"
     dlq, group = f"dlq.{topic}", f"workers-of-{topic}"
     real.client.create(topic, 1, 1)
@@ -163,7 +163,7 @@ def test_share_group_dead_letters_are_sent_back_at_most_twice(connect: WithConne
     assert sorted(named) == [*range(8), *range(9, 13)]
 
 
-def test_send_back_plan_warns_without_permission_on_the_transactional_id(secured: Secured) -> None:
+def test_dlq_redrive_plan_warns_without_permission_on_the_transactional_id(secured: Secured) -> None:
     servers = secured.at(PLAINTEXT)
     for name in ("orders", "orders-dlt"):
         secured.client.create(name, 1, 1)

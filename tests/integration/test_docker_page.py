@@ -23,7 +23,7 @@ from tests.tui.cli.ktui_runner import ktui
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
 
 
-def test_the_compose_file_configures_a_reachable_broker(tmp_path: Path) -> None:
+def test_documented_docker_compose_file_configures_a_reachable_broker(tmp_path: Path) -> None:
     (compose,) = blocks("docker", "yaml")
     ports = dict(zip(("9092", "19092", "9093"), claim_ports(tmp_path, 3), strict=True))
     local = re.sub(r"(//|@)\w*:(\d+)", lambda found: f"{found[1]}{HOST}:{ports[found[2]]}", compose)

@@ -117,7 +117,7 @@ def elect_on_the_command_line(real: Real, read: str, unread: str) -> None:
     assert [line for line in real.audit() if line["phase"] == "intent"][-1]["operation"] == "elect-unclean"
 
 
-def test_the_forecast_matches_the_real_loss(healed: Sandbox, tmp_path: Path) -> None:
+def test_unclean_election_predicts_the_actual_record_loss(healed: Sandbox, tmp_path: Path) -> None:
     real = Real.of(healed, tmp_path)
     topics = seen, read, unread = [unique(name) for name in ("loss-seen", "loss-read", "loss-unread")]
     for topic in topics:
@@ -158,7 +158,9 @@ def test_the_forecast_matches_the_real_loss(healed: Sandbox, tmp_path: Path) -> 
         real.client.delete(topic)
 
 
-def test_kafka_elects_the_first_live_replica_and_not_the_longest_log(healed: Sandbox, tmp_path: Path) -> None:
+def test_unclean_election_picks_the_first_live_replica_and_not_the_longest_log(
+    healed: Sandbox, tmp_path: Path
+) -> None:
     real, topic = Real.of(healed, tmp_path), unique("loss-by-order")
     real.client.create(topic, assignment=[[3, 2, 1]], settings={"min.insync.replicas": "1"})
     with Live(target(healed.bootstrap_servers)) as console:
@@ -187,7 +189,9 @@ def test_kafka_elects_the_first_live_replica_and_not_the_longest_log(healed: San
     real.client.delete(topic)
 
 
-def test_one_key_leads_from_the_problem_to_the_election(healed: Sandbox, tmp_path: Path) -> None:
+def test_one_keystroke_opens_the_unclean_election_from_the_offline_partition_problem(
+    healed: Sandbox, tmp_path: Path
+) -> None:
     """With min.insync.replicas=2, broker 3 stays eligible on KRaft, where only one topic needs the election."""
     real, lossy, eligible = Real.of(healed, tmp_path), unique("by-key"), unique("still-eligible")
     for topic, min_isr in ((lossy, "1"), (eligible, "2")):

@@ -107,7 +107,7 @@ def _takes_from(line: Document, broker: int, name: str) -> bool:
     return line["kind"] == "isr-shrank" and broker in line["from"] and broker not in line["to"]
 
 
-def test_events_report_topic_creation_added_partitions_and_deletion(cluster: Sandbox) -> None:
+def test_events_command_reports_topic_creation_added_partitions_and_deletion(cluster: Sandbox) -> None:
     client = AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
     name = f"life-{uuid.uuid4().hex[:8]}"
     with watching(cluster, client) as reader:
@@ -126,7 +126,7 @@ def test_events_report_topic_creation_added_partitions_and_deletion(cluster: San
 
 
 @pytest.mark.kraft
-def test_events_exits_quietly_when_stdout_is_closed(cluster: Sandbox) -> None:
+def test_events_command_exits_quietly_when_stdout_is_closed(cluster: Sandbox) -> None:
     command = ktui("events", "--json", "-b", cluster.bootstrap_servers)
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     assert process.stdout is not None

@@ -59,29 +59,33 @@ def run(*arguments: str, code: int = 0) -> str:
     return output
 
 
-def test_every_sample_has_an_expected_result() -> None:
+def test_every_sample_client_config_file_has_an_expected_result() -> None:
     assert {*WITH_ADDRESS, *WITHOUT_ADDRESS, *CAUSES} == {sample.name for sample in SAMPLES.iterdir()}
 
 
 @pytest.mark.parametrize("name", [*WITH_ADDRESS, *WITHOUT_ADDRESS])
-def test_a_client_file_connects(combined: SecuredNode, samples: Path, name: str) -> None:
+def test_existing_client_config_file_connects_to_the_broker(
+    combined: SecuredNode, samples: Path, name: str
+) -> None:
     address = () if name in WITH_ADDRESS else ("-b", combined.sasl)
     output = run("topic", "list", "-c", name, *address, "--expect-cluster-id", CLUSTER_ID)
     assert ("Authenticating as admin, from jaas.conf" in output) == (name == "nojaas.properties")
 
 
 @pytest.mark.parametrize("name", CAUSES)
-def test_any_other_file_is_named_with_the_cause(combined: SecuredNode, samples: Path, name: str) -> None:
+def test_unusable_client_config_file_is_reported_with_the_cause(
+    combined: SecuredNode, samples: Path, name: str
+) -> None:
     output = run("topic", "list", "-b", combined.sasl, "-c", name, code=2)
     assert any(name in line and CAUSES[name] in line for line in output.splitlines()), output
 
 
-def test_the_sample_server_properties_connect(samples: Path) -> None:
+def test_sample_server_properties_file_connects_to_the_broker(samples: Path) -> None:
     output = run("topic", "list", "--server-config", "server.properties", "--expect-cluster-id", CLUSTER_ID)
     assert "own credentials (admin)" in output
 
 
-def test_the_first_run_screen_offers_the_local_broker(combined: SecuredNode, tmp_path: Path) -> None:
+def test_start_screen_offers_the_local_broker(combined: SecuredNode, tmp_path: Path) -> None:
     (tmp_path / "config").symlink_to(combined.config.parent)
     env = {"KAFKA_HOME": str(tmp_path), "XDG_CONFIG_HOME": str(tmp_path / "profiles")}
     with Terminal(ktui(), env=env) as terminal:

@@ -37,7 +37,7 @@ def test_status_fails_when_the_advertised_port_is_closed(node: SingleNode) -> No
 
 
 @pytest.mark.parametrize("command", ["status", "doctor"])
-def test_the_suggested_setting_makes_the_broker_reachable(
+def test_suggested_listener_setting_makes_the_broker_reachable(
     node: SingleNode, command: str, tmp_path: Path
 ) -> None:
     bootstrap = f"{HOST}:{node.outer_port}"
@@ -52,13 +52,17 @@ def test_the_suggested_setting_makes_the_broker_reachable(
 
 
 @pytest.mark.parametrize("command", ["status --strict", "doctor", "group why app"])
-def test_commands_say_why_no_group_can_start(node: SingleNode, command: str) -> None:
+def test_commands_report_an_offsets_topic_replication_factor_above_the_broker_count(
+    node: SingleNode, command: str
+) -> None:
     done = ktui(*command.split(), "-b", node.inner, "--timeout", "30")
     assert done.returncode == 1
     assert "offsets.topic.replication.factor is 3, but the cluster has 1 broker" in done.stdout + done.stderr
 
 
-async def test_a_transactional_producer_says_why_there_is_no_coordinator(node: SingleNode) -> None:
+async def test_transactional_producer_reports_why_there_is_no_transaction_coordinator(
+    node: SingleNode,
+) -> None:
     target = ConnectionConfig(
         bootstrap_servers=parse_addresses(node.inner, "-b"), timeout_s=SERVER_PATIENCE_S
     )

@@ -136,7 +136,7 @@ def test_rare_causes_of_lag_are_diagnosed(cluster: Sandbox) -> None:
 
 
 @pytest.mark.matrix
-def test_healthy_groups_have_no_cause(cluster: Sandbox) -> None:
+def test_healthy_groups_get_no_lag_diagnosis(cluster: Sandbox) -> None:
     kinds = kinds_of(cluster)
     with UnhealthyGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
         names = list(

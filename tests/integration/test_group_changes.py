@@ -83,7 +83,7 @@ def test_group_delete_needs_confirmation_and_delete_offsets_removes_offsets(grou
     assert group.offsets() == {}
 
 
-def test_a_group_is_deleted(group: Group) -> None:
+def test_group_delete_removes_the_consumer_group(group: Group) -> None:
     assert group.exists()
     assert group.real.done("group", "delete", group.name, "--confirm", group.name) == (
         f"Deleted group {group.name}.\n"

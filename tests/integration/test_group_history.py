@@ -107,7 +107,9 @@ def consumer_of(real: Real, group: str, **more: str) -> Consumer:
 
 
 @pytest.mark.parametrize("group", ["reports", "billing", "größer", "🚚"])
-def test_commits_are_found_where_the_coordinator_wrote_them(real: Real, group: str) -> None:
+def test_group_history_finds_commits_in_the_offsets_partition_that_the_coordinator_wrote_to(
+    real: Real, group: str
+) -> None:
     consumer = consumer_of(real, group)
     for offset in (3, 4, 9):
         consumer.commit(offsets=[TopicPartition("read", 0, offset)], asynchronous=False)
@@ -171,7 +173,7 @@ def lag_of(consumer: Consumer, topic: str) -> int:
     )
 
 
-def test_history_does_not_count_transaction_markers_or_deleted_records_as_lag(real: Real) -> None:
+def test_group_history_does_not_count_transaction_markers_or_deleted_records_as_lag(real: Real) -> None:
     topic = f"unread-{uuid4()}"
     real.client.create(topic, 2)
     servers = {"bootstrap.servers": real.cluster.bootstrap_servers}
@@ -195,7 +197,9 @@ def test_history_does_not_count_transaction_markers_or_deleted_records_as_lag(re
 
 
 @pytest.mark.matrix
-def test_history_reports_static_member_restarts_and_protocol_changes(real: Real, mode: SandboxMode) -> None:
+def test_group_history_reports_static_member_restarts_and_protocol_changes(
+    real: Real, mode: SandboxMode
+) -> None:
     topic = f"again-{uuid4()}"
     real.client.create(topic, 1)
 
@@ -221,7 +225,7 @@ def test_history_reports_static_member_restarts_and_protocol_changes(real: Real,
 
 
 @pytest.mark.matrix
-def test_history_finds_all_commits_that_compaction_has_kept(real: Real) -> None:
+def test_group_history_finds_all_commits_that_compaction_has_kept(real: Real) -> None:
     group = f"compacted-{uuid4()}"
     consumer = consumer_of(real, group)
     made: list[int] = []

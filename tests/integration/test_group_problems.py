@@ -91,7 +91,7 @@ def commit(servers: str, name: str, *offsets: int) -> None:
 
 
 @pytest.mark.matrix
-def test_a_group_whose_consumers_are_gone_is_critical(
+def test_group_whose_consumers_are_gone_is_reported_as_critical(
     cluster: Sandbox, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for module in (health, problems):
@@ -139,7 +139,7 @@ def test_time_lag_of_future_dated_records_counts_from_when_they_were_first_seen(
 
 
 @pytest.mark.matrix
-def test_commits_that_stop_before_the_last_record_of_each_partition_are_a_note(
+def test_commits_that_stop_before_the_last_record_of_each_partition_are_reported_as_informational(
     cluster: Sandbox, feed: Feed, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(lag, "REFETCH_INTERVAL_S", QUICK_S)

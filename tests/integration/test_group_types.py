@@ -131,7 +131,7 @@ def reset(real: Real, name: str, *args: str) -> str:
 
 
 @kraft
-def test_group_configs_agree_with_kafka_configs(real: Real) -> None:
+def test_group_configs_agree_with_the_kafka_configs_tool(real: Real) -> None:
     real.done("config", "set", "--group", "tuned", f"{RESET}=by_duration:PT1H", f"{LOCK}=20s")
     assert kafka_configs(real, "tuned", "--describe") == {RESET: "by_duration:PT1H", LOCK: "20000"}
     assert kafka_configs(real, "tuned", "--describe", "--all") == ktui_configs(real, "tuned", "--all")
@@ -146,7 +146,7 @@ def test_group_configs_agree_with_kafka_configs(real: Real) -> None:
 
 
 @pytest.mark.zookeeper
-def test_group_configs_on_kafka_3_name_the_required_version(tmp_path: Path) -> None:
+def test_group_configs_on_kafka_3_report_the_required_version(tmp_path: Path) -> None:
     with single_node(SandboxMode.ZOOKEEPER, tmp_path) as node:
         old = Real(node, tmp_path, Librdkafka(node.inner))  # type: ignore[arg-type]
         for command in (("get",), ("set", f"{RESET}=earliest"), ("delete", RESET)):
@@ -194,7 +194,7 @@ def test_a_share_group_starts_over_after_its_offsets_are_deleted(real: Real) -> 
 
 
 @kraft
-def test_acknowledged_records_are_not_lost_when_they_are_deleted(real: Real) -> None:
+def test_share_group_records_deleted_after_acknowledgement_are_not_reported_as_lost(real: Real) -> None:
     consume_all(real, "done")
     real.done("topic", "delete-records", "done", "--before-offset", str(RECORDS), "--confirm", "done")
     assert json.loads(real.done("group", "why", "done", "--json", "--for", "0"))["causes"] == []
@@ -229,7 +229,9 @@ def guarded(real: Real) -> None:
         ("delete group offsets", "group delete-offsets guarded --topic guarded --confirm guarded"),
     ],
 )
-def test_a_command_needs_exactly_its_documented_acls(server: Secured, what: str, command: str) -> None:
+def test_each_share_and_streams_group_command_needs_exactly_its_documented_acls(
+    server: Secured, what: str, command: str
+) -> None:
     needs, acls = documented_permissions(what), Rights(server.at(PLAINTEXT))
     assert needs
     for missing in needs:
@@ -277,7 +279,7 @@ def test_a_streams_group_shows_its_topology_and_its_missing_source_topic(real: R
     [("classic", "first", (["first"], None)), ("consumer", "first", (["first"], None)),
      ("consumer", "^nothing-.*", ([], "(^nothing-.*)"))],
 )  # fmt: skip
-def test_members_show_their_subscriptions(
+def test_group_members_are_listed_with_their_subscriptions(
     real: Real, protocol: str, topic: str, expected: tuple[list[str], str | None]
 ) -> None:
     name, regex = f"{protocol}-{len(topic)}", expected[1]

@@ -317,7 +317,7 @@ def test_a_hanging_transaction_is_listed_and_aborted_from_the_shell(kafka: Clust
     assert kafka.first_committed_value(topic) == b"later"
 
 
-def test_aborting_spares_the_live_transaction_of_a_producer_that_is_busy_elsewhere(kafka: Cluster) -> None:
+def test_aborting_a_hanging_transaction_spares_the_same_producers_live_transaction(kafka: Cluster) -> None:
     topic = kafka.topic()
     producer = kafka.hang(topic)
     kafka.begin(topic, 1, producer)
@@ -329,7 +329,7 @@ def test_aborting_spares_the_live_transaction_of_a_producer_that_is_busy_elsewhe
     assert kafka.first_committed_value(topic, 1) == b"open"
 
 
-def test_a_hanging_offset_commit_blocks_its_group_until_the_abort(kafka: Cluster) -> None:
+def test_hanging_offset_commit_blocks_its_group_until_its_transaction_is_aborted(kafka: Cluster) -> None:
     topic = kafka.topic()
     kafka.commit_offset(topic, topic, 0)
     kafka.hang_offsets(topic)
@@ -366,7 +366,7 @@ def test_a_live_transaction_cannot_be_aborted_but_its_producer_can_be_fenced(kaf
     assert [kafka.first_committed_value(topic, partition) for partition in (0, 1)] == [b"later", b"later"]
 
 
-def test_a_producer_can_be_fenced_without_harming_its_replacement(
+def test_transactional_producer_can_be_fenced_without_harming_its_replacement(
     kafka: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic, producers, pause = kafka.topic([1]), list[Producer](), WaitPolicy.pause
@@ -392,7 +392,7 @@ def test_a_producer_can_be_fenced_without_harming_its_replacement(
     assert kafka.first_committed_value(topic, 0) == b"new"
 
 
-def test_a_live_transaction_whose_id_is_hidden_is_unknown_although_kafka_calls_it_hanging(
+def test_live_transaction_with_a_hidden_transactional_id_is_reported_as_unknown_not_hanging(
     kafka: Cluster,
 ) -> None:
     topic = kafka.topic()
@@ -414,7 +414,7 @@ def test_a_live_transaction_whose_id_is_hidden_is_unknown_although_kafka_calls_i
     assert kafka.first_committed_value(topic) == b"open"
 
 
-def test_alter_on_cluster_is_enough_only_from_kafka_3_8(kafka: Cluster) -> None:
+def test_aborting_a_transaction_with_only_cluster_alter_permission_needs_kafka_3_8(kafka: Cluster) -> None:
     topic = kafka.topic()
     kafka.allow(
         ("Read", "Topic", topic),
@@ -433,7 +433,7 @@ def test_alter_on_cluster_is_enough_only_from_kafka_3_8(kafka: Cluster) -> None:
         assert kafka.listed(topic) == (0, [])
 
 
-def test_kafkas_find_hanging_and_the_background_scan_agree_with_the_list(kafka: Cluster) -> None:
+def test_transaction_list_agrees_with_kafkas_find_hanging_and_the_background_scan(kafka: Cluster) -> None:
     idle, busy = kafka.topic(), kafka.topic()
     kafka.commit_offset(idle, idle, 0)
     kafka.hang(idle)
@@ -456,7 +456,7 @@ def test_kafkas_find_hanging_and_the_background_scan_agree_with_the_list(kafka: 
     assert [kafka.change(abort_of(row))[0] for row in hanging if row["topic"] == OFFSETS] == [0]
 
 
-def test_verdict_is_completing_or_unknown_in_an_outage_and_hanging_after_unclean_election(
+def test_transaction_is_completing_or_unknown_in_an_outage_and_hanging_after_unclean_election(
     kafka: Cluster,
 ) -> None:
     sandbox, client = kafka.secured.sandbox, kafka.secured.client
@@ -511,7 +511,7 @@ def test_a_transaction_whose_id_has_expired_is_hanging(kafka: Cluster) -> None:
 
 @pytest.mark.zookeeper
 @pytest.mark.parametrize(("version", "reason"), [("2.4", "Kafka 2.8"), ("2.8", "Kafka 3.0")])
-def test_old_brokers_show_the_held_partition_but_allow_no_abort(
+def test_old_brokers_report_a_partition_blocked_by_a_transaction_but_cannot_abort_it(
     tmp_path_factory: pytest.TempPathFactory, version: str, reason: str
 ) -> None:
     spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path_factory.mktemp("old"), 1, 1, kafka_version=version)

@@ -144,7 +144,7 @@ def test_two_principals_renew_their_tickets_in_one_process(
         wait_until_up(watch, *profiles)
 
 
-def test_a_rotated_key_costs_one_failure_and_the_new_keytab_is_used(
+def test_rotated_kerberos_key_causes_one_failure_before_the_new_keytab_is_used(
     centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     keytab = centre.keytab_of("ops", TICKET_S)

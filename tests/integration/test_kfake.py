@@ -68,7 +68,7 @@ def shell(program: Path, name: str) -> Iterator[Shell]:
         yield shell
 
 
-def test_status_shows_missing_data_as_unknown(shell: Shell, name: str) -> None:
+def test_status_shows_data_missing_from_kfake_as_unknown(shell: Shell, name: str) -> None:
     status, variant = shell.json("status"), VARIANTS[name]
     assert [(broker["state"], broker["version"]) for broker in status["brokers"]] == [("up", None)] * 3
     assert status["unsupported"] == ["controller", *variant.unsupported]
@@ -80,39 +80,39 @@ def test_status_shows_missing_data_as_unknown(shell: Shell, name: str) -> None:
     assert ("Could not read" in text) == (name == "confluent")
 
 
-def test_doctor_names_no_version(shell: Shell) -> None:
+def test_doctor_reports_no_kafka_version_for_kfake(shell: Shell) -> None:
     assert shell.run("doctor").stdout.count("Kafka-compatible") == 4
 
 
-def test_topics_are_listed_without_a_line_for_each_broker(shell: Shell, name: str) -> None:
+def test_topic_list_on_kfake_prints_no_line_per_broker(shell: Shell, name: str) -> None:
     done = shell.run("topic list")
     assert done.stdout.splitlines()[1].split()[:3] == ["orders", "3", "3"]
     assert done.stderr.count("log dirs") == (name in ("eventhubs", "msk", "confluent"))
     assert ("could not read" in done.stderr) == (name == "confluent")
 
 
-def test_produced_records_are_read_back(shell: Shell) -> None:
+def test_produced_records_are_read_back_on_kfake(shell: Shell) -> None:
     assert shell.run("tail orders --key c2").stdout.split()[-2:] == ["c2", "second"]
     assert "3 partitions" in shell.run("topic describe orders").stdout
 
 
-def test_group_list_and_describe_show_the_lag(shell: Shell) -> None:
+def test_group_list_and_describe_show_the_lag_on_kfake(shell: Shell) -> None:
     assert GROUP in shell.run("group list --lag").stdout
     assert "lag 3 " in shell.run(f"group describe {GROUP}").stdout
 
 
-def test_no_broker_is_called_safe_to_stop(shell: Shell) -> None:
+def test_no_kfake_broker_is_reported_as_safe_to_stop(shell: Shell) -> None:
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
 
-async def test_every_screen_works_or_says_what_is_unsupported(shell: Shell, name: str) -> None:
+async def test_every_screen_on_kfake_works_or_reports_what_is_unsupported(shell: Shell, name: str) -> None:
     screens = await visit_every_screen(shell.address, 1, VARIANTS[name].screens)
     assert "OK so far (unknown: " in screens["overview"]
     if name != "confluent":  # A denied request is a failure, because an ACL could allow it.
         assert {key for key, text in screens.items() if "▲" in text} <= {"may-stop", "why", "group-history"}
 
 
-def test_a_topic_is_created_through_every_broker_and_deleted(shell: Shell) -> None:
+def test_topic_is_created_through_every_broker_and_deleted_on_kfake(shell: Shell) -> None:
     """kfake does not forward requests, and only one of its brokers is the controller."""
     for broker in shell.json("status")["brokers"]:
         through = Shell(f"{broker['host']}:{broker['port']}")
@@ -120,7 +120,7 @@ def test_a_topic_is_created_through_every_broker_and_deleted(shell: Shell) -> No
     assert "Deleted" in shell.run("topic delete fresh-0 --confirm fresh-0").stdout
 
 
-def test_a_config_change_is_confirmed_or_says_why_not(shell: Shell, name: str) -> None:
+def test_config_change_on_kfake_is_verified_or_reports_why_not(shell: Shell, name: str) -> None:
     code, message = {
         "eventhubs": (1, "the server does not support IncrementalAlterConfigs"),
         "redpanda": (4, "the brokers do not report it yet"),  # The imitation returns fixed configs.
@@ -129,7 +129,7 @@ def test_a_config_change_is_confirmed_or_says_why_not(shell: Shell, name: str) -
     assert message in done.stdout + done.stderr
 
 
-def test_a_min_isr_above_the_replica_count_is_not_called_healthy(program: Path) -> None:
+def test_min_isr_above_the_replica_count_is_not_reported_as_healthy(program: Path) -> None:
     with kfake(program) as address:
         shell = Shell(address)
         created = shell.run("topic create thin --replication-factor 1 --config min.insync.replicas=2")

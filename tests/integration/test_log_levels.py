@@ -78,7 +78,7 @@ def set_in_console(console: Terminal) -> None:
     console.wait_for("in 9m, to its parent's level")
 
 
-def test_a_temporary_level_is_restored_and_inherits_again(node: SingleNode) -> None:
+def test_temporary_log_level_is_reverted_to_the_inherited_level(node: SingleNode) -> None:
     assert output(node, LOGGER, "debug", "--for", "1s").splitlines() == [
         f"Set {LOGGER} on broker 1 to DEBUG for 1s.",
         RESTORED,
@@ -90,7 +90,7 @@ def test_a_temporary_level_is_restored_and_inherits_again(node: SingleNode) -> N
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_a_signal_makes_the_command_restore_the_level(node: SingleNode, number: int) -> None:
+def test_log_level_command_restores_the_previous_level_on_a_signal(node: SingleNode, number: int) -> None:
     with Terminal(command(node, LOGGER, "DEBUG", "--for", "1h")) as shell:
         shell.wait_for("waiting to restore", SERVER_PATIENCE_S)
         assert level(node) == "DEBUG"
@@ -119,7 +119,7 @@ def test_console_restores_the_log_level_on_every_kind_of_exit(node: SingleNode, 
 
 
 @pytest.mark.kraft
-def test_a_failed_restore_prints_the_command_to_run(tmp_path: Path) -> None:
+def test_failed_log_level_restore_prints_the_command_to_run(tmp_path: Path) -> None:
     with ExitStack() as terminals:
         with start_node(SandboxMode.KRAFT, tmp_path) as node:
             console = terminals.enter_context(

@@ -95,7 +95,7 @@ def run(cut: Cut, words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize(("api", "words", "what"), CHANGES)
-def test_applied_change_is_verified_after_its_response_is_lost(
+def test_applied_admin_change_is_verified_after_its_response_is_lost(
     cut: Cut, api: int, words: str, what: str
 ) -> None:
     cut.proxy.cut(api)
@@ -116,7 +116,7 @@ def test_applied_change_is_verified_after_its_response_is_lost(
 
 
 @pytest.mark.parametrize(("api", "words", "what"), [CHANGES[0], CHANGES[3]])
-def test_change_whose_request_was_lost_is_not_reported_as_done(
+def test_admin_change_whose_request_was_lost_is_not_reported_as_done(
     cut: Cut, api: int, words: str, what: str
 ) -> None:
     del what
@@ -128,7 +128,7 @@ def test_change_whose_request_was_lost_is_not_reported_as_done(
     assert changed(cut) == set()
 
 
-def test_change_outcome_stays_unknown_while_the_cluster_is_unreachable(cut: Cut) -> None:
+def test_admin_change_outcome_stays_unknown_while_the_cluster_is_unreachable(cut: Cut) -> None:
     cut.proxy.cut(DELETE_TOPICS, stays_dark=True)
     ran = run(cut, "topic delete KEPT --confirm KEPT")
     assert (ran.returncode, ran.stdout) == (4, ""), ran.stderr

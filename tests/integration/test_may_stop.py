@@ -27,7 +27,7 @@ def real(healed: Sandbox, tmp_path: Path) -> Iterator[Real]:
         made.client.delete(name)
 
 
-def test_may_stop_takes_a_broker_that_has_just_died_into_account(real: Real) -> None:
+def test_safe_to_stop_check_takes_a_broker_that_has_just_died_into_account(real: Real) -> None:
     node = told(real, "1")[1]
     assert node["may_stop"], node
     assert {"stop-one-0"} <= named(node, "offline")

@@ -121,7 +121,7 @@ def is_settled(real: Real, topics: Collection[RandomTopic]) -> bool:
     )
 
 
-def test_may_stop_predicts_the_impact_of_killing_each_broker(five: Real, report: Report) -> None:
+def test_safe_to_stop_check_predicts_the_impact_of_killing_each_broker(five: Real, report: Report) -> None:
     topics, servers = list(random_topics()), five.cluster.bootstrap_servers
     make(five, topics)
     blocks: set[str] = set()
@@ -157,7 +157,9 @@ def test_may_stop_predicts_the_impact_of_killing_each_broker(five: Real, report:
 
 
 @pytest.mark.parametrize("controllers", [3, 5])
-def test_may_stop_refuses_the_controller_that_the_majority_needs(tmp_path: Path, controllers: int) -> None:
+def test_safe_to_stop_check_refuses_the_controller_that_the_majority_needs(
+    tmp_path: Path, controllers: int
+) -> None:
     """The active controller is killed each time, and may-stop runs during the election."""
     sandbox = Sandbox(
         SandboxSpec(SandboxMode.KRAFT, tmp_path / "few", 1, controllers, PATIENT), is_guarded=True

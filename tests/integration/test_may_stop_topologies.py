@@ -33,7 +33,7 @@ def running(spec: SandboxSpec) -> Iterator[Real]:
         sandbox.down(deletes_data=True, at_once=True)
 
 
-async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_path: Path) -> None:
+async def test_combined_nodes_are_reported_missing_when_their_death_breaks_the_quorum(tmp_path: Path) -> None:
     """No controller is left to fence them, so the surviving broker keeps listing them."""
     with running(
         SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", properties=PATIENT, is_combined=True)
@@ -52,7 +52,7 @@ async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_pat
         assert real.ktui("status").returncode == 1
 
 
-def test_may_stop_needs_the_kraft_quorum_during_a_migration(tmp_path: Path) -> None:
+def test_safe_to_stop_check_needs_the_kraft_quorum_during_a_migration(tmp_path: Path) -> None:
     patient = {"zookeeper.session.timeout.ms": "10000", **PATIENT}
     with running(
         SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1, properties=patient)

@@ -116,7 +116,7 @@ def test_following_the_metadata_log_adds_no_quorum_observer(cluster: Sandbox) ->
 
 
 @pytest.mark.matrix
-def test_brokers_are_polled_without_a_quorum_and_the_log_resumes_afterwards(
+def test_brokers_are_polled_without_a_quorum_and_the_metadata_log_resumes_afterwards(
     healed: Sandbox, work: LogWorkload
 ) -> None:
     with Live(log_target(healed)) as live:
@@ -204,7 +204,7 @@ def _create_at(port: int, name: str) -> None:
     connection.close()
 
 
-def test_events_carry_the_leaders_clock_and_offsets(cluster: Sandbox) -> None:
+def test_metadata_log_events_carry_the_quorum_leaders_timestamps_and_offsets(cluster: Sandbox) -> None:
     work = LogWorkload(cluster.bootstrap_servers, seed=int(time.time()))
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)

@@ -71,7 +71,7 @@ def test_metadata_log_stays_exact_through_repeated_broker_deaths_and_failovers(b
     work.clean()
 
 
-def test_follower_overtaken_by_the_log_start_reports_a_gap_and_recovers(busy: Sandbox) -> None:
+def test_metadata_log_reader_behind_the_log_start_offset_reports_a_gap_and_recovers(busy: Sandbox) -> None:
     work = LogWorkload(busy.bootstrap_servers, seed=11)
     with Live(log_target(busy)) as live:
         live.wait(is_followed)

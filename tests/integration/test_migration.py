@@ -58,7 +58,9 @@ def wait_for(fetch: Callable[[], dict[str, Any]], fact: Callable[[dict[str, Any]
     return found
 
 
-def test_migration_shows_the_kraft_controller_and_the_dual_write_offset(migrating: Sandbox) -> None:
+def test_kraft_migration_status_shows_the_kraft_controller_and_the_dual_write_offset(
+    migrating: Sandbox,
+) -> None:
     servers, controllers, ensemble = (
         migrating.bootstrap_servers, str(migrating.bootstrap_controllers), str(migrating.zookeeper),
     )  # fmt: skip

@@ -221,7 +221,7 @@ def outage(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         return play_outage(TwoProfiles(source, target), tmp_path_factory.mktemp("mirror"))
 
 
-def test_a_complete_copy_has_no_lag_despite_deleted_records_and_markers(outage: Outage) -> None:
+def test_fully_mirrored_topic_has_no_lag_despite_deleted_records_and_markers(outage: Outage) -> None:
     status = outage.copied
     assert (status.code, status.not_checked) == (0, [])
     assert (status.flow["source"], status.flow["target"]) == ("a", "b")
@@ -231,18 +231,18 @@ def test_a_complete_copy_has_no_lag_despite_deleted_records_and_markers(outage: 
     assert outage.copied_payments == 30
 
 
-def test_only_a_group_with_synced_offsets_on_all_its_topics_is_ready(outage: Outage) -> None:
+def test_only_a_group_with_synced_offsets_on_all_its_topics_is_ready_for_failover(outage: Outage) -> None:
     assert outage.copied.group("billing") == ("ready", 0, 0)
     assert outage.copied.group("console-consumer-1") == ("no-checkpoint", None, None)
     assert outage.copied.group("mixed")[0] == "topic-not-mirrored"
     assert outage.copied.group("unrelated")[0] is None
 
 
-def test_a_group_that_was_rewound_on_the_source_would_miss_records(outage: Outage) -> None:
+def test_mirror_status_warns_that_a_group_rewound_on_the_source_would_miss_records(outage: Outage) -> None:
     assert outage.rewound.group("audit") == ("ahead-on-target", 0, 999)
 
 
-def test_a_killed_mirror_maker_is_stopped_and_lags(outage: Outage) -> None:
+def test_mirror_status_reports_a_killed_mirror_maker_as_stopped_and_lagging(outage: Outage) -> None:
     status = outage.stopped
     assert (status.code, status.flow["running"], status.topic("orders")) == (1, False, (500, 0))
     assert status.topic("orders", "lag_s")[0] > 0
@@ -251,14 +251,16 @@ def test_a_killed_mirror_maker_is_stopped_and_lags(outage: Outage) -> None:
     assert "a → b: stopped" in outage.stopped_text
 
 
-def test_deleted_records_are_lost_both_before_and_after_the_restart(outage: Outage) -> None:
+def test_mirror_status_reports_deleted_records_as_lost_before_and_after_a_mirror_maker_restart(
+    outage: Outage,
+) -> None:
     assert outage.stopped.topic("events") == (300, 200)
     assert outage.restarted.topic("events") == (0, 200)
     assert (outage.restarted.code, outage.restarted.flow["running"]) == (1, True)
     assert outage.restarted.topic("orders") == outage.restarted.topic("payments") == (0, 0)
 
 
-def test_a_recreated_topic_has_an_unknown_loss(outage: Outage) -> None:
+def test_mirror_status_reports_unknown_loss_for_a_recreated_topic(outage: Outage) -> None:
     assert outage.stopped.topic("recreated", "recreated", "lag", "lost") == (True, 10, None)
 
 
@@ -276,7 +278,7 @@ def test_mirrored_topics_with_fewer_partitions_or_other_configs_are_listed(outag
     }
 
 
-def test_the_target_alone_shows_the_flow_but_no_lag(outage: Outage) -> None:
+def test_mirror_status_shows_the_flow_but_no_lag_while_the_source_cluster_is_down(outage: Outage) -> None:
     status = outage.source_down
     assert (status.code, status.flow["source_checked"]) == (1, False)
     assert status.not_checked[0].startswith("the cluster prod")
@@ -284,7 +286,7 @@ def test_the_target_alone_shows_the_flow_but_no_lag(outage: Outage) -> None:
     assert status.topic("orders", "last_copy_age_s")[0] > 0
 
 
-def test_a_consumer_reads_exactly_the_predicted_duplicates(outage: Outage) -> None:
+def test_consumer_reads_exactly_the_duplicates_that_mirror_status_predicts(outage: Outage) -> None:
     duplicates = sum(number < 1_800 for number in outage.consumed)
     assert duplicates > 0
     assert outage.restarted.group("billing") == ("ready", duplicates, 0)
@@ -317,7 +319,9 @@ def assert_lag_and_duplicates(pair: TwoProfiles, copy: str) -> None:
 
 
 @pytest.mark.kraft
-def test_the_identity_policy_is_recognized_in_one_direction_only(pair: TwoProfiles, tmp_path: Path) -> None:
+def test_identity_replication_policy_is_recognized_in_one_direction_only(
+    pair: TwoProfiles, tmp_path: Path
+) -> None:
     unmirrored = pair.ktui("mirror status")
     assert (unmirrored.returncode, "no MirrorMaker flow" in unmirrored.stderr) == (2, True)
     with mirror_maker(pair.source, pair.target, tmp_path, "orders", IDENTITY):
@@ -328,7 +332,9 @@ def test_the_identity_policy_is_recognized_in_one_direction_only(pair: TwoProfil
 
 
 @pytest.mark.kraft
-def test_connectors_on_kafka_connect_are_found_without_heartbeats(pair: TwoProfiles, tmp_path: Path) -> None:
+def test_mirror_connectors_on_kafka_connect_are_found_without_heartbeats(
+    pair: TwoProfiles, tmp_path: Path
+) -> None:
     with mirror_maker_on_connect(pair.source, pair.target, tmp_path, "orders"):
         wait_until_ready(pair, "a.orders")
         wait_until(
@@ -348,7 +354,7 @@ def write(real: Real, topic: str, records: list[tuple[bytes, bytes]], first_ms: 
 
 
 @pytest.mark.kraft
-def test_a_flow_is_matched_by_its_records_among_others_with_the_same_topics(pair: TwoProfiles) -> None:
+def test_mirror_flow_is_identified_by_its_records_among_flows_with_the_same_topics(pair: TwoProfiles) -> None:
     """The target also copies `clicks` from `us`, and the source is also copied, further, to `archive`."""
     now_ms, clicks = round(time.time() * 1000), [(b"k", b"v")] * 100
     write(pair.source, "clicks", clicks, now_ms)

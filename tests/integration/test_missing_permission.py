@@ -106,7 +106,7 @@ def test_create_topic_without_permission_is_refused_and_changes_nothing(guarded:
     assert not Librdkafka(guarded.bootstrap_servers).topic(NEW)
 
 
-def test_delete_dialog_names_the_missing_permission(guarded: Sandbox) -> None:
+def test_delete_dialog_reports_the_missing_permission(guarded: Sandbox) -> None:
     with Terminal(
         ktui("-b", guarded.bootstrap_servers, "--topic", GUARDED), columns=100, rows=34
     ) as terminal:
@@ -159,7 +159,7 @@ def test_acl_check_reports_allowed_and_denied_operations(guarded: Sandbox) -> No
     assert "Super users bypass ACLs" in why
 
 
-def test_acls_are_created_and_deleted_subject_to_the_guards(guarded: Sandbox) -> None:
+def test_acls_are_created_and_deleted_subject_to_the_safety_guards(guarded: Sandbox) -> None:
     words = ("--allow-principal", "User:alice", "--operation", "read", "--operation", "Describe-Configs",
              "--topic", "team-", "--resource-pattern-type", "prefixed")  # fmt: skip
     before = described_acls(guarded)
@@ -256,7 +256,7 @@ def change(terminal: Terminal, plan: str, typed: str, end: str) -> None:
     terminal.wait_gone("╭", 20)
 
 
-def test_group_history_names_the_missing_permission(guarded: Sandbox) -> None:
+def test_group_history_reports_the_missing_permission(guarded: Sandbox) -> None:
     consumer = Consumer({"bootstrap.servers": guarded.bootstrap_servers, "group.id": "reader"})
     consumer.commit(offsets=[TopicPartition(GUARDED, 0, 0)], asynchronous=False)
     consumer.close()

@@ -100,7 +100,7 @@ def test_oauth_errors_say_what_to_fix(broker: Secured, issuer: TokenIssuer, tmp_
     assert "secret" not in error
 
 
-def test_a_renewed_token_file_is_used_after_the_last_retry(
+def test_renewed_oauth_token_file_is_used_after_the_last_retry(
     broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     token = tmp_path / "token"
@@ -114,7 +114,7 @@ def test_a_renewed_token_file_is_used_after_the_last_retry(
         wait_until_up(watch, "ops")
 
 
-def test_a_renewed_assertion_is_used_by_a_watcher_that_never_connected(
+def test_renewed_oauth_assertion_is_used_by_a_watcher_that_never_connected(
     broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     assertion = tmp_path / "assertion"
@@ -127,7 +127,9 @@ def test_a_renewed_assertion_is_used_by_a_watcher_that_never_connected(
         wait_until_up(watch, "ops")
 
 
-def test_only_expiring_tokens_are_fetched_again(broker: Secured, issuer: TokenIssuer, tmp_path: Path) -> None:
+def test_only_expiring_oauth_tokens_are_fetched_again(
+    broker: Secured, issuer: TokenIssuer, tmp_path: Path
+) -> None:
     issuer.issued.clear()
     profiles = {scope: config(broker, issuer.url, scope) for scope in ("short", "long")}
     with watch_profiles(tmp_path, broker.at(LISTENER), profiles) as watch:

@@ -123,7 +123,9 @@ def test_transaction_is_hanging_if_its_coordinator_never_saw_it_begin(broker: Se
     assert statuses(broker, topic) == ["hanging"]
 
 
-def test_an_unknown_producer_is_hanging_only_if_no_id_can_be_hidden(broker: Secured, topic: str) -> None:
+def test_transaction_of_an_unknown_producer_is_hanging_only_if_acls_can_hide_no_transactional_id(
+    broker: Secured, topic: str
+) -> None:
     def wait_for_guest(status: str, reason: str = "") -> None:
         def is_reported() -> bool:
             result = run(broker, "topic", "producers", topic, as_guest=True)

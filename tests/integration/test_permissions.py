@@ -194,12 +194,12 @@ def probed() -> list[DataAccess]:
     return [use for use in READ_ACCESS if use.needs and use.name not in ("live-log", "upgrade")]
 
 
-def test_every_documented_read_permission_has_a_probe() -> None:
+def test_every_documented_read_permission_is_covered_by_a_test() -> None:
     assert {use.what for use in probed()} == set(PROBES)
 
 
 @pytest.mark.parametrize("use", probed(), ids=lambda use: use.what)
-def test_each_read_needs_its_documented_permission(guest: Guest, use: DataAccess) -> None:
+def test_each_read_operation_needs_its_documented_permission(guest: Guest, use: DataAccess) -> None:
     if ("KRaft" in use.what or use.what == "group configs") and guest.secured.mode is SandboxMode.ZOOKEEPER:
         pytest.skip(NEVER)
     guest.rights.set(())
@@ -217,7 +217,7 @@ def test_each_read_needs_its_documented_permission(guest: Guest, use: DataAccess
         assert PROBES[use.what](guest) is None
 
 
-def test_hot_keys_need_read_but_not_the_topic_configs(guest: Guest) -> None:
+def test_hot_key_sampling_needs_read_permission_but_not_describe_configs(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_TOPIC})
     code, out, err = guest.run("topic", "keys", TOPIC, "--json")
     assert (code, out) == (1, "")
@@ -227,7 +227,7 @@ def test_hot_keys_need_read_but_not_the_topic_configs(guest: Guest) -> None:
     assert (found["null_key_share"], found["max_message_bytes"], found["compacted"]) == (1, None, None)
 
 
-def test_keys_are_produced_without_read_unless_the_partitioner_is_inferred(guest: Guest) -> None:
+def test_keyed_produce_needs_no_read_permission_unless_the_partitioner_is_inferred(guest: Guest) -> None:
     guest.secured.client.create("write-only", 2, 1)
     write(guest.secured, "write-only")
     guest.rights.set({RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)})
@@ -238,7 +238,7 @@ def test_keys_are_produced_without_read_unless_the_partitioner_is_inferred(guest
     assert (code, "requires Read" in errors) == (2, True), errors
 
 
-def test_a_group_on_a_hidden_topic_is_not_said_to_keep_up(guest: Guest) -> None:
+def test_group_on_an_unauthorized_topic_is_not_reported_as_caught_up(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_GROUP})
     code, out, err = guest.run("group", "describe", GROUP, "--json")
     (described,) = json.loads(out)["groups"]
@@ -300,7 +300,9 @@ CHANGED: Final = [
 
 
 @pytest.mark.parametrize(("name", "use"), CHANGED, ids=[use.what for _, use in CHANGED])
-def test_each_change_needs_its_documented_permission(guest: Guest, name: str, use: DocumentedChange) -> None:
+def test_each_admin_change_needs_its_documented_permission(
+    guest: Guest, name: str, use: DocumentedChange
+) -> None:
     """A principal that can read everything gets an error naming the permission, and succeeds with it."""
     secured = guest.secured
     if "group configs" in use.what and secured.mode is SandboxMode.ZOOKEEPER:
@@ -367,7 +369,7 @@ def interrupt_a_balance(guest: Guest) -> None:
 
 
 @pytest.mark.kraft
-def test_balance_needs_exactly_its_documented_permissions(guest_of_two_brokers: Guest) -> None:
+def test_partition_balance_needs_exactly_its_documented_permissions(guest_of_two_brokers: Guest) -> None:
     guest, client = guest_of_two_brokers, guest_of_two_brokers.secured.client
     needs = {
         RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
@@ -422,7 +424,7 @@ def go(terminal: Terminal, where: str) -> None:
         terminal.press(where)
 
 
-def test_every_screen_names_the_missing_permission(guest: Guest) -> None:
+def test_every_screen_reports_the_missing_permission(guest: Guest) -> None:
     guest.rights.set(())
     listener, config = guest.words
     with Terminal(

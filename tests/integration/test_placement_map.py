@@ -65,7 +65,7 @@ async def agreed_map(pilot: Pilot[None], client: Librdkafka, up: set[int]) -> di
 
 
 @pytest.mark.parametrize("mode", SandboxMode)
-async def test_the_map_matches_the_metadata_after_a_broker_is_killed(
+async def test_replica_placement_map_matches_the_metadata_after_a_broker_is_killed(
     sandboxes: SharedSandboxes, tmp_path: Path, mode: SandboxMode
 ) -> None:
     sandboxes.stop()

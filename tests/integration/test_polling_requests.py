@@ -18,7 +18,7 @@ MAX_REQUESTS_PER_S = 9.0
 MAX_BYTES_PER_S = 20_000.0
 
 
-async def test_snapshot_requests_metadata_for_all_topics_once(cluster: Sandbox) -> None:
+async def test_cluster_snapshot_requests_metadata_for_all_topics_once(cluster: Sandbox) -> None:
     started = time.monotonic()
     async with open_cluster(target(cluster.bootstrap_servers)) as opened:
         snapshot = await opened.snapshot()

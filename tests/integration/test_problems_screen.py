@@ -150,7 +150,7 @@ def test_killed_zookeeper_is_critical_while_writes_continue(
 
 
 @pytest.mark.matrix
-def test_group_stuck_on_a_record_is_critical_and_suggests_group_why(watcher: Watcher) -> None:
+def test_group_stuck_on_a_record_is_critical_and_suggests_the_group_why_command(watcher: Watcher) -> None:
     with UnhealthyGroups(watcher.real.cluster.bootstrap_servers) as groups:
         sick = groups.stuck_record(KINDS[1])
         key = f"red group-stuck:{sick.group}"

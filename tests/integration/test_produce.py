@@ -72,7 +72,7 @@ def test_produce_partitions_keys_like_the_java_producer(own_topic: OwnTopic) -> 
 
 
 @pytest.mark.thorough
-def test_json_keeps_null_empty_bytes_headers_partition_and_time(own_topic: OwnTopic) -> None:
+def test_json_produce_preserves_null_empty_bytes_headers_partition_and_timestamp(own_topic: OwnTopic) -> None:
     lines = [
         {"partition": 3, "timestamp": 1_000, "key": None, "value": None, "headers": []},
         {"partition": 3, "timestamp": 2_000, "key": "", "value": "", "headers": [["a", None], ["a", "x"]]},
@@ -198,7 +198,9 @@ def test_produce_neither_loses_nor_duplicates_records_when_a_broker_dies(
     assert numbers == list(range(total))
 
 
-def test_tombstones_reach_the_keys_that_librdkafka_wrote(cluster: Sandbox, tmp_path: Path) -> None:
+def test_produced_tombstones_go_to_the_partitions_where_librdkafka_wrote_their_keys(
+    cluster: Sandbox, tmp_path: Path
+) -> None:
     topic = compacted_by_librdkafka(cluster, tmp_path)
     lines = b"".join(b"k%d:NULL\n" % number for number in range(40))
     options = ("--key-separator", ":", "--null-marker", "NULL")
@@ -214,7 +216,9 @@ def test_tombstones_reach_the_keys_that_librdkafka_wrote(cluster: Sandbox, tmp_p
     assert (inferred.returncode, inferred.stderr, live_keys()) == (0, "", 0)
 
 
-def test_an_import_warns_of_retention_and_moved_keys(cluster: Sandbox, tmp_path: Path) -> None:
+def test_record_import_warns_of_retention_and_of_keys_that_change_partition(
+    cluster: Sandbox, tmp_path: Path
+) -> None:
     topic = OwnTopic(cluster, f"restored-{random.randrange(10**9)}", tmp_path)
     make_topic(cluster, topic.topic, **{"retention.ms": "86400000"})
     record = {"key": "k", "value": "v", "timestamp": round(time.time() - 2 * 86_400) * 1000}

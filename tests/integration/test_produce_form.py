@@ -60,7 +60,9 @@ def assert_written(own_topic: OwnTopic) -> None:
     assert [line["outcome"] for line in lines if line.get("outcome")] == ["done", "done"]
 
 
-def test_the_form_asks_before_a_tombstone_misses_its_key(cluster: Sandbox, tmp_path: Path) -> None:
+def test_produce_form_asks_before_sending_a_tombstone_to_a_partition_without_its_key(
+    cluster: Sandbox, tmp_path: Path
+) -> None:
     topic = compacted_by_librdkafka(cluster, tmp_path)
     live = next(
         one for one in topic.read() if partition_for_key("murmur2", one.key or b"", 4) != one.partition

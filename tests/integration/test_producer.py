@@ -48,7 +48,7 @@ def write_dead_letters(real: Real, dlq: str, target: str) -> None:
     assert producer.flush(SERVER_PATIENCE_S) == 0
 
 
-def test_the_plan_leaves_out_a_timestamp_that_the_target_would_reject(
+def test_dlq_redrive_plan_omits_a_timestamp_that_the_destination_topic_would_reject(
     real: Real, new_topic: NewTopic
 ) -> None:
     dlq, target = new_topic(), new_topic(2, message_timestamp_before_max_ms=str(HOUR_MS))
@@ -63,7 +63,7 @@ def test_the_plan_leaves_out_a_timestamp_that_the_target_would_reject(
 
 
 @pytest.mark.parametrize("without_transactions", [False, True])
-async def test_a_record_that_the_broker_rejects_is_named_and_the_others_are_sent_once(
+async def test_producer_reports_a_rejected_record_and_sends_the_others_exactly_once(
     real: Real, new_topic: NewTopic, without_transactions: bool
 ) -> None:
     dlq, target = new_topic(), new_topic(2, replicas=1)
@@ -81,7 +81,7 @@ async def test_a_record_that_the_broker_rejects_is_named_and_the_others_are_sent
     assert values(real, target) == [b"a", b"b", b"c"]
 
 
-def test_a_record_that_fits_only_compressed_is_sent_back(real: Real, new_topic: NewTopic) -> None:
+def test_record_that_fits_only_compressed_is_redriven_from_the_dlq(real: Real, new_topic: NewTopic) -> None:
     dlq, target = new_topic(), new_topic(max_message_bytes="20000")
     headers = connect_headers(target, 0, 0, "X", "no")
     letters = [Written(dlq, 0, b"k", value, headers) for value in (b"small", LARGE, os.urandom(30_000))]
@@ -118,7 +118,7 @@ def test_a_record_that_fits_only_compressed_is_resent_from_the_console(
 
 
 @pytest.mark.kraft
-def test_throttling_that_outlasts_the_timeout_loses_and_duplicates_nothing(
+def test_producer_loses_and_duplicates_nothing_when_throttling_outlasts_the_timeout(
     real: Real, new_topic: NewTopic
 ) -> None:
     topic, lines = new_topic(replicas=1), [f"{number:01000}" for number in range(200)]

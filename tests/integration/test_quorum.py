@@ -153,7 +153,7 @@ def test_following_the_advice_after_a_disk_replacement_restores_three_voters(
         assert [line["operation"] for line in real.audit()] == ["remove-voter"] * 2 + ["add-voter"] * 2
 
 
-def test_the_quorum_shrinks_grows_and_shrinks_again_but_keeps_its_majority(tmp_path: Path) -> None:
+def test_quorum_keeps_its_majority_while_voters_are_removed_and_added(tmp_path: Path) -> None:
     with running(tmp_path, 1, 4) as real, traffic(real, 1):
         change_when_ready(real, "remove", "104")
         wait_for_voters(real, {101, 102, 103})
@@ -175,7 +175,7 @@ def test_the_quorum_shrinks_grows_and_shrinks_again_but_keeps_its_majority(tmp_p
         wait_for_voters(real, voters - {dead})
 
 
-def test_each_command_needs_exactly_its_documented_permission(tmp_path: Path) -> None:
+def test_each_quorum_command_needs_exactly_its_documented_permission(tmp_path: Path) -> None:
     with running(tmp_path, 1, 3, security=SandboxSecurity.ALL) as real:
         secured, rights = (
             Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path),
@@ -198,7 +198,7 @@ def test_each_command_needs_exactly_its_documented_permission(tmp_path: Path) ->
         wait_for_voters(real, {101, 102, 103})
 
 
-def test_a_static_quorum_is_explained(tmp_path: Path) -> None:
+def test_quorum_commands_explain_the_limits_of_a_static_quorum(tmp_path: Path) -> None:
     with running(tmp_path, 1, 1, release_version="3.8") as real:
         assert described(real)["dynamic"] is False
         assert "the quorum is static" in real.refused(1, "quorum", "remove", "101", "--execute")

@@ -23,7 +23,7 @@ def wait_for(live: Live, fact: Callable[[ProblemsSnapshot], object], within_s: f
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_quorum_loss_names_the_missing_controllers_and_clears_on_restart(healed: Sandbox) -> None:
+def test_quorum_loss_reports_the_missing_controllers_and_clears_on_restart(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
         live.wait(is_whole)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)

@@ -95,7 +95,7 @@ def test_producer_above_its_quota_is_throttled(real: Real) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("size", [100, 200_000], ids=["within-quota", "over-quota"])
-def test_commands_that_fetch_succeed_or_name_the_exceeded_quota(
+def test_commands_that_fetch_succeed_or_report_the_exceeded_quota(
     real: Real, new_topic: Callable[..., str], size: int
 ) -> None:
     """A broker never serves a batch that is larger than ten seconds of the quota."""

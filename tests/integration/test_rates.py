@@ -65,7 +65,7 @@ def is_close(found: float, truth: float) -> bool:
     return abs(found - truth) <= max(TOLERANCE * truth, RECORDS)
 
 
-def test_rates_count_every_produced_record_and_return_to_zero(
+def test_message_rates_count_every_produced_record_and_return_to_zero(
     cluster: Sandbox, names: Mapping[str, str]
 ) -> None:
     """The console is checked exactly, and a concurrent command's measurement roughly."""
@@ -89,7 +89,7 @@ def test_rates_count_every_produced_record_and_return_to_zero(
 
 
 @pytest.mark.matrix
-def test_steady_rates_are_accurate_and_their_start_and_end_are_detected(
+def test_steady_message_rates_are_accurate_and_their_start_and_end_are_detected(
     cluster: Sandbox, names: Mapping[str, str]
 ) -> None:
     """Both the console and a concurrent ten-second measurement by a command are checked."""
@@ -165,7 +165,7 @@ def _has_the_steps(
 
 
 @pytest.mark.matrix
-def test_a_hung_and_a_killed_broker_leave_gaps_on_their_topics_only(
+def test_hung_and_killed_brokers_leave_rate_gaps_only_on_their_own_topics(
     healed: Sandbox, names: Mapping[str, str]
 ) -> None:
     client, suffix = Librdkafka(healed.bootstrap_servers), uuid4().hex[:8]
@@ -258,7 +258,7 @@ def test_log_truncation_and_topic_recreation_cause_no_negative_rate_or_spike(clu
 
 
 @pytest.mark.matrix
-def test_compaction_changes_no_rate(cluster: Sandbox) -> None:
+def test_log_compaction_does_not_affect_message_rates(cluster: Sandbox) -> None:
     name, client = f"compacted-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
     settings = {"cleanup.policy": "compact", "segment.ms": "500", "min.cleanable.dirty.ratio": "0.01"}
     client.create(name, 2, 3, settings=settings)

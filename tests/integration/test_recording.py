@@ -171,7 +171,7 @@ def check_appending(sandbox: Sandbox, path: Path) -> None:
 
 
 @pytest.mark.kraft
-def test_running_feed_records_groups_and_connectors_into_a_directory(
+def test_console_records_groups_and_connectors_into_a_recording_directory(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     """The worker is a stub whose trace repeats a password; the long run has a real one."""

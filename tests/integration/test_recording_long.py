@@ -202,7 +202,7 @@ def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float
 
 
 @pytest.mark.timeout(int(60 * MINUTES + 1_500))
-def test_a_long_run_of_faults_is_in_the_recording(busy: WithConnect, tmp_path: Path, report: Report) -> None:
+def test_recording_captures_a_long_run_of_faults(busy: WithConnect, tmp_path: Path, report: Report) -> None:
     folder, sandbox = tmp_path / "recordings", busy.sandbox
     folder.mkdir()
     plant_a_leak(busy)

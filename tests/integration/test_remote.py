@@ -93,13 +93,13 @@ def remote(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         cluster.sandbox.down(deletes_data=True)
 
 
-def test_status_reaches_every_broker_over_a_slow_link(remote: Remote) -> None:
+def test_status_reaches_every_broker_over_a_slow_network(remote: Remote) -> None:
     output = remote.run("status")
     assert output.splitlines()[0] == "No problems found", output
     assert "unknown" not in output, output
 
 
-def test_topics_and_groups_are_complete_over_a_slow_link(remote: Remote) -> None:
+def test_topics_and_groups_are_complete_over_a_slow_network(remote: Remote) -> None:
     assert TOPIC in remote.run("topic", "list").split()
     topic = json.loads(remote.run("topic", "describe", TOPIC, "--json"))
     assert [partition["latest"] for partition in topic["topics"][0]["partitions"]] == [10] * 3
@@ -107,12 +107,12 @@ def test_topics_and_groups_are_complete_over_a_slow_link(remote: Remote) -> None
     assert json.loads(remote.run("group", "describe", GROUP, "--json"))["groups"][0]["lag"] == 12
 
 
-def test_tail_reads_large_batches_over_a_slow_link(remote: Remote) -> None:
+def test_tail_reads_large_batches_over_a_slow_network(remote: Remote) -> None:
     lines = remote.run("tail", TOPIC, "--from", "-10", "--json").splitlines()
     assert len(lines) == 30
 
 
-def test_changes_are_planned_and_applied_over_a_slow_link(remote: Remote) -> None:
+def test_admin_changes_are_planned_and_applied_over_a_slow_network(remote: Remote) -> None:
     remote.run("topic", "create", "fresh", "--partitions", "1", "--replication-factor", "3")
     assert len(remote.cluster.client.topic("fresh")) == 1
     remote.run("produce", "fresh", stdin="hello\n")
@@ -157,7 +157,7 @@ class Observers:
         return f"{self.console.screen()}\n{self.watch.printed}"
 
 
-def test_slow_and_dropped_link_raises_no_false_problem_but_a_dead_broker_is_reported(
+def test_slow_and_dropped_network_raises_no_false_problem_but_a_dead_broker_is_reported(
     remote: Remote, tmp_path: Path
 ) -> None:
     console = Terminal(ktui(*remote.options), columns=160, rows=45, env=remote.cluster.env)

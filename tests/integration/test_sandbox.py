@@ -35,7 +35,7 @@ def state_of(sandbox: Sandbox, name: str) -> NodeState:
     return next(node.state for node in sandbox.status().nodes if node.name == name)
 
 
-def test_status_names_every_node_and_a_second_up_changes_nothing(cluster: Sandbox) -> None:
+def test_second_sandbox_up_changes_nothing_and_status_lists_every_node(cluster: Sandbox) -> None:
     status = cluster.status()
     wait_for(lambda: brokers_seen(cluster) == {1, 2, 3})
     assert cluster.up().was_running

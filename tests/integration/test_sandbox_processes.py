@@ -96,7 +96,7 @@ def test_sandbox_keeps_its_topics_across_down_and_up(mode: SandboxMode, folder: 
     pytest.param(SandboxMode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
     pytest.param(SandboxMode.ZOOKEEPER, "broker-1 exited during startup", marks=pytest.mark.zookeeper),
 ])  # fmt: skip
-def test_sandbox_startup_failure_quotes_the_node_and_leaves_no_process(
+def test_sandbox_startup_failure_reports_the_nodes_error_and_leaves_no_process(
     mode: SandboxMode, said: str, folder: Path
 ) -> None:
     sandbox = small(mode, folder, **{"num.io.threads": "0"})
@@ -110,7 +110,7 @@ def test_sandbox_startup_failure_quotes_the_node_and_leaves_no_process(
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("mode", KINDS)
-def test_killing_the_owner_leaves_no_process(mode: SandboxMode, folder: Path) -> None:
+def test_killing_the_sandbox_owner_leaves_no_process(mode: SandboxMode, folder: Path) -> None:
     with owner(mode, folder) as process:
         assert len(running_in(folder)) == 2
         process.kill()

@@ -95,7 +95,7 @@ def set_compatibility(registry: Apicurio, rule: str) -> None:
         pass
 
 
-def test_subjects_are_listed_compared_and_checked(registry: Apicurio, tmp_path: Path) -> None:
+def test_schema_subjects_are_listed_compared_and_checked(registry: Apicurio, tmp_path: Path) -> None:
     item = {"name": "shop.Item", "subject": "item", "version": 1}
     currency = {"name": "currency", "type": "string", "default": "EUR"}
     more = {**ORDER, "fields": [*ORDER["fields"], currency]}  # type: ignore[misc]
@@ -131,7 +131,9 @@ def test_subjects_are_listed_compared_and_checked(registry: Apicurio, tmp_path: 
     )
 
 
-def test_a_schema_is_registered_once(cluster: Sandbox, registry: Apicurio, tmp_path: Path) -> None:
+def test_registering_a_schema_twice_creates_one_version(
+    cluster: Sandbox, registry: Apicurio, tmp_path: Path
+) -> None:
     file = tmp_path / "item.proto"
     file.write_text(ITEM_PROTO)
     words = ("register", "item-value", str(file), "-b", cluster.bootstrap_servers)

@@ -115,7 +115,7 @@ def test_multi_topic_search_follows_until_interrupted(cluster: Sandbox, steps: l
 
 
 @pytest.mark.matrix
-def test_long_search_announces_its_size_and_prints_its_matches_when_interrupted(
+def test_long_record_search_announces_its_size_and_prints_its_matches_when_interrupted(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     """The match is newer than the whole large topic, so it is held back until the search is stopped."""

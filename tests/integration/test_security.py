@@ -111,7 +111,7 @@ async def test_request_succeeds_after_the_sasl_session_expired_while_idle(node: 
     await pool.close()
 
 
-async def test_mutual_tls_connects(node: Node) -> None:
+async def test_client_connects_with_mutual_tls(node: Node) -> None:
     pool = node.pool("SSL", f"security.protocol=SSL\n{TRUST}\n{IDENTITY}")
     await ask(pool)
     await pool.close()

@@ -253,7 +253,7 @@ class Watching(Live):
 
 @MATRIX
 @pytest.mark.parametrize("way", ["plain", "scram-sha-512", "tokens"])
-def test_feed_and_tails_continue_across_sasl_reauthentication(
+def test_metadata_polling_and_tails_continue_across_sasl_reauthentication(
     secured: Secured, tokens: Callable[[str], Path], way: str
 ) -> None:
     """KIP-368: sessions of 3 seconds, or tokens of 4. The feed, a tail and the console's tail miss nothing."""

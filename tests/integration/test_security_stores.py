@@ -74,12 +74,16 @@ async def test_every_keystore_variant_connects(node: Node, stores: Path, name: s
 
 
 @pytest.mark.parametrize("alias", ["a-expired", "b-foreign", "c-server-only"])
-async def test_the_broker_rejects_the_keys_that_are_not_chosen(node: Node, stores: Path, alias: str) -> None:
+async def test_broker_rejects_tls_when_the_alias_selects_another_keystore_entry(
+    node: Node, stores: Path, alias: str
+) -> None:
     properties = f"{VARIANTS['jks-several-entries'].properties(stores)}ssl.keystore.alias={alias}"
     assert (await refusal(node.pool("SSL", properties))).step is ConnectStep.TLS
 
 
-def test_commands_reach_the_broker_and_the_controller(node: Node, stores: Path, tmp_path: Path) -> None:
+def test_commands_reach_the_broker_and_the_controller_with_keystores(
+    node: Node, stores: Path, tmp_path: Path
+) -> None:
     for name, variant in (("broker", "jks-several-entries"), ("controller", "pkcs12-java8-rsa")):
         (tmp_path / name).write_text(VARIANTS[variant].properties(stores))
     broker = ("-b", f"{HOST}:{node.ports['SSL']}", "-c", str(tmp_path / "broker"), "--timeout", "30")
@@ -95,7 +99,7 @@ def test_commands_reach_the_broker_and_the_controller(node: Node, stores: Path, 
     assert ConnectStep.TLS in check.steps
 
 
-async def test_zookeeper_accepts_the_stores(stores: Path, tmp_path: Path) -> None:
+async def test_zookeeper_accepts_jks_and_pkcs12_keystores(stores: Path, tmp_path: Path) -> None:
     overrides = {
         f"ssl.{store}.{key}": value
         for store, name in (("keyStore", "server.jks"), ("trustStore", "trust.jks"))

@@ -146,7 +146,7 @@ class Why:
         return {cause["kind"]: cause["summary"] for cause in self.brokers[broker]["causes"]}
 
 
-def test_idle_consumers_make_no_broker_slow_and_every_agent_is_read(real: Real) -> None:
+def test_idle_consumers_do_not_make_a_broker_look_slow_and_every_metrics_agent_is_read(real: Real) -> None:
     real.client.create("quiet", assignment=[[1], [2], [3]])
     settings = {
         "bootstrap.servers": real.cluster.bootstrap_servers,
@@ -176,14 +176,14 @@ def assert_stalling_broker_is_blamed(real: Real) -> None:
         assert detailed.brokers[leader]["waits_for"] == [2]
 
 
-def test_only_the_stalling_broker_is_blamed_and_nothing_stale_remains(real: Real) -> None:
+def test_latency_diagnosis_blames_only_the_stalling_broker_and_clears_afterwards(real: Real) -> None:
     assert_stalling_broker_is_blamed(real)
     after = Why(real)
     assert after.verdicts == [False, False, False]
     assert [each["metrics"]["produce_ms"] for each in after.brokers.values()] == [{}, {}, {}]
 
 
-def test_a_single_handler_that_recompresses_is_busy(real: Real) -> None:
+def test_latency_diagnosis_reports_a_request_handler_saturated_by_recompression(real: Real) -> None:
     real.client.create("clicks", assignment=[[3]], settings={"compression.type": "gzip"})
     real.done("config", "set", "--broker", "3", "num.io.threads=1")
     try:
@@ -196,7 +196,7 @@ def test_a_single_handler_that_recompresses_is_busy(real: Real) -> None:
     assert "clicks" in why.causes(3)["handlers-busy"]
 
 
-def test_a_quota_blames_the_client_and_no_broker(real: Real) -> None:
+def test_latency_diagnosis_attributes_quota_throttling_to_the_client_and_not_a_broker(real: Real) -> None:
     real.done("quota", "set", "--client", "greedy", "--producer-rate", "20K")
     with producing(real, size=20_000, client="greedy"):
         why = Why(real)
@@ -205,7 +205,7 @@ def test_a_quota_blames_the_client_and_no_broker(real: Real) -> None:
         assert "greedy" in why.causes(broker)["throttled"]
 
 
-def test_a_follower_that_responds_promptly_but_fetches_late_is_blamed(real: Real) -> None:
+def test_latency_diagnosis_blames_a_follower_that_responds_promptly_but_fetches_late(real: Real) -> None:
     restart(real, 2, {"replica.fetch.min.bytes": "1000000", "replica.fetch.wait.max.ms": "800"})
     try:
         with producing(real):
@@ -216,7 +216,7 @@ def test_a_follower_that_responds_promptly_but_fetches_late_is_blamed(real: Real
     assert "slow-follower" in why.causes(2)
 
 
-def test_a_restart_leaves_no_stale_or_negative_latency(real: Real) -> None:
+def test_broker_restart_leaves_no_stale_or_negative_latency(real: Real) -> None:
     seen: list[BrokerLatency] = []
 
     def wait_for_requests(condition: Callable[[int], bool]) -> None:
@@ -263,7 +263,9 @@ def test_a_broker_that_stays_slow_is_alerted_and_recorded(real: Real, tmp_path: 
     assert [each for each in hook.told if "slow" in each[1]] == [("firing", key), ("resolved", key)]
 
 
-def test_twenty_trials_name_the_slowed_broker(real: Real, report: Report) -> None:
+def test_latency_diagnosis_identifies_the_slowed_broker_in_at_least_18_of_20_trials(
+    real: Real, report: Report
+) -> None:
     """Every fourth trial also reads the metrics."""
     victims = random.Random(int(os.environ.get("KTUI_TEST_SEED", "1"))).choices(BROKERS, k=20)
     right = wrong = 0
@@ -277,7 +279,9 @@ def test_twenty_trials_name_the_slowed_broker(real: Real, report: Report) -> Non
     assert wrong == 0
 
 
-def test_ten_healthy_minutes_with_a_distant_broker_give_no_warning(real: Real, report: Report) -> None:
+def test_high_latency_network_causes_no_slow_broker_warning_in_ten_healthy_minutes(
+    real: Real, report: Report
+) -> None:
     status, states = real.cluster.status(), []
     with SlowLink() as link, producing(real):
         link.extra_rtt_s[status.nodes[1].port] = 0.15
@@ -297,6 +301,6 @@ def test_ten_healthy_minutes_with_a_distant_broker_give_no_warning(real: Real, r
     assert once.verdicts == [False, None, False]
 
 
-def test_the_stalling_broker_is_blamed_with_zookeeper(tmp_path: Path) -> None:
+def test_latency_diagnosis_blames_the_stalling_broker_in_zookeeper_mode(tmp_path: Path) -> None:
     with started(SandboxMode.ZOOKEEPER, tmp_path) as cluster:
         assert_stalling_broker_is_blamed(cluster)

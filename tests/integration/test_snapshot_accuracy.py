@@ -118,7 +118,7 @@ def test_partitions_are_classified_as_brokers_fail_and_clear_on_recovery(healed:
 
 
 @pytest.mark.matrix
-def test_a_short_isr_above_the_minimum_is_under_replicated(healed: Sandbox) -> None:
+def test_partition_with_a_shrunken_isr_above_min_isr_is_under_replicated(healed: Sandbox) -> None:
     name = f"loose-{uuid4().hex[:8]}"
     client = Librdkafka(healed.bootstrap_servers)
     client.create(name, 2, 3, settings={"min.insync.replicas": "1"})

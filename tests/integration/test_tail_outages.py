@@ -48,7 +48,7 @@ def write_keys(cluster: Sandbox, topic: str, value: bytes) -> TrackingProducer:
     return pen
 
 
-def test_a_key_tail_continues_after_all_brokers_restart(
+def test_tail_filtered_by_key_continues_after_all_brokers_restart(
     new_topic: Callable[..., str], healed: Sandbox, tmp_path: Path
 ) -> None:
     name, out, err = new_topic(3, 3), tmp_path / "out", tmp_path / "err"
@@ -78,7 +78,7 @@ def test_a_key_tail_continues_after_all_brokers_restart(
         assert watched.ended().stopped is StopReason.DELETED
 
 
-def test_a_search_of_an_offline_partition_prints_an_incomplete_summary(
+def test_search_of_an_offline_partition_reports_its_result_as_incomplete(
     new_topic: Callable[..., str], healed: Sandbox, tmp_path: Path
 ) -> None:
     name = new_topic(1, 1)

@@ -83,7 +83,7 @@ def topic(cluster: Sandbox, new_topic: Callable[..., str]) -> Topic:
 
 
 @pytest.mark.matrix
-def test_count_excludes_aborted_records_and_is_incomplete_with_an_open_transaction(
+def test_record_count_excludes_aborted_records_and_is_incomplete_with_an_open_transaction(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name, total = new_topic(), "select count(*) from records"
@@ -112,7 +112,7 @@ def test_count_excludes_aborted_records_and_is_incomplete_with_an_open_transacti
 
 
 @pytest.mark.matrix
-def test_latest_per_key_is_the_same_before_and_after_compaction(
+def test_latest_per_key_query_is_the_same_before_and_after_compaction(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     topic = Topic(
@@ -132,7 +132,7 @@ def test_latest_per_key_is_the_same_before_and_after_compaction(
     assert topic.csv("--count") == topic.sql("select count(*) from records")
 
 
-def test_latest_per_key_reports_a_key_that_is_in_two_partitions(topic: Topic) -> None:
+def test_latest_per_key_query_reports_a_key_that_is_in_two_partitions(topic: Topic) -> None:
     for partition in (0, 2, 0):
         topic.pen.write(b"k", b"", partition=partition)
     done = topic.tail("--latest-per-key", "--key", "k", "--fields", "partition,offset")
@@ -142,7 +142,7 @@ def test_latest_per_key_reports_a_key_that_is_in_two_partitions(topic: Topic) ->
     assert "1 key is in more than one partition" in done.stderr
 
 
-def test_count_by_keeps_values_of_different_json_types_apart(topic: Topic) -> None:
+def test_count_by_field_keeps_values_of_different_json_types_apart(topic: Topic) -> None:
     for copies, value in enumerate(
         (b'{"f":1}', b'{"f":"1"}', b'{"f":true}', b'{"f":null}', b"{}", b"\xff\x01\x02", None), 1
     ):
@@ -164,7 +164,7 @@ def test_count_by_keeps_values_of_different_json_types_apart(topic: Topic) -> No
     assert result["count"] == 28
 
 
-def test_count_by_keeps_large_integers_exact(topic: Topic) -> None:
+def test_count_by_field_keeps_large_integers_exact(topic: Topic) -> None:
     ids = [2**53, 2**53 + 1]
     for number in ids:
         topic.pen.write(None, b'{"id":%d}' % number)
@@ -184,7 +184,7 @@ def use_profile(topic: Topic, settings: str, directory: Path, monkeypatch: pytes
     monkeypatch.setenv("XDG_CONFIG_HOME", str(directory))
 
 
-def test_count_by_agrees_for_json_avro_and_protobuf(
+def test_count_by_field_agrees_for_json_avro_and_protobuf(
     topic: Topic, new_topic: Callable[..., str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     avro, proto = Topic(topic.cluster, new_topic()), Topic(topic.cluster, new_topic())
@@ -204,7 +204,7 @@ def test_count_by_agrees_for_json_avro_and_protobuf(
     assert topic.json(avro.name, proto.name, "--count") == {"count": 9, "complete": True}
 
 
-def test_masked_fields_are_hidden_from_count_by_and_fields(
+def test_masked_fields_are_hidden_from_count_by_and_field_selection(
     topic: Topic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     use_profile(topic, 'masks = { "*" = [".card.number"] }', tmp_path, monkeypatch)
@@ -216,7 +216,7 @@ def test_masked_fields_are_hidden_from_count_by_and_fields(
         assert "secret" not in done.stdout + done.stderr
 
 
-def test_csv_and_tables_escape_formulas_and_control_characters(topic: Topic) -> None:
+def test_tail_csv_and_tables_escape_formulas_and_control_characters(topic: Topic) -> None:
     for value in (b'a,"b"', b"two\nlines", b"\x1b[2J", b"=1+1"):
         topic.pen.write(b"k", value)
     assert topic.csv("--fields", "value") == topic.sql("select replace(value, '=', '''=') from records")
@@ -224,7 +224,7 @@ def test_csv_and_tables_escape_formulas_and_control_characters(topic: Topic) -> 
     assert (len(table.splitlines()), "\x1b" in table) == (5, False)
 
 
-def test_latest_per_key_and_counts_match_sqlite_on_random_updates(topic: Topic) -> None:
+def test_latest_per_key_query_and_counts_match_sqlite_on_random_updates(topic: Topic) -> None:
     rng, now = random.Random(5), round(time.time() * 1000)
     for _ in range(5_000):
         value = None if rng.random() < 0.1 else b'{"n":%d}' % rng.randrange(9)
@@ -241,7 +241,7 @@ def test_latest_per_key_and_counts_match_sqlite_on_random_updates(topic: Topic) 
     )
 
 
-async def test_the_console_counts_large_values_and_follows(topic: Topic) -> None:
+async def test_console_record_count_handles_large_values_and_follows_new_records(topic: Topic) -> None:
     brokers = create_broker_lookup(target(topic.cluster.bootstrap_servers))
     await brokers.find_once()
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()

@@ -82,7 +82,7 @@ def test_console_reports_a_closed_port_and_an_unresolvable_host() -> None:
             leave(terminal)
 
 
-def test_first_paint_and_quit_do_not_wait_for_a_response() -> None:
+def test_console_first_paint_and_quit_do_not_wait_for_a_response() -> None:
     with non_kafka_servers.black_hole() as server:
         command = ktui("-b", server.address, "--timeout", str(ENDLESS_TIMEOUT_S))
         with Terminal(command, keeps_bytes=True) as terminal:
@@ -142,7 +142,7 @@ def test_console_reports_a_hung_bootstrap_broker_and_still_quits(healed: Sandbox
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_the_console_reports_a_lost_zookeeper_and_still_quits(healed: Sandbox) -> None:
+def test_console_reports_a_lost_zookeeper_and_still_quits(healed: Sandbox) -> None:
     assert healed.zookeeper is not None
     with live(healed) as terminal:
         healed.inject_fault(FaultAction.KILL, "zookeeper-1")
@@ -183,7 +183,7 @@ def test_terminal_hangup_ends_the_console(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_a_lost_terminal_is_noticed_without_a_signal(cluster: Sandbox) -> None:
+def test_console_detects_a_lost_terminal_without_a_signal(cluster: Sandbox) -> None:
     command = addressed(cluster)
     ignoring = f"import os, signal; signal.signal(signal.SIGHUP, signal.SIG_IGN); os.execv({command[0]!r}, {command!r})"
     with Terminal([sys.executable, "-c", ignoring], keeps_bytes=True) as terminal:
@@ -221,7 +221,7 @@ def test_console_refuses_a_dumb_terminal_or_redirected_stdin(options: dict[str, 
 
 
 @pytest.mark.thorough
-def test_no_color_sends_no_colour(cluster: Sandbox) -> None:
+def test_no_color_variable_disables_colour_output(cluster: Sandbox) -> None:
     with live(cluster, NO_COLOR="1") as terminal:
         visit_all(terminal)
         assert COLOUR.findall(bytes(terminal.raw)) == []
@@ -229,7 +229,7 @@ def test_no_color_sends_no_colour(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_a_terminal_of_sixteen_colours_gets_no_others(cluster: Sandbox) -> None:
+def test_sixteen_colour_terminal_receives_only_those_colours(cluster: Sandbox) -> None:
     with live(cluster, TERM="xterm") as terminal:
         visit_all(terminal)
         assert COLOUR.search(bytes(terminal.raw))
@@ -252,7 +252,7 @@ def test_every_screen_fits_80x24(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_resizing_keeps_the_header_and_footer(cluster: Sandbox) -> None:
+def test_terminal_resizing_keeps_the_header_and_footer(cluster: Sandbox) -> None:
     with live(cluster, "--screen", "topics") as terminal:
         for columns, rows in ((60, 18), (200, 50), (80, 24)):
             terminal.resize(columns, rows)

@@ -217,12 +217,12 @@ def logs(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-def test_list_offsets_misses_matching_records_in_the_seeded_logs(logs: Logs, name: str) -> None:
+def test_list_offsets_by_timestamp_misses_matching_records_in_the_test_logs(logs: Logs, name: str) -> None:
     times = range(logs.start_ms, logs.start_ms + RECORDS * STEP_MS, STEP_MS)
     assert any(logs.broker_misses(name, at_ms) for at_ms in times)
 
 
-async def test_a_deletion_plan_keeps_the_first_matching_record(logs: Logs) -> None:
+async def test_delete_records_by_time_keeps_the_first_record_at_or_after_the_timestamp(logs: Logs) -> None:
     async def look_up(name: str, at_ms: int) -> Offsets:
         firsts = {index: first for index, (first, _) in enumerate(logs.bounds[name])}
         try:
@@ -235,7 +235,7 @@ async def test_a_deletion_plan_keeps_the_first_matching_record(logs: Logs) -> No
         await logs.compare(look_up)
 
 
-async def test_a_reset_moves_to_the_first_matching_record(logs: Logs) -> None:
+async def test_offset_reset_by_time_moves_to_the_first_record_at_or_after_the_timestamp(logs: Logs) -> None:
     async def look_up(name: str, at_ms: int) -> Offsets:
         plan = await executor.plan(ResetOffsets("new", ResetTarget.TIME, at_ms, only=((name, None),)))
         return {move.index: move.after for move in plan.change.moves}
@@ -244,7 +244,9 @@ async def test_a_reset_moves_to_the_first_matching_record(logs: Logs) -> None:
         await logs.compare(look_up)
 
 
-async def test_a_backup_starts_at_the_first_matching_record(logs: Logs, tmp_path: Path) -> None:
+async def test_backup_from_a_time_starts_at_the_first_record_at_or_after_the_timestamp(
+    logs: Logs, tmp_path: Path
+) -> None:
     async def look_up(name: str, at_ms: int) -> Offsets:
         options = BackupOptions(tmp_path / f"{name}-{at_ms}.jsonl.gz", SERVER_PATIENCE_S, from_ms=at_ms)
         result = await back_up_topic(client, await client.describe_topic(name), options, topic_bytes=None)
@@ -255,7 +257,7 @@ async def test_a_backup_starts_at_the_first_matching_record(logs: Logs, tmp_path
         await logs.compare(look_up, 8)
 
 
-async def test_the_review_finds_the_first_matching_record(logs: Logs) -> None:
+async def test_topic_review_time_lookup_finds_the_first_record_at_or_after_the_timestamp(logs: Logs) -> None:
     async def look_up(name: str, at_ms: int) -> Offsets:
         reader = OffsetReader(KafkaClient(cluster.pool), [TopicFacts(snapshot.topics.get(name), False)])
         return {
@@ -284,7 +286,7 @@ async def test_group_history_finds_the_past_end_offsets(logs: Logs) -> None:
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-async def test_past_traffic_counts_the_offsets_between_the_matching_records(logs: Logs, name: str) -> None:
+async def test_traffic_history_counts_the_offsets_between_timestamp_lookups(logs: Logs, name: str) -> None:
     times = sorted({logs.random_time() for _ in range(25)})
     async with open_cluster(target(logs.real.cluster.bootstrap_servers)) as cluster:
         topic = (await cluster.snapshot()).topics.get(name)
@@ -299,7 +301,7 @@ async def test_past_traffic_counts_the_offsets_between_the_matching_records(logs
         ]
 
 
-def test_a_tail_starts_at_the_first_matching_record(logs: Logs) -> None:
+def test_tail_from_a_time_starts_at_the_first_record_at_or_after_the_timestamp(logs: Logs) -> None:
     for name, at_ms in logs.cases(8):
         output = logs.real.done(
             "tail", name, "--from", str(at_ms), "--isolation-level", "read_uncommitted", "--json"
@@ -315,7 +317,9 @@ def test_a_tail_starts_at_the_first_matching_record(logs: Logs) -> None:
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-def test_no_deletion_removes_a_record_at_or_after_its_time(logs: Logs, name: str) -> None:
+def test_delete_records_by_time_never_removes_a_record_at_or_after_the_timestamp(
+    logs: Logs, name: str
+) -> None:
     for at_ms in [logs.start_ms - 7 * 86_400_000, *sorted(logs.random_time() for _ in range(4))]:
         before, cutoffs = logs.records[name], logs.expected(name, at_ms)
         logs.real.ktui("topic", "delete-records", name, "--before", str(at_ms), "--confirm", name)

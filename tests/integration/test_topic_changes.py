@@ -151,7 +151,7 @@ def test_invalid_topic_command_prints_one_error_line_and_changes_nothing(
     assert real.replicas() == before
 
 
-def test_validate_only_changes_nothing(real: Real) -> None:
+def test_topic_change_with_validate_only_changes_nothing(real: Real) -> None:
     before = real.replicas()
     done = real.ktui("create", "tried", "--partitions", "2", "--replication-factor", "2", "--validate-only")
     assert done.returncode == 0, done.stderr
@@ -196,7 +196,7 @@ async def test_topic_recreated_between_plan_and_confirmation_is_not_deleted(real
 
 
 @pytest.mark.matrix
-async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: Real) -> None:
+async def test_with_a_broker_down_only_zookeeper_mode_queues_a_topic_deletion(harmed: Real) -> None:
     assignment = [[1, 2], [2, 3], [3, 1]]
     await asyncio.to_thread(lambda: harmed.client.create("stuck", assignment=assignment))
     await asyncio.to_thread(harmed.cluster.inject_fault, FaultAction.STOP, "broker-2")

@@ -55,7 +55,7 @@ def diff(pair: TwoProfiles, patterns: str = "") -> tuple[int, list[tuple[Any, ..
     return ran.returncode, [tuple(one.values()) for one in document["differences"]], document["not_checked"]
 
 
-def test_every_kind_of_difference_is_listed_with_both_values(pair: TwoProfiles) -> None:
+def test_topic_diff_lists_every_kind_of_difference_with_both_values(pair: TwoProfiles) -> None:
     expected = [
         ("new", "extra", None, None, None),
         ("old", "missing", None, None, None),
@@ -66,16 +66,16 @@ def test_every_kind_of_difference_is_listed_with_both_values(pair: TwoProfiles) 
     assert pair.ktui("topic diff old").stdout.split()[-4:] == ["old", "topic", "exists", "missing"]
 
 
-def test_throttles_list_order_and_the_source_of_a_value_are_no_differences(pair: TwoProfiles) -> None:
+def test_topic_diff_ignores_throttles_list_order_and_config_sources(pair: TwoProfiles) -> None:
     assert diff(pair, "sa*") == (0, [], [])
 
 
-def test_a_pattern_that_matches_nothing_is_not_a_success(pair: TwoProfiles) -> None:
+def test_topic_diff_fails_when_its_pattern_matches_no_topic(pair: TwoProfiles) -> None:
     code, differences, not_checked = diff(pair, "same odrers")
     assert (code, differences, len(not_checked)) == (2, [], 1)
 
 
-def test_a_hidden_topic_and_unreadable_configs_are_unknown(pair: TwoProfiles) -> None:
+def test_topic_diff_reports_a_hidden_topic_and_unreadable_configs_as_unknown(pair: TwoProfiles) -> None:
     for name in ("hidden", "guarded"):
         pair.source.client.create(name, settings={"retention.ms": "1000"})
         pair.target.client.create(name)
@@ -99,7 +99,7 @@ def test_a_hidden_topic_and_unreadable_configs_are_unknown(pair: TwoProfiles) ->
     ]
 
 
-def test_an_unknown_profile_or_a_third_cluster_is_a_usage_error(pair: TwoProfiles) -> None:
+def test_topic_diff_rejects_an_unknown_profile_or_a_third_cluster(pair: TwoProfiles) -> None:
     misspelt, third = pair.ktui("topic diff", target="stanby"), pair.ktui("topic diff -p prod")
     assert (misspelt.returncode, third.returncode) == (2, 2)
     assert "--target stanby" in misspelt.stderr

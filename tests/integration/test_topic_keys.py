@@ -40,7 +40,7 @@ def sample(real: Real, topic: str, *options: str) -> Any:
     return json.loads(real.done("topic", "keys", topic, "--json", *options))
 
 
-def test_topic_keys_finds_a_hot_key_and_its_partition(real: Real, new_topic: NewTopic) -> None:
+def test_key_sampling_finds_a_hot_key_and_its_partition(real: Real, new_topic: NewTopic) -> None:
     topic, generator = new_topic(12, 1), random.Random(1)
     keys = (
         b"hot" if generator.random() < 0.6 else b"k%d" % generator.randrange(10_000) for _ in range(30_000)
@@ -57,7 +57,7 @@ def test_topic_keys_finds_a_hot_key_and_its_partition(real: Real, new_topic: New
 
 
 @pytest.mark.parametrize(("count", "cause"), [(10_000, "none"), (5, "few-keys")])
-def test_topic_keys_reports_equally_busy_keys_only_if_they_are_few(
+def test_key_sampling_reports_equally_busy_keys_only_if_they_are_few(
     real: Real, new_topic: NewTopic, count: int, cause: str
 ) -> None:
     topic = new_topic(12, 1)
@@ -67,7 +67,7 @@ def test_topic_keys_reports_equally_busy_keys_only_if_they_are_few(
     assert found["keys"][0]["share"] == pytest.approx(1 / count)
 
 
-def test_topic_keys_handles_an_empty_topic_and_old_records_without_keys(
+def test_key_sampling_handles_an_empty_topic_and_old_records_without_keys(
     real: Real, new_topic: NewTopic
 ) -> None:
     topic = new_topic(3, 1, retention_ms="-1")
@@ -87,7 +87,7 @@ def test_topic_keys_handles_an_empty_topic_and_old_records_without_keys(
     assert [(key["key"], key["share"]) for key in found["keys"]] == [("", 0.25)]
 
 
-def test_only_committed_records_count_with_every_codec(real: Real, new_topic: NewTopic) -> None:
+def test_key_sampling_counts_only_committed_records_with_every_codec(real: Real, new_topic: NewTopic) -> None:
     topic = new_topic(2, 1)
     for codec in CODECS:
         write(real, topic, [codec.encode()] * 100, **{"compression.type": codec})
@@ -108,7 +108,7 @@ def test_only_committed_records_count_with_every_codec(real: Real, new_topic: Ne
     assert [key["share"] for key in found["keys"]] == pytest.approx([1 / 6] * 6)
 
 
-def test_topic_keys_masks_key_fields_and_notes_compaction(
+def test_key_sampling_masks_key_fields_and_notes_compaction(
     real: Real, new_topic: NewTopic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic = new_topic(1, 1, cleanup_policy="compact")
@@ -126,7 +126,7 @@ def test_topic_keys_masks_key_fields_and_notes_compaction(
     assert "Compaction removes" in outputs[0]
 
 
-def test_topic_keys_finds_a_hot_partition_whose_older_records_were_deleted(
+def test_key_sampling_finds_a_hot_partition_whose_older_records_were_deleted(
     real: Real, new_topic: NewTopic
 ) -> None:
     topic, began_ms = new_topic(3, 1), round(time.time() * 1000) - 60_000

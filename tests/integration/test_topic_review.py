@@ -168,7 +168,7 @@ def review(kafka: Cluster) -> Json:
         return kafka.review()
 
 
-def test_exactly_the_wasteful_topics_have_findings(kafka: Cluster, review: Json) -> None:
+def test_topic_review_flags_exactly_the_wasteful_topics(kafka: Cluster, review: Json) -> None:
     found = {(finding["topic"], finding["kind"]) for finding in review["findings"]}
     # Only Kafka 3.0 and later report the timestamp of a segment whose future record was deleted.
     deleted = set() if kafka.version == "2.4.1" else {("deleted-future", "future-timestamp")}
@@ -192,7 +192,7 @@ def test_exactly_the_wasteful_topics_have_findings(kafka: Cluster, review: Json)
     assert (review["complete"], review["unknown"], review["faults"]) == (True, [], [])
 
 
-def test_sizes_cover_all_replicas_and_count_once(kafka: Cluster, review: Json) -> None:
+def test_topic_review_sizes_include_every_replica_exactly_once(kafka: Cluster, review: Json) -> None:
     sizes = [finding["bytes"] for finding in review["findings"]]
     assert sizes == sorted(sizes, reverse=True)
     on_disk = kafka.real.cluster.status().data_dir.glob("**/idle-0/*.log")
@@ -204,36 +204,38 @@ def test_sizes_cover_all_replicas_and_count_once(kafka: Cluster, review: Json) -
     assert review["reclaimable_bytes"] == sum(largest.values())
 
 
-def test_idle_threshold_is_configurable(kafka: Cluster, review: Json) -> None:
+def test_topic_review_idle_threshold_is_configurable(kafka: Cluster, review: Json) -> None:
     age = "over 30d" if kafka.version == "2.4.1" else "40d"
     assert findings(review, "idle")["idle"]["summary"] == f"no writes for {age}"
     assert findings(kafka.review("idl*", "--idle", "60d"), "idle").keys() == {"no-consumer-seen"}
 
 
-def test_consumer_without_a_group_is_not_detected_and_the_finding_says_so(review: Json) -> None:
+def test_topic_review_states_that_it_cannot_detect_consumers_without_a_group(review: Json) -> None:
     finding = findings(review, "unread")["no-consumer-seen"]
     assert "No consumer seen" in finding["evidence"]
     assert "commit no offsets are not visible" in finding["caveat"]
 
 
-def test_a_future_record_is_named_by_its_offset(kafka: Cluster, review: Json) -> None:
+def test_topic_review_reports_the_offset_of_a_record_with_a_future_timestamp(
+    kafka: Cluster, review: Json
+) -> None:
     finding = findings(review, "future")["future-timestamp"]
     assert (finding["partition"], finding["offset"]) == (0, FUTURE_OFFSET)
     assert kafka.real.bounds("future") == (FUTURE_OFFSET, 21)
     assert ("message.timestamp.after.max.ms" in finding["fix"]) is (kafka.version != "2.4.1")
 
 
-def test_the_broker_without_a_cleaner_is_named(review: Json) -> None:
+def test_topic_review_reports_the_broker_without_a_log_cleaner(review: Json) -> None:
     assert findings(review, "uncleaned")["cleaner-stalled"]["summary"] == "broker 2 does not compact it"
 
 
-def test_skew_findings_distinguish_a_hot_key_from_few_keys(review: Json) -> None:
+def test_partition_skew_findings_distinguish_a_hot_key_from_few_keys(review: Json) -> None:
     hot, few = findings(review, "hot-key")["skewed"], findings(review, "few-keys")["skewed"]
     assert (hot["cause"], few["cause"]) == ("hot-key", "few-keys")
     assert hot["skew"] == pytest.approx(7.6, abs=0.2)
 
 
-def test_the_fix_for_long_segments_resolves_the_finding(kafka: Cluster, review: Json) -> None:
+def test_topic_review_fix_for_long_segments_resolves_the_finding(kafka: Cluster, review: Json) -> None:
     finding = findings(review, "outlasting")["long-segments"]
     assert finding["summary"] == "keeps records for 3h, not 1h"
     kafka.run_fix(finding)
@@ -249,7 +251,7 @@ def test_an_open_transaction_blocks_compaction_until_it_ends(kafka: Cluster, rev
 
 
 @pytest.mark.usefixtures("review")
-def test_a_share_group_is_a_consumer(kafka: Cluster) -> None:
+def test_topic_review_counts_a_share_group_as_a_consumer(kafka: Cluster) -> None:
     if kafka.version != "4.4.0":
         pytest.skip("share groups need Kafka 4")
     Writer(kafka.real).topic("queue", ages_s=[0] * 5)
@@ -265,7 +267,7 @@ def test_a_share_group_is_a_consumer(kafka: Cluster) -> None:
 
 
 @pytest.mark.usefixtures("review")
-def test_groups_that_acls_hide_make_a_topic_unknown(kafka: Cluster) -> None:
+def test_topic_review_reports_usage_as_unknown_when_acls_hide_groups(kafka: Cluster) -> None:
     def is_unknown_because(reason: str) -> Callable[[Json], bool]:
         return lambda review: any(reason in topic["reason"] for topic in review["unknown"])
 
@@ -300,7 +302,7 @@ def test_groups_that_acls_hide_make_a_topic_unknown(kafka: Cluster) -> None:
 
 
 @pytest.mark.usefixtures("review")
-def test_a_topic_on_a_killed_broker_is_unknown(kafka: Cluster) -> None:
+def test_topic_review_reports_a_topic_on_a_killed_broker_as_unknown(kafka: Cluster) -> None:
     client = kafka.real.client
     client.create("on-broker-2", assignment=[[1], [2]])
     assert findings(kafka.review("on-broker-2"), "on-broker-2").keys() == {"never-written"}

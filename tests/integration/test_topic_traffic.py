@@ -140,7 +140,9 @@ def points(topic: Json) -> list[tuple[int | None, bool]]:
     return [(point["messages"], point["complete"]) for point in topic["points"][:60]]
 
 
-def test_past_traffic_matches_the_records_through_a_burst_and_a_silence(kafka: Topics, traffic: Json) -> None:
+def test_traffic_history_matches_the_records_through_a_burst_and_a_silence(
+    kafka: Topics, traffic: Json
+) -> None:
     truth, bursty = kafka.read_all("bursty", 4), traffic["bursty"]
     starts = [kafka.start_ms + minute * MINUTE for minute in range(60)]
     assert truth[starts[20]] > 4_000
@@ -151,11 +153,11 @@ def test_past_traffic_matches_the_records_through_a_burst_and_a_silence(kafka: T
     assert not bursty["points"][-1]["complete"]
 
 
-def test_transaction_markers_are_counted(traffic: Json) -> None:
+def test_traffic_history_counts_transaction_markers(traffic: Json) -> None:
     assert sum(point["messages"] for point in traffic["transactional"]["points"]) == 2
 
 
-def test_past_traffic_is_unknown_where_records_were_removed(traffic: Json) -> None:
+def test_traffic_history_is_unknown_where_records_were_removed(traffic: Json) -> None:
     assert points(traffic["expired"]) == [(None, False)] * 60
     assert (
         points(traffic["deleted"])
@@ -164,23 +166,23 @@ def test_past_traffic_is_unknown_where_records_were_removed(traffic: Json) -> No
     assert "Retention" in traffic["expired"]["notes"][0]
 
 
-def test_past_traffic_is_unknown_where_records_were_compacted(traffic: Json) -> None:
+def test_traffic_history_is_unknown_where_records_were_compacted(traffic: Json) -> None:
     assert points(traffic["compacted"])[:50] == [(None, False)] * 49 + [(1, False)]
     assert "compacted" in traffic["compacted"]["notes"][-1]
 
 
-def test_past_traffic_notes_a_future_timestamp(traffic: Json) -> None:
+def test_traffic_history_warns_of_a_future_timestamp(traffic: Json) -> None:
     assert points(traffic["future"]) == [(1, True)] * 9 + [(1, False)] + [(None, False)] * 50
     assert "future" in traffic["future"]["notes"][0]
 
 
-def test_past_traffic_notes_old_and_out_of_order_timestamps(traffic: Json) -> None:
+def test_traffic_history_warns_of_old_and_out_of_order_timestamps(traffic: Json) -> None:
     assert points(traffic["replayed"])[9:11] == [(101, False), (None, False)]
     assert "out-of-order" in traffic["replayed"]["notes"][0]
     assert "old timestamps" in traffic["old"]["notes"][0]
 
 
-def test_past_traffic_is_unknown_while_a_producer_writes_old_timestamps(kafka: Topics) -> None:
+def test_traffic_history_is_unknown_while_a_producer_writes_old_timestamps(kafka: Topics) -> None:
     with ThreadPoolExecutor(1) as pool:
         command = pool.submit(kafka.traffic, "old", "--csv")
         while not wait([command], 0.1).done:

@@ -110,7 +110,9 @@ def applications(source: Real, tmp_path_factory: pytest.TempPathFactory) -> Iter
 @pytest.mark.usefixtures("applications")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 class TestRunningApplication:
-    def test_streams_application_owns_its_internal_topics(self, source: Real, protocol: str) -> None:
+    def test_streams_application_is_reported_as_the_owner_of_its_internal_topics(
+        self, source: Real, protocol: str
+    ) -> None:
         changelog = f"{protocol}-app-counts-changelog"
         for topic in (changelog, f"{protocol}-app-counts-repartition"):
             assert users(source, topic) == {("kafka-streams", "owner", f"{protocol}-app", False)}
@@ -119,14 +121,16 @@ class TestRunningApplication:
         assert "recreate the topic empty" in deletion
         assert "lose the state" not in plan(source, f"topic delete {protocol}-words")
 
-    def test_adding_partitions_to_its_input_names_the_streams_application(
+    def test_adding_partitions_to_a_streams_input_topic_warns_about_the_application(
         self, source: Real, protocol: str
     ) -> None:
         addition = plan(source, f"topic alter {protocol}-words --partitions 2")
         assert f"input of Kafka Streams application {protocol}-app." in addition
 
 
-def test_a_reset_of_a_stopped_application_warns_about_its_state(source: Real, tmp_path: Path) -> None:
+def test_offset_reset_of_a_stopped_streams_application_warns_about_its_state(
+    source: Real, tmp_path: Path
+) -> None:
     with word_counts(source, tmp_path):
         pass
     for protocol in PROTOCOLS:
@@ -139,7 +143,7 @@ def test_a_reset_of_a_stopped_application_warns_about_its_state(source: Real, tm
         assert users(source, changelog) == {("kafka-streams", "owner", group, is_guess)}
 
 
-def test_deletions_count_the_records_that_were_not_mirrored(source: Real, target: Real) -> None:
+def test_deletion_plans_count_the_records_not_yet_mirrored(source: Real, target: Real) -> None:
     assert target.bounds("a.orders") == (0, RECORDS)
     assert f"cluster b. Up to {UNCOPIED} records may not have been copied" in plan(
         source, "topic delete orders"
@@ -149,7 +153,9 @@ def test_deletions_count_the_records_that_were_not_mirrored(source: Real, target
     assert "may not have been copied" not in plan(source, f"{truncation} {RECORDS}")
 
 
-def test_source_and_target_both_name_mirror_maker_as_a_topic_user(source: Real, target: Real) -> None:
+def test_mirror_maker_is_reported_as_a_topic_user_on_both_source_and_target_clusters(
+    source: Real, target: Real
+) -> None:
     assert users(source, "orders") == {
         ("mirror-maker", "consumer", "b", False),
         ("consumer-group", "consumer", "billing", False),
@@ -159,13 +165,13 @@ def test_source_and_target_both_name_mirror_maker_as_a_topic_user(source: Real, 
     assert "positions of MirrorMaker." in plan(target, "topic delete mm2-offsets.a.internal")
 
 
-def test_a_reset_on_the_target_blames_mirror_maker(target: Real) -> None:
+def test_offset_reset_on_the_mirror_target_warns_about_mirror_maker_offset_sync(target: Real) -> None:
     reset = plan(target, "group reset billing --to-earliest")
     assert "sync.group.offsets.enabled" in reset
     assert "Flink" not in reset
 
 
-def test_the_review_suggests_deleting_neither_a_mirrored_topic_nor_its_copy(
+def test_topic_review_suggests_deleting_neither_a_mirrored_topic_nor_its_copy(
     source: Real, target: Real
 ) -> None:
     for real, topic in ((source, "events"), (target, "a.events")):
@@ -176,7 +182,7 @@ def test_the_review_suggests_deleting_neither_a_mirrored_topic_nor_its_copy(
 
 
 @pytest.mark.usefixtures("target")
-def test_an_unused_topic_gets_no_warning(source: Real) -> None:
+def test_change_to_unused_topic_gets_no_warning(source: Real) -> None:
     source.client.create("unused")
     assert users(source, "unused") == set()
     assert source.done("topic", "describe", "unused", "--timeout", "60").endswith("to list all)\n")

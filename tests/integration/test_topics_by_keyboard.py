@@ -143,7 +143,7 @@ def open_dialog(terminal: Terminal, name: str) -> None:
 
 
 @pytest.mark.both_kinds
-def test_a_topic_is_created_and_deleted_by_keys_only(watched: WatchedCluster, console: Terminal) -> None:
+def test_topic_is_created_and_deleted_by_keyboard_only(watched: WatchedCluster, console: Terminal) -> None:
     name = new_name()
     open_form(console)
     settings = {"retention": "36h", "more": "max.message.bytes=123456"}
@@ -211,7 +211,7 @@ def test_open_topic_screen_does_not_auto_create_the_deleted_topic(watched: Watch
         ("colliding", "collides"),
     ],
 )
-def test_create_form_rejects_an_invalid_name_or_replication_factor(
+def test_create_topic_form_rejects_an_invalid_name_or_replication_factor(
     watched: WatchedCluster, console: Terminal, field: str, sentence: str
 ) -> None:
     taken = f"taken.{uuid4().hex[:8]}"
@@ -233,7 +233,7 @@ def test_create_form_rejects_an_invalid_name_or_replication_factor(
 
 
 @pytest.mark.thorough
-def test_create_form_shows_the_controllers_error_and_stays_open(
+def test_create_topic_form_shows_the_controllers_error_and_stays_open(
     watched: WatchedCluster, console: Terminal
 ) -> None:
     before, name = watched.topics(), new_name()

@@ -80,14 +80,18 @@ def follow(real: Real, advice: str, *more: str) -> None:
         real.done(*shlex.split(command), *more, "--timeout", "60")
 
 
-async def test_undoing_a_new_topic_spares_a_similar_name(real: Real, name: str) -> None:
+async def test_undo_command_for_topic_creation_spares_a_topic_with_a_similar_name(
+    real: Real, name: str
+) -> None:
     Writer(real).topic(f"{name}-v1", ages_s=[0])
     follow(real, await apply(real, CreateTopic(f"{name}.v1", 1, 1)))
     wait_until(lambda: f"{name}.v1" not in real.client.look().topics, SERVER_PATIENCE_S, "it is deleted")
     assert real.bounds(f"{name}-v1") == (0, 1)
 
 
-async def test_undoing_a_longer_retention_says_that_it_deletes_records(real: Real, name: str) -> None:
+async def test_undo_advice_for_a_longer_retention_warns_that_it_deletes_records(
+    real: Real, name: str
+) -> None:
     writer, segments = Writer(real), {"segment.ms": "3600000"}
     before = {f"{name}-day": {**segments, "retention.ms": str(DAY_S * 1000)}, f"{name}-week": segments}
     for topic, configs in before.items():
@@ -104,7 +108,7 @@ async def test_undoing_a_longer_retention_says_that_it_deletes_records(real: Rea
     assert {topic: real.client.settings(topic) for topic in before} == before
 
 
-def test_a_rollback_removes_a_replica_but_no_records(real: Real, name: str) -> None:
+def test_reassignment_rollback_removes_a_replica_but_no_records(real: Real, name: str) -> None:
     Writer(real).topic(name, ages_s=[0] * 5)
     options = ("--assignment", f"{name}:0=2", "--execute", "--timeout", "60")
     moved = real.ktui("partition", "reassign", *options)
@@ -131,20 +135,20 @@ async def check_undo(real: Real, noun: str, earlier: Change, change: Change) -> 
     assert listed(real, noun) == before
 
 
-async def test_undoing_a_quota_keeps_the_earlier_ones(real: Real, name: str) -> None:
+async def test_undo_command_for_a_quota_keeps_the_earlier_quotas(real: Real, name: str) -> None:
     earlier = SetQuota({"user": name}, {"producer_byte_rate": 1e6, "request_percentage": 50.0})
     change = SetQuota({"user": name}, {"producer_byte_rate": 2e6, "consumer_byte_rate": 3e6})
     await check_undo(real, "quota", earlier, change)
 
 
-async def test_undoing_a_second_mechanism_keeps_the_user(real: Real, name: str) -> None:
+async def test_undo_command_for_a_second_scram_mechanism_keeps_the_user(real: Real, name: str) -> None:
     earlier, change = (
         SetUser(name, (f"SCRAM-SHA-{bits}",), password=Secret("secret")) for bits in (256, 512)
     )
     await check_undo(real, "user", earlier, change)
 
 
-async def test_undoing_acls_keeps_those_that_existed(real: Real, name: str) -> None:
+async def test_undo_command_for_acl_creation_keeps_preexisting_acls(real: Real, name: str) -> None:
     read = replace(READ, principal=f"User:{name}")
     write = replace(read, operation="Write")
     await check_undo(
@@ -152,7 +156,7 @@ async def test_undoing_acls_keeps_those_that_existed(real: Real, name: str) -> N
     )
 
 
-async def test_undoing_a_connector_and_its_offsets_spares_the_others(
+async def test_undo_commands_for_a_connector_and_its_offsets_spare_other_connectors(
     connect: WithConnect, real: Real, name: str, tmp_path: Path
 ) -> None:
     worker = ConnectWorker(parse_web_address(connect.url, ""), timeout_s=SERVER_PATIENCE_S, words=connect.at)

@@ -79,7 +79,9 @@ def is_blocked(role: str, entries: Any, target: str) -> bool:
 
 
 @pytest.mark.parametrize("target", ["4.0", "4.1", "4.4"])
-def test_the_check_blocks_exactly_what_kafka_rejects(accepted: dict[Case, Any], target: str) -> None:
+def test_upgrade_check_blocks_exactly_the_configs_that_kafka_rejects(
+    accepted: dict[Case, Any], target: str
+) -> None:
     results = zip(accepted, probe(target, "validate", files([*accepted])), strict=True)
     rejected = {case for case, result in results if "error" in result}
     blocked = {case for case, entries in accepted.items() if is_blocked(case[0], entries, target)}

@@ -33,7 +33,9 @@ LATER = ("segment-bytes", "min-isr-lowered")
 """The blockers for the steps after the migration."""
 
 
-def test_ignoring_each_blocker_has_the_predicted_effect(sandboxes: SharedSandboxes, tmp_path: Path) -> None:
+def test_ignoring_each_upgrade_blocker_has_the_predicted_effect(
+    sandboxes: SharedSandboxes, tmp_path: Path
+) -> None:
     """The five trials share one cluster, because each continues from the state that the previous one leaves."""
     sandboxes.stop()
     properties = {**MIN_ISR, "inter.broker.protocol.version": "3.5"}

@@ -14,7 +14,9 @@ from tests.integration.upgrading import findings, running
 pytestmark = [pytest.mark.matrix, pytest.mark.kraft]
 
 
-def test_an_old_zookeeper_cluster_upgrades_first(sandboxes: SharedSandboxes, tmp_path: Path) -> None:
+def test_upgrade_check_tells_an_old_zookeeper_cluster_to_upgrade_to_3_9_first(
+    sandboxes: SharedSandboxes, tmp_path: Path
+) -> None:
     sandboxes.stop()
     with running(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "kafka", 1, kafka_version="2.8")) as cluster:
         cluster.client.create("orders")
@@ -22,7 +24,9 @@ def test_an_old_zookeeper_cluster_upgrades_first(sandboxes: SharedSandboxes, tmp
         assert "none (ZooKeeper mode)" in cluster.real.done("upgrade", "features")
 
 
-def test_a_combined_node_keeps_its_min_isr(sandboxes: SharedSandboxes, tmp_path: Path) -> None:
+def test_combined_node_keeps_its_min_isr_through_an_upgrade(
+    sandboxes: SharedSandboxes, tmp_path: Path
+) -> None:
     """The storage is formatted for a release without a dynamic quorum."""
     sandboxes.stop()
     properties = {"min.insync.replicas": "2"}
@@ -49,7 +53,9 @@ def test_a_combined_node_keeps_its_min_isr(sandboxes: SharedSandboxes, tmp_path:
         assert cluster.real.ktui(*finalize, "4.4").returncode == 0
 
 
-def test_a_principal_without_permissions_is_never_ready(sandboxes: SharedSandboxes, tmp_path: Path) -> None:
+def test_upgrade_check_never_reports_ready_for_a_principal_without_permissions(
+    sandboxes: SharedSandboxes, tmp_path: Path
+) -> None:
     sandboxes.stop()
     spec = SandboxSpec(
         SandboxMode.KRAFT,

@@ -64,7 +64,7 @@ def topic(real: Real) -> Iterator[str]:
     real.client.delete(name)
 
 
-def test_status_names_the_version_and_the_mode(real: Real) -> None:
+def test_status_reports_the_version_and_the_mode(real: Real) -> None:
     sandbox = real.cluster.status()
     document = json.loads(real.done("status", "--json"))
     assert document["mode"].lower() == sandbox.mode
@@ -75,7 +75,7 @@ def test_status_names_the_version_and_the_mode(real: Real) -> None:
     assert all(minor in version.split("-") for version in versions.values()), versions
 
 
-def test_a_topic_is_created_altered_and_deleted(real: Real, topic: str) -> None:
+def test_topic_is_created_altered_and_deleted_on_each_kafka_version(real: Real, topic: str) -> None:
     layout = ("--partitions", "2", "--replication-factor", "2")
     real.done("topic", "create", topic, *layout, "--config", "retention.ms=3600000")
     real.client.wait_for_settings(topic, {"retention.ms": "3600000"})
@@ -87,7 +87,7 @@ def test_a_topic_is_created_altered_and_deleted(real: Real, topic: str) -> None:
     wait_until(lambda: not real.client.topic(topic), WITHIN_S, f"{topic} is gone")
 
 
-def test_records_are_written_and_found_by_key_and_time(real: Real, topic: str) -> None:
+def test_records_are_written_and_found_by_key_and_time_on_each_kafka_version(real: Real, topic: str) -> None:
     real.client.create(topic, 2, 2)
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "compression.type": "lz4"})
     hour_ago_ms = int(time.time() - 3600) * 1000
@@ -104,7 +104,7 @@ def tailed(real: Real, *words: str) -> set[str]:
     return {json.loads(line)["value"] for line in real.done("tail", *words, "--json").splitlines()}
 
 
-def test_a_group_is_shown_reset_and_deleted(real: Real, topic: str) -> None:
+def test_group_is_shown_reset_and_deleted_on_each_kafka_version(real: Real, topic: str) -> None:
     group = f"readers-of-{topic}"
     real.client.create(topic)
     real.produce(topic, 10)
@@ -119,7 +119,7 @@ def test_a_group_is_shown_reset_and_deleted(real: Real, topic: str) -> None:
     assert group not in real.done("group", "list")
 
 
-def test_topic_producers_lists_producers_or_names_the_required_version(real: Real, topic: str) -> None:
+def test_topic_producers_lists_producers_or_reports_the_required_version(real: Real, topic: str) -> None:
     real.client.create(topic)
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "enable.idempotence": True})
     producer.produce(topic, "x")
@@ -133,7 +133,7 @@ def test_topic_producers_lists_producers_or_names_the_required_version(real: Rea
         assert len(json.loads(result.stdout)["producers"]) == 1
 
 
-def test_keys_are_sampled_from_the_last_hour(real: Real, topic: str) -> None:
+def test_record_keys_are_sampled_from_the_last_hour_on_each_kafka_version(real: Real, topic: str) -> None:
     real.client.create(topic)
     real.produce(topic, 1_000)
     found = json.loads(real.done("topic", "keys", topic, "--json"))
@@ -160,7 +160,7 @@ def test_deny_acl_blocks_writes_until_it_is_deleted(real: Real, topic: str) -> N
     wait_until(lambda: not refusal(), WITHIN_S, "everybody may write")
 
 
-def test_quota_is_listed_until_deleted_or_names_the_required_version(real: Real) -> None:
+def test_quota_is_listed_until_deleted_or_reports_the_required_version(real: Real) -> None:
     words = ("quota", "set", "--user", "ann", "--producer-rate", "20M")
     if real.cluster.status().kafka_version == "2.4.1":
         assert "requires Kafka 2.6 or later" in real.refused(1, *words)

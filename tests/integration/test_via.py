@@ -172,7 +172,7 @@ def test_remote_cluster_is_unreachable_without_a_tunnel(by_ssh: Far) -> None:
 
 @pytest.mark.thorough
 @WAYS
-def test_every_screen_works_through_the_tunnel(far: Far) -> None:
+def test_every_screen_works_through_the_ssh_tunnel(far: Far) -> None:
     client = Librdkafka(far.node.inner)
     if not client.topic(TOPIC):
         client.create(TOPIC, 1)
@@ -192,7 +192,9 @@ def test_every_screen_works_through_the_tunnel(far: Far) -> None:
 
 @pytest.mark.thorough
 @WAYS
-def test_records_are_produced_and_tailed_through_the_tunnel(far: Far, request: pytest.FixtureRequest) -> None:
+def test_records_are_produced_and_tailed_through_the_ssh_tunnel(
+    far: Far, request: pytest.FixtureRequest
+) -> None:
     """A following tail loses no record."""
     topic = f"records-{request.node.callspec.indices['far']}"  # "ssh" in the name would look like an error
     far.run("topic", "create", topic, "--partitions", "3")
@@ -210,7 +212,7 @@ def test_records_are_produced_and_tailed_through_the_tunnel(far: Far, request: p
 
 
 @WAYS
-def test_doctor_sees_the_broker_by_its_own_name(far: Far) -> None:
+def test_doctor_reaches_a_tunnelled_broker_by_its_advertised_name(far: Far) -> None:
     assert f"broker 1   {far.node.outer}: connect ok, TLS ok, protocol ok" in far.run("doctor")
     assert "1 of 1 up" in far.run("status")
 
@@ -241,7 +243,7 @@ def test_console_reconnects_after_an_ssh_outage(by_ssh: Far) -> None:
 
 
 @pytest.mark.zookeeper
-def test_zookeeper_host_name_is_resolved_through_the_tunnel(cluster: Sandbox) -> None:
+def test_zookeeper_host_name_is_resolved_through_the_ssh_tunnel(cluster: Sandbox) -> None:
     assert cluster.zookeeper is not None
     keeper = cluster.zookeeper.replace("127.0.0.1", "keeper.invalid")
     with Socks() as proxy:

@@ -53,7 +53,7 @@ def wait_for(pager: Webhook, status: str, key: str) -> None:
     wait_until(lambda: (status, key) in pager.told, SERVER_PATIENCE_S, f"the pager gets {status} {key}")
 
 
-async def test_a_second_missing_broker_is_a_page_of_its_own(tmp_path: Path) -> None:
+async def test_alertmanager_pages_separately_for_a_second_missing_broker(tmp_path: Path) -> None:
     with Webhook() as pager, alertmanager_with(documented_config(pager), tmp_path) as url:
         outage = Outage(url)
         await outage.deliver("broker-missing:3")
@@ -63,7 +63,7 @@ async def test_a_second_missing_broker_is_a_page_of_its_own(tmp_path: Path) -> N
     assert [(one.path, len(one.document["alerts"])) for one in pager.posted] == [("/pager", 1)] * 2
 
 
-async def test_a_resolution_survives_a_restart_of_alertmanager(
+async def test_alert_resolution_survives_a_restart_of_alertmanager(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sender, "REPEAT_S", 0.0)

@@ -201,7 +201,7 @@ def lose_quorum_and_brokers(cluster: Sandbox, watch: WatchProcess, pager: Pager)
 
 
 @pytest.mark.timeout(3_600)
-def test_ten_faults_each_fire_and_resolve_once_across_watcher_restarts(
+def test_ten_faults_each_fire_and_resolve_one_alert_across_watcher_restarts(
     connect: WithConnect, tmp_path: Path, report: Report
 ) -> None:
     with Webhook() as direct, Webhook() as behind, alertmanager(tmp_path / "alertmanager", behind.url) as url:

@@ -264,13 +264,13 @@ def test_every_change_is_refused_when_a_broker_address_leads_to_another_cluster(
     assert crossed.is_named_in(line["detail"])
 
 
-def test_the_expected_id_is_required_at_the_advertised_address(crossed: Clusters) -> None:
+def test_expected_cluster_id_is_verified_at_the_advertised_address(crossed: Clusters) -> None:
     code, output = run(f"{CHANGES['delete-group']} -b {crossed.servers} --expect-cluster-id={crossed.ids[0]}")
     assert (code, crossed.is_named_in(output)) == (WRONG_CLUSTER, True), output
 
 
 @pytest.mark.parametrize("command", READS)
-def test_no_command_shows_the_other_cluster(crossed: Clusters, command: str) -> None:
+def test_no_command_prints_data_from_a_cluster_with_an_unexpected_id(crossed: Clusters, command: str) -> None:
     code, output = run(f"{command} -b {crossed.servers}")
     assert code == WRONG_CLUSTER, output
     assert crossed.is_named_in(output)
@@ -295,7 +295,7 @@ def test_health_checks_fail_when_a_broker_address_leads_to_another_cluster(
         assert (code, crossed.is_named_in(output)) == (2, True), output
 
 
-def test_metadata_sources_of_the_other_cluster_are_refused(crossed: Clusters) -> None:
+def test_metadata_sources_of_another_cluster_are_refused(crossed: Clusters) -> None:
     b = crossed.b
     option = (
         f"-z {b.zookeeper}" if b.zookeeper else f"--live-log --bootstrap-controller {b.bootstrap_controllers}"
@@ -311,7 +311,7 @@ def test_metadata_sources_of_the_other_cluster_are_refused(crossed: Clusters) ->
     assert ONLY_IN_B.encode() not in terminal.raw
 
 
-def test_the_console_shows_the_mismatch_and_refuses_changes(crossed: Clusters) -> None:
+def test_console_shows_a_cluster_id_mismatch_and_refuses_changes(crossed: Clusters) -> None:
     with Terminal(ktui("-b", crossed.servers), columns=200, rows=45, keeps_bytes=True) as terminal:
         terminal.wait_for(has(f"wrong cluster at {crossed.a.outer}", *crossed.ids), SERVER_PATIENCE_S)
         leave_overview(terminal)
@@ -325,7 +325,9 @@ def test_the_console_shows_the_mismatch_and_refuses_changes(crossed: Clusters) -
     assert [line["phase"] for line in audit_log()] == ["refused", "refused"]
 
 
-def test_forms_that_bypass_the_change_dialog_are_refused(crossed: Clusters) -> None:
+def test_forms_without_a_confirmation_dialog_refuse_changes_on_a_cluster_id_mismatch(
+    crossed: Clusters,
+) -> None:
     with Terminal(ktui("-b", crossed.servers, "--topic", "orders"), columns=200, rows=45) as terminal:
         terminal.wait_for(has("[partitions]", f"wrong cluster at {crossed.a.outer}"), SERVER_PATIENCE_S)
         terminal.press("P")
@@ -357,7 +359,7 @@ def test_a_console_stays_with_its_cluster_when_the_port_forward_changes(crossed:
     assert ONLY_IN_B.encode() not in terminal.raw
 
 
-async def test_changes_are_refused_when_addresses_are_crossed_after_planning(
+async def test_changes_are_refused_when_an_address_leads_to_another_cluster_after_planning(
     crossed: Clusters, tmp_path: Path
 ) -> None:
     """Only the connections protect B: this operator checks no addresses in advance. It changes A, so it runs last."""

@@ -49,7 +49,7 @@ async def test_authenticated_client_reads_protected_znodes(server: Server, confi
     ["", "zookeeper.auth=digest:ann:wrong\n", LOGIN.replace("ops", "stranger")],
     ids=["nobody", "wrong digest", "a name that the server does not know, whom it lets in as nobody"],
 )
-async def test_znodes_hidden_by_an_acl_are_named_in_the_fault(server: Server, config: str) -> None:
+async def test_znodes_hidden_by_an_acl_are_listed_in_the_error(server: Server, config: str) -> None:
     found = await told(server, config, wants="hidden by a ZooKeeper ACL")
     assert any("/brokers/" in reason for reason in found.faults.values())
     assert not found.tables

@@ -130,7 +130,9 @@ def test_brokers_keep_serving_while_ktui_polls_during_the_outage(
         )
 
 
-def test_a_dead_controller_is_missing_without_zookeepers_address(sandbox: Sandbox, tmp_path: Path) -> None:
+def test_dead_controller_is_reported_missing_without_zookeepers_address(
+    sandbox: Sandbox, tmp_path: Path
+) -> None:
     address, state = ("-b", sandbox.bootstrap_servers), {"XDG_STATE_HOME": str(tmp_path / "state")}
     with Terminal(ktui(*address), env=state, columns=160) as console:
         console.wait_for("● OK", SERVER_PATIENCE_S)

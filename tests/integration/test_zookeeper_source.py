@@ -141,7 +141,7 @@ def create_as_soon_as_possible(cluster: Sandbox, name: str) -> Librdkafka:
     return created[0]
 
 
-async def test_look_up_cluster_returns_the_cluster_id_and_brokers(
+async def test_cluster_lookup_returns_the_cluster_id_and_brokers_from_znodes(
     healed: Sandbox, ensemble: Ensemble
 ) -> None:
     found = await look_up_cluster(ensemble)

@@ -38,7 +38,7 @@ def note(proxy: RecordingProxy, server: LocalServer, sizes: list[int]) -> None:
         assert [ask(connection, size) for size in sizes] == sizes
 
 
-def test_replay_receives_the_large_responses_again() -> None:
+def test_recorded_traffic_replay_receives_the_large_responses_again() -> None:
     with LocalServer(answering) as server, RecordingProxy() as proxy:
         note(proxy, server, [7, 3 * LARGE, 20, LARGE])
         seconds, received = proxy.time_replay()
@@ -46,7 +46,7 @@ def test_replay_receives_the_large_responses_again() -> None:
     assert received == 7 + 3 * LARGE + LARGE
 
 
-def test_replay_fails_if_the_responses_differ_from_the_recorded_ones() -> None:
+def test_recorded_traffic_replay_fails_if_the_responses_differ_from_the_recorded_ones() -> None:
     fillings = count()
 
     def changing(connection: socket.socket) -> None:

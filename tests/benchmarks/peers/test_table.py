@@ -39,7 +39,7 @@ DOCUMENT: Final[dict[str, Any]] = {
 }
 
 
-def test_table_marks_the_best_result_and_explains_failures() -> None:
+def test_benchmark_table_marks_the_best_result_and_explains_failures() -> None:
     text = "\n".join(lines(DOCUMENT))
     rows = {
         line.split("|")[1].strip(): [cell.strip() for cell in line.split("|")[2:-1]]
@@ -63,11 +63,13 @@ def test_table_marks_the_best_result_and_explains_failures() -> None:
         ({"ktui": "no", "kaskade": "no"}, "first_row", None),
     ],
 )
-def test_best_picks_the_winning_tool_or_none(told: dict[str, Any], row: str, first: str | None) -> None:
+def test_benchmark_comparison_picks_the_winning_tool_or_none(
+    told: dict[str, Any], row: str, first: str | None
+) -> None:
     assert best(told, ROWS[row]) == first
 
 
-def test_numbers_are_rounded_to_their_significant_digits() -> None:
+def test_benchmark_numbers_are_rounded_to_their_significant_digits() -> None:
     assert [written(value) for value in (0.123, 3.456, 34.56, 3456.7, 10.0)] == [
         "0.12",
         "3.46",
@@ -77,7 +79,7 @@ def test_numbers_are_rounded_to_their_significant_digits() -> None:
     ]
 
 
-def test_new_figures_replace_the_previous_ones() -> None:
+def test_new_benchmark_results_replace_the_previous_ones() -> None:
     page = f"before\n{BEGIN}\nold\n{END}\nafter\n"
     once = with_figures(page, DOCUMENT)
     assert "old" not in once
@@ -87,7 +89,7 @@ def test_new_figures_replace_the_previous_ones() -> None:
 
 
 @pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.row)
-def test_chart_has_a_line_for_each_tool(curve: Any) -> None:
+def test_benchmark_chart_has_a_line_for_each_tool(curve: Any) -> None:
     drawn = series(DOCUMENT, curve.row)
     root = ElementTree.fromstring(picture(DOCUMENT, curve))
     lines_drawn = [one for one in root.iter() if one.get("fill") == "none"]
