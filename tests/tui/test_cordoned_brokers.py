@@ -23,13 +23,13 @@ def test_status_marks_only_a_broker_whose_directories_are_all_cordoned() -> None
 
 
 @pytest.mark.parametrize("keys", [("1",), ("2",), ("2", "enter")], ids=["overview", "brokers", "broker"])
-async def test_the_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> None:
+async def test_brokers_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> None:
     async with console(SNAPSHOT) as ui:
         await ui.press(*keys)
         await ui.until(lambda: "cordoned" in ui.text)
 
 
-async def test_the_state_column_fits_the_mark_beside_the_response_times() -> None:
+async def test_broker_state_column_fits_the_cordoned_marker_beside_the_response_times() -> None:
     async with console(SNAPSHOT, first_screen="brokers") as ui:
         ui.feed.give(latency=LatencySnapshot({1: BrokerLatency(1)}))
         await ui.until(lambda: "RESPONSE" in ui.text)

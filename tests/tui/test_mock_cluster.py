@@ -23,7 +23,7 @@ def shell() -> Iterator[Shell]:
         yield shell
 
 
-def test_status_shows_unsupported_data_as_unknown(shell: Shell) -> None:
+def test_status_shows_unsupported_data_as_unknown_on_a_mock_cluster(shell: Shell) -> None:
     status = shell.json("status")
     assert [(broker["state"], broker["version"]) for broker in status["brokers"]] == [("up", None)] * 3
     assert status["unsupported"] == ["controller", "min.insync.replicas", "reassignments"]
@@ -32,30 +32,30 @@ def test_status_shows_unsupported_data_as_unknown(shell: Shell) -> None:
     assert unknown == {"under_min_isr", "at_min_isr", "moving"}
 
 
-def test_doctor_names_no_version(shell: Shell) -> None:
+def test_doctor_reports_no_kafka_version_for_a_mock_cluster(shell: Shell) -> None:
     assert shell.run("doctor").stdout.count("Kafka-compatible") == 4
 
 
-def test_topic_list_notes_once_what_is_unsupported(shell: Shell) -> None:
+def test_topic_list_reports_unsupported_apis_only_once(shell: Shell) -> None:
     done = shell.run("topic list")
     assert done.stdout.splitlines()[1].split() == ["orders", "4", "3", "?", "?", "ok"]
     assert done.stderr == f"ktui: note: {NOTE}\n"
 
 
-def test_produced_records_are_read_back(shell: Shell) -> None:
+def test_produced_records_are_read_back_on_a_mock_cluster(shell: Shell) -> None:
     assert shell.run("tail orders --key c2").stdout.split()[-2:] == ["c2", "second"]
     described = shell.run("topic describe orders").stdout.splitlines()
     assert sum(int(row.split()[-2]) for row in described[2:]) == 3
 
 
-def test_a_review_calls_no_topic_unused(shell: Shell) -> None:
+def test_topic_review_reports_no_topic_as_unused_on_a_mock_cluster(shell: Shell) -> None:
     review = shell.json("topic review ord*")
     assert (review["complete"], review["findings"], review["topics"]) == (False, [], 1)
     assert "does not support DescribeConfigs" in review["unknown"][0]["reason"]
     assert "matches 'odrers'" in shell.run("topic review odrers", code=1).stderr
 
 
-def test_no_broker_is_called_safe_to_stop(shell: Shell) -> None:
+def test_no_mock_cluster_broker_is_reported_as_safe_to_stop(shell: Shell) -> None:
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
 
@@ -77,12 +77,12 @@ def test_no_broker_is_called_safe_to_stop(shell: Shell) -> None:
         ("acl list", "DescribeAcls"),
     ],
 )
-def test_an_unsupported_command_names_the_missing_request(shell: Shell, command: str, api: str) -> None:
+def test_unsupported_command_reports_the_missing_kafka_api(shell: Shell, command: str, api: str) -> None:
     code = 2 if command.startswith(("group list", "group describe")) else 1
     assert shell.run(command, code=code).stderr.count(f"the server does not support {api}") == 1
 
 
-async def test_every_screen_works_or_says_what_is_unsupported(shell: Shell) -> None:
+async def test_every_screen_on_a_mock_cluster_works_or_reports_what_is_unsupported(shell: Shell) -> None:
     expected = {
         "overview": r"Kafka-compatible[\s\S]*does not support listing consumer groups",
         "problems": NOTE,

@@ -74,7 +74,7 @@ def described_states(snapshot: ClusterSnapshot) -> list[str]:
     return [re.split(" {2,}", row)[-1] for row in rows]
 
 
-async def test_under_replicated_is_the_total_on_every_screen() -> None:
+async def test_every_screen_shows_the_same_under_replicated_partition_total() -> None:
     async with console(broker_2_down()) as ui:
         for keys in (["1"], ["2"], ["5"]):
             await ui.press(*keys)
@@ -83,7 +83,7 @@ async def test_under_replicated_is_the_total_on_every_screen() -> None:
             assert counts == [("under-replicated", "6"), ("at min ISR", "5"), ("last replica", "2")], keys
 
 
-def test_status_prints_one_count_for_each_term() -> None:
+def test_status_prints_one_count_for_each_partition_health_class() -> None:
     snapshot = broker_2_down()
     text = "\n".join(problem_list_lines(ProblemDetector().check(snapshot, now=NOW), NOW, limit=None))
     counts = status_document(snapshot, limit=None)["counts"]
@@ -91,12 +91,12 @@ def test_status_prints_one_count_for_each_term() -> None:
     assert re.findall(r"(\d+) (?:partitions )?(?:at min ISR|under-replicated)", text) == ["5", "6"]
 
 
-def test_status_labels_an_amber_problem_as_a_warning() -> None:
+def test_status_labels_a_problem_of_warning_severity_as_a_warning() -> None:
     _, _, row, _ = problem_list_lines(ProblemDetector().check(broker_2_down(), now=NOW), NOW, limit=None)
     assert row.split()[0] == "warning"
 
 
-def test_the_exporter_has_the_totals_of_status() -> None:
+def test_metrics_exporter_reports_the_same_partition_totals_as_status() -> None:
     totals = dict(re.findall(r'ktui_partitions\{.*state="([\w-]+)".*\} (\d+)', metrics(broker_2_down())))
     assert totals == {
         "offline": "0", "under-min-isr": "0", "stalled": "0", "at-min-isr": "5", "under-replicated": "6",
@@ -111,7 +111,7 @@ def test_the_header_counts_the_blocked_partitions_of_all_brokers() -> None:
     assert header.words == "6 partitions are under min ISR (+1 more)"
 
 
-async def test_a_healthy_reassignment_is_under_replicated_nowhere() -> None:
+async def test_healthy_reassignment_is_never_shown_as_under_replicated() -> None:
     clicks = moving(isr=(1, 2))
     snapshot = kraft([clicks])
     status = status_document(snapshot, limit=None)
@@ -126,7 +126,7 @@ async def test_a_healthy_reassignment_is_under_replicated_nowhere() -> None:
         assert ui.line_with("clicks").endswith("reassigning")
 
 
-def test_only_a_missing_original_replica_has_the_warning_color() -> None:
+def test_reassigning_partition_gets_the_warning_colour_only_if_an_original_replica_is_missing() -> None:
     topics = (moving(isr=(1, 2)), moving(isr=(1,)))
     tones = [isr_cell(partition_at(one.table, 0), topic=one).tone for one in topics]
     assert tones == [Tone.MUTED, Tone.WARN]
@@ -144,7 +144,7 @@ def test_a_reassignment_that_lacks_an_original_replica_is_a_problem() -> None:
     assert re.findall(UNDER_REPLICATED, metrics(snapshot)) == ["1"]
 
 
-async def test_a_stalled_partition_is_stalled_everywhere() -> None:
+async def test_stalled_partition_is_shown_as_stalled_in_every_view() -> None:
     snapshot = stalled()
     assert (listed_states(snapshot), described_states(snapshot)) == (["1 stalled"], ["writes stalled", "ok"])
     assert status_document(snapshot, limit=None)["counts"]["stalled"] == 1
@@ -165,7 +165,7 @@ def test_a_topic_that_is_being_deleted_is_neither_offline_nor_stalled() -> None:
     assert (counts["offline"], counts["stalled"]) == (0, 0)
 
 
-async def test_the_problems_screen_never_hides_a_problem_behind_its_mode() -> None:
+async def test_problems_screen_display_mode_never_hides_a_problem() -> None:
     brokers = (broker(1), broker(2, silent_since=NOW - 20), broker(3))
     async with console(kraft([topic("a", [partition(0, (1, 3))])], brokers=brokers)) as ui:
         await ui.press("5", "tab", "tab")

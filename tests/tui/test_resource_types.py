@@ -83,7 +83,7 @@ def test_a_generic_key_resolves_to_the_command_of_the_selected_resource() -> Non
     assert resolve_command(delete, None, "group").name == "delete-group", "in a list without any"
 
 
-def test_grant_always_resolves_to_the_acl_command() -> None:
+def test_grant_command_always_resolves_to_acl_creation() -> None:
     assert BY_WORD["grant"].name == "make-rule"
     assert resolve_command(BY_NAME["add-rule"], None).operation == BY_WORD["grant"].operation
 

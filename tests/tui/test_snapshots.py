@@ -27,7 +27,7 @@ ROUNDS: Final = 10
 @pytest.mark.thorough_except("*-smallest", "kraft_broker_missing-all")
 @pytest.mark.parametrize("sizes", ["smallest", "all"])
 @pytest.mark.parametrize("make", ALL, ids=lambda make: make.__name__)
-async def test_screens_match_their_snapshots(
+async def test_rendered_screens_match_their_snapshots(
     make: Callable[[], State], sizes: str, request: pytest.FixtureRequest
 ) -> None:
     if sizes != "all" and request.config.getoption("--renew-snapshots"):

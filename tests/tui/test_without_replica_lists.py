@@ -15,17 +15,17 @@ def snapshot() -> ClusterSnapshot:
     return kraft([topic("orders", [partition(index, (), leader=1) for index in range(3)])])
 
 
-def test_leaders_are_counted_by_the_leader_field() -> None:
+def test_leaders_are_counted_from_the_leader_field_without_replica_lists() -> None:
     assert {broker: share.leaders for broker, share in snapshot().shares.items()} == {1: 3}
 
 
-def test_the_partitions_are_not_called_in_sync() -> None:
+def test_partitions_without_replica_lists_are_not_reported_as_in_sync() -> None:
     assert "in sync" not in no_problems_message(snapshot())
     assert topic_health_text(snapshot().topics.health).text == "ISR unknown"
     assert isr_cell(partition(0, (), leader=1)).text == "?"
 
 
-def test_replication_is_listed_as_unknown() -> None:
+def test_replication_is_unknown_without_replica_lists() -> None:
     assert "replicas" in ProblemDetector().check(snapshot(), now=NOW).not_known
 
 

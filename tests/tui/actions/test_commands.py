@@ -7,7 +7,7 @@ from ktui.tui.views.help.view import help_lines
 from ktui.widgets.text.cells import plain
 
 
-def test_every_command_name_key_and_alias_is_unique() -> None:
+def test_console_every_command_name_key_and_alias_is_unique() -> None:
     assert len(BY_NAME) == len(COMMANDS)
     keys = Counter(key for command in COMMANDS for key in command.keys.split(",") if key)
     assert [key for key, times in keys.items() if times > 1] == []
@@ -16,7 +16,7 @@ def test_every_command_name_key_and_alias_is_unique() -> None:
     assert BY_WORD["q"] is BY_NAME["quit"]
 
 
-def test_commands_that_change_the_cluster_are_in_the_changing_help_group() -> None:
+def test_commands_that_modify_the_cluster_are_grouped_together_in_the_help() -> None:
     assert all(command.changes_cluster == (command.group is HelpGroup.CHANGING) for command in COMMANDS)
 
 
@@ -27,11 +27,11 @@ def test_no_command_uses_a_key_reserved_by_tmux_or_the_shell() -> None:
     assert by_key["ctrl+z"] == "suspend", "what a shell would do with it"
 
 
-def test_the_help_fits_into_eighty_columns() -> None:
+def test_command_help_fits_into_eighty_columns() -> None:
     for line in help_lines({command.name for command in COMMANDS}, {}):
         assert len(plain(line)) <= 78, plain(line)
 
 
-def test_the_users_own_key_is_shown() -> None:
+def test_help_shows_the_users_custom_key_binding() -> None:
     assert key_text(BY_NAME["topics"], {"topics": "f3,x"}) == "f3"
     assert key_text(BY_NAME["delete"], {}) == "^d"

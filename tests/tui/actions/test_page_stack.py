@@ -12,7 +12,7 @@ TOPICS, ORDERS, BROKER = (
 )
 
 
-def test_back_returns_through_the_visited_pages() -> None:
+def test_back_navigation_returns_through_the_visited_pages() -> None:
     stack = PageStack(TOPICS)
     assert not stack.can_go_back
     assert stack.back() == TOPICS
@@ -31,7 +31,7 @@ def test_starting_a_screen_clears_the_page_stack() -> None:
     assert not stack.can_go_back
 
 
-def test_forget_removes_every_page_of_a_deleted_resource() -> None:
+def test_page_stack_drops_every_page_of_a_deleted_resource() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
     stack.go(BROKER)
@@ -41,7 +41,7 @@ def test_forget_removes_every_page_of_a_deleted_resource() -> None:
     assert stack.back() == TOPICS
 
 
-def test_the_initial_location_follows_the_console_settings() -> None:
+def test_initial_screen_follows_the_console_settings() -> None:
     assert ConsoleSettings("x").initial_location == Location(ScreenName.OVERVIEW)
     assert ConsoleSettings("x", first_screen="problems").initial_location == Location(ScreenName.PROBLEMS)
     assert ConsoleSettings("x", first_topic="orders").initial_location == ORDERS

@@ -19,12 +19,12 @@ from ktui.tui.actions.screens import SCREENS
         ("/tail/orders", Location("tail", "orders")),
     ],
 )
-def test_url_paths_and_locations_round_trip(path: str, place: Location) -> None:
+def test_url_paths_round_trip_to_console_screens(path: str, place: Location) -> None:
     assert (parse_location(path), location_path(place)) == (place, path)
 
 
 @pytest.mark.parametrize("path", ["/nothing", "/why", "/brokers/one", "/events/orders", "/broker-settings/1"])
-def test_an_invalid_url_path_has_no_location(path: str) -> None:
+def test_invalid_url_path_resolves_to_no_screen(path: str) -> None:
     assert parse_location(path) is None
 
 
@@ -32,6 +32,6 @@ def test_a_broker_chart_path_is_not_mistaken_for_a_topic_chart() -> None:
     assert location_path(Location("chart", 1)) == "/chart"
 
 
-def test_the_url_path_of_every_location_parses() -> None:
+def test_url_path_of_every_screen_parses() -> None:
     places = [Location(screen.name, subject) for screen in SCREENS for subject in (None, 1, "orders")]
     assert [place for place in places if parse_location(location_path(place)) is None] == []

@@ -27,7 +27,7 @@ WITHOUT_CLUSTER = {"serve", "completion", "replay", "demo", "sandbox"}
 NEEDED = re.compile(r'needs[ =]+f?"?((?:\w+) on (?:Cluster|topic|group|the topic))')
 
 
-def test_the_permissions_page_matches_the_registry() -> None:
+def test_permissions_page_matches_the_permission_registry() -> None:
     """`python3 dev.py man` regenerates the page."""
     assert (ROOT / "docs" / "permissions.md").read_text() == permissions_markdown()
 
@@ -63,14 +63,14 @@ def test_every_cluster_command_has_documented_permissions() -> None:
 
 
 @pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
-def test_a_change_needs_no_more_than_the_manual_says(name: str) -> None:
+def test_change_operations_need_no_more_permissions_than_documented(name: str) -> None:
     documented = {grant.text for use in OPERATIONS_BY_NAME[name].documented_changes for grant in use.rights}
     for need in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change):
         enough = [f"{right.operation} on {right.kind.resource_type}" for right in need.any_of]
         assert ", or ".join(enough) in documented
 
 
-def test_every_permission_named_in_the_code_is_in_the_registry() -> None:
+def test_every_permission_named_in_the_code_is_in_the_permission_registry() -> None:
     known = {
         grant.text for use in READ_ACCESS for grant in (*use.needs, *((use.instead,) if use.instead else ()))
     }

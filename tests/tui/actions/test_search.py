@@ -31,7 +31,9 @@ FIRST_RESULT = {
 
 
 @pytest.mark.parametrize(("name", "queries"), FIRST_RESULT.items(), ids=FIRST_RESULT)
-def test_operator_terms_find_the_expected_command_first(name: str, queries: tuple[str, ...]) -> None:
+def test_command_search_ranks_the_expected_command_first_for_operator_terms(
+    name: str, queries: tuple[str, ...]
+) -> None:
     assert {query: search(query)[0].command.name for query in queries} == dict.fromkeys(queries, name)
 
 
@@ -50,21 +52,21 @@ def test_operator_terms_find_the_expected_command_first(name: str, queries: tupl
         ("graceful broker shutdown", "may-stop"),
     ],
 )
-def test_a_natural_phrase_finds_its_command_first(query: str, name: str) -> None:
+def test_command_search_ranks_the_right_command_first_for_a_natural_phrase(query: str, name: str) -> None:
     assert search(query)[0].command.name == name
 
 
-def test_every_command_word_finds_its_own_command_first() -> None:
+def test_command_search_ranks_an_exact_command_word_first() -> None:
     first = {word: (search(word)[0].command.name, each.name) for each in COMMANDS for word in each.aliases}
     assert {word: names for word, names in first.items() if names[0] != names[1]} == {}
 
 
-def test_scattered_letters_match_nothing() -> None:
+def test_command_search_does_not_match_scattered_letters() -> None:
     assert search("dtpc") == []
     assert search("  ") == []
 
 
-def test_a_change_without_a_plan_is_found_only_by_its_own_name() -> None:
+def test_command_search_finds_a_change_without_a_confirmation_plan_only_by_its_exact_name() -> None:
     assert {each.name for each in COMMANDS if each.skips_plan} == {
         "restart-connector", "pause-connector", "resume-connector",
     }  # fmt: skip
@@ -75,6 +77,6 @@ def test_a_change_without_a_plan_is_found_only_by_its_own_name() -> None:
     assert find_by_synonym("restart connector") is None
 
 
-def test_commands_of_one_screen_say_which_screen() -> None:
+def test_command_search_shows_the_screen_of_screen_specific_commands() -> None:
     assert [each.name for each in COMMANDS if each.is_local and each.where is None] == ["unmark"]
     assert not any(SCREENS[each.where.screen].argument.is_required for each in COMMANDS if each.where)

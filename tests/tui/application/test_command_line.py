@@ -39,7 +39,7 @@ from tests.tui.harness import console
         ("retry-zookeeper", "retry-zookeeper", ""),
     ],
 )
-def test_a_command_line_parses_to_its_command_and_argument(text: str, name: str, argument: str) -> None:
+def test_command_bar_entry_parses_to_its_command_and_argument(text: str, name: str, argument: str) -> None:
     order = parse(text)
     assert (order.command.name, order.argument) == (name, argument)
 
@@ -59,13 +59,13 @@ def test_a_command_line_parses_to_its_command_and_argument(text: str, name: str,
         ("pause now", "does not accept an argument"),
     ],
 )
-def test_an_invalid_command_line_is_rejected_with_the_reason(text: str, part: str) -> None:
+def test_invalid_command_bar_entry_is_rejected_with_the_reason(text: str, part: str) -> None:
     with pytest.raises(CommandError) as caught:
         parse(text)
     assert part in str(caught.value)
 
 
-def test_completion_offers_commands_and_their_arguments() -> None:
+def test_command_bar_completion_offers_commands_and_their_arguments() -> None:
     snapshot = small()
     assert completions("to", snapshot, may_change=True) == ["topics", "topic"]
     assert completions("topic o", snapshot, may_change=True) == ["topic orders"]
@@ -78,14 +78,14 @@ def test_completion_offers_commands_and_their_arguments() -> None:
     assert "create" not in completions("", snapshot, may_change=False)
 
 
-def test_completion_offers_the_command_for_a_synonym() -> None:
+def test_command_bar_completion_offers_the_command_for_a_synonym() -> None:
     assert completions("rf", small(), may_change=True) == ["reassign"]
     assert completions("rf", small(), may_change=False) == []
     assert completions("not-n", small(), may_change=True) == ["snooze"]
 
 
 @pytest.mark.parametrize("name", ["messages", "snoo"])
-def test_a_topic_name_wins_over_a_synonym_or_an_abbreviation(name: str) -> None:
+def test_command_bar_prefers_a_topic_name_to_a_synonym_or_an_abbreviation(name: str) -> None:
     assert parse(name, kraft([topic(name)])) == parse(f"topic {name}")
 
 
@@ -113,17 +113,17 @@ async def test_a_typed_command_does_the_same_as_its_key() -> None:
         await ui.until(lambda: ui.app.page_stack.here.subject == "payments")
 
 
-def test_completion_among_many_topics_is_capped() -> None:
+def test_command_bar_caps_the_number_of_topic_completions() -> None:
     found = completions("topic topic-0409", large(66_667, 3), may_change=True)
     assert found[0] == "topic topic-040900"
     assert len(found) == MAX_COMPLETIONS
 
 
-def test_names_that_cannot_be_typed_are_not_offered() -> None:
+def test_command_bar_does_not_complete_names_that_cannot_be_typed() -> None:
     snapshot = kraft([topic("a\x1b"), topic("ab")])
     assert completions("topic a", snapshot, may_change=True) == ["topic ab"]
 
 
 @pytest.mark.parametrize(("text", "same"), [("orders", "topic orders"), ("orders c42", "tail orders c42")])
-def test_a_bare_topic_name_opens_the_topic(text: str, same: str) -> None:
+def test_bare_topic_name_in_the_command_bar_opens_the_topic(text: str, same: str) -> None:
     assert parse(text, small()) == parse(same)

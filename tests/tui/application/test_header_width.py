@@ -8,7 +8,7 @@ from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.harness import console
 
 
-async def test_the_header_shortens_a_name_only_if_it_must() -> None:
+async def test_header_shortens_a_name_only_when_space_runs_out() -> None:
     name = "team-payments.settlement-events.reconciled.v2"
     snapshot = without_broker_2(kraft([topic(name, [partition(0, (2,))])]))
     async with console(snapshot, size=(160, 45)) as ui:
@@ -17,7 +17,7 @@ async def test_the_header_shortens_a_name_only_if_it_must() -> None:
         await ui.until(lambda: "…" in ui.header and "is offline" in ui.header)
 
 
-async def test_a_long_problem_does_not_displace_the_cluster_name_or_the_lock() -> None:
+async def test_long_problem_text_keeps_the_cluster_name_and_lock_visible_in_the_header() -> None:
     snapshot = without_broker_2(kraft([topic("team-payments.settlement-events.v2", [partition(0, (2,))])]))
     async with console(snapshot, name="payments-eu-west", is_read_only=True) as ui:
         assert all(part in ui.header for part in ("payments-eu-west", "read-only", "2/3 brokers", "✕"))

@@ -67,7 +67,7 @@ def check_what_remains(root: Path) -> list[str]:
     return messages
 
 
-def test_all_long_work_is_covered() -> None:
+def test_every_long_running_operation_has_an_interruption_test() -> None:
     """A new operation needs only an example. Any other new work must be tracked, and added to `interruptions.py`."""
     files = (path for package in ("adapters", "tui") for path in (ROOT / package).rglob("*.py"))
     calls = {path.relative_to(ROOT).as_posix(): len(LONG_WORK.findall(path.read_text())) for path in files}
@@ -75,7 +75,9 @@ def test_all_long_work_is_covered() -> None:
 
 
 @pytest.mark.parametrize(("program", "way"), CASES)
-def test_leaving_reports_all_work_and_removes_partial_files(program: str, way: str, tmp_path: Path) -> None:
+def test_quitting_reports_all_interrupted_operations_and_removes_partial_files(
+    program: str, way: str, tmp_path: Path
+) -> None:
     with start(tmp_path, program) as terminal:
         terminal.wait_for("Overview")
         assert len(list((tmp_path / "exports").iterdir())) == len(EXPORTS)
@@ -88,7 +90,7 @@ def test_leaving_reports_all_work_and_removes_partial_files(program: str, way: s
 
 
 @pytest.mark.thorough
-def test_after_a_lost_terminal_the_next_attempt_reports_the_interruption(tmp_path: Path) -> None:
+def test_operation_interrupted_by_a_terminal_hangup_is_reported_on_the_next_attempt(tmp_path: Path) -> None:
     with start(tmp_path, "console") as terminal:
         terminal.wait_for("Overview")
         terminal.hang_up()
@@ -96,7 +98,7 @@ def test_after_a_lost_terminal_the_next_attempt_reports_the_interruption(tmp_pat
     check_what_remains(tmp_path)
 
 
-async def test_a_reminder_ends_when_its_topic_is_deleted(tmp_path: Path) -> None:
+async def test_interrupted_restore_reminder_is_cleared_when_its_topic_is_deleted(tmp_path: Path) -> None:
     executor, deletion = await plan_example("delete-topic", tmp_path)
     restore = executor._last_attempt("restore-topic", deletion.cluster_id, deletion.subject)
     restore.save("Interrupted: orders may lack records.")

@@ -53,7 +53,7 @@ async def test_the_filter_bar_keeps_its_input_when_the_terminal_regains_focus() 
         assert ui.app.filter_bar.text == "or"
 
 
-async def test_no_palette_opens_over_a_dialog() -> None:
+async def test_command_palette_does_not_open_over_a_dialog() -> None:
     async with console(small()) as ui:
         await ui.press("3", "n")
         await ui.until(lambda: "╭" in ui.text)

@@ -4,7 +4,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_minus_switches_between_two_screens_and_keeps_their_history():
+async def test_minus_key_toggles_between_two_screens_and_keeps_their_history():
     async with console(small()) as running:
         await running.press("3", "enter")
         topic = running.app.page_stack.here
@@ -16,7 +16,7 @@ async def test_minus_switches_between_two_screens_and_keeps_their_history():
         assert running.app.page_stack.here.screen == "topics"
 
 
-async def test_minus_on_the_first_screen_stays_there():
+async def test_minus_key_does_nothing_without_a_previous_screen():
     async with console(small()) as running:
         first = running.app.page_stack.here
         await running.press("minus")

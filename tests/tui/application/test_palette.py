@@ -17,7 +17,7 @@ from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
 
 
-async def test_the_palette_lists_every_offered_command() -> None:
+async def test_command_palette_lists_every_offered_command() -> None:
     async with console(small()) as shown:
         titles = [each.title for each in palette_entries(shown.app.dispatch)]
         offered = shown.app.dispatch.offered()
@@ -38,7 +38,7 @@ async def test_a_command_that_needs_an_argument_prefills_the_command_bar() -> No
         assert shown.app.page_stack.here.subject == 2
 
 
-async def test_a_command_of_another_screen_opens_that_screen_without_running() -> None:
+async def test_palette_command_of_another_screen_opens_that_screen_without_running() -> None:
     async with console(small()) as shown:
         await shown.press("3", "ctrl+p", *"rewind")
         await shown.until(lambda: "reset the group's offsets (in Groups)" in shown.text)
@@ -48,7 +48,7 @@ async def test_a_command_of_another_screen_opens_that_screen_without_running() -
         assert not shown.app.has_dialog
 
 
-async def test_a_change_is_found_in_read_only_mode_and_refused() -> None:
+async def test_palette_finds_a_change_command_in_read_only_mode_but_refuses_to_run_it() -> None:
     async with console(small(), is_read_only=True) as shown:
         await shown.press("3", "ctrl+p", *"purge")
         await shown.until(lambda: "(this console is read-only)" in shown.text)
@@ -57,7 +57,7 @@ async def test_a_change_is_found_in_read_only_mode_and_refused() -> None:
         assert not shown.app.has_dialog
 
 
-async def test_a_topic_is_found_by_a_part_of_its_name_and_opened() -> None:
+async def test_palette_finds_and_opens_a_topic_by_part_of_its_name() -> None:
     async with console(small()) as shown:
         await shown.press("ctrl+p", *"yment")
         await shown.until(lambda: "payments" in shown.text)
@@ -102,7 +102,7 @@ async def test_the_selected_palette_entry_is_underlined_without_colours(
         await shown.until(has_mark)
 
 
-def test_topic_search_puts_prefix_matches_first_and_is_capped() -> None:
+def test_palette_topic_search_puts_prefix_matches_first_and_is_capped() -> None:
     names = ("a.orders", "orders", "orders.dead", "payments", "x\x1borders")
     assert search_topics(kraft(map(topic, names)), "orders") == [
         "orders",

@@ -60,7 +60,7 @@ async def test_the_startup_preview_matches_the_console_layout(
     assert early[4:8] == later[4:8]
 
 
-def test_other_screens_begin_with_the_header_only(drawn: list[str]) -> None:
+def test_startup_preview_of_other_screens_shows_only_the_header(drawn: list[str]) -> None:
     take(small(), (80, 24), has_topics=False)
     lines = shown(drawn[0], (80, 24))
     assert "OK" in lines[0]

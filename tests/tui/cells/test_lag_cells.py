@@ -14,15 +14,15 @@ def test_only_a_lagging_group_is_shown_as_never_catching_up(behind_s: float, wor
 
 
 @pytest.mark.parametrize("committed", [995, 1_000])
-def test_an_empty_group_does_not_keep_up(committed: int) -> None:
+def test_empty_group_is_not_shown_as_caught_up(committed: int) -> None:
     group = detail("billing", part(0, committed, 1_000, status=LagStatus.OK, behind_s=1.0), members=())
     assert status_cell(group).text == "no members"
 
 
-def test_a_lag_of_unknown_age_is_no_evidence_of_keeping_up() -> None:
+def test_group_with_unknown_time_lag_is_not_shown_as_caught_up() -> None:
     assert status_cell(detail("billing", part(0, 5, 1_000, status=LagStatus.OK, trend=2.0))).text == "…"
 
 
-def test_a_group_whose_unread_records_were_all_deleted_does_not_keep_up() -> None:
+def test_group_whose_unread_records_were_all_deleted_is_not_shown_as_caught_up() -> None:
     overtaken = part(0, 5, 1_000, status=LagStatus.OK, lag=0, lost=995, behind_s=0.0)
     assert status_cell(detail("billing", overtaken)).text == "RECORDS LOST"

@@ -7,7 +7,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.cluster.clusters import table, topic
 
 
-def test_an_offline_partition_is_not_said_to_have_no_running_replica() -> None:
+def test_offline_partition_summary_does_not_claim_that_no_replica_is_running() -> None:
     offline = topic("orders").with_table(table(isr=(2,), leader=-1), None)
     damage = run_steps_sync(ImpactScanner().find(TopicMap.of([offline])))
     assert loss_line(damage, ImpactLevel.OFFLINE, 160)[-1].text.strip() == "cannot be read or written"

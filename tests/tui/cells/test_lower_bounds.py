@@ -10,12 +10,12 @@ from ktui.widgets.text.cells import as_line, plain
 from tests.adapters.rates.samples import Cluster, topic
 
 
-def test_a_lower_bound_fits_the_width_of_any_other_rate_and_has_one_sign() -> None:
+def test_lower_bound_rate_fits_the_normal_rate_width_and_has_a_single_prefix_symbol() -> None:
     shown = [rate(LowerBound(value)) for value in (0.02, 3.4, 104, 1_500, 12_900, 250_000)]
     assert shown == ["≥0", "≥3.4", "≥104", "≥1.5k", "≥12k", "≥250k"]
 
 
-def test_a_topic_with_traffic_on_its_measured_partitions_is_being_written_now() -> None:
+def test_topic_with_traffic_on_its_measured_partitions_is_shown_as_being_written_now() -> None:
     orders = topic("orders", (1, 2))
     cluster = Cluster(orders)
     for second in range(5):

@@ -37,12 +37,12 @@ LOOK = RateRenderer(busy(), 8)
         (999.6, "1.0k"), (8_149.0, "8.1k"), (12_400.0, "12.4k"), (124_000.0, "124k"), (2.5e6, "2.5M"),
     ],
 )  # fmt: skip
-def test_a_rate_is_formatted_in_at_most_five_characters(value: float | None, text: str) -> None:
+def test_message_rate_is_formatted_in_at_most_five_characters(value: float | None, text: str) -> None:
     assert rate(value) == text
     assert len(text) <= 5
 
 
-def test_a_cell_is_a_number_and_a_sparkline_in_which_a_gap_is_no_zero() -> None:
+def test_rate_cell_shows_a_number_and_a_sparkline_that_distinguishes_gaps_from_zero() -> None:
     assert plain(LOOK.cell("payments")) == "  8.1k     ▅█·█"
     assert plain(LOOK.cell("audit.log")) == "     ?         "
     assert plain(RateRenderer(busy()).cell("orders")) == "3.9k"
@@ -62,7 +62,7 @@ def test_sparklines_can_share_one_scale() -> None:
     assert shared_scale_max(busy(), ("invoices",), 8) is None
 
 
-def test_estimates_are_marked_and_counters_are_not() -> None:
+def test_estimated_rates_are_marked_and_measured_rates_are_not() -> None:
     estimate = BytesRate(1.2 * 1024**2, RateMethod.LOG_GROWTH)
     assert plain(bytes_cell(estimate)) == "1.3M est."
     assert plain(bytes_cell(estimate._replace(method=RateMethod.METRICS))) == "1.3M"
@@ -102,7 +102,7 @@ def test_broker_rows_sort_by_rate_and_show_broker_metrics() -> None:
     assert LOG_DIRECTORIES == "log dirs"
 
 
-def test_the_header_has_the_rate_where_it_is_known() -> None:
+def test_header_shows_the_message_rate_when_it_is_known() -> None:
     made = header_segments(small(), HeaderContext("local", rates=busy()))
     assert "12.0k msg/s" in [plain(s.runs) for s in made]
     assert "/s" not in "".join(plain(s.runs) for s in header_segments(small(), HeaderContext("local")))

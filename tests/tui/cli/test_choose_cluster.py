@@ -46,7 +46,7 @@ def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker | Non
     return started
 
 
-def test_guards_of_the_first_cluster_apply_to_a_typed_cluster(
+def test_safety_guards_of_the_first_cluster_also_apply_to_a_manually_entered_cluster(
     ask_of: Callable[..., ClusterPicker | None],
 ) -> None:
     ask = ask_of("--read-only", "--expect-cluster-id", "abc")
@@ -56,7 +56,7 @@ def test_guards_of_the_first_cluster_apply_to_a_typed_cluster(
     assert (chosen.is_read_only, chosen.expect_cluster_id) == (True, "abc")
 
 
-def test_live_log_applies_to_a_typed_cluster_only_when_requested(
+def test_live_metadata_log_applies_to_a_manually_entered_cluster_only_when_requested(
     ask_of: Callable[..., ClusterPicker | None],
 ) -> None:
     asks = [ask_of("--live-log"), ask_of()]

@@ -113,7 +113,7 @@ async def test_eligible_leaders_error_names_the_unsupported_api() -> None:
 
 
 @each_way
-async def test_the_doctor_reaches_every_broker_at_the_one_address(how: int | None) -> None:
+async def test_doctor_reaches_every_broker_when_all_share_one_address(how: int | None) -> None:
     with refusing(how) as server:
         found = [finding async for finding in diagnose_cluster(target(server))]
         assert [each.what for each in found if isinstance(each, ConnectionCheck)] == [
@@ -124,14 +124,14 @@ async def test_the_doctor_reaches_every_broker_at_the_one_address(how: int | Non
     assert all(finding.is_ok for finding in found)
 
 
-async def test_denied_log_dirs_affect_only_disks_and_the_hidden_topic_check() -> None:
+async def test_denied_describe_log_dirs_affects_only_disk_usage_and_the_hidden_topic_check() -> None:
     """Hidden topics can be detected only from the log directories. Nothing else depends on them."""
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await read_snapshot(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_log_dirs_denied_after_the_topics_loaded_still_affect_hidden_topics(
+async def test_describe_log_dirs_denied_after_topics_load_still_affects_the_hidden_topic_check(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     ask, counted = LogDirsPoller.poll, asyncio.Event()

@@ -25,19 +25,19 @@ def test_completion_script_is_valid_for_its_shell(shell: str) -> None:
     ("words", "place", "expected"),
     [("ktui sta", 1, "status"), ("ktui topic de", 2, "describe"), ("ktui status --js", 2, "--json")],
 )
-def test_commands_and_options_are_completed(words: str, place: int, expected: str) -> None:
+def test_shell_completion_offers_commands_and_options(words: str, place: int, expected: str) -> None:
     done = ktui(_KTUI_COMPLETE="bash_complete", COMP_WORDS=words, COMP_CWORD=str(place))
     assert f"plain,{expected}" in done.stdout.split()
 
 
-def test_names_of_profiles_are_completed() -> None:
+def test_shell_completion_offers_profile_names() -> None:
     config_path().parent.mkdir(parents=True)
     config_path().write_text("[profiles.prod-eu]\nzookeeper = 'h:1'\n[profiles.test]\nzookeeper = 'h:1'\n")
     done = ktui(_KTUI_COMPLETE="bash_complete", COMP_WORDS="ktui -p pr", COMP_CWORD="2")
     assert done.stdout.split() == ["plain,prod-eu"]
 
 
-def test_unknown_shell_is_refused_with_the_supported_ones() -> None:
+def test_completion_refuses_an_unknown_shell_and_lists_the_supported_ones() -> None:
     done = ktui("completion", "tcsh")
     assert done.returncode == 2
     assert "bash" in done.stderr

@@ -18,7 +18,7 @@ LIST_COMMANDS = [
 ]
 
 
-def test_the_list_commands_are_found() -> None:
+def test_csv_tests_discover_the_list_commands() -> None:
     assert {"topic list", "topic producers", "schema list", "quota list"} <= set(LIST_COMMANDS)
 
 
@@ -31,7 +31,7 @@ def test_every_list_command_has_csv_as_an_alternative_to_json(path: str) -> None
 
 
 @pytest.mark.parametrize(("is_terminal", "name"), [(False, "a\x1b"), (True, "a\\x1b")])
-def test_control_characters_are_escaped_only_on_a_terminal(
+def test_csv_escapes_control_characters_only_on_a_terminal(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, is_terminal: bool, name: str
 ) -> None:
     monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal)
@@ -39,6 +39,6 @@ def test_control_characters_are_escaped_only_on_a_terminal(
     assert capsys.readouterr().out == f"name,tasks.failed\n{name},2\n"
 
 
-def test_a_negative_config_value_is_a_number(capsys: pytest.CaptureFixture[str]) -> None:
+def test_csv_writes_a_negative_config_value_as_a_number(capsys: pytest.CaptureFixture[str]) -> None:
     print_csv(("value",), ({"value": value} for value in ("-1", "-1+2", "007", None)))
     assert capsys.readouterr().out.split() == ["value", "-1", "'-1+2", "007", '""']

@@ -31,7 +31,9 @@ def test_a_command_under_nohup_outlives_its_terminal(monkeypatch: pytest.MonkeyP
     assert seen[1] is not signal.SIG_DFL
 
 
-def test_a_second_signal_while_the_loop_closes_prints_no_traceback(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_second_signal_while_the_event_loop_closes_prints_no_traceback(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """`timeout` signals both the command and its process group."""
     ignored: list[object] = []
     monkeypatch.setattr(sys, "unraisablehook", ignored.append)

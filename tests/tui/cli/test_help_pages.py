@@ -48,14 +48,14 @@ def invocations(line: str) -> list[list[str]]:
     return list(map(shlex.split, found))
 
 
-def test_exactly_the_commands_that_run_have_their_own_examples() -> None:
+def test_every_runnable_command_and_no_other_has_its_own_help_examples() -> None:
     assert set(EXAMPLES) == {
         path for path, page in PAGES.items() if getattr(page.command, "invoke_without_command", True)
     }
 
 
 @pytest.mark.parametrize("path", EXAMPLES)
-def test_examples_parse_and_show_their_command(path: str) -> None:
+def test_help_examples_parse_and_use_their_own_command(path: str) -> None:
     lines = [line for line in EXAMPLES[path] if not line.startswith("#")]
     assert lines
     for line in lines:
@@ -69,7 +69,7 @@ def test_examples_parse_and_show_their_command(path: str) -> None:
 @pytest.mark.parametrize(
     "line", ["ktui topic lst", "ktui tail", "ktui status --nope", "ktui topic alter orders --partitions many"]
 )
-def test_a_broken_example_is_detected(line: str) -> None:
+def test_help_check_detects_a_broken_example(line: str) -> None:
     with pytest.raises(click.UsageError):
         check_values(parse(*invocations(line)))
 
@@ -103,7 +103,7 @@ def test_the_top_level_help_groups_the_commands_with_their_own_summaries() -> No
             assert f"\n  {path:<11}  {command_summary(page.command)}\n" in text
 
 
-def test_a_group_without_a_subcommand_prints_its_help() -> None:
+def test_command_group_without_a_subcommand_prints_its_help() -> None:
     done = ktui("topic")
     assert (done.returncode, done.stdout) == (2, "")
     assert "\nCommands:\n  list " in done.stderr
@@ -124,7 +124,9 @@ def test_the_man_page_shows_every_example() -> None:
         ("watch {}", "--per-partition", "--each-partition"),
     ],
 )
-def test_released_names_work_like_the_names_in_the_help(line: str, preferred: str, released: str) -> None:
+def test_command_names_from_earlier_releases_work_like_the_current_names(
+    line: str, preferred: str, released: str
+) -> None:
     def parsed(name: str) -> tuple[click.Command, dict[str, Any]]:
         context = parse(line.format(name).split())
         return context.command, context.params

@@ -49,7 +49,9 @@ def parsed(line: str) -> dict[str, Any]:
         ("status", "--groups 5 --broker-list h:1", "--groups 5 -b h:1"),
     ],
 )  # fmt: skip
-def test_kafka_flags_mean_the_same_as_native_arguments(command: str, kafka: str, native: str) -> None:
+def test_flags_of_kafkas_cli_tools_mean_the_same_as_native_arguments(
+    command: str, kafka: str, native: str
+) -> None:
     assert parsed(f"{command} {kafka}") == parsed(f"{command} {native}")
 
 
@@ -90,7 +92,7 @@ def test_kafka_flag_without_an_equivalent_is_refused(line: str, message: str) ->
 
 
 @pytest.mark.parametrize("path", HINTS)
-def test_hints_are_shown_and_name_real_options_that_lift_no_guard(path: str) -> None:
+def test_kafka_flag_hints_name_only_real_options_that_disable_no_safety_guard(path: str) -> None:
     for flag, hint in HINTS[path].items():
         assert hint in usage_error(f"{path} {flag} x")
         assert GUARD_OPTIONS.isdisjoint(re.findall(r"--[a-z-]+", hint))
@@ -101,12 +103,12 @@ def test_hints_are_shown_and_name_real_options_that_lift_no_guard(path: str) -> 
 
 
 @pytest.mark.parametrize("path", COMMANDS)
-def test_no_misspelled_guard_option_is_corrected(path: str) -> None:
+def test_misspelled_safety_guard_option_is_never_autocorrected(path: str) -> None:
     for guard in GUARD_OPTIONS & flags_of(path):
         assert guard not in usage_error(f"{path} {guard[:-1]}_")
 
 
-def test_the_examples_in_the_manual_parse() -> None:
+def test_kafka_flag_examples_in_the_manual_parse() -> None:
     page = Path(__file__).parents[3] / "docs" / "kafka-tools.md"
     examples = re.findall(r"^    ktui (.*)", page.read_text(), re.MULTILINE)
     assert examples

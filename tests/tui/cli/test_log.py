@@ -63,7 +63,7 @@ def test_secrets_are_redacted_from_every_kind_of_log_message(tmp_path: Path) -> 
     assert "it failed" in written
 
 
-def test_a_library_that_was_silenced_stays_silent(tmp_path: Path) -> None:
+def test_logging_setup_keeps_a_silenced_library_silent(tmp_path: Path) -> None:
     """ktui reports the library's errors itself, and the library's log may contain request data."""
     from ktui.adapters.client.connections import connection  # noqa: F401
 
@@ -77,7 +77,7 @@ def test_explicit_log_file_must_be_writable(tmp_path: Path) -> None:
         start_log(str(tmp_path / "no" / "log"))
 
 
-def test_a_command_with_a_password_writes_what_it_does_but_not_the_password(tmp_path: Path) -> None:
+def test_command_logs_its_actions_but_not_the_password(tmp_path: Path) -> None:
     settings = tmp_path / "client.properties"
     settings.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config={JAAS}\n")
     settings.chmod(0o600)

@@ -19,7 +19,7 @@ from ktui.tui.cli.metrics_option import with_metrics
         ),
     ],
 )
-def test_the_option_replaces_the_urls_of_the_profile(text: str, urls: dict[int, str]) -> None:
+def test_metrics_option_replaces_the_metrics_urls_of_the_profile(text: str, urls: dict[int, str]) -> None:
     target = with_metrics(ConnectionConfig(metrics_urls={2: "http://localhost/old"}), text)
     assert target.metrics_urls_for({1: "localhost", 2: "::1", 3: None}) == urls
 
@@ -34,7 +34,7 @@ def test_the_option_replaces_the_urls_of_the_profile(text: str, urls: dict[int, 
         "1=http://a,1=http://b",
     ],
 )
-def test_invalid_urls_are_refused_without_quoting_them(text: str) -> None:
+def test_invalid_metrics_urls_are_refused_without_echoing_them(text: str) -> None:
     with pytest.raises(ConfigError, match="--broker-metrics must") as caught:
         with_metrics(ConnectionConfig(), text)
     assert "hunter2" not in str(caught.value)

@@ -7,7 +7,7 @@ from ktui.tui.cli.param_types import Bytes, Seconds, Speed
 
 
 @pytest.mark.parametrize(("text", "seconds"), [("20", 20.0), ("0.5", 0.5), ("20s", 20.0), ("2h", 7_200.0)])
-def test_durations_have_a_unit_or_are_seconds(text: str, seconds: float) -> None:
+def test_duration_option_accepts_a_unit_and_defaults_to_seconds(text: str, seconds: float) -> None:
     assert Seconds(min=0.1, max=7_200).convert(text, None, None) == seconds
 
 
@@ -21,7 +21,7 @@ def test_invalid_or_out_of_range_duration_is_refused(text: str, why: str) -> Non
 
 
 @pytest.mark.parametrize(("text", "size"), [("1000", 1_000), ("20M", 20_000_000), ("1 GiB", 1_073_741_824)])
-def test_sizes_have_a_unit_or_are_bytes(text: str, size: int) -> None:
+def test_size_option_accepts_a_unit_and_defaults_to_bytes(text: str, size: int) -> None:
     assert Bytes(min=1).convert(text, None, None) == size
 
 
@@ -34,5 +34,5 @@ def test_invalid_or_out_of_range_size_is_refused(text: str, why: str) -> None:
 
 
 @pytest.mark.parametrize(("text", "speed"), [("8", 8.0), ("8x", 8.0), (" 0.5X ", 0.5)])
-def test_speed_accepts_an_x_suffix(text: str, speed: float) -> None:
+def test_replay_speed_accepts_an_x_suffix(text: str, speed: float) -> None:
     assert Speed(0.25, 1024).convert(text, None, None) == speed

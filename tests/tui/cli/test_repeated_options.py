@@ -59,12 +59,12 @@ COMMANDS: Final = dict(commands(command_line()))
 TOP_LEVEL: Final = {name.split()[0] for name in COMMANDS}
 
 
-def test_the_list_of_exceptions_names_only_commands() -> None:
+def test_exemption_list_for_repeated_options_contains_only_real_commands() -> None:
     assert COMMANDS.keys() >= NOT_STRICT
 
 
 @pytest.mark.parametrize("name", sorted(COMMANDS.keys() - NOT_STRICT))
-def test_every_option_keeps_both_values_or_refuses_them(name: str) -> None:
+def test_every_repeated_option_keeps_both_values_or_is_refused(name: str) -> None:
     parameters = COMMANDS[name].get_params(click.Context(COMMANDS[name]))
     words = [*name.split(), *MAKES_IT_A_CHANGE.get(name, ())]
     for needed in (one for one in parameters if one.required):
@@ -92,7 +92,7 @@ def test_every_option_keeps_both_values_or_refuses_them(name: str) -> None:
         "broker may-stop --rack a --rack b",
     ],
 )
-def test_conflicting_values_on_one_side_of_the_command_are_refused(line: str) -> None:
+def test_conflicting_option_values_on_the_same_side_of_the_subcommand_are_refused(line: str) -> None:
     with pytest.raises(click.UsageError, match="was specified more than once"):
         parse(line.split())
 
@@ -114,5 +114,5 @@ def test_conflicting_values_on_one_side_of_the_command_are_refused(line: str) ->
         "broker may-stop 1 --wait 5 --wait 9 --margin 0 --margin 1 -b a:1 -b b:1",
     ],
 )
-def test_repeats_that_drop_nothing_from_a_change_are_accepted(line: str) -> None:
+def test_repeated_options_are_accepted_when_no_value_is_lost(line: str) -> None:
     assert not isinstance(parse(line.split()).command, click.Group)

@@ -58,7 +58,7 @@ def test_usage_error_is_one_line_with_exit_code_2(arguments: list[str], sentence
     assert "Traceback" not in done.stderr
 
 
-def test_an_unreachable_cluster_is_named_with_the_step_that_failed() -> None:
+def test_unreachable_cluster_is_reported_with_the_step_that_failed() -> None:
     done = ktui("status", "--json", "-b", "127.0.0.1:1,127.0.0.1:2", "--timeout", "3")
     assert (done.returncode, done.stdout) == (2, "")
     assert "127.0.0.1:1: connect: " in done.stderr
@@ -66,7 +66,7 @@ def test_an_unreachable_cluster_is_named_with_the_step_that_failed() -> None:
     assert done.stderr.count("\n") == 1
 
 
-def test_unresolvable_host_is_reported_at_the_name_step() -> None:
+def test_unresolvable_host_is_reported_at_the_dns_step() -> None:
     done = ktui("status", "-b", "no-such-host.invalid:9092", "--timeout", "5")
     assert done.returncode == 2
     assert "no-such-host.invalid:9092: name: " in done.stderr
@@ -115,7 +115,7 @@ def test_the_log_goes_to_a_file_and_never_to_the_terminal(tmp_path: Path) -> Non
     assert done.stderr.count("\n") == 1
 
 
-def test_a_closed_pipe_ends_quietly() -> None:
+def test_command_exits_quietly_on_a_closed_pipe() -> None:
     with subprocess.Popen(
         [sys.executable, "-m", "ktui", "--help"], stdout=subprocess.PIPE, stderr=subprocess.PIPE
     ) as process:
@@ -126,7 +126,7 @@ def test_a_closed_pipe_ends_quietly() -> None:
         assert process.wait(30) in (0, 1)
 
 
-def test_json_is_the_only_thing_on_standard_output() -> None:
+def test_json_mode_prints_nothing_but_json_on_standard_output() -> None:
     done = ktui("topic", "list", "--json", "-b", "127.0.0.1:1", "--timeout", "2")
     assert done.returncode == 2
     assert done.stdout == "" or json.loads(done.stdout)
@@ -167,7 +167,7 @@ def test_full_disk_is_a_one_line_error() -> None:
     assert (logged.returncode, logged.stderr.count("\n")) == (2, 1)
 
 
-def test_a_second_parser_has_each_option_once() -> None:
+def test_building_the_cli_parser_twice_does_not_duplicate_options() -> None:
     command_line()
     names = [param.name for param in command_line().params]
     assert len(names) == len(set(names))

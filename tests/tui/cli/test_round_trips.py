@@ -79,7 +79,7 @@ def test_topic_list_takes_five_round_trips(
 @pytest.mark.parametrize(
     ("name", "users", "leaders"), [("audit", [], 1), ("orders", [GROUP], 3)], ids=["unused", "consumed"]
 )
-def test_topic_describe_takes_six_round_trips_with_the_search_for_users(
+def test_topic_describe_takes_six_round_trips_with_the_search_for_its_clients(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
@@ -134,7 +134,7 @@ def test_produce_takes_eight_round_trips(
     }
 
 
-def test_the_last_five_records_take_five_round_trips(
+def test_tail_of_the_last_five_records_takes_five_round_trips(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     spec = TailSpec("audit", LastRecords(5), follows=False)
@@ -165,7 +165,7 @@ def test_the_console_gets_its_topics_one_round_trip_after_the_first_connection_i
     }
 
 
-def test_the_console_has_a_connection_for_each_lane_after_its_start(
+def test_console_opens_a_broker_connection_for_each_request_class_at_startup(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def poll_for_a_while() -> None:
@@ -183,7 +183,7 @@ def test_the_console_has_a_connection_for_each_lane_after_its_start(
 @pytest.mark.parametrize(
     "api", [ApiKey.DESCRIBE_QUORUM, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_GROUPS], ids=lambda api: api.title
 )
-def test_a_request_without_a_response_does_not_cost_topic_describe_its_offsets_and_configs(
+def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_no_response(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], api: ApiKey
 ) -> None:
     cluster.held = {(1, api), (2, api)}
@@ -195,7 +195,7 @@ def test_a_request_without_a_response_does_not_cost_topic_describe_its_offsets_a
 
 @pytest.mark.usefixtures("one_input_line")
 @pytest.mark.parametrize("command", ["describe", "produce"])
-def test_a_broker_of_another_cluster_gets_only_the_id_request_and_nothing_is_printed(
+def test_broker_of_another_cluster_receives_only_the_cluster_id_request(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],

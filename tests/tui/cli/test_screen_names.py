@@ -14,7 +14,7 @@ from ktui.tui.console.settings import ConsoleSettings
 TOP_LEVEL = [screen for screen in CATALOGUE if screen.help and not screen.argument.is_required]
 
 
-def test_the_console_accepts_every_top_level_screen() -> None:
+def test_screen_option_accepts_every_top_level_screen() -> None:
     assert list(SCREENS) == [name for screen in TOP_LEVEL for name in (screen.word, screen.name) if name]
     assert list(SYNONYMS) == [word for screen in TOP_LEVEL for word in screen.words]
 

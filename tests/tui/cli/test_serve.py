@@ -41,26 +41,26 @@ client = { "security.protocol" = "SASL_SSL", "sasl.username" = "u", "sasl.passwo
     [("127.0.0.1", True), ("127.9.9.9", True), ("::1", True), ("[::1]", True), ("localhost", True)]
     + [(host, False) for host in ("0.0.0.0", "::", "10.0.0.1", "example.org", "")],
 )
-def test_is_loopback_accepts_only_loopback_hosts(host: str, expected: bool) -> None:
+def test_loopback_check_accepts_only_loopback_hosts(host: str, expected: bool) -> None:
     assert is_loopback(host) is expected
 
 
 @pytest.mark.parametrize("arguments", [("--host", "0.0.0.0"), ("--host", "example.org")])
-def test_non_loopback_host_is_refused_without_allow_remote(arguments: tuple[str, ...]) -> None:
+def test_serve_refuses_a_non_loopback_host_without_allow_remote(arguments: tuple[str, ...]) -> None:
     done = run("serve", "-b", "b1:9092", *arguments)
     assert done.returncode == 2
     assert "--allow-remote" in done.stderr
     assert len(done.stderr.splitlines()) == 1
 
 
-def test_a_file_that_only_this_process_can_read_is_refused(tmp_path: Path) -> None:
+def test_serve_refuses_a_file_that_only_its_own_process_can_read(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe")
     done = run("serve", "-b", "b1:9092", "-c", str(tmp_path / "pipe"))
     assert done.returncode == 2
     assert "--command-config: must be a file, not a pipe" in done.stderr
 
 
-def test_port_in_use_is_a_usage_error() -> None:
+def test_serve_reports_a_port_in_use_as_a_usage_error() -> None:
     pytest.importorskip("textual_serve")
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = str(taken.getsockname()[1])
@@ -69,7 +69,7 @@ def test_port_in_use_is_a_usage_error() -> None:
     assert f"--port {port}: address already in use" in done.stderr
 
 
-def test_profile_that_prompts_for_its_password_is_refused_at_startup(tmp_path: Path) -> None:
+def test_serve_refuses_a_profile_that_prompts_for_its_password(tmp_path: Path) -> None:
     (tmp_path / "ktui").mkdir()
     (tmp_path / "ktui" / "config.toml").write_text(PROMPTING)
     env = {"XDG_CONFIG_HOME": str(tmp_path), "PYTHONPATH": str(ROOT / "src")}
@@ -116,7 +116,7 @@ def served() -> Iterator[tuple[str, int]]:
 
 
 @pytest.mark.parametrize("part", ["_make_app", "_process_messages", "handle_index", "handle_websocket"])
-def test_textual_serve_without_the_hooks_for_visitor_checks_is_refused(
+def test_serve_refuses_a_textual_serve_version_without_request_check_hooks(
     part: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server = pytest.importorskip("textual_serve.server")
@@ -128,7 +128,7 @@ def test_textual_serve_without_the_hooks_for_visitor_checks_is_refused(
         ConsoleServer("true", host="127.0.0.1").serve()
 
 
-async def test_no_console_is_started_without_the_host_check() -> None:
+async def test_serve_starts_no_console_without_the_host_check() -> None:
     """This holds however a newer textual-serve reaches the handler."""
     server = pytest.importorskip("textual_serve.server")
     from aiohttp import web
@@ -170,7 +170,7 @@ async def test_served_page_responds_and_its_console_is_read_only(served: tuple[s
     await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
-async def test_visitor_console_uses_the_same_proxy_and_exposes_no_password() -> None:
+async def test_web_visitor_console_uses_the_same_proxy_and_exposes_no_password() -> None:
     """The password must not appear in the process list either."""
     import aiohttp
 
@@ -201,7 +201,7 @@ async def test_visitor_console_uses_the_same_proxy_and_exposes_no_password() -> 
 
 
 @pytest.mark.thorough
-async def test_a_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) -> None:
+async def test_web_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) -> None:
     """The server's terminal is not prompted either, because it may be unattended."""
     pytest.importorskip("textual_serve")
     if (reason := sshd.skip_reason()) is not None:
@@ -240,14 +240,14 @@ async def page() -> AsyncIterator[TestClient[Any, Any]]:
         yield client
 
 
-async def test_page_urls_use_the_host_of_the_request(page: TestClient[Any, Any]) -> None:
+async def test_served_page_urls_use_the_host_of_the_request(page: TestClient[Any, Any]) -> None:
     answer = await page.get("/", headers={"Host": "kafka.example:8000"})
     text = await answer.text()
     assert 'src="http://kafka.example:8000/static/' in text
     assert 'data-session-websocket-url="ws://kafka.example:8000/ws"' in text
 
 
-async def test_page_has_a_title_and_an_icon_and_loads_nothing_from_other_hosts(
+async def test_served_page_has_a_title_and_an_icon_and_loads_nothing_from_other_hosts(
     page: TestClient[Any, Any],
 ) -> None:
     answer = await page.get("/", headers={"Host": "kafka.example:8000"})
@@ -264,7 +264,7 @@ async def test_page_has_a_title_and_an_icon_and_loads_nothing_from_other_hosts(
         assert (await page.get(part, headers={"Host": "kafka.example:8000"})).status == 200
 
 
-async def test_screens_and_resources_have_urls(page: TestClient[Any, Any]) -> None:
+async def test_served_screens_and_resources_have_urls(page: TestClient[Any, Any]) -> None:
     assert "width=device-width" in await (await page.get("/topics/orders")).text()
     assert (await page.get("/?screen=groups")).url.path == "/groups"
     for path in ("/nothing", "/brokers/one", "/ws/nothing", "/?screen=nothing"):
@@ -272,7 +272,7 @@ async def test_screens_and_resources_have_urls(page: TestClient[Any, Any]) -> No
         assert (answer.status, "Try /topics/NAME" in await answer.text()) == (404, True)
 
 
-async def test_pages_of_other_sites_get_no_console(
+async def test_serve_opens_no_console_for_cross_origin_pages(
     page: TestClient[Any, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from aiohttp import WSServerHandshakeError
@@ -306,7 +306,7 @@ async def test_pages_of_other_sites_get_no_console(
         ("0.0.0.0", "kafka.example:8000", True), ("::", "kafka.example:8000", True),
     ],
 )  # fmt: skip
-def test_is_allowed_host_accepts_only_names_of_the_listening_address(
+def test_serve_host_check_accepts_only_names_of_the_listening_address(
     listens: str, asked: str, expected: bool
 ) -> None:
     pytest.importorskip("textual_serve")
@@ -330,7 +330,7 @@ async def test_request_with_a_foreign_host_header_is_forbidden() -> None:
         assert (await client.get("/")).status == 200
 
 
-async def test_the_terminal_of_a_visitor_is_bounded(
+async def test_web_visitor_terminal_size_is_bounded(
     page: TestClient[Any, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from textual_serve.app_service import AppService

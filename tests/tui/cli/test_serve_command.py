@@ -19,7 +19,7 @@ NOTHING: Final[dict[str, Any]] = {
 }  # fmt: skip
 
 
-def test_a_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
+def test_web_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
     words = visitor_command(NOTHING)
     assert words[:4] == [sys.executable, "-m", "ktui", "--read-only"]
     assert "--allow-writes" not in words
@@ -46,7 +46,7 @@ def test_named_profile_is_served_regardless_of_the_environment(
 
 
 @pytest.mark.parametrize("before", [0, 5])
-def test_visitors_see_connectors_and_schemas_too(before: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_web_visitors_see_connectors_and_schemas(before: int, monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("textual_serve")
     from ktui.tui.cli.web_server import ConsoleServer
 
@@ -62,7 +62,7 @@ def test_visitors_see_connectors_and_schemas_too(before: int, monkeypatch: pytes
 
 
 @pytest.mark.parametrize(("error", "code"), [(BrokenPipeError(), 129), (KeyError(), 2)])
-def test_a_server_that_is_gone_is_not_an_error_of_the_console(
+def test_served_console_does_not_report_an_error_when_the_web_server_is_gone(
     error: Exception, code: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")

@@ -52,7 +52,7 @@ def test_client_properties_supply_the_brokers_only_if_nothing_else_does(
     assert target("-c", "kcat.conf").bootstrap_servers[0].port == 4
 
 
-def test_each_listener_gets_its_own_security_and_changes_need_the_flag() -> None:
+def test_server_config_gives_each_listener_its_own_security_and_needs_a_flag_for_changes() -> None:
     found = target(*SERVER)
     assert (found.bootstrap_servers, found.bootstrap_controllers[0].port) == (BROKER, 2)
     assert found.security_for_brokers().reread().principal == "User:admin"
@@ -61,7 +61,9 @@ def test_each_listener_gets_its_own_security_and_changes_need_the_flag() -> None
     assert format_ktui_command(["status"], found).count(" ".join(SERVER)) == 1
 
 
-def test_only_the_command_line_redirects_the_brokers_credentials(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_command_line_options_can_send_the_brokers_credentials_to_another_address(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     config_path().parent.mkdir(parents=True, exist_ok=True)
     config_path().write_text(
         '[profiles.p]\nbootstrap_servers = "127.0.0.1:5"\nvia = "socks5://127.0.0.1:6"\nallow_writes = true\n'
@@ -108,7 +110,7 @@ def test_zookeeper_and_controller_addresses_follow_the_migration_phase(
     assert (bool(found.zookeeper), bool(found.bootstrap_controllers)) == expected
 
 
-def test_kerberos_for_zookeeper_is_left_out_with_a_note() -> None:
+def test_server_config_omits_zookeeper_kerberos_with_a_notice() -> None:
     Path("kafka_server_jaas.conf").write_text("Client { a.Krb5LoginModule required useKeyTab=true; };")
     found = server("zookeeper.connect=[::1]:3")
     assert load_target_zk_config(found).sasl is None
@@ -129,19 +131,21 @@ def test_unusable_server_config_error_names_the_cause(settings: str, cause: str)
         server(settings)
 
 
-def test_client_properties_are_not_taken_for_a_default_broker() -> None:
+def test_client_properties_file_is_not_mistaken_for_a_default_broker_config() -> None:
     with pytest.raises(ConfigError, match="use -c"):
         target("--server-config", "client.properties")
 
 
-def test_the_brokers_credentials_apply_to_one_visit_of_a_profile() -> None:
+def test_server_config_credentials_apply_only_until_the_console_switches_clusters() -> None:
     command = click.command("test")(add_connection_options(lambda **given: ClusterSwitcher(given, target)))
     assert command.main(SERVER, standalone_mode=False)._has_options
     assert not command.main((), standalone_mode=False)._has_options
 
 
 @pytest.mark.parametrize("options", [(), ("-c", "kcat.conf")])
-def test_credentials_that_only_the_controllers_get_are_named(options: tuple[str, ...]) -> None:
+def test_server_config_reports_credentials_that_are_sent_only_to_controllers(
+    options: tuple[str, ...],
+) -> None:
     Path("kafka_server_jaas.conf").write_text(
         'KafkaServer { a.PlainLoginModule required username="node" password="p"; };'
     )
@@ -173,7 +177,7 @@ def test_zookeeper_credentials_that_cannot_be_used_do_not_stop_a_command(
     assert sum("zookeeper-sasl" in note for note in connection_notes(found)) == notes
 
 
-def test_login_modules_of_one_section_share_their_credentials() -> None:
+def test_jaas_login_modules_of_one_section_share_their_credentials() -> None:
     Path("kafka_server_jaas.conf").write_text(
         f"KafkaServer {{ {MODULES}.scram.ScramLoginModule required username=admin password=secret; "
         f"{MODULES}.plain.PlainLoginModule required user_admin=secret; }};"
@@ -198,7 +202,9 @@ def test_login_modules_of_one_section_share_their_credentials() -> None:
         ),
     ],
 )
-def test_errors_name_the_full_key_and_advise_no_edit(mechanism: str, setting: str, others: str) -> None:
+def test_server_config_errors_give_the_full_key_and_advise_no_edit(
+    mechanism: str, setting: str, others: str
+) -> None:
     setting = f"listener.name.sasl_plaintext.{mechanism}.{setting}"
     with pytest.raises(ConfigError) as caught:
         server(f"{SASL}{mechanism} {setting} {others}")
@@ -208,13 +214,13 @@ def test_errors_name_the_full_key_and_advise_no_edit(mechanism: str, setting: st
     assert not any(edit in message for edit in ("Set config.providers", "remove the property"))
 
 
-def test_a_brokers_file_with_a_metrics_reporter_gets_the_hint_for_server_config() -> None:
+def test_broker_config_with_a_metrics_reporter_gets_the_server_config_hint() -> None:
     Path("server.properties").write_text("node.id=1\nconfluent.metrics.reporter.security.protocol=SASL_SSL")
     with pytest.raises(ConfigError, match="--server-config"):
         target("-c", "server.properties").security_for_brokers()
 
 
-def test_a_password_generator_is_named_as_the_cause() -> None:
+def test_server_config_error_reports_a_password_generator_as_the_cause() -> None:
     with pytest.raises(ConfigError, match=r"ssl\.keystore\.password\.generator: .*-c FILE"):
         server(
             "listeners=SSL://:1 security.inter.broker.protocol=SSL ssl.client.auth=required "
@@ -226,7 +232,7 @@ def test_a_password_generator_is_named_as_the_cause() -> None:
     ("content", "is_own", "expected"),
     [("node.id=1", True, "kafka"), ("acks=all", True, "server"), ("node.id=1", False, "server")],
 )
-def test_the_file_that_an_image_runs_replaces_the_sample(
+def test_server_config_discovery_prefers_the_container_images_generated_file_to_the_sample(
     content: str, is_own: bool, expected: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     Path("kafka.properties").write_text(content)

@@ -40,7 +40,7 @@ def test_a_mistyped_command_gets_a_suggestion(typed: str, meant: str) -> None:
     )
 
 
-def test_nothing_is_suggested_without_a_resemblance() -> None:
+def test_no_suggestion_is_made_without_a_similar_name() -> None:
     assert usage_error("xyzzy") == "No such command 'xyzzy'. (see ktui --help)"
     assert suggestions.similar_names("invoices", ["orders", "payments"]) == []
 
@@ -54,15 +54,17 @@ def test_nothing_is_suggested_without_a_resemblance() -> None:
         ("topic delete t --config", "--confirm"),
     ],
 )
-def test_an_option_that_lifts_a_guard_is_never_suggested(line: str, guard: str) -> None:
+def test_option_that_disables_a_safety_guard_is_never_suggested(line: str, guard: str) -> None:
     assert guard not in usage_error(line)
 
 
-def test_other_options_are_suggested() -> None:
+def test_mistyped_ordinary_option_gets_a_suggestion() -> None:
     assert "--json" in usage_error("status --jsno")
 
 
-def test_few_names_of_a_large_cluster_are_compared_closely(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_name_suggestion_compares_only_a_few_candidates_in_detail_on_a_large_cluster(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     compared: list[int] = []
 
     def counting(word: str, names: Collection[str], **options: Any) -> list[str]:
@@ -94,7 +96,7 @@ NO_TOPIC = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
         ("tail ordres", ErrorCode.TOPIC_AUTHORIZATION_FAILED, "ordres", [], None),
     ],
 )
-async def test_names_are_fetched_only_for_a_missing_name(
+async def test_suggestion_candidates_are_fetched_only_for_a_not_found_error(
     line: str,
     code: ErrorCode,
     named: str,
@@ -116,7 +118,7 @@ async def test_names_are_fetched_only_for_a_missing_name(
     assert question == (f"Did you mean '{meant}'?" if meant else "")
 
 
-async def test_a_slow_lookup_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_slow_lookup_of_name_suggestions_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(missing_names, "_fetch_existing_names", lambda *_: asyncio.Event().wait())
     monkeypatch.setattr(missing_names, "LOOKUP_TIMEOUT_S", 0.01)
     with parse(["tail", "ordres"]) as context:

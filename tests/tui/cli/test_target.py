@@ -56,7 +56,7 @@ def target(*arguments: str, **environment: str) -> ConnectionConfig:
     return taken[0]
 
 
-def test_profile_supplies_addresses_and_guards(config: Path) -> None:
+def test_profile_supplies_addresses_and_safety_guards(config: Path) -> None:
     resolved = target("-p", "prod")
     assert resolved.bootstrap_servers == (Address("prod", 9092),)
     assert (resolved.zookeeper, resolved.name, resolved.environment) == ("zk:2181", "prod", "production")
@@ -78,13 +78,13 @@ def test_profile_option_overrides_the_environment() -> None:
     assert resolved.zookeeper == "zk:2181"
 
 
-def test_address_variable_overrides_the_profile_variable() -> None:
+def test_address_environment_variable_overrides_the_profile_environment_variable() -> None:
     resolved = target(KTUI_PROFILE="prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1")
     assert resolved.bootstrap_servers == (Address("elsewhere", 1),)
     assert resolved.name == "prod"
 
 
-def test_encryption_comes_from_the_profile_unless_a_file_was_typed() -> None:
+def test_encryption_settings_come_from_the_profile_unless_a_config_file_is_given() -> None:
     security = target("-p", "safe").security
     assert security is not None
     assert security.protocol is SecurityProtocol.SSL
@@ -108,7 +108,7 @@ def test_expected_cluster_id_ignores_a_trailing_line_ending() -> None:
     )
 
 
-def test_via_comes_from_the_option_profile_or_environment() -> None:
+def test_via_proxy_comes_from_the_option_profile_or_environment() -> None:
     """The option overrides the profile, and the password is never shown."""
     resolved = target("-p", "far")
     assert resolved.via is not None
@@ -137,7 +137,9 @@ def test_via_comes_from_the_option_profile_or_environment() -> None:
         ("addresses = { b1 = 3 }", "profiles.x.addresses.b1: must be a non-empty string"),
     ],
 )
-def test_invalid_via_or_addresses_in_a_profile_are_refused(config: Path, setting: str, reason: str) -> None:
+def test_invalid_via_proxy_or_addresses_in_a_profile_are_refused(
+    config: Path, setting: str, reason: str
+) -> None:
     config.write_text(f'[profiles.x]\nbootstrap_servers = "a:1"\n{setting}\n')
     command = click.command(connection_options(lambda target: None))
     error = CliRunner().invoke(command, ["-p", "x"]).exception
@@ -146,7 +148,7 @@ def test_invalid_via_or_addresses_in_a_profile_are_refused(config: Path, setting
     assert str(error).count(str(config)) == 1
 
 
-def test_a_copied_command_names_the_address_that_was_typed_beside_a_profile() -> None:
+def test_copied_command_includes_an_address_that_was_given_with_a_profile() -> None:
     typed = target("-p", "far", "-b", "staging:9092", "-c", "staging.properties")
     assert format_ktui_command(["topic", "list"], typed) == (
         "ktui topic list --profile far --bootstrap-server staging:9092 --command-config staging.properties"

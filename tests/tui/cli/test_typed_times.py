@@ -44,7 +44,7 @@ def parse_reset_time(text: str) -> int:
 
 @pytest.mark.usefixtures("in_new_york")
 @pytest.mark.parametrize("read", [parse_change_time, parse_tail_time, parse_reset_time])
-def test_time_without_a_zone_is_utc(read: Callable[[str], int]) -> None:
+def test_time_argument_without_a_zone_is_parsed_as_utc(read: Callable[[str], int]) -> None:
     assert read(AT) == read(f"{AT}Z") == AT_MS
 
 

@@ -57,7 +57,7 @@ def test_a_copied_command_works_for_a_name_that_looks_like_an_option(operation: 
     assert "--json" in given.values() or ("--json",) in given.values()
 
 
-def test_only_a_name_with_a_dash_moves_the_arguments() -> None:
+def test_copied_command_reorders_arguments_only_for_a_name_that_starts_with_a_dash() -> None:
     def command(*names: str) -> str:
         change = DeleteTopics(tuple(map(DeleteTopic, names)))
         return format_ktui_command(operation_for(change).command_args(change), ConnectionConfig())
@@ -66,7 +66,7 @@ def test_only_a_name_with_a_dash_moves_the_arguments() -> None:
     assert command("a", "-b") == "ktui topic delete --confirm a --confirm -b -- a -b"
 
 
-def test_an_export_can_be_read_back_whatever_the_group_names(
+def test_offset_export_can_be_read_back_with_any_group_name(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     names = ("two\nlines", 'a"\n,b', "esc\x1b[0m", "cr\r", "literal\\x41", "=1+1", "plain")
@@ -93,7 +93,7 @@ def test_an_export_can_be_read_back_whatever_the_group_names(
     ],
     ids=["long line", "long number", "after a line break", "unclosed quote"],
 )
-def test_a_bad_offsets_file_names_the_line(tmp_path: Path, text: str, message: str) -> None:
+def test_invalid_offsets_file_error_gives_the_line_number(tmp_path: Path, text: str, message: str) -> None:
     (file := tmp_path / "offsets.csv").write_text(text)
     with pytest.raises(ConfigError, match=message):
         read_offsets(file, ["billing"])
@@ -110,12 +110,14 @@ def test_a_bad_offsets_file_names_the_line(tmp_path: Path, text: str, message: s
     ],
     ids=["indented array", "array", "windows-1252", "deep", "long number"],
 )
-def test_a_bad_json_line_names_the_cause(line: bytes, message: str) -> None:
+def test_produce_reports_why_a_json_line_is_invalid(line: bytes, message: str) -> None:
     with pytest.raises(ConfigError, match=message):
         JsonLineParser().parse_line(line, 1)
 
 
-def test_suspicious_lines_are_written_with_one_note_of_each_kind(capsys: pytest.CaptureFixture[str]) -> None:
+def test_produce_writes_suspicious_lines_with_one_warning_of_each_kind(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     parser = build_line_parser(
         as_json=True,
         key=None,
@@ -153,7 +155,7 @@ async def test_produce_counts_its_lines_on_a_terminal(
     assert capsys.readouterr().err.isspace(), "the line is erased"
 
 
-def test_a_quoted_version_and_a_no_break_space_are_named(tmp_path: Path) -> None:
+def test_errors_point_out_a_quoted_version_and_a_no_break_space(tmp_path: Path) -> None:
     (file := tmp_path / "plan.json").write_text('{"version": "1", "partitions": []}')
     with pytest.raises(ConfigError, match="Write 1 without quotes"):
         read_reassignment_file(file)
@@ -167,25 +169,25 @@ def test_a_quoted_version_and_a_no_break_space_are_named(tmp_path: Path) -> None
     ids=["-1", "long"],
 )
 @pytest.mark.parametrize("field", ["partitions", "replication_factor"])
-def test_a_bad_count_says_what_to_do(field: str, value: str, message: str) -> None:
+def test_invalid_count_error_says_what_to_do(field: str, value: str, message: str) -> None:
     with pytest.raises(click.UsageError, match=message):
         parse_field_values(OPERATIONS_BY_NAME["create-topic"], {"name": "t", field: value})
 
 
-def test_a_duration_in_months_gets_whole_sentences() -> None:
+def test_duration_in_months_is_rejected_with_a_complete_error_message() -> None:
     assert "use 5m for five minutes, or 30d for a month. A plain number means seconds." in usage_error(
         "status --timeout 5M"
     )
 
 
-def test_a_prefixed_star_points_to_the_literal_wildcard() -> None:
+def test_prefixed_acl_with_a_star_suggests_the_literal_wildcard() -> None:
     entry = AclEntry("User:alice", "Topic", "*", "prefixed", "Read", "Allow")
     (warning,) = ineffective_acl_warnings(entry)
     assert "To match all names, use * with the literal pattern type" in warning
     assert not list(ineffective_acl_warnings(replace(entry, pattern="literal")))
 
 
-def test_only_a_number_that_was_searched_as_text_points_to_the_key_format() -> None:
+def test_key_format_hint_appears_only_for_a_numeric_key_searched_as_text() -> None:
     number = Filter((KeyIs(b"42"),))
     assert str(numeric_key_hint(number, samples=0, bits=None)).endswith("--key-format int64 or int32")
     assert str(numeric_key_hint(number, samples=9, bits=32)).endswith("format int32")
@@ -208,7 +210,7 @@ def test_only_a_number_that_was_searched_as_text_points_to_the_key_format() -> N
     ],
 )
 @pytest.mark.parametrize("partitions", [1, 3])
-def test_only_binary_keys_of_one_size_look_like_integers(
+def test_only_binary_keys_of_a_uniform_size_are_detected_as_integers(
     keys: list[bytes], bits: int | None, partitions: int
 ) -> None:
     learner = PartitionerLearner(partitions)

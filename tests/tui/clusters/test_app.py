@@ -65,7 +65,9 @@ async def test_a_cluster_is_opened_by_a_unique_name_prefix(knowing: Knowing) -> 
     assert app.return_value == OpenConsole("us-1")
 
 
-async def test_the_form_saves_a_production_profile_and_preserves_the_config_file(knowing: Knowing) -> None:
+async def test_connect_form_saves_a_production_profile_and_preserves_the_config_file(
+    knowing: Knowing,
+) -> None:
     known = knowing("# mine\n", *locked_out("a"), "# the end, without a new line")
     before = known.config.path.read_text()
     app = ClustersApp(known, ClusterListState())

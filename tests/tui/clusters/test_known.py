@@ -38,7 +38,7 @@ def feed_of(known: KnownClusters, name: str) -> Feed:
     return feed
 
 
-def test_a_cluster_is_reported_while_others_hang_are_down_or_await_a_secret(
+def test_cluster_list_reports_a_cluster_while_others_hang_are_down_or_await_a_secret(
     knowing: Knowing, tmp_path: Path
 ) -> None:
     os.mkfifo(tmp_path / "never")
@@ -83,7 +83,9 @@ def test_an_unreachable_cluster_keeps_its_last_snapshot_but_reports_no_current_s
     assert (gone.is_answering, gone.worst, len(gone.picture.snapshot.brokers)) == (False, None, 3)
 
 
-def test_a_feed_unlocked_by_a_console_is_locked_when_returned(knowing: Knowing) -> None:
+def test_cluster_unlocked_in_a_console_is_locked_again_on_return_to_the_cluster_list(
+    knowing: Knowing,
+) -> None:
     with Foreign() as server:
         known = knowing(profile("prod", server.address, 'environment = "production"'))
         feed = feed_of(known, "prod")
@@ -95,7 +97,7 @@ def test_a_feed_unlocked_by_a_console_is_locked_when_returned(knowing: Knowing) 
         assert (feed.lock.is_locked, cluster.feed) == (True, feed)
 
 
-def test_an_option_for_one_cluster_ends_when_another_is_opened(knowing: Knowing) -> None:
+def test_allow_writes_for_one_cluster_ends_when_another_cluster_is_opened(knowing: Knowing) -> None:
     with Foreign() as server:
         profiles = profile("prod", server.address, 'environment = "production"'), profile("b", server.address)
         known = knowing(*profiles)
@@ -107,7 +109,7 @@ def test_an_option_for_one_cluster_ends_when_another_is_opened(knowing: Knowing)
         assert feed_of(knowing(*profiles), "prod").lock.is_locked
 
 
-def test_a_profile_with_another_address_is_a_row_of_its_own(knowing: Knowing) -> None:
+def test_profile_opened_at_another_address_gets_its_own_row_in_the_cluster_list(knowing: Knowing) -> None:
     with Foreign() as server, Foreign() as other:
         known = knowing(profile("a", server.address))
         elsewhere = replace(
@@ -140,7 +142,7 @@ def test_only_changed_profiles_reconnect_after_a_config_reload(knowing: Knowing)
     assert (feed_of(known, "same") is same, feed_of(known, "other") is other) == (True, False)
 
 
-def test_the_health_history_of_a_watcher_is_loaded(knowing: Knowing) -> None:
+def test_cluster_list_loads_the_health_history_saved_by_the_watch_command(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), TYPED_PASSWORD))
     memory = WatchStateStore("a")
     os.close(memory.claim())
@@ -189,7 +191,7 @@ def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(knowin
     assert other.wait_s == float("inf")
 
 
-def test_allow_writes_at_another_address_ends_too_when_another_is_opened(knowing: Knowing) -> None:
+def test_allow_writes_at_an_overridden_address_ends_when_another_cluster_is_opened(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), 'environment = "production"'))
     elsewhere = parse_addresses(closed_port(), "brokers")
     typed = replace(

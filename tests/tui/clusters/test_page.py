@@ -130,17 +130,17 @@ def test_the_selected_cluster_is_visible_in_a_long_list(size: tuple[int, int]) -
     assert any("more" in line for line in drawn(many, (size[0], max(size[1], 6))))
 
 
-def test_the_health_history_becomes_a_column_in_a_long_list() -> None:
+def test_health_history_becomes_a_column_in_a_long_cluster_list() -> None:
     lines = drawn([responding(f"c{number}") for number in range(20)], (160, 44))
     assert "LAST 24 HOURS" in lines[2]
 
 
-def test_control_characters_in_names_and_reasons_are_escaped() -> None:
+def test_cluster_list_escapes_control_characters_in_names_and_reasons() -> None:
     hostile = replace(silent("a\x1b[2J"), reason="b\x1b[2J", environment="c\x07")
     assert all(line.isprintable() for line in drawn([hostile], (160, 44)))
 
 
-def test_the_history_bar_shows_the_worst_state_of_each_hour_and_gaps() -> None:
+def test_health_history_bar_shows_the_worst_state_of_each_hour_and_gaps() -> None:
     watcher = day((20, 10, HealthState.WELL), (10, 9.9, HealthState.RED), (9.9, 6, HealthState.WELL))
     glance = replace(responding("a", MISSING), watcher=watcher, day=day((2, 0, HealthState.WELL)))
     bar = day_bar(glance, NOW, 24)
@@ -156,7 +156,7 @@ def test_the_history_bar_shows_the_worst_state_of_each_hour_and_gaps() -> None:
     ]
 
 
-def test_a_partly_known_period_does_not_look_healthy() -> None:
+def test_health_history_does_not_show_a_partly_known_period_as_healthy() -> None:
     def bar(own: HealthHistory, watcher: HealthHistory) -> str:
         return plain(day_bar(replace(responding("a"), day=own, watcher=watcher), NOW, 24))[-4:]
 
@@ -194,7 +194,7 @@ def test_a_problem_missed_by_the_watcher_ends_the_healthy_period() -> None:
     assert status_text(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
 
 
-def test_watcher_health_is_used_only_until_the_console_can_tell() -> None:
+def test_cluster_list_uses_watcher_health_only_until_the_console_has_its_own() -> None:
     watcher = day((1, 0, HealthState.RED), key=STUCK.key)
     early, late = (replace(responding("a"), day=day((hours, 0, HealthState.WELL))) for hours in (0.01, 1))
     locked_out = ClusterSummary("a", ClusterHealth.NEEDS_LOGIN, trouble=NEEDS_LOGIN)

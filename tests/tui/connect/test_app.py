@@ -32,7 +32,7 @@ def underlined(app: App[Any]) -> str:
     return next((each.text.strip() for each in segments if each.style and each.style.underline), "")
 
 
-async def test_profiles_come_first_and_are_chosen_with_enter(tmp_path: Path) -> None:
+async def test_start_screen_lists_profiles_first_and_enter_selects_one(tmp_path: Path) -> None:
     app = made(
         tmp_path, "[profiles.prod]\nbootstrap_servers = 'p:1'\nenvironment = 'production'\nread_only = true"
     )
@@ -67,7 +67,7 @@ async def test_quitting_the_start_screen_selects_nothing(tmp_path: Path) -> None
     assert app.return_value is None
 
 
-async def test_a_refused_connection_is_reported_and_the_input_is_kept(
+async def test_connect_form_reports_a_refused_connection_and_keeps_the_input(
     tmp_path: Path,
 ) -> None:
     address = closed_port()
@@ -82,7 +82,7 @@ async def test_a_refused_connection_is_reported_and_the_input_is_kept(
     assert (tmp_path / "config.toml").read_text() == ""
 
 
-async def test_only_an_address_is_asked_for_until_the_port_speaks_tls(tmp_path: Path) -> None:
+async def test_connect_form_asks_only_for_an_address_until_it_detects_tls(tmp_path: Path) -> None:
     app = made(tmp_path)
     with tls_server() as server:
         async with app.run_test(size=(80, 24)) as pilot:
@@ -97,7 +97,7 @@ async def test_only_an_address_is_asked_for_until_the_port_speaks_tls(tmp_path: 
             assert server.address in lines(app)
 
 
-async def test_a_store_password_is_asked_for_when_the_store_needs_one(tmp_path: Path) -> None:
+async def test_connect_form_asks_for_a_keystore_password_when_one_is_needed(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
@@ -112,7 +112,7 @@ async def test_a_store_password_is_asked_for_when_the_store_needs_one(tmp_path: 
         await wait_for(app, pilot, "is wrong, or the file is damaged")
 
 
-async def test_ctrl_n_asks_for_a_profile_name(tmp_path: Path) -> None:
+async def test_ctrl_n_asks_for_a_profile_name_in_the_connect_form(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
@@ -123,7 +123,7 @@ async def test_ctrl_n_asks_for_a_profile_name(tmp_path: Path) -> None:
         await wait_for(app, pilot, "use only letters, digits, - and _")
 
 
-async def test_escape_returns_to_the_previous_console(tmp_path: Path) -> None:
+async def test_escape_on_the_start_screen_returns_to_the_previous_console(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     back = ChoiceLine("Back", "to b:1", KeepCluster())
     for given, returned in (([back], KeepCluster()), ([], None)):
@@ -136,7 +136,7 @@ async def test_escape_returns_to_the_previous_console(tmp_path: Path) -> None:
         assert app.return_value == returned
 
 
-async def test_a_pasted_file_fills_the_whole_form(tmp_path: Path) -> None:
+async def test_pasted_properties_file_fills_the_whole_connect_form(tmp_path: Path) -> None:
     text = (
         "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SASL_PLAINTEXT\nsasl.username=ops\nsasl.password=x"
     )
@@ -161,7 +161,9 @@ async def test_a_pasted_file_fills_the_whole_form(tmp_path: Path) -> None:
         ('sasl.jaas.config=x.PlainLoginModule required username="ops" password="hunter2";', "Password"),
     ],
 )
-async def test_a_pasted_line_with_a_password_is_never_readable(tmp_path: Path, text: str, told: str) -> None:
+async def test_connect_form_never_displays_a_pasted_line_that_contains_a_password(
+    tmp_path: Path, text: str, told: str
+) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")
@@ -173,7 +175,7 @@ async def test_a_pasted_line_with_a_password_is_never_readable(tmp_path: Path, t
 
 
 @pytest.mark.thorough
-async def test_a_pasted_part_of_an_address_goes_where_the_cursor_is(tmp_path: Path) -> None:
+async def test_connect_form_inserts_a_pasted_partial_address_at_the_cursor(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
@@ -200,7 +202,7 @@ async def test_the_address_field_accepts_a_properties_file_path(tmp_path: Path) 
 
 @pytest.mark.thorough_except("web_server-*")
 @pytest.mark.parametrize(("server", "told"), [(web_server, "not Kafka"), (black_hole, "no response within")])
-async def test_a_server_that_is_not_kafka_is_reported(
+async def test_connect_form_reports_a_server_that_is_not_kafka(
     tmp_path: Path, server: Callable[[], LocalServer], told: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)

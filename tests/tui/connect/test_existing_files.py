@@ -24,7 +24,7 @@ def address(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 
 
 @pytest.mark.parametrize("name", ["kaf.yml", "kafkactl.yml", "rpk.yaml", "dot.env", "application.yml"])
-def test_other_tools_files_fill_the_form(name: str, address: str) -> None:
+def test_config_files_of_other_kafka_tools_fill_the_connect_form(name: str, address: str) -> None:
     found = parse_connection_text(Path(name).read_text() + "registry:\n  password: other\n")
     assert found == {"address": address, "user": "admin", "password": PASSWORD, "mechanism": "PLAIN"}
 
@@ -40,17 +40,19 @@ def test_other_tools_files_fill_the_form(name: str, address: str) -> None:
         "config.providers=vault\nssl.key.location=${vault:kafka:key}",
     ],
 )
-def test_foreign_or_unusable_settings_leave_only_the_address(other: str, address: str) -> None:
+def test_connect_form_takes_only_the_address_from_foreign_or_unusable_settings(
+    other: str, address: str
+) -> None:
     assert parse_connection_text(f"KAFKA_BROKERS={address}\n{other}") == {"address": address}
 
 
 @pytest.mark.parametrize("text", ["server.properties", "broker.id=1\nlog.dirs=/data"])
-def test_a_brokers_file_without_an_address_suggests_the_option(text: str) -> None:
+def test_broker_config_without_an_address_suggests_the_server_config_option(text: str) -> None:
     with pytest.raises(ConfigError, match="--server-config"):
         parse_connection_text(text)
 
 
-async def test_a_pasted_broker_config_fills_the_form_with_a_warning(tmp_path: Path) -> None:
+async def test_pasted_broker_config_fills_the_connect_form_with_a_warning(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")
@@ -61,7 +63,9 @@ async def test_a_pasted_broker_config_fills_the_form_with_a_warning(tmp_path: Pa
 
 
 @pytest.mark.parametrize("name", ["provider-env.properties", "placeholder.properties"])
-def test_nothing_is_read_before_consent(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_secrets_referenced_by_pasted_settings_are_not_read_before_consent(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with pytest.raises(ConsentRequiredError) as request:
         parse_connection_text(Path(name).read_text())
     assert request.value.sources == ["the environment variable PW (for sasl.jaas.config)"]
@@ -71,7 +75,7 @@ def test_nothing_is_read_before_consent(name: str, monkeypatch: pytest.MonkeyPat
 
 @pytest.mark.parametrize("is_path", [False, True])
 @pytest.mark.parametrize("agrees", [False, True])
-async def test_the_form_shows_the_source_and_the_address(
+async def test_connect_form_shows_the_source_file_and_the_address(
     tmp_path: Path, address: str, agrees: bool, is_path: bool
 ) -> None:
     text = f"bootstrap.servers={address}\n{(tmp_path / 'provider-file.properties').read_text()}"

@@ -29,7 +29,7 @@ BROKERS: Final = (Address("a", 1), Address("b", 2))
 LOGIN: Final = {"user": "ops", "password": 'hun"ter2', "mechanism": "PLAIN"}
 
 
-def test_an_address_alone_gives_a_target_and_a_profile() -> None:
+def test_connect_form_builds_a_connection_config_and_a_profile_from_an_address_alone() -> None:
     result = build_entered_cluster({"address": "a:1, b:2", "name": "mine"}, DetectedSecurity(BROKERS))
     assert (result.target.bootstrap_servers, result.target.name) == (BROKERS, "mine")
     assert result.settings == {"bootstrap_servers": ["a:1", "b:2"]}
@@ -41,7 +41,7 @@ def test_a_zookeeper_address_is_saved_instead_of_the_discovered_brokers() -> Non
     assert result.settings == {"zookeeper": "z:3/kafka"}
 
 
-def test_a_password_reaches_the_target_and_never_the_file(tmp_path: Path) -> None:
+def test_connect_form_uses_the_password_to_connect_but_never_saves_it(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     result = build_entered_cluster(
         {"address": "a:1", "name": "p", **LOGIN}, DetectedSecurity(BROKERS, mechanisms=("PLAIN",))
@@ -57,7 +57,7 @@ def test_a_password_reaches_the_target_and_never_the_file(tmp_path: Path) -> Non
     assert read_config(file).profile("p").bootstrap_servers == BROKERS
 
 
-def test_credentials_that_the_cluster_does_not_require_are_omitted() -> None:
+def test_connect_form_omits_credentials_that_the_cluster_does_not_require() -> None:
     result = build_entered_cluster(
         {"address": "a:1", "ca": "/nowhere.pem", **LOGIN}, DetectedSecurity(BROKERS)
     )
@@ -86,7 +86,7 @@ def test_relative_certificate_paths_still_load_from_the_saved_profile(
     assert security.tls.identity is not None
 
 
-def test_pasted_store_passwords_reach_the_target_and_never_the_file(tmp_path: Path) -> None:
+def test_connect_form_uses_pasted_keystore_passwords_to_connect_but_never_saves_them(tmp_path: Path) -> None:
     values = parse_connection_text(f"bootstrap.servers=a:1\n{VARIANTS['pkcs12-key-password'].properties()}")
     assert {spec.key for spec in prefilled_fields(values)} == set(values)
     entered = build_entered_cluster({**values, "name": "p"}, DetectedSecurity(BROKERS, has_tls=True))
@@ -97,7 +97,7 @@ def test_pasted_store_passwords_reach_the_target_and_never_the_file(tmp_path: Pa
     assert file.read_text().count('.password" = { prompt = true }') == 3
 
 
-def test_a_pasted_alias_chooses_the_key() -> None:
+def test_pasted_keystore_alias_selects_the_key() -> None:
     values = parse_connection_text(f"bootstrap.servers=a:1\n{VARIANTS['pkcs12-alias'].properties()}")
     assert {spec.key for spec in prefilled_fields(values)} == set(values)
     assert form_tls_settings(values).key_choice == ""
@@ -105,7 +105,7 @@ def test_a_pasted_alias_chooses_the_key() -> None:
     assert entered.settings["client"]["ssl.keystore.alias"] == "EC"
 
 
-def test_every_mechanism_that_is_offered_can_be_used() -> None:
+def test_every_sasl_mechanism_offered_by_the_connect_form_can_be_used() -> None:
     (mechanism,) = (spec for spec in credential_fields(PASSWORD_MECHANISMS) if spec.key == "mechanism")
     for each in mechanism.choices:
         entrance = DetectedSecurity(BROKERS, has_tls=True, mechanisms=mechanism.choices)
@@ -115,7 +115,7 @@ def test_every_mechanism_that_is_offered_can_be_used() -> None:
         )
 
 
-def test_mechanisms_without_a_password_are_not_asked_for() -> None:
+def test_connect_form_asks_no_password_for_mechanisms_that_need_none() -> None:
     assert credential_fields(("GSSAPI", "OAUTHBEARER")) == ()
 
 
@@ -127,13 +127,15 @@ def test_mechanisms_without_a_password_are_not_asked_for() -> None:
         ({"address": "a:1", "name": "a b"}, "name", "letters"),
     ],
 )
-def test_an_invalid_form_value_is_reported_at_its_field(
+def test_invalid_connect_form_value_is_reported_at_its_field(
     given: dict[str, str], field: str, sentence: str
 ) -> None:
     assert sentence in validate_connection_form(given, frozenset({"taken"}))[field]
 
 
-def test_a_file_is_not_read_while_its_name_is_typed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_connect_form_does_not_read_a_file_while_its_name_is_being_typed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     file = tmp_path / "client.properties"
     file.write_text("bootstrap.servers=b1:9092")
     monkeypatch.setattr("ktui.tui.connect.pasted.read_text", lambda *_, **__: pytest.fail("was read"))

@@ -83,7 +83,7 @@ FILLED = {
 }
 
 
-def test_a_properties_file_or_its_contents_fill_the_whole_form(tmp_path: Path) -> None:
+def test_properties_file_or_its_contents_fill_the_whole_connect_form(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_bytes(PROPERTIES.replace("\n", "\r\n").encode("utf-8-sig"))
     assert parse_connection_text(PROPERTIES) == FILLED
@@ -95,7 +95,7 @@ def test_a_properties_file_or_its_contents_fill_the_whole_form(tmp_path: Path) -
     )
 
 
-def test_librdkafka_property_names_are_accepted() -> None:
+def test_connect_form_accepts_pasted_librdkafka_property_names() -> None:
     text = "bootstrap.servers: b1:9092\nsasl.mechanisms: PLAIN\nsasl.username: ops\nsasl.password: 's\\e'"
     assert parse_connection_text(text) == {
         "address": ONE,
@@ -105,7 +105,7 @@ def test_librdkafka_property_names_are_accepted() -> None:
     }
 
 
-def test_a_file_without_bootstrap_servers_is_reported(tmp_path: Path) -> None:
+def test_pasted_file_without_bootstrap_servers_is_reported(tmp_path: Path) -> None:
     file = tmp_path / "notes.txt"
     file.write_text("nothing here")
     with pytest.raises(ConfigError, match="has no bootstrap"):
@@ -140,6 +140,6 @@ def test_an_error_in_pasted_text_has_no_line_number() -> None:
         parse_connection_text("# ours\n\n\nsasl.password=x")
 
 
-def test_the_brokers_of_two_clusters_are_not_joined() -> None:
+def test_pasted_brokers_of_two_clusters_are_not_merged() -> None:
     with pytest.raises(ConfigError, match="found two clusters, staging:9092 and prod:9092"):
         parse_connection_text("a.bootstrap.servers=staging:9092\nb.bootstrap.servers=prod:9092")

@@ -20,7 +20,7 @@ class PacingFeed(ScriptedFeed):
         self.cluster.set_pace(factor)
 
 
-async def test_slower_and_faster_scale_the_poll_interval_and_cancel_out() -> None:
+async def test_slower_and_faster_commands_scale_the_poll_interval_and_cancel_each_other_out() -> None:
     feed = PacingFeed(cluster=make_cluster(target("127.0.0.1:1")))
     console = ConsoleState(feed, ConsoleSettings("x"))
     usual_s = feed.cluster.period_s()

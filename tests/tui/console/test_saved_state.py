@@ -64,7 +64,7 @@ async def started(after_s=0, *, snapshot=None, loses_broker=False):
         yield running
 
 
-async def test_events_survive_a_restart_with_a_gap_for_the_time_between():
+async def test_saved_events_survive_a_console_restart_with_a_gap_for_the_downtime():
     async with started(loses_broker=True):
         pass
     async with started(HOUR + 60) as running:
@@ -75,7 +75,7 @@ async def test_events_survive_a_restart_with_a_gap_for_the_time_between():
         assert "0 changes since" in running.line_with("5 earlier")
 
 
-async def test_another_cluster_has_its_own_events():
+async def test_saved_events_are_separate_for_each_cluster():
     async with started(loses_broker=True):
         pass
     async with started(HOUR, snapshot=replace(small(), cluster_id="../other")) as running:
@@ -84,7 +84,7 @@ async def test_another_cluster_has_its_own_events():
     assert len({path.parent for path in saved_files()}) == 2
 
 
-async def test_the_sort_order_and_navigation_commands_survive_a_restart():
+async def test_sort_order_and_navigation_commands_survive_a_console_restart():
     async with started() as running:
         await running.command("topics")
         default = running.app.pages.view.effective_sort
@@ -109,7 +109,7 @@ async def test_search_terms_are_never_saved():
     assert path.stat().st_mode & 0o077 == 0
 
 
-async def test_a_key_that_was_typed_in_place_of_a_topic_is_not_saved():
+async def test_record_key_typed_in_place_of_a_topic_is_not_saved_in_the_command_history():
     async with started() as running:
         for command in ("tail s3cret", "tail key=s3cret", "dlq orders s3cret", "topic orders s3cret"):
             await running.command(command)
@@ -120,7 +120,7 @@ async def test_a_key_that_was_typed_in_place_of_a_topic_is_not_saved():
     assert saved == {"tail order*,payments", "chart orders payments"}
 
 
-async def test_the_leader_history_does_not_extend_an_earlier_run_across_the_gap():
+async def test_quorum_leader_history_does_not_extend_a_term_across_console_downtime():
     stamp = Stamp(SourceName.METADATA_LOG, NOW + 1)
     moved = TimelineEntry(EventKind.CONTROLLER_MOVED, stamp, before=2, after=3, seq=1)
     group = EventGroup(1, moved, (moved,), moved.counts, NOW + 1, NOW + 1)
@@ -133,7 +133,7 @@ async def test_the_leader_history_does_not_extend_an_earlier_run_across_the_gap(
         assert not any(line.split()[:1] == ["3"] and "━" in line for line in running.lines)
 
 
-async def test_the_history_of_a_topic_does_not_claim_to_begin_with_this_run():
+async def test_topic_history_does_not_claim_to_begin_with_the_current_console_session():
     async with started(loses_broker=True):
         pass
     async with started(HOUR) as running:
@@ -153,7 +153,7 @@ async def test_the_history_of_a_topic_does_not_claim_to_begin_with_this_run():
         lambda data: data.replace(b'"kind":"', b'"kind":"x'),
     ],
 )
-def test_a_damaged_file_costs_only_its_own_run(tmp_path, damage):
+def test_corrupt_saved_events_file_loses_only_its_own_session(tmp_path, damage):
     RunStore(tmp_path, "id").save(run_that_created("lost", NOW, NOW + 10))
     (path,) = tmp_path.glob("*/*.json")
     path.write_bytes(damage(path.read_bytes()))
@@ -162,7 +162,7 @@ def test_a_damaged_file_costs_only_its_own_run(tmp_path, damage):
     assert summary(run.groups) == ["kept"]
 
 
-async def test_the_console_works_where_nothing_can_be_saved():
+async def test_console_works_without_a_writable_state_directory():
     # A file in the directory's place fails for root too, unlike a permission.
     default_state_folder().mkdir(parents=True, exist_ok=True)
     (default_state_folder() / "consoles").touch()
@@ -173,7 +173,7 @@ async def test_the_console_works_where_nothing_can_be_saved():
     assert running.app.state._memory._saving.exception() is None
 
 
-def test_two_consoles_at_once_list_each_event_once(tmp_path):
+def test_events_saved_by_two_concurrent_consoles_are_listed_once(tmp_path):
     first, second = RunStore(tmp_path, "id"), RunStore(tmp_path, "id")
     shared = run_that_created("seen-by-both", NOW + 50, NOW + 200, created_at=NOW + 60)
     early = run_that_created("seen-by-one", NOW, NOW + 100)
@@ -183,7 +183,7 @@ def test_two_consoles_at_once_list_each_event_once(tmp_path):
     assert summary(history) == ["seen-by-one", "seen-by-both", "ktui was not running for 5m"]
 
 
-def test_a_change_that_only_the_shorter_of_two_runs_saw_is_kept():
+def test_event_seen_only_by_the_shorter_of_two_overlapping_sessions_is_kept():
     longer = run_that_created("later", NOW, NOW + 200, created_at=NOW + 90)
     shorter = run_that_created("earlier", NOW + 10, NOW + 100, created_at=NOW + 20)
     assert summary(join_runs([longer, shorter], NOW + 200)) == ["earlier", "later"]
@@ -201,22 +201,22 @@ def test_a_brokers_return_is_listed_after_the_events_during_its_outage():
     assert kinds == [EventKind.BROKER_LEFT, EventKind.TOPIC_CREATED, EventKind.BROKER_JOINED]
 
 
-async def test_a_partitions_name_is_remembered():
+async def test_partition_name_command_is_saved_in_the_command_history():
     async with started() as running:
         await running.command("orders-3")
         assert running.app.state._memory.commands == ["partitions orders-3"]
 
 
-def test_a_console_that_was_killed_leaves_a_gap_that_does_not_claim_why():
+def test_killed_console_leaves_a_gap_in_the_saved_events_without_a_stated_cause():
     killed = run_that_created("a", NOW, NOW + 100, has_ended=False)
     assert summary(join_runs([killed], NOW + 400)) == ["a", "no events were saved for 5m"]
 
 
-def test_old_events_expire():
+def test_old_saved_events_expire():
     assert join_runs([run_that_created("a", NOW, NOW + 10)], NOW + MAX_AGE_S + 60) == ()
 
 
-def test_a_run_keeps_only_its_newest_events():
+def test_console_session_saves_only_its_newest_events():
     scripted = cluster(NOW)
     for number in range(MAX_GROUPS + 5):
         scripted.wait(60)
@@ -225,7 +225,7 @@ def test_a_run_keeps_only_its_newest_events():
     assert summary(run.groups) == [f"t{number}" for number in range(5, MAX_GROUPS + 5)]
 
 
-def test_files_past_the_size_limit_are_deleted(tmp_path, monkeypatch):
+def test_saved_event_files_past_the_size_limit_are_deleted(tmp_path, monkeypatch):
     run = run_that_created("a", NOW, NOW + 10)
     monkeypatch.setattr(store, "MAX_BYTES", 3 * len(encode_run(run)))
     for _ in range(5):

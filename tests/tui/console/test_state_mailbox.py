@@ -9,7 +9,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.console.state_mailbox import MAX_GAP_S, MIN_GAP_S, StateMailbox, UpdateThrottle
 
 
-def test_the_mailbox_wakes_once_for_many_states_and_keeps_the_newest() -> None:
+def test_state_mailbox_wakes_its_reader_once_for_many_updates_and_keeps_the_newest() -> None:
     woken: list[int] = []
     crossing = StateMailbox(lambda: woken.append(1))
     states = [ClusterState(ClusterSnapshot(cluster_id=str(number))) for number in range(4)]
@@ -23,7 +23,7 @@ def test_the_mailbox_wakes_once_for_many_states_and_keeps_the_newest() -> None:
 
 
 @pytest.mark.parametrize("wakes_always", [False, True])
-def test_a_state_that_differs_only_in_time_wakes_no_reader_by_default(wakes_always: bool) -> None:
+def test_state_mailbox_ignores_updates_that_differ_only_in_time_by_default(wakes_always: bool) -> None:
     woken: list[int] = []
     crossing = StateMailbox(lambda: woken.append(1), wakes_always=wakes_always)
     first = ClusterState()

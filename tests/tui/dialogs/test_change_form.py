@@ -30,20 +30,20 @@ def typed(**texts: str) -> dict[str, str]:
     return {"until": "an offset", "until offset": "", "partitions": "", **texts}
 
 
-def test_form_values_are_parsed_into_the_change() -> None:
+def test_change_form_values_are_parsed_into_the_change() -> None:
     texts = {**typed(partitions="0, 3"), "until offset": "500"}
     assert form().faults(texts) == {}
     change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert change == DeleteRecords("orders", 500, partitions=(0, 3))
 
 
-def test_a_typed_time_uses_the_displayed_time_zone() -> None:
+def test_change_form_parses_a_typed_time_in_the_displayed_time_zone() -> None:
     texts = {**typed(until="a time"), "until time": "2h"}
     change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert (change.time_ms, change.zone) == (NOW.ms() - 7_200_000, UTC)
 
 
-def test_a_validation_error_is_reported_at_its_field() -> None:
+def test_change_form_reports_a_validation_error_at_its_field() -> None:
     assert form().faults(typed()) == {"until offset": "is required"}
     wrong = {**typed(partitions="0, all"), "until offset": "5"}
     assert form().faults(wrong) == {"partitions": "must be a whole number"}
@@ -53,7 +53,7 @@ def test_a_validation_error_is_reported_at_its_field() -> None:
     )
 
 
-def test_each_choice_has_its_own_input_and_the_offered_choice_comes_first() -> None:
+def test_change_form_keeps_an_input_per_choice_and_lists_the_suggested_choice_first() -> None:
     reset = OPERATIONS_BY_NAME["reset-offsets"]
     prompting_form = ChangeForm(
         reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"}
@@ -69,7 +69,7 @@ def test_each_choice_has_its_own_input_and_the_offered_choice_comes_first() -> N
     }  # fmt: skip
 
 
-def test_a_cluster_acl_does_not_drop_the_typed_topic() -> None:
+def test_acl_form_does_not_silently_drop_a_typed_topic_for_a_cluster_acl() -> None:
     rules = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
     change = rules.build_change(parse_form(rules, {**texts, "topic": "payments"}, NOW))
@@ -86,7 +86,7 @@ def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> Non
     ]
 
 
-def test_separators_alone_do_not_select_all_partitions() -> None:
+def test_partition_list_of_only_separators_does_not_select_all_partitions() -> None:
     for signs in (",", " , ", ";"):
         assert form().faults({**typed(partitions=signs), "until offset": "5"}) == {
             "partitions": "enter at least one name"
@@ -101,7 +101,7 @@ def test_the_cli_and_the_form_build_the_same_change() -> None:
     assert RECORDS.build_change(parse_field_values(RECORDS, given)) == by_form
 
 
-def test_exactly_one_of_the_alternative_options_is_required() -> None:
+def test_change_requires_exactly_one_of_its_mutually_exclusive_options() -> None:
     given = {"topic": "orders", "offset": None, "time": None, "partitions": ()}
     for more in ({}, {"offset": "1", "time": "2h"}):
         with pytest.raises(click.UsageError, match="Specify exactly one of --before-offset or --before"):
@@ -109,7 +109,7 @@ def test_exactly_one_of_the_alternative_options_is_required() -> None:
 
 
 @pytest.mark.parametrize("wrong", [{"offset": "", "time": None}, {"partitions": ("0", " ")}])
-def test_an_empty_option_value_is_rejected(wrong: dict[str, Any]) -> None:
+def test_change_rejects_an_empty_option_value(wrong: dict[str, Any]) -> None:
     given = {"topic": "orders", "offset": "5", "time": None, "partitions": (), **wrong}
     with pytest.raises(click.UsageError, match="must not be empty"):
         parse_field_values(RECORDS, given)
@@ -130,7 +130,7 @@ WITH_FIELDS = [operation for operation in OPERATIONS if operation.fields]
 
 
 @pytest.mark.parametrize("operation", WITH_FIELDS, ids=lambda each: each.name)
-def test_every_field_has_an_option_or_argument_with_help_and_a_label(
+def test_every_form_field_has_a_label_and_a_cli_option_or_argument_with_help(
     operation: Operation[Any],
 ) -> None:
     command = ChangeCommand("x", operation.name, "Does something.")
@@ -145,7 +145,7 @@ def test_every_field_has_an_option_or_argument_with_help_and_a_label(
     assert all(field.label for field in form_fields(operation))
 
 
-def test_every_change_that_asks_for_something_has_fields() -> None:
+def test_every_change_that_needs_input_has_form_fields() -> None:
     """The fields of `alter-configs` also ask for the settings of one topic or broker."""
     assert {each.name for each in OPERATIONS if not each.fields} == {
         "alter-config",

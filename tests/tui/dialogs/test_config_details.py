@@ -30,7 +30,7 @@ def test_an_unset_config_is_shown_differently_from_an_unknown_config() -> None:
     assert value_text(replace(UNSET, source=ConfigSource.UNKNOWN)) == "?"
 
 
-def test_the_source_in_effect_comes_first() -> None:
+def test_config_details_list_the_effective_source_first() -> None:
     synonyms = (
         ConfigSynonym("log.retention.hours", "48", ConfigSource.STATIC),
         ConfigSynonym("log.retention.hours", "168", ConfigSource.DEFAULT),
@@ -44,7 +44,7 @@ def test_the_source_in_effect_comes_first() -> None:
     ]
 
 
-def test_the_list_and_the_details_say_which_retention_config_is_in_effect() -> None:
+def test_config_list_and_details_say_which_retention_config_is_in_effect() -> None:
     hours = ConfigValue("log.retention.hours", "168", ConfigSource.DEFAULT, False, True)
 
     def sources(*values: ConfigValue) -> dict[object, str]:
@@ -60,7 +60,7 @@ def test_the_list_and_the_details_say_which_retention_config_is_in_effect() -> N
     assert "log.retention.ms = 5s" in in_effect
 
 
-def test_a_secret_stays_hidden_in_its_sources() -> None:
+def test_config_details_hide_a_secret_value_in_every_source() -> None:
     synonyms = (ConfigSynonym("ssl.key.password", "hunter2", ConfigSource.STATIC),)
     assert "hunter2" not in str(details(replace(UNSET, is_sensitive=True, synonyms=synonyms)))
 

@@ -39,7 +39,7 @@ def test_config_help_lists_the_names_that_match_a_prefix() -> None:
     assert config_help_text("zzz", {}) == ""
 
 
-def test_broker_documentation_is_truncated_at_a_sentence_boundary() -> None:
+def test_config_help_truncates_broker_documentation_at_a_sentence_boundary() -> None:
     long = "Deletes old segments, e.g. after a week. " * 8 + "It is also"
     truncated = truncate_to_sentences(long)
     assert 250 < len(truncated) <= 300

@@ -98,7 +98,7 @@ FORMS: Final[Mapping[str, MakeForm]] = {
 }
 
 
-def test_no_form_is_missing_from_this_file() -> None:
+def test_shared_form_tests_cover_every_form() -> None:
     sources = (path.read_text(encoding="utf-8") for path in Path(tui.__file__).parent.rglob("*.py"))
     pattern = re.compile(r"^class (\w+)\(\w*Form(?:Screen)?\):", re.MULTILINE)
     found = {name for source in sources for name in pattern.findall(source)}
@@ -127,7 +127,9 @@ async def retype_every_input(ui: Console, form: FormScreen) -> None:
 
 @pytest.mark.thorough_except("ChangeForm-reassign", "CreateTopicForm", "ResendForm")
 @pytest.mark.parametrize("name", FORMS)
-async def test_a_form_names_the_cluster_selects_on_focus_and_is_refilled_after_its_plan(name: str) -> None:
+async def test_every_form_shows_the_cluster_selects_text_on_focus_and_keeps_its_input_after_the_plan(
+    name: str,
+) -> None:
     async def any_change(values: Mapping[str, str]) -> Change:
         return ClearThrottle()
 

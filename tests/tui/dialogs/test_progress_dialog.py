@@ -13,7 +13,9 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(("key", "is_confirmed"), [("q", False), ("enter", False), ("escape", True)])
-async def test_one_key_does_not_discard_work(key: str, is_confirmed: bool) -> None:
+async def test_progress_dialog_requires_confirmation_before_cancelling_its_operation(
+    key: str, is_confirmed: bool
+) -> None:
     work: asyncio.Future[str] = asyncio.Future()
     results: list[str] = []
     async with console(small()) as ui:

@@ -31,7 +31,7 @@ def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("signs", [",", " ,, ", ";"])
-def test_separators_alone_do_not_select_all_topics(signs: str) -> None:
+def test_topic_list_of_only_separators_does_not_select_all_topics(signs: str) -> None:
     assert move_faults(DRAIN_BROKER_LABEL, "1", " ") == {}
     assert move_faults(DRAIN_BROKER_LABEL, "1", signs) == {"topics": "enter at least one name"}
 
@@ -63,7 +63,7 @@ def test_the_cli_and_the_form_build_the_same_reassignment() -> None:
 @pytest.mark.parametrize(
     ("more", "fault"), [("retention.ms=6", "already specified above"), ("segment.ms", "NAME=VALUE")]
 )
-def test_more_settings_are_checked_while_they_are_typed(more: str, fault: str) -> None:
+def test_additional_configs_are_validated_while_they_are_typed(more: str, fault: str) -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
     assert (
         fault
@@ -73,7 +73,7 @@ def test_more_settings_are_checked_while_they_are_typed(more: str, fault: str) -
     )
 
 
-def test_a_reset_takes_no_value() -> None:
+def test_config_form_rejects_a_value_when_resetting_a_config() -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
     assert "value" in form.validation_errors({"key": "retention.ms", "what": RESET, "value": "5"})
     assert form.validation_errors({"key": "retention.ms", "what": RESET, "value": ""}) == {}

@@ -132,7 +132,7 @@ def sorted_fields(content: Any) -> Any:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.matrix)])
-async def test_a_copy_to_a_reordered_schema_keeps_its_content_or_is_refused(
+async def test_record_copy_to_a_reordered_schema_keeps_its_content_or_is_refused(
     stub: StubRegistry, count: int
 ) -> None:
     """A union value that is ambiguous in the new schema is refused."""
@@ -219,7 +219,7 @@ async def test_a_copied_record_keeps_its_union_branch_or_message_type(stub: Stub
     assert await copied(stub, messages, proto("Refund", "Charge"), b"\x02\x02\x08\x07") == b"\0\x08\x07"
 
 
-async def test_a_record_of_another_type_is_refused(stub: StubRegistry) -> None:
+async def test_record_copy_refuses_a_record_of_another_schema_type(stub: StubRegistry) -> None:
     message = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to use"
     with pytest.raises(ConfigError, match=message):
         await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e")
@@ -234,7 +234,7 @@ async def test_a_record_of_another_type_is_refused(stub: StubRegistry) -> None:
     assert await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e", without_type) == b"\x0e"
 
 
-async def test_edited_fields_are_written_and_other_fields_keep_their_bytes(stub: StubRegistry) -> None:
+async def test_record_copy_writes_edited_fields_and_keeps_the_bytes_of_the_others(stub: StubRegistry) -> None:
     """jq before 1.7 rounds a large ID to the precision of a float."""
     fields = [{"name": "id", "type": "long"}, {"name": "name", "type": "string"}]
     order = avro({"type": "record", "name": "Order", "fields": fields})
@@ -267,7 +267,9 @@ async def test_an_ambiguous_union_value_is_refused_when_it_must_be_reencoded(stu
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"
 
 
-async def test_a_line_with_a_missing_or_conflicting_decoded_value_is_refused(stub: StubRegistry) -> None:
+async def test_produce_refuses_a_json_line_with_a_missing_or_conflicting_decoded_value(
+    stub: StubRegistry,
+) -> None:
     def by_no_registry(line: Any) -> None:
         del line["decoded"]
 
@@ -292,7 +294,9 @@ async def test_a_line_with_a_missing_or_conflicting_decoded_value_is_refused(stu
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", other)
 
 
-async def test_exports_of_older_releases_without_type_names_are_copied(stub: StubRegistry) -> None:
+async def test_record_exports_of_older_releases_without_type_names_can_be_produced(
+    stub: StubRegistry,
+) -> None:
     """The original bytes identify the message type, and the schema if it is unchanged."""
 
     def as_of_old(line: Any) -> None:
@@ -333,7 +337,7 @@ async def test_a_deeply_nested_value_crashes_neither_export_nor_produce(stub: St
         lines.parse_line(f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
 
 
-async def test_non_ascii_characters_are_escaped_in_the_decoded_value(stub: StubRegistry) -> None:
+async def test_record_export_escapes_non_ascii_characters_in_the_decoded_value(stub: StubRegistry) -> None:
     names = avro(["null", "string"])
     add(stub, "old", READ, names)
     decoder = Decoder(SchemaRegistry(stub.url))

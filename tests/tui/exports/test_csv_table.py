@@ -12,32 +12,32 @@ from ktui.tui.exports.record_fields import fields_csv
 
 
 @pytest.mark.parametrize("text", ["=1+1", "+1+1", "-5-A1", "-", "-e5", "-inf", "@SUM(A1)"])
-def test_text_that_looks_like_a_formula_gets_a_prefix(text: str) -> None:
+def test_csv_export_prefixes_text_that_looks_like_a_formula(text: str) -> None:
     assert csv_line([text, [text, "b"], f"a{text}"]) == f"'{text},'{text} b,a{text}"
 
 
-def test_numbers_are_exact_and_unknown_is_empty() -> None:
+def test_csv_export_writes_exact_numbers_and_leaves_unknown_values_empty() -> None:
     cells = [-5, -0.25, 2**63 - 1, 2e7, 0, None, True, False, [1, 2]]
     assert csv_line(cells) == "-5,-0.25,9223372036854775807,20000000,0,,true,false,1 2"
 
 
-def test_a_csv_reader_gets_the_same_text_back() -> None:
+def test_csv_export_round_trips_text_through_a_csv_reader() -> None:
     rows = [[text] for text in ("a,b", 'say "hi"', "two\nlines", "cr\r", " padded ", "\x1b[31m", "日本", "")]
     text = "".join(f"{line}\n" for line in csv_lines(["name"], rows))
     assert list(csv.reader(io.StringIO(text, newline=""))) == [["name"], *rows]
 
 
 @pytest.mark.parametrize("text", ["-40.00", "-7", "+4915112345678", "-1.5E-7", "-.5", "-" + "9" * 38])
-def test_a_number_in_a_string_is_not_prefixed(text: str) -> None:
+def test_csv_export_does_not_prefix_a_numeric_string(text: str) -> None:
     assert csv_line([text]) == fields_csv([f'"{text}"']) == text
 
 
 @pytest.mark.parametrize("space", ["\t", "\r", "\n"])
-def test_a_formula_after_a_tab_or_line_break_gets_a_prefix(space: str) -> None:
+def test_csv_export_prefixes_a_formula_after_a_tab_or_line_break(space: str) -> None:
     assert csv_line([f"{space}=1+1"]) == f'"\'{space}=1+1"'
 
 
 @pytest.mark.parametrize("separator", [";", "\t", "\n"])
-def test_a_formula_after_another_separator_is_quoted_and_unchanged(separator: str) -> None:
+def test_csv_export_quotes_a_formula_after_another_separator_without_changing_it(separator: str) -> None:
     text = f"a{separator}=1+1{separator}b"
     assert csv_line([1, text]) == f'1,"{text}"'

@@ -26,7 +26,7 @@ def test_record_json_has_the_metadata_key_value_and_headers() -> None:
     }
 
 
-def test_binary_data_is_base64_and_control_characters_are_escaped() -> None:
+def test_record_json_encodes_binary_data_as_base64_and_escapes_control_characters() -> None:
     odd = record(
         key=b"\xff\x00",
         value=None,

@@ -40,13 +40,13 @@ def test_a_name_filter_supports_substrings_negation_wildcards_and_regex(
 
 
 @pytest.mark.parametrize("text", ["", "!", "~", "!~", " ", "! "])
-def test_an_empty_filter_shows_everything(text: str) -> None:
+def test_empty_name_filter_shows_everything(text: str) -> None:
     assert NameFilter(text).is_empty
     assert NameFilter(text).matches("orders")
 
 
 @pytest.mark.parametrize("text", ["~(", "~a{9999999999}", "~" + "(" * 5_000 + ")" * 5_000])
-def test_an_invalid_regex_reports_an_error_and_matches_nothing(text: str) -> None:
+def test_invalid_filter_regex_reports_an_error_and_matches_nothing(text: str) -> None:
     broken = NameFilter(text)
     assert broken.error is not None
     assert broken.error.startswith("invalid regular expression: ")
@@ -54,7 +54,7 @@ def test_an_invalid_regex_reports_an_error_and_matches_nothing(text: str) -> Non
 
 
 @pytest.mark.parametrize("text", [r"~(\w|\w\w)+[!?]", r"!~(\w|\w\w)+[!?]"])
-def test_a_runaway_regex_reports_an_error_and_matches_nothing(text: str) -> None:
+def test_runaway_filter_regex_reports_an_error_and_matches_nothing(text: str) -> None:
     endless = NameFilter(text)
     assert not endless.matches("customer_profile_updates_" + "e" * 200)
     assert plain(endless.remark).startswith("this regular expression is too slow")
@@ -69,7 +69,9 @@ def test_a_filter_with_many_wildcards_terminates() -> None:
     assert many.error is None
 
 
-def test_a_regex_is_abandoned_when_its_total_time_exceeds_the_budget(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_filter_regex_is_abandoned_when_its_total_time_exceeds_the_budget(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     clock = itertools.count(step=0.005)
     monkeypatch.setattr(name_filter, "perf_counter", lambda: next(clock))
     slow = NameFilter("~orders")
@@ -84,7 +86,7 @@ def test_the_no_match_message_suggests_the_regex_syntax() -> None:
     assert NameFilter("^pay").no_match_message.endswith(" For a regular expression, use /~^pay")
 
 
-def test_the_title_shows_the_filter_or_its_error() -> None:
+def test_list_title_shows_the_filter_or_its_error() -> None:
     assert plain(NameFilter("pay").remark) == "/pay"
     assert plain(NameFilter("~(").remark).startswith("invalid regular expression")
     assert NameFilter("").remark == ()

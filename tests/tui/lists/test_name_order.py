@@ -9,7 +9,7 @@ from ktui.tui.views.topics.rows import TopicsByName
 from tests.tui.builders import partition, topic
 
 
-def test_count_names_before_returns_the_insertion_position() -> None:
+def test_count_names_before_returns_the_sorted_insertion_position_of_a_name() -> None:
     topics = TopicMap.of([topic("b"), topic("d")])
     assert [count_names_before(topics, name) for name in ("a", "b", "c", "d", "e")] == [0, 0, 1, 1, 2]
     assert count_names_before(TopicMap(), "a") == 0
@@ -25,7 +25,7 @@ def test_count_names_before_returns_the_insertion_position() -> None:
         [],
     ],
 )
-def test_topics_with_an_underscore_come_last_and_so_do_their_partitions(names: list[str]) -> None:
+def test_topics_with_a_leading_underscore_sort_last_with_their_partitions(names: list[str]) -> None:
     topics = TopicMap.of(topic(name, [partition(index, [1]) for index in range(3)]) for name in names)
     by_name = TopicsByName(topics)
     assert [by_name.name_at(row) for row in range(by_name.count)] == names

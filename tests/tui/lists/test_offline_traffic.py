@@ -28,12 +28,12 @@ RATES = rates(
 )
 
 
-def test_interrupted_topics_had_traffic_until_they_went_offline() -> None:
+def test_topics_count_as_interrupted_if_they_had_traffic_until_they_went_offline() -> None:
     assert find_interrupted_topics(TopicMap.of(TOPICS), RATES) == [("audit", NOW - 2, 2.0)]
     assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
 
 
-async def test_an_interrupted_topic_is_shown_on_the_overview_and_in_the_stopped_list() -> None:
+async def test_topic_whose_traffic_an_outage_stopped_is_shown_on_the_overview_and_stopped_list() -> None:
     async with console(kraft(TOPICS), size=(120, 40)) as ui:
         await ui.move(RATES)
         assert ui.line_with("Busiest topics")

@@ -58,18 +58,18 @@ def test_only_a_fully_searched_topic_is_reported_as_having_no_match() -> None:
         ("2026-11-23 13:00", "since 2026-11-23 13:00"),
     ],
 )
-def test_a_gap_names_the_part_that_was_searched(start: str, part: str) -> None:
+def test_incomplete_search_message_says_which_part_of_the_topic_was_searched(start: str, part: str) -> None:
     view = replace(search(topic("a", 0)), spec=replace(SPEC, start=parse_start(start, AT_MS)))
     assert (describe_topic_matches(view) or "").startswith(f"Not found in a {part}")
 
 
-def test_the_console_names_a_topic_that_it_follows_and_could_not_fully_search() -> None:
+def test_console_reports_a_followed_topic_that_it_could_not_fully_search() -> None:
     damaged = replace(topic("b", 0, is_read_through=False), state=TailState.WAITING)
     ((message,),) = search_status_lines(search(topic("a", 1), damaged), "^x")
     assert message.text == "Found in 1 of 2 topics; b not fully searched."
 
 
-def test_a_long_search_is_announced_once(
+def test_long_record_search_is_announced_once(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert describe_search_estimate(replace(LONG, progress=TailProgress(0, 5_000, 2.0, 1))) is None
@@ -87,6 +87,6 @@ def test_a_long_search_is_announced_once(
 
 
 @pytest.mark.parametrize(("left", "text"), [(0.02, "0% read"), (12.0, "0% read, 12s left")])
-def test_progress_never_claims_that_no_time_is_left(left: float, text: str) -> None:
+def test_search_progress_never_claims_that_no_time_is_left(left: float, text: str) -> None:
     view = replace(search(topic("a", 0)), state=TailState.READING, progress=TailProgress(0, 800, left))
     assert describe_search_progress(view) == text

@@ -39,13 +39,13 @@ def test_the_topic_selector_reevaluates_only_changed_chunks() -> None:
     assert condition.asked == 2_000 + 256
 
 
-def test_chunks_that_are_kept_whole_are_the_same_objects() -> None:
+def test_topic_selector_reuses_the_chunks_that_match_completely() -> None:
     topics = large(600, 3).topics
     assert run_steps_sync(TopicSelector(lambda one: True).select(topics)).chunks == topics.chunks
     assert run_steps_sync(TopicSelector(lambda one: False).select(topics)).chunks == ()
 
 
-def test_all_partitions_maps_rows_to_partitions_and_back() -> None:
+def test_all_partitions_index_maps_rows_to_partitions_and_back() -> None:
     index = AllPartitions(large(700, 3).topics)
     assert index.count == 2_100
     for row in (0, 1, 768, 2_099):
@@ -66,7 +66,7 @@ def test_a_partition_selection_maps_rows_to_partitions_and_back() -> None:
         assert index.row_of(absent) is None
 
 
-def test_chunks_that_cannot_match_are_skipped() -> None:
+def test_partition_selector_skips_chunks_that_cannot_match() -> None:
     requested: list[str] = []
 
     def pick(one: Topic) -> Iterable[int]:
@@ -80,7 +80,7 @@ def test_chunks_that_cannot_match_are_skipped() -> None:
     assert index.count == len(requested) == 700 - 2 * 256
 
 
-def test_a_limit_ends_the_search() -> None:
+def test_partition_selector_stops_scanning_at_the_limit() -> None:
     index = run_steps_sync(PartitionSelector(lambda one: (0,)).select(large(700, 3).topics, 100))
     assert index.count == 256
 
@@ -112,7 +112,7 @@ def test_the_unhealthy_selector_selects_only_unhealthy_partitions() -> None:
     assert run_steps_sync(unhealthy_partition_selector().select(without_broker_2(small()).topics)).count == 30
 
 
-def test_a_sliced_run_pauses_when_its_time_is_up() -> None:
+def test_time_sliced_task_yields_when_its_time_budget_is_spent() -> None:
     ticks = iter(range(100))
     done: list[int] = []
 

@@ -32,7 +32,7 @@ def test_problem_json_contains_only_known_fields() -> None:
     }
 
 
-def test_since_is_null_for_a_problem_that_predates_the_first_poll() -> None:
+def test_problem_json_has_a_null_start_time_for_a_problem_older_than_the_first_poll() -> None:
     about = ProblemSubject(connector="to-s3")
     effect = ProblemImpact(tasks=1, tasks_running=0)
     found = Problem(
@@ -69,5 +69,7 @@ def test_since_is_null_for_a_problem_that_predates_the_first_poll() -> None:
         (SuggestedAction.START, ProblemSubject(broker=3), "start broker 3"),
     ],
 )
-def test_a_command_can_be_pasted_into_a_shell(act: SuggestedAction, about: ProblemSubject, line: str) -> None:
+def test_suggested_command_in_problem_json_can_be_pasted_into_a_shell(
+    act: SuggestedAction, about: ProblemSubject, line: str
+) -> None:
     assert shell_step(Problem(ProblemKind.GROUP_STUCK, about, Severity.RED, next=act)) == line

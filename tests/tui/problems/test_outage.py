@@ -32,7 +32,7 @@ def test_a_healthy_cluster_has_no_outage_summary() -> None:
     assert outage_lines(small()) == outage_lines(zookeeper([])) == []
 
 
-def test_a_lost_majority_summary_fits_wide_and_narrow_windows() -> None:
+def test_lost_quorum_summary_fits_wide_and_narrow_windows() -> None:
     headline, goes_on, blocked_line, following = outage_lines(no_quorum().snapshot)
     assert headline == "The quorum has no majority: 1 of 3 controllers responding, 2 required."
     assert goes_on == "   Working    24 of 30 partitions, with the leaders as of 13:59:48Z"
@@ -74,14 +74,14 @@ def test_an_unresponsive_zookeeper_is_summarized_with_the_next_step() -> None:
     assert following == "   Next       start ZooKeeper. Do not stop any broker: it would not rejoin."
 
 
-def test_a_zookeeper_that_is_silent_from_the_start_leaves_the_brokers_unknown() -> None:
+def test_broker_states_are_unknown_when_zookeeper_is_unresponsive_from_the_start() -> None:
     silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
     _, goes_on, _, following = outage_lines(ClusterSnapshot(faults=(silence,)))
     assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
     assert "-b HOST:PORT" in following
 
 
-def test_all_requests_are_blocked_when_only_zookeeper_responds() -> None:
+def test_outage_summary_says_all_requests_are_blocked_when_only_zookeeper_responds() -> None:
     seen = zookeeper([], brokers=(), controller=None, has_no_controller=True, sources=("zookeeper",))
     assert outage_lines(seen)[:3] == [
         "No broker is responding.",
@@ -105,7 +105,9 @@ def test_responding_controllers_are_reported_when_no_broker_responds() -> None:
         (FailureKind.REFUSED, "start"),
     ],
 )
-def test_only_a_refused_connection_shows_that_the_brokers_are_stopped(kind: FailureKind, step: str) -> None:
+def test_only_a_refused_connection_counts_as_evidence_that_brokers_are_stopped(
+    kind: FailureKind, step: str
+) -> None:
     fault = ReadFailure(*NO_BROKER, "failed", NOW - 9, blocks=True, kind=kind)
     _, _, blocked, following = outage_lines(replace(small(), faults=(fault,)))
     assert following.split(maxsplit=1)[1].startswith(step)

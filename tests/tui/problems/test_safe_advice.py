@@ -37,7 +37,7 @@ def two_brokers_down(isr: Sequence[int]) -> ClusterSnapshot:
     return kraft([topic("orders", [partition(0, (2, 3), isr, leader=-1)])], brokers=brokers)
 
 
-def test_the_last_in_sync_replica_is_started_before_a_stale_one() -> None:
+def test_recovery_advice_starts_the_last_in_sync_replica_before_a_stale_replica() -> None:
     snapshot = two_brokers_down(isr=(3,))
     stale, in_sync = (problems(snapshot)[f"broker-missing:{number}"] for number in (2, 3))
     assert (shell_step(stale), shell_step(in_sync)) == ("start broker 3 first", "start broker 3")
@@ -46,7 +46,7 @@ def test_the_last_in_sync_replica_is_started_before_a_stale_one() -> None:
     assert in_sync.reason is None
 
 
-def test_a_node_that_is_down_comes_before_a_broker_that_cannot_catch_up() -> None:
+def test_recovery_advice_lists_a_down_node_before_a_broker_that_cannot_catch_up() -> None:
     lagging = [with_isr(name, (1, 2), min_isr=3) for name in ("a", "b")]
     brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
     snapshot = kraft([*lagging, topic("c", [partition(0, (1, 2, 4), (1, 2))])], brokers=brokers)
@@ -66,7 +66,9 @@ def test_two_brokers_are_not_advised_to_wait_for_each_other() -> None:
 
 
 @pytest.mark.parametrize(("epochs_ago", "step"), [(0, "start broker 3 first"), (1, "start broker 2")])
-def test_an_eligible_leader_replica_is_started_before_a_stale_one(epochs_ago: int, step: str) -> None:
+def test_recovery_advice_starts_an_eligible_leader_replica_before_a_stale_replica(
+    epochs_ago: int, step: str
+) -> None:
     snapshot = two_brokers_down(isr=())
     orders = snapshot.topics.get("orders")
     assert orders is not None
@@ -76,7 +78,7 @@ def test_an_eligible_leader_replica_is_started_before_a_stale_one(epochs_ago: in
     assert (found["broker-missing:3"].reason is None) == (epochs_ago == 0)
 
 
-def test_with_an_empty_isr_the_order_of_starts_is_unknown() -> None:
+def test_recovery_advice_reports_an_unknown_start_order_when_the_isr_is_empty() -> None:
     """With eligible leader replicas, Kafka removes the last replica from the ISR too."""
     snapshot = two_brokers_down(isr=())
     for number in (2, 3):
@@ -102,7 +104,7 @@ def test_the_suggested_replication_factor_survives_a_restart_and_removes_no_repl
     assert shell_step(problems(snapshot)["one-copy:audit"]).endswith(step)
 
 
-def test_the_throttle_of_a_running_reassignment_is_not_to_be_cleared() -> None:
+def test_advice_never_suggests_clearing_the_throttle_of_a_running_reassignment() -> None:
     """Throttles are polled less often than reassignments, so the fault can be older than the reassignment."""
     faults = (ReadFailure(THROTTLE, "broker 1", "slow", NOW),)
     assert "throttle-left" in problems(kraft([topic("orders")], faults=faults))
@@ -112,7 +114,7 @@ def test_the_throttle_of_a_running_reassignment_is_not_to_be_cleared() -> None:
 @pytest.mark.parametrize(
     ("used", "step"), [(0.96, "ktui partition balance --below 80"), (0.6, "ktui partition balance")]
 )
-def test_a_full_disk_leads_to_a_command_that_only_shows_a_plan(used: float, step: str) -> None:
+def test_full_disk_advice_suggests_a_command_that_only_shows_a_plan(used: float, step: str) -> None:
     full = Problem(
         ProblemKind.DISK_FULL,
         ProblemSubject(broker=1),

@@ -98,7 +98,7 @@ def health(snapshot: ClusterSnapshot, name: str) -> str:
 @pytest.mark.parametrize(
     ("lose", "needed"), [(without_quorum, "a controller"), (without_zookeeper, "ZooKeeper")]
 )
-def test_an_offline_partition_never_needs_a_running_broker(lose, needed: str) -> None:
+def test_offline_partition_cause_never_asks_to_start_a_running_broker(lose, needed: str) -> None:
     snapshot = lose(1, 2)
     found = snapshot.topics.get("led-by-3")
     row = partition_at(found.table, 0)
@@ -125,7 +125,7 @@ def test_a_dead_follower_stalls_writes_while_no_isr_can_shrink(lose) -> None:
     assert summary.stands[-1].startswith("3 offline, 1 stalled")
 
 
-def test_an_outage_supersedes_the_single_replica_note() -> None:
+def test_outage_supersedes_the_single_replica_notice() -> None:
     keys = problems(cluster(1, 2).reducer.snapshot).by_key
     assert [key for key in keys if key.startswith("one-copy")] == ["one-copy:unaffected"]
 
@@ -159,7 +159,7 @@ def test_the_last_isr_member_is_marked_when_it_is_dead() -> None:
         ),
     ],
 )
-def test_the_recovery_list_starts_with_what_the_rest_depends_on(
+def test_recovery_steps_list_the_nodes_that_others_depend_on_first(
     lose, worst: str, steps: str, own_step: str
 ) -> None:
     snapshot = lose(1)
@@ -171,7 +171,7 @@ def test_the_recovery_list_starts_with_what_the_rest_depends_on(
     assert shell_step(found.by_key["broker-missing:3"]) == own_step
 
 
-def test_the_controllers_of_combined_nodes_start_in_the_order_of_their_brokers() -> None:
+def test_recovery_advice_starts_combined_controllers_in_the_order_of_their_brokers() -> None:
     found = problems(without_quorum(1, voters=(1, 2, 3))).by_key
     assert shell_step(found["no-controller"]) == "start broker 3, then broker 2"
     assert shell_step(found["controller-missing:2"]) == "start broker 3 first"
@@ -185,7 +185,9 @@ def test_the_controllers_of_combined_nodes_start_in_the_order_of_their_brokers()
         (FailureKind.TIMEOUT, "start broker 3,", "start broker 3"),
     ],
 )
-def test_a_suspected_zookeeper_is_checked_first(kind: FailureKind, steps: str, own_step: str) -> None:
+def test_recovery_advice_checks_a_suspected_zookeeper_outage_first(
+    kind: FailureKind, steps: str, own_step: str
+) -> None:
     fault = ReadFailure("min.insync.replicas", "cluster", "not read", START, kind=kind)
     snapshot = replace(cluster(1, mode=Mode.ZOOKEEPER).reducer.snapshot, faults=(fault,))
     found = problems(snapshot)
@@ -195,7 +197,7 @@ def test_a_suspected_zookeeper_is_checked_first(kind: FailureKind, steps: str, o
     assert ("ZooKeeper" in found.not_known) is (kind is FailureKind.ZOOKEEPER_SUSPECTED)
 
 
-def test_a_silent_broker_is_a_warning_on_every_screen_and_changes_no_exit_code() -> None:
+def test_unresponsive_broker_is_a_warning_on_every_screen_and_changes_no_exit_code() -> None:
     snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
     assert "not responding" in text(*broker_rows.rows(snapshot, TIMES, START)[2].cells)
     assert "not responding" in text(*quorum_rows.rows(replace(snapshot, quorum=builders.quorum()))[-1].cells)
@@ -208,7 +210,7 @@ def test_a_silent_broker_is_a_warning_on_every_screen_and_changes_no_exit_code()
     assert health_exit_code(snapshot) == 0
 
 
-def test_a_voter_that_is_down_is_down_on_both_screens() -> None:
+def test_down_voter_is_shown_as_down_on_both_screens_that_list_it() -> None:
     probes = tuple(ControllerProbe(voter, "host:9093", voter != 102, START) for voter in (101, 102, 103))
     snapshot = builders.kraft([], quorum=builders.quorum(behind_s=60), controllers=probes)
     assert "102 down  103 lagging" in text(broker_rows.controllers_line(snapshot))
@@ -219,12 +221,12 @@ def test_a_voter_that_is_down_is_down_on_both_screens() -> None:
     ]
 
 
-def test_a_dead_broker_is_not_the_controller_while_zookeeper_is_down() -> None:
+def test_dead_broker_is_not_shown_as_controller_while_zookeeper_is_down() -> None:
     assert without_zookeeper(1, 3).controller.id == 3
     assert without_zookeeper(1, 2).controller is None
 
 
-def test_a_dead_broker_does_not_return_when_zookeeper_renews_its_session() -> None:
+def test_dead_broker_is_not_shown_as_back_when_zookeeper_renews_its_session() -> None:
     scripted = cluster(
         1, 2, replace(up(3), state=BrokerState.MISSING, silent_since=START), mode=Mode.ZOOKEEPER
     )
@@ -239,7 +241,9 @@ def test_a_dead_broker_does_not_return_when_zookeeper_renews_its_session() -> No
     ("voters", "steps"),
     [((101, 102, 103), "check the controllers, then start the brokers"), ((1, 2, 3), "start the brokers")],
 )
-def test_the_controllers_come_first_when_every_node_is_down(voters: tuple[int, ...], steps: str) -> None:
+def test_recovery_advice_starts_the_controllers_first_when_every_node_is_down(
+    voters: tuple[int, ...], steps: str
+) -> None:
     scripted = cluster(1, 2, 3)
     scripted.tell(
         SourceState(scripted.stamp(), *NO_BROKER, "refused", blocks=True),
@@ -255,38 +259,42 @@ def test_the_controllers_come_first_when_every_node_is_down(voters: tuple[int, .
 
 
 @pytest.mark.parametrize("is_ignored", [False, True], ids=["snoozed", "ignored"])
-def test_a_stale_broker_never_comes_first_because_the_newer_one_is_muted(is_ignored: bool) -> None:
+def test_recovery_advice_starts_the_newer_replica_first_even_if_its_problem_is_snoozed(
+    is_ignored: bool,
+) -> None:
     snapshot = cluster(1).reducer.snapshot
     stale, newer = (problems(snapshot).by_key[f"broker-missing:{broker}"] for broker in (2, 3))
     among = [stale] if is_ignored else [stale, replace(newer, is_put_off=True)]
     assert text(next_step_line(stale, snapshot, str, 120, among)) == "Next: start broker 3, then broker 2"
 
 
-def test_a_snoozed_zookeeper_outage_still_comes_before_the_brokers() -> None:
+def test_recovery_advice_lists_a_snoozed_zookeeper_outage_before_the_brokers() -> None:
     snapshot = without_zookeeper(1, 2)
     zookeeper, broker = problems(snapshot).counted_problems
     among = [broker, replace(zookeeper, is_put_off=True)]
     assert "start ZooKeeper, then broker 3" in text(next_step_line(broker, snapshot, str, 120, among))
 
 
-def test_a_silent_follower_does_not_hide_that_a_partition_is_offline() -> None:
+def test_unresponsive_follower_does_not_hide_that_a_partition_is_offline() -> None:
     snapshot = cluster(replace(up(1), silent_since=START), 2).reducer.snapshot
     assert (health(snapshot, "led-by-3"), health(snapshot, "follows-3")) == ("offline", "not responding")
 
 
-def test_the_status_of_all_profiles_does_not_count_a_silent_broker_as_up() -> None:
+def test_status_of_all_profiles_does_not_count_an_unresponsive_broker_as_up() -> None:
     snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
     assert _broker_counts(snapshot) == {"up": 2, "known": 3}
 
 
 @pytest.mark.parametrize(("behind_s", "state"), [(0.1, "caught up"), (60, "down")])
-def test_a_combined_node_votes_while_its_broker_is_still_starting(behind_s: float, state: str) -> None:
+def test_combined_node_counts_as_a_voter_while_its_broker_is_still_starting(
+    behind_s: float, state: str
+) -> None:
     snapshot = builders.kraft([], quorum=builders.quorum(behind_s=behind_s))
     snapshot = replace(snapshot, brokers=(replace(up(102), state=BrokerState.MISSING),))
     assert f"102 {state}" in text(broker_rows.controllers_line(snapshot))
 
 
-def test_a_stale_broker_waits_for_a_fenced_one_with_newer_data() -> None:
+def test_recovery_advice_makes_a_stale_broker_wait_for_a_fenced_broker_with_newer_data() -> None:
     snapshot = cluster(1).reducer.snapshot
     stale, newer = (problems(snapshot).by_key[f"broker-missing:{broker}"] for broker in (2, 3))
     among = [stale, replace(newer, kind=ProblemKind.BROKER_FENCED, next=SuggestedAction.LOOK)]
@@ -295,7 +303,7 @@ def test_a_stale_broker_waits_for_a_fenced_one_with_newer_data() -> None:
     )
 
 
-def test_a_hung_combined_node_is_checked_rather_than_started() -> None:
+def test_recovery_advice_says_to_check_rather_than_start_a_hung_combined_node() -> None:
     found = problems(without_quorum(1, replace(up(2), silent_since=START), voters=(1, 2, 3))).by_key
     assert shell_step(found["broker-not-responding:2"]) == "check broker 2"
     assert shell_step(found["controller-missing:2"]) == "check controller 2"
@@ -312,7 +320,9 @@ def test_a_hung_combined_node_is_checked_rather_than_started() -> None:
     ],
     ids=["starting", "down", "just stopped"],
 )
-def test_a_node_that_is_starting_is_not_started_again(behind_s: float, missing_s: float, steps: str) -> None:
+def test_recovery_advice_does_not_say_to_start_a_node_that_is_already_starting(
+    behind_s: float, missing_s: float, steps: str
+) -> None:
     snapshot = builders.kraft([], quorum=builders.quorum(behind_s=behind_s))
     scripted = ScriptedCluster()
     scripted.load(topic("orders", partition(0, (1, 3, 102), (1,))))
@@ -332,7 +342,7 @@ def test_a_node_that_is_starting_is_not_started_again(behind_s: float, missing_s
 
 
 @pytest.mark.parametrize(("version", "is_at_least"), [("4.1", False), (None, True)])
-def test_a_hang_has_a_start_time_if_the_broker_responded_before(
+def test_hung_broker_problem_has_a_start_time_if_the_broker_responded_before(
     version: str | None, is_at_least: bool
 ) -> None:
     brokers = (up(1), up(2), replace(up(3), version=version, silent_since=START))

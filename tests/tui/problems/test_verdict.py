@@ -62,7 +62,7 @@ def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> HealthIndi
         ),
     ],
 )
-def test_the_verdict_is_the_worst_known_problem_and_ok_only_if_fully_known(
+def test_health_verdict_is_the_worst_known_problem_and_ok_only_if_fully_known(
     snapshot: ClusterSnapshot, words: str, tone: Tone
 ) -> None:
     run = seen(snapshot).run
@@ -80,7 +80,7 @@ def test_all_brokers_unreachable_is_reported_with_its_start_time() -> None:
     assert (verdict.words, verdict.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
 
 
-def test_the_verdict_names_the_impact_of_a_missing_broker_first() -> None:
+def test_health_verdict_names_the_impact_of_a_missing_broker_first() -> None:
     several = ProblemImpact(offline=1, refuse_writes=4)
     down = Problem(
         ProblemKind.BROKER_MISSING,
@@ -96,14 +96,14 @@ def test_the_verdict_names_the_impact_of_a_missing_broker_first() -> None:
     assert of([stuck]).words == "group reports is stuck"
 
 
-def test_a_long_name_in_the_verdict_keeps_its_end() -> None:
+def test_health_verdict_keeps_the_end_of_a_long_name() -> None:
     long = Problem(
         ProblemKind.GROUP_STUCK, ProblemSubject(group=f"{'team.platform.' * 9}reports"), Severity.RED
     )
     assert of([long]).words == "group …rm.team.platform.reports is stuck"
 
 
-def test_a_note_does_not_affect_the_verdict() -> None:
+def test_informational_problem_does_not_affect_the_health_verdict() -> None:
     note = Problem(ProblemKind.ONE_COPY, ProblemSubject(topic="audit"), Severity.NOTE)
     assert of([note]).words == "OK"
 
@@ -120,7 +120,7 @@ def test_the_no_problems_message_describes_the_cluster() -> None:
     assert calm(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
 
 
-def test_the_no_problems_message_names_what_is_unknown() -> None:
+def test_no_problems_message_lists_what_is_unknown() -> None:
     lost = ReadFailure("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
     assert calm(replace(small(), faults=(lost,))) == (
         "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."

@@ -41,12 +41,12 @@ def test_a_missing_config_file_is_an_empty_configuration(file: Path) -> None:
     assert read_config(file) == Config(file=str(file))
 
 
-def test_the_backfill_is_on_unless_the_profile_turns_it_off(file: Path) -> None:
+def test_rate_history_backfill_is_on_unless_the_profile_turns_it_off(file: Path) -> None:
     assert profile_connection_config(profile(file, "")).backfills
     assert not profile_connection_config(profile(file, "backfill = false")).backfills
 
 
-def test_top_level_and_profile_settings_are_loaded(file: Path) -> None:
+def test_config_file_top_level_and_profile_settings_are_loaded(file: Path) -> None:
     config = read(
         file,
         """
@@ -123,7 +123,7 @@ metrics = { 1 = "http://b1:7071/metrics" }
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = [1]", "line 3: profiles.a.protected_topics: must be"),
     ],
 )  # fmt: skip
-def test_an_invalid_setting_is_reported_with_its_line(file: Path, text: str, sentence: str) -> None:
+def test_invalid_config_file_setting_is_reported_with_its_line(file: Path, text: str, sentence: str) -> None:
     with pytest.raises(ConfigError) as raised:
         read(file, text)
     assert sentence in str(raised.value)
@@ -147,7 +147,7 @@ LIBRDKAFKA = """
 """
 
 
-def test_librdkafka_property_names_are_accepted(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_profile_accepts_librdkafka_property_names(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KAFKA_PASSWORD", 'pa"ss\\word')
     security = profile(file, LIBRDKAFKA.format(source="{ env = 'KAFKA_PASSWORD' }")).security()
     assert security is not None
@@ -164,7 +164,7 @@ def password(file: Path, source: str, extra: str = "") -> str:
     return security.login.password.reveal()
 
 
-def test_secrets_come_from_a_file_or_a_command(file: Path, tmp_path: Path) -> None:
+def test_profile_secrets_come_from_a_file_or_a_command(file: Path, tmp_path: Path) -> None:
     (tmp_path / "password").write_text("from the file\n")
     (tmp_path / "password").chmod(0o600)
     assert password(file, "{ file = 'password' }") == "from the file"
@@ -173,7 +173,9 @@ def test_secrets_come_from_a_file_or_a_command(file: Path, tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_a_secret_is_the_same_however_its_file_was_saved(file: Path, tmp_path: Path, encoding: str) -> None:
+def test_secret_file_is_read_the_same_regardless_of_encoding_and_line_endings(
+    file: Path, tmp_path: Path, encoding: str
+) -> None:
     (tmp_path / "password").write_bytes("Schlüssel 42 \r\n".encode(encoding))
     (tmp_path / "password").chmod(0o600)
     assert password(file, "{ file = 'password' }") == "Schlüssel 42 "
@@ -261,7 +263,7 @@ def test_relative_schema_paths_resolve_against_the_config_file(file: Path) -> No
     )
 
 
-def test_configured_masks_apply_to_values_and_keys(file: Path) -> None:
+def test_configured_field_masks_apply_to_values_and_keys(file: Path) -> None:
     loaded = profile(file, 'masks = { "pay*" = [".card"], users = true }\nkey_masks = { users = true }')
     decoder = Decoder(masks=Masks(loaded.mask_rules))
 
@@ -297,7 +299,7 @@ def test_protected_topics_can_be_a_string_or_a_list(file: Path, written: str) ->
     ["'pay*, orders*' = ['.card.number']", "' pay*' = [' .card.number']", "'pay*' = ['.card . number ']",
      "'pay*' = ['.sum, .card.number']", "'pay*' = ['$.card.number']", "'pay*' = ['.']"],
 )  # fmt: skip
-def test_spaces_and_commas_do_not_disable_a_mask(file: Path, written: str) -> None:
+def test_spaces_and_commas_do_not_disable_a_field_mask(file: Path, written: str) -> None:
     decoder = Decoder(masks=Masks(profile(file, f"masks = {{ {written} }}").mask_rules))
     assert "4711" not in decoder.read(b'{"card":{"number":"4711"}}', "payments", RecordPart.VALUE).text
 
@@ -318,7 +320,7 @@ def test_an_ineffective_client_property_is_reported(file: Path, setting: str, se
     assert sentence in str(raised.value)
 
 
-def test_a_key_with_thousands_of_parts_is_refused(file: Path) -> None:
+def test_config_key_with_thousands_of_parts_is_refused(file: Path) -> None:
     # Recent versions of tomllib reject the key before ktui sees it.
     with pytest.raises(ConfigError, match=r"unknown setting|nested too deeply"):
         profile(file, f"[profiles.p.client]\n{'a.' * 2000}b = 1").security()
@@ -347,7 +349,7 @@ client.rack = "eu-1a"
     [("Ctrl+N", "ctrl+n"), ("ctrl-n", "ctrl+n"), ("^n", "ctrl+n"), ("C-n", "ctrl+n"), ("%", "%"), ("F5", "f5"),
      ("shift+n", "N"), ("N, %", "N,%"), ("Esc", "escape"), ("percent_sign", "percent_sign"), (",", "comma")],
 )  # fmt: skip
-def test_key_names_are_normalized_from_common_notations(typed: str, key: str) -> None:
+def test_key_binding_names_are_normalized_from_common_notations(typed: str, key: str) -> None:
     assert (
         ",".join(str(normalize_key_name(one)) for one in ([typed] if typed == "," else typed.split(",")))
         == key
@@ -355,7 +357,7 @@ def test_key_names_are_normalized_from_common_notations(typed: str, key: str) ->
 
 
 @pytest.mark.parametrize(("alias", "released"), COMMAND_ALIASES.items())
-def test_keys_accept_an_alias_or_the_released_name_but_not_both(
+def test_key_bindings_accept_a_command_alias_or_its_old_name_but_not_both(
     file: Path, alias: str, released: str
 ) -> None:
     assert released in BY_NAME
@@ -373,7 +375,7 @@ def test_every_key_that_was_free_in_the_first_release_can_be_bound(file: Path, k
     assert owners == ["copy"]
 
 
-def test_a_default_key_that_was_added_later_yields_to_the_users_binding(file: Path) -> None:
+def test_user_key_binding_overrides_a_default_binding_added_in_a_later_release(file: Path) -> None:
     keymap = read(file, "[keys]\nhistory = 'H'").keymap
     assert keymap == {"history": "H", "abort-transaction": ""}
     assert how_to_run(BY_NAME["abort-transaction"], keymap) == ":abort-transaction"

@@ -59,7 +59,7 @@ def test_a_failing_secret_command_requires_a_prompt_but_a_missing_command_does_n
     assert not isinstance(caught.value, PromptRequiredError)
 
 
-def test_an_unattended_reload_does_not_prompt_after_the_profile_changes(tmp_path: Path) -> None:
+def test_unattended_secret_reload_does_not_prompt_after_the_profile_changes(tmp_path: Path) -> None:
     security = opened(tmp_path, '"old"').security
     (tmp_path / "config.toml").write_text(PROFILE + "{ prompt = true }")
     assert security is not None

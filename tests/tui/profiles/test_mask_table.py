@@ -36,7 +36,7 @@ def one_way(chance: random.Random) -> str:
     return f'"{blank}{topic}" = ["{blank}{path}{blank}"]'
 
 
-def test_a_field_is_masked_however_it_is_written(tmp_path: Path) -> None:
+def test_record_field_is_masked_regardless_of_how_it_is_written(tmp_path: Path) -> None:
     chance = random.Random(4711)
     for _ in range(150):
         masks = one_way(chance)
@@ -53,7 +53,7 @@ def test_a_field_is_masked_however_it_is_written(tmp_path: Path) -> None:
         "value.items.cardNumber", "$.value.items[*].cardNumber", "$['items'][0]['cardNumber'], note2",
     ],
 )  # fmt: skip
-def test_a_mask_accepts_path_lists_and_the_path_syntax_of_other_tools(tmp_path: Path, path: str) -> None:
+def test_field_mask_accepts_path_lists_and_the_path_syntax_of_other_tools(tmp_path: Path, path: str) -> None:
     text = shown(tmp_path / "config.toml", f'"pay*" = ["{path}"]')
     assert SECRET not in text
     assert "open" in text

@@ -13,26 +13,28 @@ from tests.tui.scripted_tail import record
 @pytest.mark.parametrize(
     "key", ["YWJjZA==", "YWJjZGU=", "+/8=", "<id@host>", "a*b", "f(x)", '{"id":1}', "a||b", "a\\b="]
 )
-def test_a_word_that_is_not_a_filter_is_treated_as_a_key(key: str) -> None:
+def test_tail_treats_a_word_that_is_not_a_filter_as_a_record_key(key: str) -> None:
     assert parse_filter(tail_filter(key), 0).exact_key == key.encode()
 
 
 @pytest.mark.parametrize(
     "text", ["", "status=PAID", "amount>100", "!c42", "(a)", "key=", "key~(", "partition=x", ".a=", "a = "]
 )
-def test_filters_and_mistyped_filters_are_unchanged(text: str) -> None:
+def test_tail_does_not_turn_valid_or_mistyped_filters_into_key_searches(text: str) -> None:
     assert tail_filter(text) == text.strip()
 
 
 @pytest.mark.parametrize("value", [b'{"v": 1}', b"text", None])
-async def test_a_key_that_reads_as_a_missing_field_gets_a_working_suggestion(value: bytes | None) -> None:
+async def test_record_key_mistaken_for_a_missing_field_gets_a_working_filter_suggestion(
+    value: bytes | None,
+) -> None:
     records = [record(0, key=b"acct=7", value=value), record(1, key=b"other", value=value)]
     run = await search(tail_filter("acct=7"), records)
     assert any('key="acct=7"' in hint for hint in run.view().hints)
     assert offsets(await search('key="acct=7"', records)) == [0]
 
 
-async def test_a_field_that_exists_gets_no_key_suggestion() -> None:
+async def test_filter_on_an_existing_field_gets_no_key_search_suggestion() -> None:
     run = await search("acct=7", [record(0, value=b'{"acct": 8}')])
     assert not any("key=" in hint for hint in run.view().hints)
 
@@ -47,7 +49,9 @@ async def test_a_field_that_exists_gets_no_key_suggestion() -> None:
         ("name~(a", "regular expression"),
     ],
 )
-def test_a_mistyped_comparison_keeps_its_error_and_suggests_the_key_filter(text: str, advice: str) -> None:
+def test_mistyped_filter_comparison_keeps_its_error_and_suggests_the_key_filter(
+    text: str, advice: str
+) -> None:
     with pytest.raises(ValueError, match=advice) as raised:
         parse_filter(tail_filter(text), 0)
     assert parse_filter(str(raised.value).rpartition(" ")[2], 0).exact_key == text.encode()

@@ -78,7 +78,7 @@ def test_a_byte_chart_is_labelled_as_an_estimate() -> None:
     assert "average record size is unknown" in unknown.empty_text
 
 
-def test_each_point_is_the_mean_of_the_seconds_before() -> None:
+def test_each_chart_point_is_the_mean_of_the_preceding_seconds() -> None:
     """Writes on every other second give a smooth line, which then returns to zero."""
     data = chart_data(ChartQuery("a"), rates({"a": (8.0, 0.0) * 20 + (0.0,) * 10}), small(), NOW)
     assert set(data.series[0].values[9:40]) == {4.0}

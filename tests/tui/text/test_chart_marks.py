@@ -10,14 +10,14 @@ from tests.tui.states import _broker_2_dies, _broker_2_returns, _controller_move
 HISTORY = _history(_topic_is_made, _controller_moves, _broker_2_dies)
 
 
-def test_broker_outages_and_controller_moves_are_markers_but_new_topics_are_not() -> None:
+def test_chart_marks_broker_outages_and_controller_changes_but_not_new_topics() -> None:
     assert [(each.words, each.tone) for each in timeline_markers(HISTORY)] == [
         ("controller 101 → 102", Tone.MUTED),
         ("broker 2 left", Tone.WARN),
     ]
 
 
-def test_a_mark_stays_when_the_broker_is_back() -> None:
+def test_chart_keeps_the_outage_marker_after_the_broker_returns() -> None:
     (mark,) = timeline_markers(_history(_broker_2_dies, _broker_2_returns))
     assert mark == (NOW - 780, "broker 2 left", Tone.MUTED)
 

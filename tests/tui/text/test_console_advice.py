@@ -12,7 +12,9 @@ from ktui.widgets.text.cells import line
 
 
 @pytest.mark.parametrize("target", [ConnectionConfig(), ConnectionConfig(name="eu. prod")])
-def test_console_commands_replace_shell_commands_with_their_options(target: ConnectionConfig) -> None:
+def test_console_advice_replaces_shell_commands_and_their_options_with_console_commands(
+    target: ConnectionConfig,
+) -> None:
     ((run,),) = with_console_keys((line(with_connection_args(HOW_TO_CONTINUE, target)),), str)
     assert "run :balance. " in run.text
     assert run.text.endswith("run :cancel-balance.")

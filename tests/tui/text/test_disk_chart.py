@@ -26,7 +26,7 @@ def draw(brokers: Sequence[BrokerUsage], width: int = 65, limit: float = 0.85) -
     return [plain(line).translate(TABLE).rstrip() for line in disk_chart(brokers, limit, width)]
 
 
-def test_each_stage_is_drawn_to_scale_with_its_figures() -> None:
+def test_disk_chart_draws_each_stage_to_scale_with_its_figures() -> None:
     assert draw([usage(2, 0, 50, 40), usage(1, 80, 80, 40, other=10)]) == [
         "BROKER  DISK                      BEFORE        PEAK       AFTER",
         "     1  ::########-------|-..  80Gi  90%!  80Gi  90%!  40Gi  50%",
@@ -37,19 +37,19 @@ def test_each_stage_is_drawn_to_scale_with_its_figures() -> None:
     ]
 
 
-def test_a_change_too_small_to_draw_still_shows_without_lengthening_the_bar() -> None:
+def test_disk_chart_shows_a_tiny_change_without_lengthening_the_bar() -> None:
     rows = draw([usage(1, 0.2, 0.2, 0.1, other=50), usage(2, 0, 0.1, 0.1)])
     assert [row.split()[1] for row in rows[1:3]] == [":::::::::-.......|...", "+................|..."]
 
 
-def test_unknown_disk_sizes_get_no_percentage_and_no_limit() -> None:
+def test_disk_chart_shows_no_percentage_or_limit_for_unknown_disk_sizes() -> None:
     text = "\n".join(draw([usage(1, 80, 80, 40, capacity=None), usage(2, 0, 40, 40, capacity=None)]))
     assert "Disk sizes are unknown" in text
     assert "%" not in text
     assert "|" not in text
 
 
-def test_one_unknown_disk_is_named() -> None:
+def test_disk_chart_reports_the_one_disk_whose_size_is_unknown() -> None:
     rows = draw([usage(1, 80, 80, 40), usage(2, 0, 40, 40, capacity=None)])
     assert rows[2].split()[2:] == ["0", "?", "40Gi", "?", "40Gi", "?"]
     assert rows[-1].startswith("The disk size is unknown for broker 2,")
@@ -57,7 +57,7 @@ def test_one_unknown_disk_is_named() -> None:
 
 @pytest.mark.parametrize("width", [55, 71, 79, 115, 300])
 @pytest.mark.parametrize("limit", [0.01, 0.85, 1.0])
-def test_a_hundred_brokers_fit_and_the_largest_changes_come_first(width: int, limit: float) -> None:
+def test_disk_chart_fits_a_hundred_brokers_with_the_largest_changes_first(width: int, limit: float) -> None:
     brokers = [usage(1000 + number, 50, 50 + number, 50 + number) for number in range(100)]
     lines = draw(brokers, width, limit)
     rows = [row for row in lines if row[:6].strip().isdigit()]
@@ -67,7 +67,7 @@ def test_a_hundred_brokers_fit_and_the_largest_changes_come_first(width: int, li
     assert lines[0].startswith("# stays")
 
 
-def test_leaders_take_their_width_from_the_bars() -> None:
+def test_disk_chart_narrows_its_bars_to_fit_the_leaders_column() -> None:
     old = replace(usage(1, 80, 80, 40), before_leaders=2080, after_leaders=1100)
     new = replace(usage(2, 0, 40, 40), before_leaders=0, after_leaders=980)
     rows = draw([old, new], 71)[:3]
@@ -75,7 +75,7 @@ def test_leaders_take_their_width_from_the_bars() -> None:
     assert set(map(len, rows)) == {71}
 
 
-def test_the_most_concentrated_topic_is_shown_before_and_after() -> None:
+def test_disk_chart_shows_the_most_concentrated_topic_before_and_after() -> None:
     before, after = TopicShare("clicks", 1, 24, 144, 16), TopicShare("orders", 7, 5, 36, 4)
     assert [*map(plain, concentration_lines(Concentration(before, after)))][1:] == [
         "before  clicks: 24 of 144 replicas on broker 1, fair share 16",

@@ -54,7 +54,7 @@ def test_a_resolved_outage_summary_includes_its_duration() -> None:
     assert event_group_tone(story) is Tone.NORMAL
 
 
-def test_returning_leaders_are_not_counted_twice_and_an_outage_starts_when_the_broker_left() -> None:
+def test_outage_summary_counts_returning_leaders_once_and_starts_when_the_broker_left() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.tell(scripted.topics(without(topic("a"), 2)))
@@ -80,7 +80,7 @@ def test_a_reassignment_title_counts_partitions_and_names_the_source_broker() ->
     assert "2 partitions reassigned from broker 2" in [event_group_title(story) for story in scripted.stories]
 
 
-def test_each_entry_names_its_subject_and_change() -> None:
+def test_each_event_entry_states_its_subject_and_change() -> None:
     story = healed()
     lines = {
         f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
@@ -94,7 +94,7 @@ def test_each_entry_names_its_subject_and_change() -> None:
     } <= lines
 
 
-def test_a_reassignment_with_an_unknown_target_names_no_replicas() -> None:
+def test_reassignment_event_with_unknown_target_replicas_lists_none() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     for moving in ({}, {"a": (0,)}, {}):
@@ -107,7 +107,7 @@ def test_a_reassignment_with_an_unknown_target_names_no_replicas() -> None:
     assert lines == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
 
 
-def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> None:
+def test_event_summary_counts_changes_without_a_cause_and_lists_their_topics() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load()
     scripted.tell(scripted.topics(*(topic(f"t{number}") for number in range(5))))
@@ -139,7 +139,7 @@ def test_a_config_change_is_summarized_in_printable_text(
     assert said is None or words == said
 
 
-def test_a_source_that_is_stale_is_named_once() -> None:
+def test_stale_metadata_source_is_named_once_in_its_event() -> None:
     message = "zookeeper: ZooKeeper does not answer; its data is stale"
     assert (
         describe_entry(TimelineEntry(EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=message))

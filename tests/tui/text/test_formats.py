@@ -19,7 +19,7 @@ from tests.tui.builders import NOW
         (1_048_000, "1.0Mi"), (1_048_500, "1.0Mi"), (41 * 1024**3, "41Gi"), (3 * 1024**4, "3.0Ti"), (2**60, "1.0Ei"),
     ],
 )  # fmt: skip
-def test_sizes_fit_into_five_cells(value: int | None, shown: str) -> None:
+def test_formatted_sizes_fit_into_five_characters(value: int | None, shown: str) -> None:
     assert formats.size(value) == shown
     assert len(shown) <= 5
 
@@ -34,7 +34,7 @@ def test_size_with_unit_spells_out_the_unit() -> None:
     ("seconds", "shown"),
     [(-3, "0s"), (0, "0s"), (41.9, "41s"), (60, "1m"), (3599, "59m"), (3600, "1h"), (86400 * 12, "12d")],
 )
-def test_ages_have_one_unit(seconds: float, shown: str) -> None:
+def test_ages_are_formatted_with_a_single_unit(seconds: float, shown: str) -> None:
     assert formats.age(seconds) == shown
 
 
@@ -46,7 +46,7 @@ def test_a_configured_duration_uses_the_largest_exact_unit(milliseconds: int | N
     assert formats.duration_ms(milliseconds) == shown
 
 
-def test_topic_ids_are_written_as_kafkas_tools_do() -> None:
+def test_topic_ids_are_formatted_as_in_kafkas_tools() -> None:
     assert formats.topic_id(bytes(range(16))) == "AAECAwQFBgcICQoLDA0ODw"
     assert formats.topic_id(None) == "?"
 
@@ -62,7 +62,7 @@ def test_counts_and_percentages_are_formatted_or_unknown() -> None:
     assert formats.signed_percent(-0.001) == "0%"
 
 
-def test_times_are_local_or_utc() -> None:
+def test_times_are_formatted_in_local_time_or_utc() -> None:
     local = TimeFormatter(zone=timezone(timedelta(hours=2), "HERE"))
     assert local.short(NOW - 91, NOW) == "15:58:29"
     assert local.full(NOW) == "2026-11-23 16:00:00 HERE"

@@ -90,7 +90,7 @@ def test_the_header_badge_uses_the_colour_of_the_profile(
     assert [run.tone for run in runs] == tones
 
 
-def test_every_color_has_a_badge() -> None:
+def test_every_profile_colour_has_a_header_badge() -> None:
     assert tuple(BADGES) == COLORS
 
 

@@ -16,7 +16,7 @@ def migrating(migration: Migration | None = MIGRATION) -> ClusterSnapshot:
     return replace(small(), mode=Mode.MIGRATING, migration=migration)
 
 
-def test_migration_lines_show_the_primary_and_dual_write_progress() -> None:
+def test_kraft_migration_lines_show_the_primary_and_dual_write_progress() -> None:
     assert [plain(each) for each in migration_lines(migrating(), NOW)] == [
         "Migrating from ZooKeeper to KRaft: metadata is written to both.",
         "Primary     KRaft (topics, configs and ACLs are copied to ZooKeeper)",
@@ -42,7 +42,7 @@ def test_dual_write_status_warns_when_lagging_or_not_started() -> None:
     assert dual_write_status(nothing, NOW) == ("nothing has been copied to ZooKeeper yet", Tone.WARN)
 
 
-def test_broker_modes_list_only_live_brokers() -> None:
+def test_kraft_migration_lists_the_modes_of_live_brokers_only() -> None:
     gone = replace(migrating(), brokers=(broker(3, BrokerState.MISSING),))
     assert describe_broker_modes(gone, replace(MIGRATION, zookeeper_brokers=())) == "no broker is up"
     assert (
@@ -64,6 +64,6 @@ def test_status_reports_the_migration_in_text_and_json() -> None:
     assert "migration" not in status_document(small(), limit=10)
 
 
-def test_a_dual_write_dated_in_the_future_has_an_unknown_age() -> None:
+def test_dual_write_with_a_future_timestamp_has_an_unknown_age() -> None:
     lines = list(migration_lines(migrating(replace(MIGRATION, copied_at=NOW + 600)), NOW))
     assert plain(lines[2]).endswith("4,981 of 4,999, age unknown: the controller's clock is ahead")

@@ -50,23 +50,23 @@ def test_the_replay_header_shows_the_speed_and_playback_state() -> None:
         ("today", -23 * 3_600 - 50 * 60),
     ],
 )
-def test_a_seek_target_can_be_absolute_relative_or_a_percentage(text: str, after_s: float) -> None:
+def test_replay_seek_position_can_be_absolute_relative_or_a_percentage(text: str, after_s: float) -> None:
     assert parse_seek_target(text, PLAYING, TimeFormatter(is_utc=True)) == pytest.approx(BEGAN + after_s)
 
 
-def test_a_seek_time_uses_the_displayed_time_zone() -> None:
+def test_replay_seek_time_uses_the_displayed_time_zone() -> None:
     assert parse_seek_target("01:00", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
     assert parse_seek_target("2026-11-25T01:00", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
     assert parse_seek_target("00:00z", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
 
 
 @pytest.mark.parametrize("text", ["", "noon", "25:00", "12:60", "5", "+", "1x", "99:99:99", "2026-13-01"])
-def test_an_invalid_seek_target_is_rejected(text: str) -> None:
+def test_invalid_replay_seek_position_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="is not a valid time"):
         parse_seek_target(text, PLAYING, TimeFormatter(is_utc=True))
 
 
-def test_a_seek_target_outside_the_recording_is_reported() -> None:
+def test_replay_seek_position_outside_the_recording_is_reported() -> None:
     utc = TimeFormatter(is_utc=True)
     assert out_of_range_message(parse_seek_target("0:10", PLAYING, utc), PLAYING, utc) == ""
     before, after = "2026-11-24 02:14:00 UTC", "2026-11-25 02:14:00 UTC"

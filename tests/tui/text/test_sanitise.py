@@ -6,7 +6,7 @@ from ktui.tui.text.sanitise import safe
 
 
 @pytest.mark.parametrize("text", ["", "orders", "Größe 漢字 ●", "a b"])
-def test_printable_text_is_unchanged(text: str) -> None:
+def test_sanitizer_leaves_printable_text_unchanged(text: str) -> None:
     assert safe(text) is text
 
 
@@ -22,10 +22,10 @@ def test_printable_text_is_unchanged(text: str) -> None:
         ("\U000e0041", "\\U000e0041"),
     ],
 )
-def test_control_characters_are_escaped(text: str, shown: str) -> None:
+def test_sanitizer_escapes_control_characters(text: str, shown: str) -> None:
     assert safe(text) == shown
 
 
-def test_no_control_character_at_all_passes() -> None:
+def test_sanitizer_lets_no_control_character_through() -> None:
     everything = "".join(map(chr, [*range(0x300), *range(0x2000, 0x2070), *range(0xD800, 0xE000)]))
     assert safe(everything).isprintable()

@@ -22,7 +22,7 @@ def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
     return printed
 
 
-def test_no_source_line_is_shown_for_plain_polling() -> None:
+def test_no_metadata_source_line_is_shown_for_plain_polling() -> None:
     assert not any("Source " in line for line in lines_of(small()))
 
 
@@ -32,7 +32,7 @@ def test_the_metadata_log_source_names_its_permission_within_80_columns() -> Non
     assert len(FOLLOWED) <= 80
 
 
-def test_a_replay_source_names_no_permission() -> None:
+def test_replay_source_line_mentions_no_permission() -> None:
     played = replace(small(), sources=("metadata-log",))
     assert "Source      the metadata log" in lines_of(played, is_replay=True)
 

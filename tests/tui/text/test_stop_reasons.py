@@ -53,7 +53,7 @@ THREE = (("a", (1,)), ("b", (1, 2)))
         ),
     ],
 )
-def test_a_blocking_stop_reason_names_the_impact_and_remedy(reason: UnsafeReason, expected: str) -> None:
+def test_safe_to_stop_blocker_states_the_impact_and_remedy(reason: UnsafeReason, expected: str) -> None:
     assert describe_stop_reason(reason) == expected
 
 
@@ -80,10 +80,12 @@ def test_a_blocking_stop_reason_names_the_impact_and_remedy(reason: UnsafeReason
         ),
     ],
 )
-def test_a_stop_warning_describes_the_impact_during_the_restart(reason: UnsafeReason, expected: str) -> None:
+def test_safe_to_stop_warning_describes_the_impact_during_the_restart(
+    reason: UnsafeReason, expected: str
+) -> None:
     assert describe_stop_reason(reason, is_warning=True) == expected
 
 
-def test_every_stop_reason_kind_has_a_description() -> None:
+def test_every_kind_of_safe_to_stop_reason_has_a_description() -> None:
     for kind in ReasonKind:
         assert describe_stop_reason(UnsafeReason(kind, 1, ONE, (2,)))

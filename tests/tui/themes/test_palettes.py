@@ -75,7 +75,7 @@ def test_the_terminal_theme_uses_only_named_ansi_colours() -> None:
 
 
 @pytest.mark.parametrize("theme", OWN_THEMES)
-async def test_status_tones_use_the_status_colours_of_each_theme(theme: str) -> None:
+async def test_status_styles_use_the_status_colours_of_each_theme(theme: str) -> None:
     made = variables(theme)
     async with console(without_broker_2(small()), look=ConsoleAppearance(theme)) as shown:
         styles = shown.app.header._tones

@@ -62,7 +62,7 @@ def test_every_symbol_and_its_ascii_replacement_is_one_cell_wide() -> None:
         assert (len(plain), text_width(sign)) == (1, 1), sign
 
 
-def test_zero_differs_from_a_gap_and_every_step_of_a_sparkline_from_the_others() -> None:
+def test_sparkline_symbols_for_zero_gap_and_every_level_are_all_distinct() -> None:
     drawn = "▁▂▃▄▅▆▇█·".translate(TABLE)
     assert drawn.isascii()
     assert len(set(drawn[:-1])) == 8
@@ -79,7 +79,7 @@ async def test_screens_contain_only_ascii_in_ascii_mode() -> None:
 
 
 @pytest.mark.thorough
-def test_no_byte_above_ascii_and_no_colour_reach_the_terminal() -> None:
+def test_ascii_terminal_receives_no_non_ascii_byte_and_no_colour() -> None:
     command = (sys.executable, "-m", "tests.tui.scripted_console")
     env = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "KTUI_ASCII": "1", "NO_COLOR": "1"}
     with Terminal(command, columns=100, rows=30, env=env, keeps_bytes=True) as terminal:
@@ -106,7 +106,7 @@ async def test_ascii_symbol_mode_keeps_letters_in_names_but_escapes_symbols() ->
         assert "a\\u2192b" in shown.text
 
 
-async def test_a_terminal_without_utf8_gets_nothing_that_it_cannot_show() -> None:
+async def test_terminal_without_utf8_receives_only_characters_that_it_can_display() -> None:
     snapshot = kraft([topic("größe"), topic("注文")])
     async with console(snapshot, size=(120, 24), look=ConsoleAppearance(charset=Charset.ASCII)) as shown:
         await shown.press("3")
@@ -118,5 +118,5 @@ async def test_a_terminal_without_utf8_gets_nothing_that_it_cannot_show() -> Non
         assert "größe" in shown.text
 
 
-def test_a_dotted_bar_is_not_a_row_of_question_marks() -> None:
+def test_dotted_bar_is_not_rendered_as_question_marks_in_a_limited_charset() -> None:
     assert "╌╌━".translate(TABLE) == "~~="

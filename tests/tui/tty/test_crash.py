@@ -67,7 +67,7 @@ def test_a_failure_to_write_the_crash_report_is_reported(tmp_path: Path) -> None
 
 @pytest.mark.thorough_except("compose")
 @pytest.mark.parametrize("where", ["tick", "compose"])
-def test_a_planted_fault_restores_the_terminal_and_leaves_a_report(tmp_path: Path, where: str) -> None:
+def test_injected_crash_restores_the_terminal_and_writes_a_report(tmp_path: Path, where: str) -> None:
     env = {
         "PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "XDG_STATE_HOME": str(tmp_path), "HOME": str(tmp_path),
     }  # fmt: skip

@@ -38,7 +38,7 @@ def assert_restored(terminal: Terminal) -> None:
     assert terminal.emulator.is_cursor_shown
 
 
-def test_the_splash_needs_no_library_and_a_failure_restores_the_terminal() -> None:
+def test_splash_screen_imports_no_library_and_restores_the_terminal_on_failure() -> None:
     with splash() as terminal:
         assert terminal.emulator.is_alternate
         assert not terminal.emulator.is_cursor_shown

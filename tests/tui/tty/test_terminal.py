@@ -49,7 +49,7 @@ def test_colour_support_is_detected_from_the_environment(environ: dict[str, str]
     assert terminal.has_few_colours(environ) is are_few
 
 
-def test_leaving_waits_for_a_stuck_feed_for_a_second_only() -> None:
+def test_exit_is_not_blocked_by_a_stuck_background_poller() -> None:
     program = (
         "import threading, time\n"
         "from ktui.tui.tty import terminal\n"

@@ -27,14 +27,14 @@ def test_ctrl_l_erases_a_broadcast_message():
         terminal.wait_for("Topics  4")
 
 
-def test_stale_size_variables_are_ignored():
+def test_stale_terminal_size_variables_are_ignored():
     with started(COLUMNS="200", LINES="60") as terminal:
         terminal.wait_for(lambda lines: "q quit" in lines[29] and "Topics  4" in lines[2])
         terminal.resize(90, 25)
         terminal.wait_for(lambda lines: "q quit" in lines[24] and "Topics  4" in lines[2])
 
 
-def test_the_keypad_opens_and_fills_the_filter():
+def test_numeric_keypad_keys_open_and_fill_the_filter():
     slash, minus = b"\x1b[57410u", b"\x1b[57412u"
     with started() as terminal:
         terminal.wait_for("Topics  4")
@@ -43,7 +43,7 @@ def test_the_keypad_opens_and_fills_the_filter():
 
 
 @pytest.mark.parametrize("is_upgraded", [False, True])
-def test_an_error_after_an_upgrade_asks_for_a_restart(tmp_path, monkeypatch, is_upgraded):
+def test_error_after_a_ktui_upgrade_asks_for_a_restart(tmp_path, monkeypatch, is_upgraded):
     module = tmp_path / "module.py"
     module.touch()
     monkeypatch.setattr(_installation, "_PATH", str(module))

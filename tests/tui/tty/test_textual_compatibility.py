@@ -68,7 +68,7 @@ async def test_the_console_works_without_a_private_textual_attribute(
         assert ui.app.failure is None
 
 
-def test_a_failure_is_detected_even_if_textual_does_not_store_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_app_failure_is_detected_even_if_textual_does_not_store_it(monkeypatch: pytest.MonkeyPatch) -> None:
     app = KtuiApp.__new__(KtuiApp)
     monkeypatch.setattr(App, "return_code", 1)
     assert isinstance(app.failure, RuntimeError)

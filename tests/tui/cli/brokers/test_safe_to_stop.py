@@ -97,7 +97,7 @@ async def test_safe_to_stop_without_ids_checks_each_node_separately(
     ]
 
 
-async def test_unsafe_verdict_names_the_partitions_and_the_broker_to_wait_for(
+async def test_safe_to_stop_lists_the_blocking_partitions_and_the_broker_to_wait_for(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
@@ -177,7 +177,7 @@ async def test_safe_to_stop_json_has_the_verdict_preconditions_and_blockers(
     }
 
 
-async def test_wait_ends_with_the_first_safe_verdict(
+async def test_safe_to_stop_wait_ends_at_the_first_safe_verdict(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.looks = [AT_MIN_ISR] * 6 + [HEALTHY] * 6
@@ -191,7 +191,7 @@ async def test_wait_ends_with_the_first_safe_verdict(
     )
 
 
-async def test_wait_exits_1_when_it_times_out(cluster: Cluster) -> None:
+async def test_safe_to_stop_wait_exits_1_when_it_times_out(cluster: Cluster) -> None:
     cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
     assert await may_stop(1, wait_s=0) == 1
 
@@ -203,14 +203,14 @@ async def test_wait_exits_1_when_it_times_out(cluster: Cluster) -> None:
         ({"rack": "z"}, "no broker is in rack z. Known racks: a, b, c"),
     ],
 )
-async def test_unknown_node_or_rack_is_refused_with_the_known_ones(
+async def test_safe_to_stop_rejects_an_unknown_node_or_rack_and_lists_the_known_ones(
     cluster: Cluster, asked: dict[str, Any], sentence: str
 ) -> None:
     with pytest.raises(ConfigError, match=sentence):
         await may_stop(*asked.pop("ids", ()), **asked)
 
 
-async def test_verdict_is_unknown_when_metadata_cannot_be_read(
+async def test_safe_to_stop_verdict_is_unknown_when_metadata_cannot_be_read(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     late = ReadFailure("settings", "topics", "timed out after 10 s", NOW)
@@ -230,7 +230,7 @@ async def test_verdict_is_unknown_when_metadata_cannot_be_read(
     assert await may_stop() == 2
 
 
-async def test_safe_verdict_from_incomplete_metadata_is_checked_again(
+async def test_safe_to_stop_rechecks_a_safe_verdict_based_on_incomplete_metadata(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The list of reassignments arrives only after the first two checks."""
@@ -257,7 +257,7 @@ async def test_missing_broker_is_not_safe_to_stop_with_incomplete_metadata(
 
 
 @pytest.mark.parametrize("place", [HIDDEN_TOPICS, NO_TOPICS_RETURNED])
-async def test_verdict_is_unknown_when_topics_may_be_hidden(
+async def test_safe_to_stop_verdict_is_unknown_when_topics_may_be_hidden(
     cluster: Cluster, place: tuple[str, str], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, faults=(ReadFailure(*place, "needs Describe on Topic", NOW),))
@@ -277,7 +277,7 @@ async def test_verdict_is_unknown_when_topics_may_be_hidden(
     )
 
 
-async def test_a_wait_outlasts_the_restart_of_the_only_address(
+async def test_safe_to_stop_wait_survives_a_restart_of_the_only_bootstrap_broker(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     refused = ConnectError("k:9092", ConnectStep.CONNECT, "connection refused")
@@ -289,7 +289,7 @@ async def test_a_wait_outlasts_the_restart_of_the_only_address(
         await may_stop(1)
 
 
-async def test_wait_does_not_retry_failed_authentication(cluster: Cluster) -> None:
+async def test_safe_to_stop_wait_does_not_retry_failed_authentication(cluster: Cluster) -> None:
     cluster.failures = [AuthenticationError("k:9092", ConnectStep.SASL, "the login was refused")]
     with pytest.raises(AuthenticationError):
         await may_stop(1, wait_s=60)
@@ -308,7 +308,7 @@ async def test_controller_is_not_safe_to_stop_during_an_election(
     ]
 
 
-async def test_wait_ends_at_once_when_a_permission_is_missing(
+async def test_safe_to_stop_wait_ends_at_once_when_a_permission_is_missing(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, quorum=None, controller=None)

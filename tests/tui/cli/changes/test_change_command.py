@@ -14,7 +14,7 @@ WITH_FIELDS = [operation.name for operation in OPERATIONS if operation.fields]
 
 
 @pytest.mark.parametrize("name", WITH_FIELDS)
-def test_option_requires_a_value_and_accepts_a_negative_one(name: str) -> None:
+def test_change_command_option_requires_a_value_and_accepts_a_negative_one(name: str) -> None:
     """`--partition $NONE` must not mean all partitions."""
     command = ChangeCommand("x", name, "")
     context = click.Context(command)
@@ -30,7 +30,7 @@ def test_option_requires_a_value_and_accepts_a_negative_one(name: str) -> None:
             assert (given[option.name], rest) == (["-5"] if option.multiple else "-5", [])
 
 
-def test_shift_by_accepts_a_negative_number() -> None:
+def test_offset_shift_by_accepts_a_negative_number() -> None:
     context = group.commands["reset"].make_context("reset", ["billing", "--shift-by", "-5"])
     assert context.params["shift_by"] == "-5"
 
@@ -47,7 +47,7 @@ def test_empty_argument_is_refused_rather_than_meaning_all(operation: str, given
         parse_field_values(OPERATIONS_BY_NAME[operation], given)
 
 
-def test_a_broker_id_may_have_a_plus() -> None:
+def test_broker_id_argument_accepts_a_plus_sign() -> None:
     given = {"sets": ("a=1",), "deletes": (), "topic": (), "broker": "+1", "broker_defaults": False}
     assert parse_field_values(OPERATIONS_BY_NAME["alter-configs"], given)["whose"] == ("broker", 1)
 

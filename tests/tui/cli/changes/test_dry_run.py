@@ -66,7 +66,7 @@ def minimal_args(path: str) -> list[str]:
 
 
 @pytest.mark.parametrize("path", CHANGING)
-def test_every_changing_command_passes_a_dry_run_to_its_target(
+def test_every_change_command_passes_the_dry_run_flag_to_its_connection_config(
     path: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert "--dry-run" in flags_of(path), "add dry_run_option to the command"
@@ -152,7 +152,7 @@ def test_a_dry_run_needs_no_confirmation_or_input(
     assert (admin.sent, admin.link.changes) == ([], [])
 
 
-def test_a_deletion_warns_about_recent_writes_in_a_dry_run_and_in_its_prompt(
+def test_topic_deletion_warns_about_recent_writes_in_a_dry_run_and_in_its_prompt(
     admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     warning = "Records were written within the last hour."
@@ -183,7 +183,7 @@ def test_a_dry_run_flag_is_never_taken_as_a_value(line: str) -> None:
         command_line().main(line.split(), standalone_mode=False)
 
 
-def test_a_value_that_looks_like_the_flag_can_follow_an_equals_sign(admin: FakeAdmin) -> None:
+def test_option_value_that_looks_like_the_dry_run_flag_can_follow_an_equals_sign(admin: FakeAdmin) -> None:
     assert run("group delete billing --confirm=--dry-run") == 3
 
 
@@ -200,7 +200,7 @@ def test_if_exists_and_if_not_exists_succeed_without_a_change(admin: FakeAdmin, 
     assert (admin.sent, admin.link.changes) == ([], [])
 
 
-def test_a_condition_hides_no_other_error_and_skips_no_other_topic(admin: FakeAdmin) -> None:
+def test_if_exists_flag_hides_no_other_error_and_skips_no_other_topic(admin: FakeAdmin) -> None:
     assert run("topic alter orders --partitions 1 --if-exists") == 1
     assert run("topic delete missing orders --confirm missing --confirm orders --if-exists") == 0
     assert asyncio.run(admin.topic("orders")) is None

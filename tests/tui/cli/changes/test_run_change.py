@@ -20,13 +20,13 @@ from tests.support.patience import PATIENCE_S
 
 
 @pytest.mark.parametrize("operation", OPERATIONS, ids=lambda each: each.name)
-def test_an_operation_says_whether_it_reads_the_snapshot(operation: Operation[Any]) -> None:
+def test_each_operation_declares_whether_it_reads_the_cluster_snapshot(operation: Operation[Any]) -> None:
     modules = {inspect.getmodule(base) for base in type(operation).__mro__ if issubclass(base, Operation)}
     sources = (inspect.getsource(module) for module in modules if module is not None)
     assert operation.reads_snapshot == any("context.snapshot" in source for source in sources)
 
 
-async def test_brokers_are_reached_while_the_topics_are_still_being_read(
+async def test_change_command_connects_to_brokers_while_topic_metadata_is_still_loading(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(TopicsPoller, "poll", lambda self: asyncio.Event().wait())
@@ -36,7 +36,7 @@ async def test_brokers_are_reached_while_the_topics_are_still_being_read(
             assert (cluster.newest().brokers_loaded, cluster.newest().is_loaded) == (True, False)
 
 
-async def test_unexpected_cluster_id_is_refused() -> None:
+async def test_change_command_refuses_an_unexpected_cluster_id() -> None:
     with Foreign() as brokers:
         async with open_cluster(
             replace(target(str(brokers.address)), expect_cluster_id="another")

@@ -60,14 +60,14 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
         ("--execute --confirm orders --read-only", 3),
     ],
 )
-def test_nothing_is_sent_without_execute_and_the_topic_name(
+def test_unclean_election_requires_execute_and_the_topic_name(
     admin: FakeAdmin, options: str, code: int
 ) -> None:
     assert run(f"{ELECT} {options}") == code
     assert admin.link.changes == []
 
 
-def test_a_missing_permission_is_named_before_anything_is_sent(
+def test_unclean_election_reports_a_missing_permission_before_sending_anything(
     admin: FakeAdmin, capsys: pytest.CaptureFixture[str]
 ) -> None:
     admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset()
@@ -76,7 +76,7 @@ def test_a_missing_permission_is_named_before_anything_is_sent(
     assert admin.link.changes == []
 
 
-def test_an_unknown_loss_is_null_in_the_output_and_the_audit_log(
+def test_unclean_election_reports_unknown_loss_as_null_in_the_output_and_audit_log(
     admin: FakeAdmin, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert run(f"{ELECT} --execute --confirm orders --json") == 0

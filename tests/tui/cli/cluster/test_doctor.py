@@ -46,7 +46,7 @@ def test_doctor_fails_with_only_a_controller_address() -> None:
     assert "Add -b HOST:PORT" in done.stdout
 
 
-def test_a_controller_that_cannot_be_reached_is_a_failure() -> None:
+def test_doctor_fails_for_an_unreachable_controller() -> None:
     controller = closed_port()
     with Foreign() as server:
         done = ktui("doctor", "-b", str(server.address), "--bootstrap-controller", str(controller))
@@ -55,12 +55,12 @@ def test_a_controller_that_cannot_be_reached_is_a_failure() -> None:
     assert "that the controller is running" in done.stdout
 
 
-async def test_a_name_that_does_not_resolve_is_the_first_step() -> None:
+async def test_doctor_reports_an_unresolvable_host_at_the_first_step() -> None:
     check = await check_connection("bootstrap", Address("nowhere.invalid", 9092), PLAINTEXT, timeout_s=5)
     assert (check.failed, check.steps) == (ConnectStep.NAME, ())
 
 
-async def test_a_listener_without_tls_fails_at_that_step() -> None:
+async def test_doctor_fails_at_the_tls_step_for_a_listener_without_tls() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
         check = await check_connection(
@@ -85,7 +85,7 @@ def test_doctor_lists_permissions_or_says_that_they_are_not_reported() -> None:
     assert "do not report" in silent[1]
 
 
-def test_escape_sequences_in_a_reason_do_not_reach_the_terminal() -> None:
+def test_doctor_keeps_escape_sequences_in_errors_from_reaching_the_terminal() -> None:
     check = ConnectionCheck("broker 1", Address("h", 1), (), ConnectStep.NAME, "\x1b[2Jgone")
     assert "\x1b" not in "".join(finding_lines(check, is_coloured=False))
 
@@ -135,7 +135,7 @@ def test_doctor_lists_a_profiles_guards_and_warns_about_a_narrow_pattern() -> No
     assert not list(guard_lines(ConnectionConfig()))
 
 
-def test_each_pattern_shows_how_many_topics_it_matches(tmp_path: Path) -> None:
+def test_doctor_shows_how_many_topics_each_protected_pattern_matches(tmp_path: Path) -> None:
     with Foreign() as server:
         config = profile("a", server.address, 'protected_topics = ["orders.*", "ord*"]')
         printed = run_with_config(tmp_path, config, "doctor", "-p", "a").stdout
@@ -146,7 +146,7 @@ def test_each_pattern_shows_how_many_topics_it_matches(tmp_path: Path) -> None:
     assert "ord* matches 1 of 1 visible topic\n" in printed
 
 
-def test_no_secret_is_left_in_a_redacted_file() -> None:
+def test_doctor_leaves_no_secret_in_a_redacted_file() -> None:
     text = redact_config(SECRETS)
     assert "hunter2" not in text
     assert "NAME_OF_A_VARIABLE" in text
@@ -172,7 +172,7 @@ def test_value_of_a_misspelled_key_is_redacted_in_every_toml_form(text: str) -> 
     )
 
 
-def test_the_bundle_holds_what_was_printed_and_the_settings_redacted(tmp_path: Path) -> None:
+def test_support_bundle_contains_the_doctor_output_and_redacted_settings(tmp_path: Path) -> None:
     from ktui.tui.profiles.config import config_path
 
     config_path().parent.mkdir(parents=True)
@@ -186,7 +186,7 @@ def test_the_bundle_holds_what_was_printed_and_the_settings_redacted(tmp_path: P
         assert b"hunter2" not in bundle.read("config.toml")
 
 
-def test_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
+def test_support_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
     from ktui.tui.cli.cluster.doctor import _write_bundle
     from ktui.tui.profiles.config import config_path
 
@@ -198,7 +198,7 @@ def test_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
             assert "hunter2" not in bundle.read("config.toml").decode().replace("\0", "")
 
 
-def test_doctor_reports_an_unwritable_bundle_path() -> None:
+def test_doctor_reports_an_unwritable_support_bundle_path() -> None:
     done = ktui("doctor", "--bundle", "/nowhere/at/all.zip")
     assert done.returncode == 2
     assert "--bundle /nowhere/at/all.zip: No such file or directory" in done.stderr
@@ -210,6 +210,6 @@ def test_inline_webhook_url_is_redacted() -> None:
     assert "HOOK" in redact_config('alerts = { env = "HOOK" }')
 
 
-def test_redaction_is_not_quadratic_in_the_length_of_a_word() -> None:
+def test_secret_redaction_is_not_quadratic_in_the_length_of_a_word() -> None:
     word = "token" * 40_000
     assert redact_config(f"{word}\n{word} = 1") == f"{word}\n{word} = ***\n"

@@ -74,7 +74,7 @@ async def test_event_times_are_printed_in_utc() -> None:
     assert output.lines[0].startswith(f"{iso_utc(round(START * 1000))}≈ ")
 
 
-async def test_event_group_is_printed_when_it_starts_and_when_it_resolves() -> None:
+async def test_group_of_related_events_is_printed_when_it_starts_and_when_it_resolves() -> None:
     scripted, output = ScriptedCluster(), CapturedOutput()
     scripted.load(A)
     lines = GroupedEventPrinter(scripted.reducer.timeline)

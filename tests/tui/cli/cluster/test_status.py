@@ -23,7 +23,7 @@ from tests.tui.builders import NOW, kraft, large, partition, small, topic, witho
 REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
 
 
-def test_invisible_topics_are_not_counted_as_zero() -> None:
+def test_status_does_not_count_invisible_topics_as_zero() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     document = status_document(blind, limit=None)
     assert set(document["counts"].values()) == {None}
@@ -33,7 +33,7 @@ def test_invisible_topics_are_not_counted_as_zero() -> None:
     assert status_document(kraft([]), limit=None)["counts"]["partitions"] == 0
 
 
-def test_counts_that_need_replica_lists_are_unknown_without_them() -> None:
+def test_status_counts_that_need_replica_lists_are_unknown_without_them() -> None:
     leader_only = replace(partition(0, (1,)), replicas=(), isr=())
     counts = status_document(kraft([topic("orders", [leader_only])]), limit=None)["counts"]
     unknown = [name for name, count in counts.items() if count is None]
@@ -54,7 +54,7 @@ def test_unresponsive_brokers_are_not_reported_as_up() -> None:
     assert health_exit_code(unanswered) == 1
 
 
-def test_partial_snapshot_can_prove_a_problem_but_not_health() -> None:
+def test_status_from_partial_metadata_can_report_a_problem_but_never_healthy() -> None:
     partial = replace(
         small(), is_partial=True, faults=(ReadFailure("reassignments", "cluster", "late", NOW),)
     )
@@ -105,7 +105,7 @@ def test_status_watch_does_not_repeat_the_last_state_of_an_unreachable_cluster(
     assert captured.err.startswith("ktui: one:9092: connect: connection refused")
 
 
-def test_unhealthy_partitions_are_listed_worst_first_and_all_counted() -> None:
+def test_status_lists_unhealthy_partitions_worst_first_and_counts_all() -> None:
     replicas = (1, 2, 3)
     rows = [
         partition(0, replicas),
@@ -124,7 +124,7 @@ def test_unhealthy_partitions_are_listed_worst_first_and_all_counted() -> None:
     assert "Problems    6 partitions, showing the worst 2" in status_lines(snapshot, limit=2)
 
 
-def test_listing_the_worst_twenty_does_not_visit_every_partition() -> None:
+def test_status_lists_the_twenty_worst_partitions_without_visiting_every_partition() -> None:
     snapshot = without_broker_2(large(1_000, 20))
     assert snapshot.topics.health.troubled  # Cache the count, which all callers share.
     assert calls_of(lambda: status_lines(snapshot, limit=20)) < snapshot.topics.partition_count

@@ -50,7 +50,7 @@ def many_profiles(folder: Path, count: int, limits: tuple[int, int]) -> tuple[in
         return limited_status(folder, config, limits)
 
 
-def test_many_profiles_take_turns_within_the_limit_on_open_files(tmp_path: Path) -> None:
+def test_all_profiles_status_limits_concurrency_to_stay_within_the_open_file_limit(tmp_path: Path) -> None:
     code, clusters = many_profiles(tmp_path, 20, (64, 64))
     assert (code, len(clusters)) == (0, 20)
     assert {(one["error"], *one["not_known"]) for one in clusters} == {
@@ -58,7 +58,7 @@ def test_many_profiles_take_turns_within_the_limit_on_open_files(tmp_path: Path)
     }
 
 
-def test_waiting_for_a_turn_does_not_use_up_the_timeout(tmp_path: Path) -> None:
+def test_all_profiles_status_does_not_count_queueing_time_toward_the_timeout(tmp_path: Path) -> None:
     """With 48 files, the clusters are checked one at a time."""
     with black_hole() as silent, Foreign(NOTHING_OPTIONAL) as server:
         config = profile("first", silent.address) + profile("second", str(server.address))
@@ -66,14 +66,14 @@ def test_waiting_for_a_turn_does_not_use_up_the_timeout(tmp_path: Path) -> None:
     assert {one["profile"]: one["error"] is None for one in clusters} == {"first": False, "second": True}
 
 
-def test_running_out_of_files_is_not_blamed_on_the_brokers(tmp_path: Path) -> None:
+def test_file_descriptor_exhaustion_is_not_blamed_on_the_brokers(tmp_path: Path) -> None:
     code, (cluster,) = many_profiles(tmp_path, 1, (9, 9))
     assert code == 2
     assert "too many open files" in cluster["error"]
     assert "ulimit -n" in cluster["error"]
 
 
-def test_all_profiles_uses_each_profiles_settings_and_never_prompts(tmp_path: Path) -> None:
+def test_all_profiles_status_uses_each_profiles_settings_and_never_prompts(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as untouched:
         config = (
             profile("a", server.address, 'environment = "production"')
@@ -142,7 +142,7 @@ def test_a_cluster_with_unreachable_advertised_addresses_is_not_reachable(tmp_pa
         (("status",), "no profiles are defined"),
     ],
 )
-def test_all_profiles_refuses_single_cluster_options_and_an_empty_config(
+def test_all_profiles_status_refuses_single_cluster_options_and_an_empty_config(
     words: tuple[str, ...], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
@@ -151,7 +151,7 @@ def test_all_profiles_refuses_single_cluster_options_and_an_empty_config(
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
 
 
-def test_watch_with_groups_continues_while_another_cluster_hangs(tmp_path: Path) -> None:
+def test_status_watch_with_groups_continues_while_another_cluster_hangs(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as hung:
         (tmp_path / "ktui").mkdir()
         (tmp_path / "ktui" / "config.toml").write_text(

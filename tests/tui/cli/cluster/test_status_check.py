@@ -44,7 +44,7 @@ def report_for(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
         pytest.param(without_broker_3((1, 3), BrokerState.FENCED), "", 1, id="fenced broker stops writes"),
     ],
 )
-def test_only_listed_problems_fail_the_check(
+def test_status_check_fails_only_for_listed_problems(
     snapshot: ClusterSnapshot, ignore: str, code: int, is_strict: bool
 ) -> None:
     check = report_for(snapshot, ignore)
@@ -62,7 +62,7 @@ def test_only_listed_problems_fail_the_check(
         (replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)), 2),
     ],
 )
-def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
+def test_status_check_that_fails_without_a_listed_problem_does_not_print_all_clear(
     snapshot: ClusterSnapshot, code: int
 ) -> None:
     check = report_for(snapshot, "cluster-unreachable")
@@ -71,6 +71,6 @@ def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
     assert headline.startswith("Health could not be confirmed; unknown: ")
 
 
-def test_an_address_of_another_cluster_fails_the_check_of_a_recording() -> None:
+def test_status_check_of_a_recording_fails_when_an_address_belongs_to_another_cluster() -> None:
     fault = ReadFailure(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
     assert health_exit_code(replace(small(), faults=(fault,))) == 2

@@ -38,7 +38,7 @@ def lines_of(snapshot: ClusterSnapshot, limit: int | None = None, now: float = N
     return list(problem_list_lines(ProblemDetector().check(snapshot, now=now), now, limit=limit))
 
 
-def test_each_problem_shows_its_duration_impact_and_next_step() -> None:
+def test_status_shows_the_duration_impact_and_next_step_of_each_problem() -> None:
     first, titles, row, end = lines_of(without_broker_2(small()))
     assert (first, end) == ("1 problem", "")
     assert [*map(str.strip, filter(str.strip, titles.split("  ")))] == [
@@ -56,7 +56,7 @@ def test_each_problem_shows_its_duration_impact_and_next_step() -> None:
     ]
 
 
-def test_no_problems_headline_names_what_is_unknown() -> None:
+def test_status_headline_without_problems_lists_what_is_unknown() -> None:
     assert lines_of(small()) == ["No problems found", ""]
     silent = ReadFailure("ZooKeeper", "cluster", "silent", NOW, blocks=True)
     known = lines_of(replace(small(), faults=(silent,)))
@@ -65,14 +65,14 @@ def test_no_problems_headline_names_what_is_unknown() -> None:
     assert late[0] == "No problems found in the available data; unknown: data that timed out"
 
 
-def test_many_problems_are_counted_where_they_are_not_shown() -> None:
+def test_status_counts_the_problems_that_it_has_no_room_to_list() -> None:
     offline = [partition(0, (1, 2, 3), (1, 2), leader=-1)]
     lines = lines_of(kraft([topic(f"t{number:02}", offline) for number in range(30)]), limit=20)
     assert lines[0] == "30 problems, worst first"
     assert lines[-2] == "  and 10 more (use --all to list them)"
 
 
-async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
+async def test_status_treats_a_broker_that_refuses_connections_as_not_serving() -> None:
     """The metadata still lists the broker as a leader and in sync."""
 
     async def refusing() -> frozenset[int]:
@@ -117,7 +117,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("failed_disk")
-async def test_strict_exits_1_for_any_critical_problem(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_status_strict_exits_1_for_any_critical_problem(capsys: pytest.CaptureFixture[str]) -> None:
     target = ConnectionConfig()
     assert await _run_status(target, as_json=True, limit=None, watch_s=None) == 0
     document = json.loads(capsys.readouterr().out)
@@ -138,7 +138,7 @@ async def test_strict_exits_1_for_any_critical_problem(capsys: pytest.CaptureFix
     ("mode", "zookeeper", "is_listed"),
     [(Mode.ZOOKEEPER, None, True), (Mode.ZOOKEEPER, "zk:2181", False), (Mode.KRAFT, None, False)],
 )
-def test_zookeeper_is_not_checked_without_its_address(
+def test_status_does_not_check_zookeeper_without_its_address(
     mode: Mode, zookeeper: str | None, is_listed: bool
 ) -> None:
     unchecked = _unchecked_areas(ClusterSnapshot(mode=mode), ConnectionConfig(zookeeper=zookeeper))
@@ -146,7 +146,7 @@ def test_zookeeper_is_not_checked_without_its_address(
 
 
 @pytest.mark.usefixtures("failed_disk")
-async def test_groups_are_observed_for_the_requested_duration(
+async def test_status_observes_groups_for_the_requested_duration(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     durations_s: list[float] = []
@@ -163,7 +163,7 @@ async def test_groups_are_observed_for_the_requested_duration(
 
 @pytest.mark.usefixtures("failed_disk")
 @pytest.mark.parametrize(("what", "code"), [("groups", 2), ("lag", 0)])
-async def test_strict_exits_2_when_groups_cannot_be_listed(
+async def test_status_strict_exits_2_when_groups_cannot_be_listed(
     monkeypatch: pytest.MonkeyPatch, what: str, code: int
 ) -> None:
     """This does not apply to groups that the principal may not describe, which is a permanent condition."""
@@ -182,5 +182,5 @@ async def test_strict_exits_2_when_groups_cannot_be_listed(
     ("typed", "seconds"),
     [([], None), (["--groups", "--json"], DEFAULT_OBSERVATION_S), (["--groups", "2m"], 120.0)],
 )
-def test_groups_option_has_a_default_duration(typed: list[str], seconds: float | None) -> None:
+def test_status_groups_option_has_a_default_duration(typed: list[str], seconds: float | None) -> None:
     assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds

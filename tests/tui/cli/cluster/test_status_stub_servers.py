@@ -38,7 +38,7 @@ async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tupl
     return code, document, capsys.readouterr().out
 
 
-async def test_a_broker_that_refuses_connections_is_missing_before_its_cluster_knows(
+async def test_status_reports_a_broker_that_refuses_connections_as_missing_before_the_cluster_does(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with refusing(INVALID_REQUEST, elsewhere={2: closed_port}) as server:
@@ -52,7 +52,7 @@ async def test_a_broker_that_refuses_connections_is_missing_before_its_cluster_k
 
 
 @pytest.mark.thorough
-async def test_brokers_are_not_missing_when_no_advertised_address_is_reachable(
+async def test_brokers_are_not_reported_missing_when_no_advertised_address_is_reachable(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """This happens outside the cluster's network: the route is missing, not the brokers."""
@@ -64,7 +64,9 @@ async def test_brokers_are_not_missing_when_no_advertised_address_is_reachable(
     assert f"broker 1 advertises 127.0.0.1:{closed_port}" in text.splitlines()[0]
 
 
-async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_status_lists_advertised_addresses_that_never_respond(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     with black_hole() as hole, refusing(INVALID_REQUEST) as server:
         server.elsewhere.update(dict.fromkeys((1, 2, 3), int(hole.address.rpartition(":")[2])))
         target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=2)
@@ -87,7 +89,9 @@ async def test_full_disks_are_reported_if_brokers_report_disk_usage(
     assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
 
 
-async def test_reassignments_that_cannot_be_listed_are_not_zero(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_status_does_not_count_unlistable_reassignments_as_zero(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     with refusing(MISSING) as server:
         _, document, text = await status_of(server, capsys)
     assert (document["counts"]["moving"], document["counts"]["offline"]) == (None, 0)
@@ -96,7 +100,7 @@ async def test_reassignments_that_cannot_be_listed_are_not_zero(capsys: pytest.C
     assert "Could not read" not in text
 
 
-async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
+async def test_status_explains_unknown_counts_when_the_server_reports_no_min_isr(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     with refusing(MISSING, configs={}) as server:
@@ -107,7 +111,7 @@ async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
     assert "This server does not report: min.insync.replicas" in text
 
 
-async def test_one_advertised_address_of_another_cluster_fails_the_check() -> None:
+async def test_status_check_fails_when_one_advertised_address_belongs_to_another_cluster() -> None:
     with refusing(MISSING, cluster_id="other") as other, refusing(MISSING) as server:
         server.elsewhere[2] = other.address.port
         target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)

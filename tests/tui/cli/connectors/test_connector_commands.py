@@ -58,7 +58,7 @@ def test_connector_list_prints_text_and_json(stub: StubWorker) -> None:
 
 
 @pytest.mark.thorough
-def test_restart_prints_json_even_when_nothing_has_failed(stub: StubWorker, tmp_path: Path) -> None:
+def test_connector_restart_prints_json_even_when_nothing_has_failed(stub: StubWorker, tmp_path: Path) -> None:
     done = ktui("connector", "restart", "good", "--json", "--kafka-connect", stub.url, home=tmp_path)
     assert (done.returncode, done.stderr) == (
         0,
@@ -76,7 +76,7 @@ def test_new_connector_starts_in_the_initial_state_from_its_file(stub: StubWorke
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
-def test_a_sink_that_has_committed_nothing_has_no_lag() -> None:
+def test_sink_connector_that_has_committed_nothing_has_no_lag() -> None:
     assert lag_texts(GroupDetail("connect-bad", parts=())) == lag_texts(None) == ("-", "-")
     read = GroupPartition("orders", 0, 5, 7, None, lag=2, behind_s=60)
     assert lag_texts(GroupDetail("connect-good", parts=(read,))) == ("2", "1m")
@@ -94,7 +94,9 @@ def test_connector_describe_shows_the_failure_cause_and_no_secret(stub: StubWork
 
 
 @pytest.mark.thorough
-def test_a_profile_names_the_worker(stub: StubWorker, tmp_path: Path) -> None:
+def test_connector_commands_take_the_connect_worker_from_the_profile(
+    stub: StubWorker, tmp_path: Path
+) -> None:
     (tmp_path / "ktui").mkdir()
     config = tmp_path / "ktui" / "config.toml"
     config.write_text(f'[profiles.a]\nbootstrap_servers = "127.0.0.1:1"\nkafka_connect = "{stub.url}"\n')

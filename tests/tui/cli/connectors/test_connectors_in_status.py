@@ -69,7 +69,7 @@ async def status(url: str | None, *, as_json: bool = False) -> int:
     return await _run_status(target, as_json=as_json, limit=None, watch_s=None)
 
 
-async def test_failed_task_is_named_and_makes_the_status_unhealthy(
+async def test_failed_connector_task_is_reported_and_makes_the_status_unhealthy(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await status(stub.url) == 0
@@ -101,7 +101,7 @@ async def test_connector_on_a_departed_worker_is_reported_as_failed(
     assert message in capsys.readouterr().out.splitlines()
 
 
-async def test_hanging_worker_does_not_hide_the_cluster_status(
+async def test_hanging_connect_worker_does_not_hide_the_cluster_status(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     stub.goes_on.clear()
@@ -120,7 +120,7 @@ async def test_status_omits_connectors_without_a_worker_address(
     assert "Connectors" not in capsys.readouterr().out
 
 
-async def test_the_log_is_read_once_for_each_failure(
+async def test_status_reads_the_log_once_per_connector_failure(
     stub: StubWorker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """`--watch` polls every few seconds, and the failure may be a week old."""

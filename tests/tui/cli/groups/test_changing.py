@@ -56,12 +56,12 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
 @pytest.mark.parametrize(
     "given", [{"to_offset": 0}, {"shift_by": 0}, {"to_latest": True}, {"from_file": "a"}]
 )
-def test_zero_counts_as_a_reset_target(given: dict[str, object]) -> None:
+def test_offset_reset_accepts_zero_as_a_target(given: dict[str, object]) -> None:
     assert has_reset_target({**NO_TARGET, **given})
     assert not has_reset_target(NO_TARGET)
 
 
-def test_reset_requires_exactly_one_target(tmp_path: Path) -> None:
+def test_offset_reset_requires_exactly_one_target(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("orders,0,1\n")
     for given in ({}, {"to_offset": 0, "to_latest": True}, {"from_file": str(file), "to_offset": 0}):
@@ -69,7 +69,7 @@ def test_reset_requires_exactly_one_target(tmp_path: Path) -> None:
             build_resets(["billing"], **{**NO_TARGET, **given})
 
 
-async def test_export_prints_current_or_planned_offsets_without_changing_them(
+async def test_offset_export_prints_current_or_planned_offsets_without_changing_them(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.members["billing"] = [MEMBER]
@@ -81,7 +81,7 @@ async def test_export_prints_current_or_planned_offsets_without_changing_them(
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
 
 
-async def test_export_reports_offsets_that_it_is_not_authorized_to_read(
+async def test_offset_export_reports_offsets_that_it_is_not_authorized_to_read(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A reset from the incomplete file would lose those offsets."""
@@ -94,7 +94,7 @@ async def test_export_reports_offsets_that_it_is_not_authorized_to_read(
         await export_offsets(ConnectionConfig(), ["audit"], ["orders"])
 
 
-async def test_export_and_reset_warn_that_offsets_may_be_hidden(
+async def test_offset_export_and_reset_warn_that_acls_may_hide_offsets(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Brokers omit the offsets of hidden topics, so the result looks complete."""
@@ -111,7 +111,7 @@ async def test_export_and_reset_warn_that_offsets_may_be_hidden(
     assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err
 
 
-async def test_export_of_an_executed_reset_can_be_read_back(
+async def test_offset_export_of_an_executed_reset_can_be_read_back(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 9})
@@ -125,7 +125,7 @@ async def test_export_of_an_executed_reset_can_be_read_back(
     assert again.listed == {("orders", 0): 9, ("orders", 1): 9}
 
 
-async def test_no_group_is_reset_when_one_has_members(
+async def test_multi_group_reset_changes_nothing_if_any_group_has_members(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     changes = build_resets(["audit", "billing"], **{**NO_TARGET, "to_offset": 9})
@@ -140,7 +140,7 @@ async def test_no_group_is_reset_when_one_has_members(
     assert groups.offsets["audit"] == groups.offsets["billing"] == {("orders", 0): 9, ("orders", 1): 9}
 
 
-async def test_no_group_is_reset_when_one_is_not_authorized(
+async def test_multi_group_reset_changes_nothing_if_any_group_is_not_authorized(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
@@ -151,7 +151,7 @@ async def test_no_group_is_reset_when_one_is_not_authorized(
     assert capsys.readouterr().err.endswith("ktui: not changed: audit\n")
 
 
-async def test_failed_reset_names_the_groups_left_unchanged(
+async def test_failed_offset_reset_lists_the_groups_left_unchanged(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.errors[ApiKey.OFFSET_COMMIT] = [ErrorCode.GROUP_AUTHORIZATION_FAILED]
@@ -165,14 +165,14 @@ async def test_failed_reset_names_the_groups_left_unchanged(
     assert capsys.readouterr().err.endswith("ktui: not changed: billing\n")
 
 
-async def test_partitions_of_one_topic_may_be_named_one_by_one(
+async def test_offset_reset_accepts_several_separate_partitions_of_one_topic(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await export_offsets(ConnectionConfig(), ["audit"], ["orders:0", "orders:1"]) == 0
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
 
 
-async def test_reset_commits_the_offsets_that_it_printed(
+async def test_offset_reset_commits_the_offsets_that_it_printed(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def print_and_move_on(lines: Iterable[str]) -> None:

@@ -131,7 +131,7 @@ async def test_group_describe_json_includes_partitions_and_members(
     }  # fmt: skip
 
 
-async def test_offset_beyond_the_end_has_a_status_and_no_lag(
+async def test_committed_offset_beyond_the_log_end_has_a_status_and_no_lag(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
@@ -157,7 +157,7 @@ async def test_offset_beyond_the_end_has_a_status_and_no_lag(
     ]  # fmt: skip
 
 
-async def test_unauthorized_lag_is_null_and_describe_exits_1(
+async def test_group_describe_exits_1_with_null_lag_when_not_authorized(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     hidden = replace(part(0, None, None), topic="secret", is_hidden=True)
@@ -192,7 +192,7 @@ async def test_unauthorized_lag_is_null_and_describe_exits_1(
     ]
 
 
-async def test_unresponsive_broker_is_an_error_rather_than_an_empty_list(
+async def test_group_list_fails_on_an_unresponsive_broker_rather_than_printing_an_empty_list(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))

@@ -50,7 +50,9 @@ async def test_confirmed_groups_are_deleted(
     assert (capsys.readouterr().out, groups.offsets) == ("Deleted 2 groups.\n", {})
 
 
-async def test_one_prompt_shows_every_group(groups: InMemoryGroups, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_delete_shows_every_group_in_one_prompt(
+    groups: InMemoryGroups, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(run_change, "is_interactive", lambda: True)
     monkeypatch.setattr(run_change, "prompt_line", prompt := AsyncMock(return_value="delete 2 groups"))
     assert await delete_groups(TARGET, BOTH, ("billing",)) == 0
@@ -63,7 +65,9 @@ async def test_one_prompt_shows_every_group(groups: InMemoryGroups, monkeypatch:
 
 
 @pytest.mark.parametrize("confirmed", [(), ("billing",), (*BOTH, "other"), ("delete 2 groups",)])
-async def test_every_group_must_be_confirmed(groups: InMemoryGroups, confirmed: tuple[str, ...]) -> None:
+async def test_group_delete_requires_confirmation_of_every_group(
+    groups: InMemoryGroups, confirmed: tuple[str, ...]
+) -> None:
     with pytest.raises(GuardError, match="Nothing was deleted"):
         await delete_groups(TARGET, BOTH, confirmed)
     assert len(groups.offsets) == 2
@@ -82,7 +86,9 @@ async def test_no_group_is_deleted_if_any_is_refused(groups: InMemoryGroups) -> 
     assert len(groups.offsets) == 2
 
 
-async def test_a_partial_deletion_exits_4(groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_partial_group_deletion_exits_4(
+    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+) -> None:
     groups.errors[ApiKey.DELETE_GROUPS] = [ErrorCode.NON_EMPTY_GROUP]
     assert await delete_groups(TARGET, BOTH, BOTH) == 4
     (kept,) = groups.offsets

@@ -82,7 +82,7 @@ def interrupt_a_balance(cluster: UnevenCluster) -> None:
 
 
 @pytest.mark.parametrize("options", [(), ("--dry-run",), ("--read-only",)])
-def test_the_plan_is_drawn_and_nothing_is_changed(
+def test_balance_without_execute_draws_the_plan_and_changes_nothing(
     cluster: UnevenCluster, capsys: Capture, options: tuple[str, ...]
 ) -> None:
     assert run(*options) == 0
@@ -98,7 +98,7 @@ def test_the_plan_is_drawn_and_nothing_is_changed(
     assert {path.name for path in cluster.state_folder.glob("*")} <= {"ktui.log"}
 
 
-def test_the_json_and_the_saved_file_hold_the_same_moves(
+def test_balance_json_and_saved_plan_file_contain_the_same_reassignments(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:
     assert run("--json", "--throttle", "100", "--save-plan", str(tmp_path / "plan.json")) == 0
@@ -124,7 +124,7 @@ def test_the_json_and_the_saved_file_hold_the_same_moves(
     }
 
 
-def test_saving_replaces_an_earlier_plan_but_no_other_file(
+def test_saving_a_balance_plan_overwrites_an_earlier_plan_but_no_other_file(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:
     path = tmp_path / "client.properties"
@@ -138,7 +138,7 @@ def test_saving_replaces_an_earlier_plan_but_no_other_file(
     assert len(read_reassignment_file(path)) == 3
 
 
-def test_an_unknown_size_is_not_reported_as_zero(cluster: UnevenCluster, capsys: Capture) -> None:
+def test_balance_does_not_report_an_unknown_size_as_zero(cluster: UnevenCluster, capsys: Capture) -> None:
     async def save_journal() -> None:
         moves = [Move(("orders", 0), (1, 2), (4, 2), None)]
         async with open_journal(
@@ -154,7 +154,7 @@ def test_an_unknown_size_is_not_reported_as_zero(cluster: UnevenCluster, capsys:
     assert capsys.readouterr().out.endswith("1 partition of 1 topic, size unknown.\n")
 
 
-def test_a_balance_is_throttled_and_audited_and_a_second_one_has_nothing_to_do(
+def test_throttled_and_audited_balance_leaves_nothing_for_a_second_run(
     cluster: UnevenCluster, capsys: Capture
 ) -> None:
     rates: set[str] = set()
@@ -170,7 +170,9 @@ def test_a_balance_is_throttled_and_audited_and_a_second_one_has_nothing_to_do(
     ]
 
 
-def test_a_goal_that_is_out_of_reach_is_not_called_balanced(cluster: UnevenCluster, capsys: Capture) -> None:
+def test_balance_does_not_report_success_when_its_goal_is_unreachable(
+    cluster: UnevenCluster, capsys: Capture
+) -> None:
     assert run("--limit", "5%", "--execute") == 0
     out, err = capsys.readouterr()
     assert "no worthwhile move gets closer" in out
@@ -200,7 +202,7 @@ def test_an_unfinished_balance_blocks_a_new_one_and_can_be_resumed(
 
 
 @pytest.mark.parametrize("flag", ["--resume", "--cancel"])
-def test_the_guards_apply_to_an_unfinished_balance(cluster: UnevenCluster, flag: str) -> None:
+def test_safety_guards_apply_to_an_unfinished_balance(cluster: UnevenCluster, flag: str) -> None:
     interrupt_a_balance(cluster)
     assert run(flag, "--read-only") == 3
     assert cluster.audit()[-1]["phase"] == "refused"
@@ -219,7 +221,9 @@ def test_an_unfinished_balance_is_not_applied_to_another_cluster(
     assert (len(cluster.started), len(cluster.copying), bool(cluster.throttles)) == (1, 1, True)
 
 
-def test_cancelling_removes_the_move_and_the_throttle(cluster: UnevenCluster, capsys: Capture) -> None:
+def test_cancelling_a_balance_removes_the_reassignment_and_the_throttle(
+    cluster: UnevenCluster, capsys: Capture
+) -> None:
     interrupt_a_balance(cluster)
     assert run("--cancel") == 0
     assert (cluster.replica_counts(), cluster.throttles, cluster.journal()) == ([4, 4, 4, 0], {}, None)
@@ -247,7 +251,7 @@ def test_cancelling_removes_the_move_and_the_throttle(cluster: UnevenCluster, ca
     ],
 )
 @pytest.mark.usefixtures("cluster")
-def test_bad_options_are_usage_errors(options: tuple[str, ...], message: str) -> None:
+def test_invalid_balance_options_are_usage_errors(options: tuple[str, ...], message: str) -> None:
     with pytest.raises(click.UsageError, match=message):
         run(*options)
 
@@ -267,7 +271,7 @@ def test_balance_reports_an_unknown_broker_a_bad_path_and_unknown_capacity(
     assert cluster.started == []
 
 
-def test_planning_progress_is_cleared_and_a_late_report_is_ignored(capsys: Capture) -> None:
+def test_balance_clears_its_planning_progress_and_ignores_late_updates(capsys: Capture) -> None:
     with PlanningProgress(is_terminal=True) as progress:
         progress.report(0.4)
     progress.report(0.5)
@@ -276,7 +280,7 @@ def test_planning_progress_is_cleared_and_a_late_report_is_ignored(capsys: Captu
 
 
 @pytest.mark.parametrize(("is_terminal", "routine_lines"), [(False, 3), (True, 0)])
-def test_a_log_gets_progress_at_intervals_and_a_pause_at_once(
+def test_balance_logs_progress_at_intervals_and_a_pause_immediately(
     capsys: Capture, *, is_terminal: bool, routine_lines: int
 ) -> None:
     running = "Reassigning: {} of 99 partitions done, about 3 min left."

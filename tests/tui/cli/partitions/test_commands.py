@@ -52,7 +52,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> InMemoryCluster:
 
 
 @pytest.mark.parametrize("named", [("orders",), ("orders:0",), ()])
-async def test_cancel_skips_partitions_that_are_not_being_reassigned(
+async def test_reassignment_cancel_skips_partitions_that_are_not_being_reassigned(
     cluster: InMemoryCluster, named: tuple[str, ...], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
@@ -70,7 +70,7 @@ async def test_whole_topic_argument_takes_precedence_over_its_partitions(
     assert cluster.moving == {}
 
 
-async def test_cancel_ignores_an_idle_topic_and_refuses_an_unknown_one(
+async def test_reassignment_cancel_ignores_an_idle_topic_and_refuses_an_unknown_one(
     cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
@@ -81,7 +81,7 @@ async def test_cancel_ignores_an_idle_topic_and_refuses_an_unknown_one(
     assert cluster.moving
 
 
-async def test_election_fails_when_no_topic_is_visible(
+async def test_leader_election_fails_when_no_topic_is_visible(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def snapshot() -> ClusterSnapshot:
@@ -130,13 +130,13 @@ async def test_reassign_refuses_a_topic_without_an_assignment(wanted: Reassignme
 
 
 @pytest.mark.parametrize("word", ["", " ", ":0"])
-def test_empty_topic_argument_is_refused(word: str) -> None:
+def test_partition_commands_refuse_an_empty_topic_argument(word: str) -> None:
     """An unset shell variable produces such an argument."""
     with pytest.raises(ConfigError, match="has no topic name"):
         parse_partitions((word,))
 
 
-def test_partition_assigned_twice_is_refused() -> None:
+def test_reassign_refuses_a_partition_that_is_assigned_twice() -> None:
     with pytest.raises(ConfigError, match="orders-0 is assigned twice"):
         parse_assignments(("orders:0=1", "orders:1=1", "orders:0=2"))
 

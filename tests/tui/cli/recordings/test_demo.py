@@ -15,7 +15,7 @@ from tests.tui.views.replay_console import replay
 DEMO = Path(recordings.__file__).with_name("demo.ktui")
 
 
-def test_the_incident_begins_a_few_seconds_after_the_demo() -> None:
+def test_demo_incident_begins_a_few_seconds_after_startup() -> None:
     player = Player(Recording(DEMO))
     seek_before_first_problem(player)
     assert not problem_keys(player.snapshot)
@@ -24,7 +24,7 @@ def test_the_incident_begins_a_few_seconds_after_the_demo() -> None:
     assert any(trouble.startswith("broker 2") for trouble in problem_keys(player.snapshot))
 
 
-async def test_the_hint_follows_the_incident_and_its_keys_lead_to_the_problem() -> None:
+async def test_demo_hint_tracks_the_incident_and_its_keys_open_the_problem() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         assert player is not None
@@ -47,7 +47,7 @@ async def test_the_hint_follows_the_incident_and_its_keys_lead_to_the_problem() 
         await hint_at(180, "Everything has recovered. Press 7")
 
 
-async def test_the_key_filter_finds_sample_records_up_to_the_playback_time() -> None:
+async def test_demo_key_filter_finds_sample_records_up_to_the_playback_time() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         assert player is not None
@@ -71,7 +71,7 @@ async def test_the_key_filter_finds_sample_records_up_to_the_playback_time() -> 
         assert not ui.app.has_dialog
 
 
-async def test_the_suggested_filter_fits_the_topic() -> None:
+async def test_demo_suggests_a_filter_that_fits_the_topic() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         assert player is not None
@@ -90,7 +90,7 @@ async def test_demo_file_has_no_records_in_an_ordinary_replay() -> None:
         await ui.until(lambda: "Not available in a replay" in ui.text)
 
 
-async def test_a_copied_row_has_its_rate_but_no_sparkline() -> None:
+async def test_copied_table_row_includes_its_rate_but_no_sparkline() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         player.seek(player.playing.begins_at + 30)

@@ -11,7 +11,9 @@ from ktui.adapters.recordings.writer import RecordingFile
 from ktui.tui.cli.recordings.record import _RecordingReporter
 
 
-def test_abandoned_authentication_is_reported_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_recorder_reports_once_that_it_gave_up_authenticating(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     messages: list[str] = []
     monkeypatch.setattr("ktui.tui.cli.recordings.record._print_timestamped", messages.append)
     file = RecordingFile(tmp_path / "r", limit_bytes=1_000_000)

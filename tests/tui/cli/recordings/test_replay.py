@@ -47,7 +47,7 @@ def path(tmp_path: Path, recorded: bytes) -> Path:
     return made
 
 
-def test_without_a_terminal_the_end_is_printed_in_utc(path: Path) -> None:
+def test_replay_without_a_terminal_prints_the_end_of_the_recording_in_utc(path: Path) -> None:
     done = ktui("replay", str(path), TZ="Asia/Kolkata")
     assert (done.returncode, done.stderr) == (1, "")
     assert done.stdout.startswith(
@@ -60,7 +60,7 @@ def test_without_a_terminal_the_end_is_printed_in_utc(path: Path) -> None:
 
 
 @pytest.mark.thorough
-def test_replay_of_a_gap_says_that_no_data_was_received(tmp_path: Path) -> None:
+def test_replay_of_a_recording_gap_says_that_no_data_was_received(tmp_path: Path) -> None:
     path = tmp_path / "interrupted.ktui"
     for begins_s in (0, 10_000):
         studio = Studio(path)
@@ -162,7 +162,7 @@ def test_record_and_replay_usage_errors_exit_2(path: Path, arguments: list[str],
     assert sentence in done.stderr
 
 
-def test_record_does_not_overwrite_a_file_that_is_not_a_recording(tmp_path: Path) -> None:
+def test_record_command_does_not_overwrite_a_file_that_is_not_a_recording(tmp_path: Path) -> None:
     thesis = tmp_path / "thesis.txt"
     thesis.write_text("my thesis")
     done = ktui("record", str(thesis), "-b", "127.0.0.1:1")
@@ -172,14 +172,14 @@ def test_record_does_not_overwrite_a_file_that_is_not_a_recording(tmp_path: Path
 
 
 @pytest.mark.thorough
-def test_a_cluster_that_cannot_be_reached_leaves_no_file(tmp_path: Path) -> None:
+def test_recording_an_unreachable_cluster_leaves_no_file(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "new.ktui"), "-b", "127.0.0.1:1", "--timeout", "1")
     assert done.returncode == 2
     assert "127.0.0.1:1: connect: connection refused" in done.stderr
     assert list(tmp_path.iterdir()) == []
 
 
-def test_the_demo_is_printed_where_there_is_no_terminal() -> None:
+def test_demo_prints_text_when_there_is_no_terminal() -> None:
     done = ktui("demo")
     assert (done.returncode, done.stderr) == (0, "")
     assert "3 of 3 up" in done.stdout

@@ -72,7 +72,7 @@ async def values(records: InputRecords) -> list[bytes | None]:
     return [record.value async for record in records if record is not None]
 
 
-async def test_lines_are_split_regardless_of_chunk_boundaries() -> None:
+async def test_produce_splits_input_lines_regardless_of_chunk_boundaries() -> None:
     text = b"\xef\xbb\xbfone\ntwo\r\n\nfour\xff\nlast"
     expected = [b"one", b"two", b"", b"four\xff", b"last"]
     for size in range(1, len(text) + 1):
@@ -82,12 +82,12 @@ async def test_lines_are_split_regardless_of_chunk_boundaries() -> None:
     assert await values(InputRecords(TextLineParser(), Chunks([]))) == []
 
 
-async def test_line_numbers_include_skipped_lines() -> None:
+async def test_produce_line_numbers_include_skipped_lines() -> None:
     records = InputRecords(JsonLineParser(), Chunks([b'\n{"value":"a"}\n\n{"value":"b"}']))
     assert [r.number async for r in records if r is not None] == [2, 4]
 
 
-async def test_a_signal_that_ends_the_input_is_handled_before_the_truncated_last_line() -> None:
+async def test_produce_handles_a_signal_before_the_truncated_last_input_line() -> None:
     loop, chunks, seen = asyncio.get_running_loop(), [b"whole\ntrunc"], []
 
     def read(_: int) -> bytes:
@@ -110,7 +110,7 @@ async def test_a_signal_that_ends_the_input_is_handled_before_the_truncated_last
     assert (task.cancelled(), seen) == (True, [b"whole"])
 
 
-async def test_reading_stops_once_a_line_exceeds_the_record_size_limit() -> None:
+async def test_produce_stops_reading_once_a_line_exceeds_the_record_size_limit() -> None:
     pieces = iter([b"one\n", *[b"x" * (MAX_DECOMPRESSED_BYTES * 3 // 5)] * 9])
     records = InputRecords(
         TextLineParser(), lambda _: next(pieces), ProduceProgress(limit=record_size_limit("t", 100, 0))
@@ -124,7 +124,7 @@ async def test_reading_stops_once_a_line_exceeds_the_record_size_limit() -> None
 
 
 @pytest.mark.thorough
-async def test_long_line_is_not_copied_for_each_chunk() -> None:
+async def test_produce_does_not_copy_a_long_input_line_for_each_chunk() -> None:
     """Repeated copying took half a minute."""
     pieces = [b"x" * 16_384] * 2_000
     before = time.process_time()
@@ -133,7 +133,7 @@ async def test_long_line_is_not_copied_for_each_chunk() -> None:
     assert time.process_time() - before < 10
 
 
-async def test_input_yields_none_when_no_complete_line_is_available() -> None:
+async def test_produce_input_yields_none_when_no_complete_line_is_available() -> None:
     source, sink = os.pipe()
     request_seen = threading.Event()
 
@@ -179,7 +179,7 @@ async def test_unreadable_standard_input_is_reported() -> None:
         (["-p", "a", "--schema-registry", "http://r:2", "produce", "t"], "http://r:2"),
     ],
 )
-def test_produce_uses_only_a_registry_from_the_command_line(
+def test_produce_uses_only_a_schema_registry_given_on_the_command_line(
     monkeypatch: pytest.MonkeyPatch, words: list[str], url: str | None
 ) -> None:
     """A registry from the profile or the environment is used only for reading."""

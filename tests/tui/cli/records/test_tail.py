@@ -60,7 +60,7 @@ def test_tail_echoes_each_given_time_with_its_zone() -> None:
     assert list(time_range_notes(spec(start="-5"))) == []
 
 
-def test_tail_options_are_mapped_to_the_spec() -> None:
+def test_tail_options_are_mapped_to_the_read_specification() -> None:
     given = spec(
         key="5",
         key_format="int32",
@@ -117,7 +117,7 @@ def test_tail_usage_errors_exit_2(arguments: list[str]) -> None:
     assert CliRunner().invoke(tail, ["-b", "h:1", *topic, *arguments]).exit_code == 2
 
 
-def test_record_line_formats_time_key_headers_and_value() -> None:
+def test_tail_record_line_formats_time_key_headers_and_value() -> None:
     assert tail_text.record_line(record(), None) == (
         '2023-11-14T22:13:20.123Z  p4  182711  c42  {trace=abc, none=<null>}  {"id": 1}\n'
     )
@@ -178,7 +178,7 @@ def test_json_tail_summary_has_counts_partitions_and_completeness() -> None:
     )
 
 
-def test_the_summary_of_a_single_partition_is_singular() -> None:
+def test_tail_summary_uses_the_singular_for_one_partition() -> None:
     single = view(places=view().places[:1], evidence=PartitionerEvidence())
     assert " of 1 partition, " in tail_text.tail_summary(single, StopReason.END)
 

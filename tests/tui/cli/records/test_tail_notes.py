@@ -17,12 +17,12 @@ HEALTHY = TailSnapshot(TailSpec("orders"))
 FAILING = replace(HEALTHY, places=[PartitionPosition(2, 0, 0, 0, is_read=True, trouble="refused")])
 
 
-def test_a_note_is_reported_once() -> None:
+def test_tail_reports_each_notice_only_once() -> None:
     notes, view = LiveNotes(), replace(HEALTHY, notes=("expired",))
     assert [notes.take(view, now) for now in (0, 1)] == [["expired"], []]
 
 
-def test_a_lasting_outage_and_its_end_are_reported_once() -> None:
+def test_tail_reports_a_lasting_outage_and_its_end_once_each() -> None:
     notes = LiveNotes()
     assert notes.take(FAILING, 0) == []
     assert "orders-2: refused" in notes.take(FAILING, 5)[0]
@@ -31,20 +31,20 @@ def test_a_lasting_outage_and_its_end_are_reported_once() -> None:
     assert notes.take(HEALTHY, 8) == []
 
 
-def test_a_failed_tail_has_not_resumed() -> None:
+def test_failed_tail_is_not_reported_as_resumed() -> None:
     notes = LiveNotes()
     notes.take(FAILING, 0)
     assert notes.take(FAILING, 5)
     assert notes.take(replace(FAILING, stopped=StopReason.FAILED), 6) == []
 
 
-def test_similar_notes_are_reported_once_a_minute() -> None:
+def test_tail_reports_similar_notices_at_most_once_a_minute() -> None:
     notes = LiveNotes()
     taken = [notes.take(replace(HEALTHY, notes=(f"throttled {now}s",)), now) for now in (1, 2.5, 70)]
     assert taken == [["throttled 1s"], [], ["throttled 70s"]]
 
 
-def test_only_a_transaction_that_stays_open_is_reported() -> None:
+def test_tail_reports_a_transaction_only_if_it_stays_open() -> None:
     def blocked_at(offset: int) -> TailSnapshot:
         place = PartitionPosition(2, 0, offset, offset, is_read=True, held_back=4)
         return replace(HEALTHY, places=[place], counts=TailCounts(held_back=4))
@@ -55,7 +55,7 @@ def test_only_a_transaction_that_stays_open_is_reported() -> None:
     assert "partition 2" in taken[2][0]
 
 
-def test_an_offline_partition_does_not_hide_a_later_outage() -> None:
+def test_tail_still_reports_an_outage_that_follows_an_offline_partition() -> None:
     notes = LiveNotes()
     both = replace(FAILING, places=[*FAILING.places, PartitionPosition(3, 0, 0, 0, True, trouble="refused")])
     views = [FAILING, FAILING, both, FAILING, both, both, both, FAILING, both, both]
@@ -64,7 +64,7 @@ def test_an_offline_partition_does_not_hide_a_later_outage() -> None:
     assert reported == {1: "orders-2:", 5: "orders-3:", 9: "orders-3:"}
 
 
-def test_the_summary_does_not_repeat_a_live_note(
+def test_tail_summary_does_not_repeat_an_earlier_notice(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def run() -> None:

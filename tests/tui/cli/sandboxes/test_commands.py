@@ -67,7 +67,7 @@ def test_omitted_sandbox_options_keep_their_previous_values() -> None:
     assert dict(build_sandbox_spec(SandboxOptions(properties=("d=e = f",))).properties) == {"d": "e = f"}
 
 
-def test_kafka_version_is_remembered_and_implies_the_mode() -> None:
+def test_sandbox_kafka_version_is_remembered_and_implies_the_mode() -> None:
     assert (
         build_sandbox_spec(SandboxOptions(kafka_version="2.4")).mode,
         build_sandbox_spec(SandboxOptions(kafka_version="3.6")).mode,
@@ -81,7 +81,7 @@ def test_kafka_version_is_remembered_and_implies_the_mode() -> None:
     assert build_sandbox_spec(SandboxOptions()).kafka_version is None
 
 
-def test_data_directory_keeps_its_mode_if_the_version_supports_it(tmp_path: Path) -> None:
+def test_sandbox_data_directory_keeps_its_mode_if_the_version_supports_it(tmp_path: Path) -> None:
     folder = tmp_path / "z"
     save_sandbox(SandboxMode.ZOOKEEPER, folder)
     assert (
@@ -91,7 +91,7 @@ def test_data_directory_keeps_its_mode_if_the_version_supports_it(tmp_path: Path
 
 
 @pytest.mark.parametrize("text", ["foo", "=bar", "a b=c", ""])
-def test_a_property_without_a_name_or_value_is_refused(text: str) -> None:
+def test_sandbox_refuses_a_broker_property_without_a_name_or_value(text: str) -> None:
     with pytest.raises(click.UsageError, match="expected name=value"):
         build_sandbox_spec(SandboxOptions(properties=(text,)))
 
@@ -119,7 +119,7 @@ def test_node_name_in_both_sandboxes_requires_a_mode() -> None:
     )
 
 
-def test_status_down_and_fault_handle_a_missing_sandbox() -> None:
+def test_sandbox_status_down_and_fault_handle_a_missing_sandbox() -> None:
     runner = CliRunner()
     status = runner.invoke(sandbox, ["status"])
     assert (status.exit_code, "No sandbox found" in status.stdout) == (0, True)
@@ -131,7 +131,7 @@ def test_status_down_and_fault_handle_a_missing_sandbox() -> None:
     assert "ktui sandbox up" in str(fault.exception)
 
 
-def test_status_shows_every_node(tmp_path: Path) -> None:
+def test_sandbox_status_shows_every_node(tmp_path: Path) -> None:
     save_sandbox(SandboxMode.ZOOKEEPER, tmp_path / "z", running=True)
     shown = CliRunner().invoke(sandbox, ["status", "--data-dir", str(tmp_path / "z")]).stdout
     assert f"broker-1     running  127.0.0.1:20000  pid {os.getpid()}" in shown

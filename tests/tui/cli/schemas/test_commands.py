@@ -68,7 +68,7 @@ def test_schema_list_prints_text_json_and_csv(stub: StubRegistry) -> None:
     ]
 
 
-def test_schema_list_with_names_needs_one_request(stub: StubRegistry) -> None:
+def test_schema_list_of_names_only_needs_one_request(stub: StubRegistry) -> None:
     assert run(stub, "list", "--names").stdout.splitlines() == ["orders-value", "shop.Item"]
     unknown = {"type": None, "versions": None, "compatibility": None}
     assert document(stub, "list", "--names") == {
@@ -80,7 +80,7 @@ def test_schema_list_with_names_needs_one_request(stub: StubRegistry) -> None:
     assert stub.asked == ["/subjects"] * 2
 
 
-def test_numbers_of_a_schema_are_shown_as_they_were_registered() -> None:
+def test_schema_show_prints_numbers_exactly_as_registered() -> None:
     """Reformatted numbers would make a different schema when the output is registered again."""
     version = SchemaVersion("s", 1, 1, "JSON", '{"maximum":12345678901234567.89,"default":1.10}')
     assert list(schema_lines(version, is_coloured=False)) == [
@@ -91,7 +91,7 @@ def test_numbers_of_a_schema_are_shown_as_they_were_registered() -> None:
     ]
 
 
-def test_a_schema_is_shown_ready_for_a_file(stub: StubRegistry) -> None:
+def test_schema_show_output_can_be_saved_as_a_schema_file(stub: StubRegistry) -> None:
     assert json.loads(run(stub, "show", "orders-value").stdout) == order(CURRENCY)
     assert json.loads(run(stub, "show", "orders-value", "1").stdout) == order()
     assert run(stub, "show", "shop.Item").stdout.splitlines()[2] == "    string sku = 1;"
@@ -106,7 +106,7 @@ def test_a_schema_is_shown_ready_for_a_file(stub: StubRegistry) -> None:
     )
 
 
-def test_a_schema_has_colours_at_a_terminal() -> None:
+def test_schema_show_uses_colours_on_a_terminal() -> None:
     text = '{"name": "Ord\\u001b[2Jer", "size": 5}'
     plain, coloured = (
         list(schema_lines(SchemaVersion("order", 1, 1, "AVRO", text), is_coloured=is_coloured))
@@ -175,7 +175,7 @@ def test_unreadable_subject_with_a_slash_does_not_hide_the_others(stub: StubRegi
     )
 
 
-def test_the_first_rows_do_not_wait_for_the_last() -> None:
+def test_schema_list_prints_the_first_rows_before_all_subjects_load() -> None:
     with StatefulRegistry() as server:
         names = [f"topic-{number:02}-value" for number in range(50)]
         for name in names:

@@ -172,7 +172,7 @@ async def test_topic_describe_escapes_control_characters_and_hides_secrets(
     assert r"Topic no\x1b[2Jpe does not exist" in captured.err
 
 
-async def test_describe_names_the_users_and_keeps_failed_checks_off_standard_output(
+async def test_topic_describe_lists_clients_and_keeps_failed_checks_off_standard_output(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
@@ -263,7 +263,7 @@ async def test_topic_delete_succeeds_when_each_name_is_confirmed(
     assert capsys.readouterr().out == "Deleted a.\nDeleted b.\n"
 
 
-async def test_delete_with_a_backup_prints_the_restore_command(
+async def test_topic_delete_with_a_backup_prints_the_restore_command(
     two: Stage, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     back_up = AsyncMock(return_value=())
@@ -283,7 +283,7 @@ async def test_delete_with_a_backup_prints_the_restore_command(
     ]
 
 
-async def test_failed_deletion_names_the_topics_not_attempted(
+async def test_failed_topic_deletion_lists_the_topics_not_attempted(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     two.admin.put("c", ((1, 2),))
@@ -303,7 +303,7 @@ async def test_failed_deletion_names_the_topics_not_attempted(
 
 
 @pytest.mark.parametrize("confirmed", [[], ["a"], ["a", "x"], ["a", "B"]])
-async def test_delete_without_a_terminal_refuses_all_unless_all_are_confirmed(
+async def test_topic_delete_without_a_terminal_refuses_all_unless_all_are_confirmed(
     two: Stage, confirmed: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sys, "stdin", io.StringIO(""))
@@ -313,7 +313,7 @@ async def test_delete_without_a_terminal_refuses_all_unless_all_are_confirmed(
 
 
 @pytest.mark.parametrize("typed", ["a\nb\n", "a\nb"])
-async def test_delete_asks_for_each_name_on_a_terminal(
+async def test_topic_delete_asks_for_each_name_on_a_terminal(
     two: Stage, typed: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(sys, "stdin", io.StringIO(typed))
@@ -325,7 +325,7 @@ async def test_delete_asks_for_each_name_on_a_terminal(
 
 
 @pytest.mark.parametrize("typed", ["a\nbb\n", "a\n", "", "a\nyes\n"])
-async def test_no_topic_is_deleted_if_one_name_is_mistyped(
+async def test_multi_topic_delete_deletes_nothing_if_a_name_is_mistyped(
     two: Stage, typed: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sys, "stdin", io.StringIO(typed))
@@ -335,19 +335,19 @@ async def test_no_topic_is_deleted_if_one_name_is_mistyped(
     assert two.admin.sent == []
 
 
-async def test_no_topic_is_deleted_if_one_is_protected(two: Stage) -> None:
+async def test_multi_topic_delete_deletes_nothing_if_a_topic_is_protected(two: Stage) -> None:
     with pytest.raises(GuardError, match="b is protected"):
         await delete_topics(ConnectionConfig(protected_topics=("b",)), ["a", "b"], ["a", "b"])
     assert two.admin.sent == []
 
 
-async def test_no_topic_is_deleted_if_one_does_not_exist(two: Stage) -> None:
+async def test_multi_topic_delete_deletes_nothing_if_a_topic_does_not_exist(two: Stage) -> None:
     with pytest.raises(RequestError, match="Topic c does not exist"):
         await delete_topics(two.target, ["a", "c"], ["a", "c"])
     assert two.admin.sent == []
 
 
-async def test_queued_deletion_exits_4(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_queued_topic_deletion_exits_4(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
     two.admin.mode = Mode.ZOOKEEPER
     two.admin.marked["a"] = True
     assert await delete_topics(two.target, ["a"], ["a"]) == 4

@@ -26,7 +26,7 @@ def target() -> Iterator[ConnectionConfig]:
             yield ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
 
 
-async def test_lists_and_descriptions_find_the_offline_partitions_of_status(
+async def test_topic_list_and_describe_report_the_same_offline_partitions_as_status(
     target: ConnectionConfig, capsys: pytest.CaptureFixture[str]
 ) -> None:
     await _run_status(target, as_json=True, limit=None, watch_s=None)
@@ -46,7 +46,7 @@ async def test_lists_and_descriptions_find_the_offline_partitions_of_status(
     assert described["partitions"][index]["offline_replicas"] == [2]
 
 
-async def test_a_list_says_that_the_metadata_is_frozen(
+async def test_topic_list_warns_that_the_metadata_is_frozen(
     target: ConnectionConfig, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     read = OpenCluster.snapshot
@@ -59,7 +59,7 @@ async def test_a_list_says_that_the_metadata_is_frozen(
     assert "metadata is frozen" in capsys.readouterr().err
 
 
-async def test_a_list_of_a_healthy_cluster_waits_for_no_further_check(
+async def test_topic_list_of_a_healthy_cluster_waits_for_no_further_check(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delattr(OpenCluster, "with_reachability")

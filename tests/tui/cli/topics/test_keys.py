@@ -55,14 +55,14 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Cap
     return run
 
 
-def test_the_options_agree_with_the_sampler() -> None:
+def test_topic_keys_options_match_the_key_sampler() -> None:
     """The command does not import these values, because every topic command would then load the record modules."""
     options = {option.name: option for option in commands.show_keys.params}
     assert isinstance(top := options["top"].type, click.IntRange)
     assert (top.max, options["records"].default) == (MAX_TOP_KEYS, SampleLimits().records)
 
 
-def test_all_formats_show_the_top_keys_and_the_size_of_the_sample(log: FakePartition, run: Run) -> None:
+def test_topic_keys_shows_the_top_keys_and_sample_size_in_every_format(log: FakePartition, run: Run) -> None:
     log.append([(b"a", b"v")] * 5 + [(b"", None)] * 3 + [(None, b"v"), (b"rare", b"v")])
     document = json.loads(run("json", top=2))
     assert [(key["key"], key["share"], key["partition"]) for key in document["keys"]] == [
@@ -82,7 +82,9 @@ def test_all_formats_show_the_top_keys_and_the_size_of_the_sample(log: FakeParti
     assert "sampled 10 records" in note
 
 
-def test_binary_keys_are_exact_in_json_and_cannot_control_a_terminal(log: FakePartition, run: Run) -> None:
+def test_sampled_binary_keys_are_exact_in_json_and_cannot_control_a_terminal(
+    log: FakePartition, run: Run
+) -> None:
     raw = [(42).to_bytes(8), b"\x1b[2J\x7f", "\x9b\u202e".encode(), b"\xff\xfe\xfd"]
     log.append([(key, b"v") for rank, key in enumerate(raw) for _ in range(len(raw) - rank)])
     text, line = run("text"), run("json")
@@ -92,7 +94,7 @@ def test_binary_keys_are_exact_in_json_and_cannot_control_a_terminal(log: FakePa
 
 
 @pytest.mark.parametrize("output", FORMATS)
-def test_masked_fields_stay_masked(output: str, log: FakePartition, run: Run) -> None:
+def test_topic_keys_keeps_masked_fields_masked(output: str, log: FakePartition, run: Run) -> None:
     avro = b"\x0cberlin\x0csecret"
     decodable = (b'{"shop":"paris\\ud800","card":"secret"}', b"\0\0\0\0\x07" + avro)
     undecodable = (b"secret", b"\0\0\0\0\x08" + avro, b"\0\0\0\0\x07\x0csecret\xff")
@@ -108,13 +110,15 @@ def test_masked_fields_stay_masked(output: str, log: FakePartition, run: Run) ->
         assert not any(row["key_base64"] or row["not_decoded"] for row in rows)
 
 
-def test_keys_that_look_the_same_when_masked_keep_their_own_shares(log: FakePartition, run: Run) -> None:
+def test_topic_keys_counts_keys_separately_when_masking_makes_them_look_alike(
+    log: FakePartition, run: Run
+) -> None:
     log.append([(b"secret-1", b"v")] * 3 + [(b"secret-2", b"v")])
     document = json.loads(run("json", mask_rules=(MaskRule("orders", None, RecordPart.KEY),)))
     assert [(key["key"], key["share"]) for key in document["keys"]] == [("***", 0.75), ("***", 0.25)]
 
 
-def test_the_output_says_how_much_of_the_topic_the_sample_represents(cluster: LogCluster, run: Run) -> None:
+def test_topic_keys_reports_how_much_of_the_topic_the_sample_covers(cluster: LogCluster, run: Run) -> None:
     for log in cluster.create("orders", 100):
         log.append([(b"everywhere", b"v")] * 20)
     assert "represents only 50.0% of the records" in run("text")
@@ -122,14 +126,14 @@ def test_the_output_says_how_much_of_the_topic_the_sample_represents(cluster: Lo
     assert json.loads(run("json"))["coverage"] == 0.5
 
 
-def test_a_key_with_an_unknown_schema_is_marked(log: FakePartition, run: Run) -> None:
+def test_topic_keys_marks_a_key_with_an_unknown_schema(log: FakePartition, run: Run) -> None:
     log.append([(b"\0\0\0\0\x08abc", b"v")])
     with StubRegistry() as registry:
         assert "▲" in run("text", schema_registry=registry.url)
         assert "8" in json.loads(run("json", schema_registry=registry.url))["keys"][0]["not_decoded"]
 
 
-def test_counts_are_unknown_if_an_open_transaction_holds_back_everything(
+def test_key_counts_are_unknown_if_an_open_transaction_blocks_all_records(
     log: FakePartition, run: Run
 ) -> None:
     assert run("text") == "The topic has no records.\n"
@@ -140,6 +144,6 @@ def test_counts_are_unknown_if_an_open_transaction_holds_back_everything(
     assert (document["distinct_keys"], document["null_keys"], document["tombstones"]) == (None, None, None)
 
 
-def test_a_missing_topic_is_an_error(run: Run) -> None:
+def test_topic_keys_fails_for_a_missing_topic(run: Run) -> None:
     with pytest.raises(RequestError, match="Topic orders does not exist"):
         run("text")

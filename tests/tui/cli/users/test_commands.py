@@ -69,7 +69,9 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
     return types
 
 
-def test_password_is_read_from_a_private_file_or_a_command(users: InMemoryUsers, tmp_path: Path) -> None:
+def test_scram_password_is_read_from_a_private_file_or_a_command(
+    users: InMemoryUsers, tmp_path: Path
+) -> None:
     file = tmp_path / "password"
     file.write_text(f"{NEW}\n")
     file.chmod(0o600)
@@ -82,7 +84,7 @@ def test_password_is_read_from_a_private_file_or_a_command(users: InMemoryUsers,
         run("set", "bob", "--password-file", str(file))
 
 
-def test_a_password_is_typed_twice(users: InMemoryUsers, typing: Callable[..., list[str]]) -> None:
+def test_scram_password_prompt_asks_twice(users: InMemoryUsers, typing: Callable[..., list[str]]) -> None:
     prompts = typing(NEW, NEW)
     run("set", "bob")
     assert prompts == ["Password: ", "Confirm password: "]
@@ -109,7 +111,7 @@ def test_a_password_is_typed_twice(users: InMemoryUsers, typing: Callable[..., l
         (("--password", "secret"), "No such option"),
     ],
 )
-def test_invalid_options_are_refused_before_the_password_prompt(
+def test_invalid_user_options_are_refused_before_the_password_prompt(
     users: InMemoryUsers, typing: Callable[..., list[str]], words: tuple[str, ...], why: str
 ) -> None:
     prompts = typing()
@@ -126,7 +128,7 @@ def test_password_is_not_prompted_for_without_a_terminal(
         run("set", "bob")
 
 
-def test_a_user_is_deleted_by_name(users: InMemoryUsers, capsys: pytest.CaptureFixture[str]) -> None:
+def test_scram_user_is_deleted_by_name(users: InMemoryUsers, capsys: pytest.CaptureFixture[str]) -> None:
     run("delete", "ann", "--confirm", "ann")
     assert capsys.readouterr().out == "Deleted user ann.\n"
     assert users.users == {}

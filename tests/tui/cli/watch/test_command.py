@@ -81,7 +81,7 @@ def test_watch_selects_clusters_from_profiles_and_options(
     } == watched
 
 
-def test_environment_does_not_override_named_profiles(
+def test_watch_ignores_environment_overrides_for_named_profiles(
     chosen: Choose, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("KTUI_BOOTSTRAP_SERVER", "127.0.0.1:9")
@@ -182,7 +182,7 @@ def test_watch_reports_and_survives_a_dead_cluster_and_a_password_prompt(tmp_pat
     assert "Traceback" not in watch.printed
 
 
-def test_an_unreadable_receiver_stops_no_cluster_and_is_read_again(tmp_path: Path) -> None:
+def test_watch_keeps_monitoring_and_retries_when_an_alert_receiver_file_is_unreadable(tmp_path: Path) -> None:
     at = f'bootstrap_servers = ["{closed_port()}"]'
     config = f'[profiles.prod]\n{at}\n[profiles.staging]\n{at}\nalerts = [{{ file = "staging.url" }}]'
     unreadable = 'ktui_receivers_unreadable{cluster_name="%s"}'
@@ -197,7 +197,7 @@ def test_an_unreadable_receiver_stops_no_cluster_and_is_read_again(tmp_path: Pat
     assert "s3cret" not in watch.printed
 
 
-def test_the_watcher_exits_if_every_profile_has_an_unreadable_receiver() -> None:
+def test_watcher_exits_if_every_profile_has_an_unreadable_alert_receiver() -> None:
     profile = f'[profiles.a]\nbootstrap_servers = ["{closed_port()}"]\nalerts = [{{ file = "absent.url" }}]'
     config_path().parent.mkdir(parents=True)
     config_path().write_text(profile)

@@ -7,7 +7,7 @@ import os
 from ktui.tui.cli.watch.printer import BackgroundPrinter
 
 
-def test_lines_wait_in_order_and_those_past_the_limit_are_counted() -> None:
+def test_background_printer_keeps_lines_in_order_and_counts_dropped_lines() -> None:
     reading, writing = os.pipe()
     printer, long = BackgroundPrinter(writing, limit=2), "x" * 1_000_000
     with os.fdopen(reading) as reader:

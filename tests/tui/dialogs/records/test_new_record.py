@@ -11,7 +11,7 @@ from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, reco
 from ktui.tui.dialogs.records.new_record import VALUE_KINDS, build_record
 
 
-def test_a_form_record_is_encoded_with_the_schema_file_of_its_topic(tmp_path: Path) -> None:
+def test_produce_form_encodes_a_record_with_the_schema_file_of_its_topic(tmp_path: Path) -> None:
     (tmp_path / "a.avsc").write_text(
         '{"type": "record", "name": "A", "fields": [{"name": "id", "type": "int"}]}'
     )
@@ -22,7 +22,7 @@ def test_a_form_record_is_encoded_with_the_schema_file_of_its_topic(tmp_path: Pa
         build_record({**values, "value": '{"id": true}'}, encoders)
 
 
-def test_an_oversized_form_record_is_reported_without_a_line_number() -> None:
+def test_produce_form_reports_an_oversized_record_without_a_line_number() -> None:
     values = {"key": "k", "kind": VALUE_KINDS[0], "value": "v" * 200, "headers": "", "partition": ""}
     with pytest.raises(
         RecordTooLargeError, match=r"^a record of 271 bytes is too large, even .* at most 70 "
