@@ -8,7 +8,7 @@ SIZE = (80, 24)
 BODY = 23
 
 
-async def test_scrolling_does_not_rebuild_rows_that_only_move() -> None:
+async def test_table_scrolling_does_not_rebuild_rows_that_only_move() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table, model = app.table, Numbers(1_000)
@@ -24,7 +24,7 @@ async def test_scrolling_does_not_rebuild_rows_that_only_move() -> None:
         assert shown_lines(table)[5].split() == ["topic-5", "7"]
 
 
-async def test_a_million_rows_touch_only_the_rows_in_view() -> None:
+async def test_table_of_a_million_rows_reads_only_the_visible_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         model = Numbers(1_000_000)
@@ -44,7 +44,7 @@ async def test_a_million_rows_touch_only_the_rows_in_view() -> None:
         assert model.row_calls <= 4 * BODY + 4
 
 
-async def test_a_table_that_grows_again_shows_the_rows_that_came_meanwhile() -> None:
+async def test_table_that_grows_again_shows_the_rows_added_meanwhile() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = app.table

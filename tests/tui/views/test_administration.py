@@ -33,7 +33,7 @@ def stage(tmp_path: Path) -> Stage:
     return Stage(tmp_path)
 
 
-async def test_add_partitions_form_validates_confirms_and_applies(stage: Stage) -> None:
+async def test_add_partitions_form_validates_confirms_and_applies_the_change(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "plus")
         assert "Add partitions: payments" in ui.text
@@ -146,7 +146,7 @@ async def test_dry_run_rejection_is_shown_before_confirmation(stage: Stage) -> N
         await ui.until(lambda: "Press esc to return to the form, then ctrl+s to try again." in ui.text)
 
 
-async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Stage) -> None:
+async def test_several_marked_topics_are_listed_and_deleted_with_a_confirmation_phrase(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "space", "k", "space")
         await ui.until(lambda: "2 marked" in ui.text)
@@ -168,7 +168,7 @@ async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Sta
         assert len(stage.admin.sent) == 2
 
 
-async def test_marked_topics_are_named_before_their_plan_is_there(
+async def test_marked_topics_are_listed_before_their_change_plan_has_loaded(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(stage.cluster.operator, "plan", lambda change: asyncio.Event().wait())
@@ -179,7 +179,7 @@ async def test_marked_topics_are_named_before_their_plan_is_there(
         assert ", payments" in ui.text or "payments, " in ui.text
 
 
-async def test_u_clears_all_marks(stage: Stage) -> None:
+async def test_unmark_shortcut_clears_all_marked_rows(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "space")
         await ui.until(lambda: "1 marked" in ui.text)
@@ -254,7 +254,7 @@ async def test_preferred_leaders_are_elected_for_marked_partitions(stage: Stage)
 
 
 @pytest.mark.parametrize("screen", ["1", "2"])
-async def test_election_covers_all_topics_when_none_is_selected(stage: Stage, screen: str) -> None:
+async def test_leader_election_covers_all_topics_when_none_is_selected(stage: Stage, screen: str) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1)), partition(2, (1, 3), leader=3)]
     for name in ("orders", "payments"):
         stage.admin.put(name, ((1, 2), (2, 1), (1, 3)), leaders=(2, 2, 3))
@@ -269,7 +269,7 @@ async def test_election_covers_all_topics_when_none_is_selected(stage: Stage, sc
 
 
 @pytest.mark.thorough
-async def test_election_on_a_broker_covers_only_partitions_that_prefer_it(stage: Stage) -> None:
+async def test_leader_election_on_a_broker_covers_only_partitions_that_prefer_it(stage: Stage) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1), leader=1)]
     stage.admin.put("orders", ((1, 2), (2, 1)), leaders=(2, 1))
     async with console(kraft([topic("orders", rows)]), cluster=stage.cluster) as ui:
@@ -314,7 +314,7 @@ async def test_a_running_reassignment_opens_its_screen_and_is_followed_to_the_en
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
-def test_a_leftover_throttle_is_removed_by_key_in_the_console() -> None:
+def test_leftover_throttle_is_removed_with_a_shortcut_in_the_console() -> None:
     (advice,) = with_console_keys(
         (line(f"To remove it, run: {CLEAR_THROTTLE_COMMAND}"),), lambda command: "T"
     )
@@ -389,7 +389,7 @@ async def test_reassignments_are_listed_and_can_be_cancelled(stage: Stage) -> No
         assert list(stage.little.moving) == [("payments", 1)]
 
 
-async def test_finished_reassignment_loses_its_mark(stage: Stage) -> None:
+async def test_finished_reassignment_is_unmarked(stage: Stage) -> None:
     stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
@@ -457,7 +457,7 @@ async def test_recreate_form_is_prefilled_with_the_deleted_topics_definition(
 
 
 @pytest.mark.thorough
-async def test_refused_plan_returns_to_the_filled_in_form(stage: Stage) -> None:
+async def test_refused_change_plan_returns_to_the_filled_in_form(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")
         await ui.press("tab", "9", "ctrl+s")

@@ -109,7 +109,7 @@ async def test_repeated_message_shows_one_toast() -> None:
         assert ui.text.count("Refreshing.") == 1
 
 
-async def test_withheld_requests_are_retried_by_their_command_and_not_by_refresh() -> None:
+async def test_withheld_requests_are_retried_by_their_own_command_and_not_by_refresh() -> None:
     async with console(small()) as ui:
         cluster_id = ui.app.state.snapshot.cluster_id
         slot = ClusterSlots(cluster_id).for_broker(1)
@@ -131,7 +131,7 @@ async def test_feedback_toast_replaces_the_previous_one() -> None:
         assert "Times are shown" not in ui.text
 
 
-async def test_header_shows_the_data_age_after_two_periods_and_then_stale() -> None:
+async def test_header_shows_the_data_age_after_two_periods_and_then_marks_it_stale() -> None:
     async with console(small()) as ui:
         assert ui.header.endswith("live")
         await ui.pass_time(1.5)
@@ -160,7 +160,7 @@ async def test_pause_freezes_the_snapshot_and_shows_its_age() -> None:
         assert "✕ 2 b missing" in " ".join(ui.text.split())
 
 
-async def test_the_newest_snapshot_wins() -> None:
+async def test_console_shows_the_newest_of_many_queued_snapshots() -> None:
     async with console(small()) as ui:
         for _ in range(50):
             ui.feed.give(small())
@@ -189,7 +189,7 @@ async def test_digits_open_screens_and_escape_or_q_goes_back() -> None:
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_q_quits_where_there_is_no_way_back() -> None:
+async def test_q_key_quits_when_there_is_no_previous_screen() -> None:
     async with console(small()) as ui:
         await ui.press("3", "q")
         await ui.until(lambda: not ui.app.is_running)
@@ -204,7 +204,7 @@ async def test_ctrl_c_exits_with_code_130() -> None:
     assert ui.feed.stopped
 
 
-async def test_command_line_opens_screens_with_their_arguments() -> None:
+async def test_command_bar_opens_screens_with_their_arguments() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("topics pay")
@@ -239,13 +239,13 @@ async def test_tab_completes_a_command() -> None:
 
 
 @pytest.mark.thorough
-async def test_q_on_the_command_line_quits_from_anywhere() -> None:
+async def test_q_in_the_command_bar_quits_from_any_screen() -> None:
     async with console(small()) as ui:
         await ui.press("3", "enter", "colon", "q", "enter")
         await ui.until(lambda: not ui.app.is_running)
 
 
-async def test_letters_typed_into_a_bar_run_no_command() -> None:
+async def test_letters_typed_into_an_input_bar_run_no_command() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("pq3")
@@ -273,7 +273,7 @@ async def test_times_toggle_between_utc_and_local_time() -> None:
         await ui.until(lambda: "Times are shown in local time." in ui.text)
 
 
-async def test_keys_refresh_and_change_the_refresh_rate() -> None:
+async def test_shortcuts_refresh_the_console_and_change_its_refresh_rate() -> None:
     async with console(small()) as ui:
         await ui.press("r", "less_than_sign", "less_than_sign", "greater_than_sign", "greater_than_sign")
         await ui.press("greater_than_sign")
@@ -282,7 +282,7 @@ async def test_keys_refresh_and_change_the_refresh_rate() -> None:
         await ui.until(lambda: "Refresh rate: 2x faster." in ui.text)
 
 
-async def test_read_only_offers_no_changes() -> None:
+async def test_read_only_console_offers_no_changes() -> None:
     async with console(small(), is_read_only=True) as ui:
         assert "read-only" in ui.header
         await ui.press("3")
@@ -313,7 +313,7 @@ async def test_custom_key_opens_its_screen_and_appears_in_the_tab_bar() -> None:
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_feed_receives_the_visible_topics() -> None:
+async def test_console_passes_its_visible_topics_to_the_poller() -> None:
     async with console(small()) as ui:
         assert ui.feed.looked_at == frozenset()
         await ui.press("3")

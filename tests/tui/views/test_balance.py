@@ -51,7 +51,7 @@ async def confirm(ui: Console) -> None:
     await ui.press("enter")
 
 
-async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen() -> None:
+async def test_balance_plan_is_charted_and_runs_behind_the_reassignments_screen() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster) as ui:
@@ -73,7 +73,7 @@ async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen() -> 
     assert (cluster.replica_counts(), cluster.throttles, take_interruptions()) == ([3, 3, 3, 3], {}, ())
 
 
-async def test_cancelling_ends_the_run() -> None:
+async def test_cancelling_in_the_console_ends_a_running_balance() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster) as ui:
@@ -128,7 +128,7 @@ async def test_quitting_from_a_replay_asks_if_the_live_console_is_running_a_bala
         await ui.until(lambda: exits == [0])
 
 
-async def test_a_running_balance_continues_if_the_switch_is_not_confirmed() -> None:
+async def test_running_balance_continues_if_a_cluster_switch_is_not_confirmed() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster, can_switch=True) as ui:
@@ -161,7 +161,7 @@ async def test_an_unfinished_balance_is_announced_and_resumed() -> None:
     assert cluster.audit()[-1]["operation"] == "resume-balance"
 
 
-async def test_planning_shows_progress_and_escape_stops_it(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_balance_planning_shows_progress_and_escape_stops_it(monkeypatch: pytest.MonkeyPatch) -> None:
     has_ended = threading.Event()
 
     def plan_forever(_layout: object, _goal: object, progress: Callable[[float], None]) -> None:
@@ -181,7 +181,7 @@ async def test_planning_shows_progress_and_escape_stops_it(monkeypatch: pytest.M
         has_ended.set()
 
 
-async def test_a_full_disk_leads_to_a_plan_for_80_percent_which_may_have_nothing_to_do() -> None:
+async def test_full_disk_opens_a_balance_plan_with_an_80_percent_limit_even_if_it_is_empty() -> None:
     cluster = UnevenCluster()
     snapshot = cluster.snapshot()
     sizes = replace(snapshot.sizes, directories={1: (LogDirUsage("/data", None, 100, 8),)})
@@ -196,14 +196,14 @@ async def test_a_full_disk_leads_to_a_plan_for_80_percent_which_may_have_nothing
         assert "Type yes" not in ui.text
 
 
-async def test_marked_brokers_are_offered_as_destinations() -> None:
+async def test_marked_brokers_are_offered_as_balance_destinations() -> None:
     async with on_brokers(UnevenCluster()) as ui:
         await ui.press("G", "space", "Z")
         await see(ui, "Review plan")
         assert ui.line_with("To brokers").split()[4] == "4"
 
 
-async def test_the_plan_of_a_drain_has_the_same_chart() -> None:
+async def test_broker_drain_plan_shows_the_same_disk_chart_as_a_balance() -> None:
     async with on_brokers(UnevenCluster(), size=(160, 45)) as ui:
         await ui.press("M")
         await see(ui, "Review plan")

@@ -13,7 +13,9 @@ from tests.tui.harness import console
 from tests.tui.scripted_feed import SilentPool
 
 
-async def test_max_moves_runs_a_drain_in_batches_with_a_banner(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_max_moves_option_runs_a_broker_drain_in_batches_with_a_banner(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(exit_hooks, "_HOOKS", [])
     cluster = UnevenCluster()
     cluster.stall()

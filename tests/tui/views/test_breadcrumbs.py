@@ -32,7 +32,7 @@ from tests.tui.harness import console
         ([Location("topics"), *(Location("topic", name) for name in "abcd")], "… › a › b › c › d"),
     ],
 )
-def test_breadcrumbs_name_the_navigation_path(places: list[Location], text: str) -> None:
+def test_breadcrumbs_show_the_navigation_path(places: list[Location], text: str) -> None:
     assert plain(breadcrumb_line(places)) == text
 
 

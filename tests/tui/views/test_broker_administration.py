@@ -75,7 +75,7 @@ async def test_configs_of_one_broker_are_never_shown_for_another(stage: Stage) -
         await ui.until(lambda: "0 set dynamically" in ui.text)
 
 
-async def test_a_dead_broker_is_unregistered_by_its_typed_id(stage: Stage) -> None:
+async def test_dead_broker_is_unregistered_after_its_id_is_typed(stage: Stage) -> None:
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
         await ui.type("unregister 9")

@@ -104,7 +104,7 @@ def test_control_characters_in_lag_explanations_are_escaped() -> None:
     assert "\x1b" not in explain_finding(finding, NOW) + format_finding_position(finding)
 
 
-def test_masked_keys_are_left_out() -> None:
+def test_lag_explanations_omit_masked_keys() -> None:
     finding = Finding(LagCause.STUCK_RECORD, StuckRecordEvidence(1, "a"), "orders", 0, 1, b"secret")
     masks = Masks((MaskRule("orders", part=RecordPart.KEY),))
     (shown,) = without_masked_keys([finding], masks)
@@ -136,5 +136,5 @@ def test_masked_keys_are_left_out() -> None:
         ),
     ],
 )  # fmt: skip
-def test_no_cause_message_states_the_limits_of_the_diagnosis(facts: GroupFacts, said: str) -> None:
+def test_lag_diagnosis_without_a_cause_states_its_own_limits(facts: GroupFacts, said: str) -> None:
     assert no_cause_message(facts).startswith(said)

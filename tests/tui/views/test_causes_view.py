@@ -53,7 +53,7 @@ async def open_causes(ui: Console) -> None:
     await ui.press("W")
 
 
-async def test_stuck_record_cause_opens_the_record_and_the_reset_form(
+async def test_stuck_record_diagnosis_opens_the_record_and_the_offset_reset_form(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
@@ -91,7 +91,9 @@ async def test_overview_diagnoses_a_lagging_group_listed_below_a_worse_problem(
         await ui.until(lambda: "Why is billing lagging?" in ui.text)
 
 
-async def test_the_cause_of_an_earlier_visit_is_not_shown(responses: list[GroupFacts | AdapterError]) -> None:
+async def test_lag_diagnosis_screen_does_not_show_an_outdated_result(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "stuck on one record" in ui.text)
@@ -104,7 +106,7 @@ async def test_the_cause_of_an_earlier_visit_is_not_shown(responses: list[GroupF
 
 
 @pytest.mark.thorough
-async def test_stuck_record_is_remembered_after_viewing_another_group(
+async def test_lag_diagnosis_remembers_the_stuck_record_after_viewing_another_group(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
@@ -118,7 +120,7 @@ async def test_stuck_record_is_remembered_after_viewing_another_group(
 
 
 @pytest.mark.thorough
-async def test_stuck_record_is_remembered_after_the_members_are_stopped(
+async def test_lag_diagnosis_remembers_the_stuck_record_after_the_members_are_stopped(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     stopped = part(1, end=50, committed=7, owner=None)
@@ -137,7 +139,9 @@ async def test_stuck_record_is_remembered_after_the_members_are_stopped(
 
 
 @pytest.mark.thorough
-async def test_broker_cause_opens_the_events_screen(responses: list[GroupFacts | AdapterError]) -> None:
+async def test_lag_diagnosis_that_blames_a_broker_opens_the_events_screen(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, ("orders", 1))
     responses[:] = [group(part(1, end=5, committed=5), troubles=(trouble,))]
     async with console(small(), cluster=CLUSTER) as ui:
@@ -147,7 +151,7 @@ async def test_broker_cause_opens_the_events_screen(responses: list[GroupFacts |
         assert ui.app.page_stack.here.screen == "events"
 
 
-async def test_diagnosis_is_pending_until_the_group_is_found_not_to_lag(
+async def test_lag_diagnosis_is_pending_until_the_group_is_found_not_to_lag(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     moving = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 2)
@@ -166,7 +170,9 @@ async def test_failed_group_inspection_is_reported(responses: list[GroupFacts | 
         await ui.until(lambda: "Cannot inspect the group: no response within 5 s." in ui.text)
 
 
-async def test_hot_key_is_shown_unless_it_is_masked(responses: list[GroupFacts | AdapterError]) -> None:
+async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
     hot = part(1, ends=written(90), moves=commits(1, 9), busy_key=HotKey(b"customer-1", 0.8))
     responses[:] = [group(hot, part(0, ends=written(2), moves=commits(1, 2.13), owner=member("b")))]
     async with console(small(), cluster=CLUSTER) as ui:
@@ -182,7 +188,7 @@ async def test_hot_key_is_shown_unless_it_is_masked(responses: list[GroupFacts |
     ("seen_at", "said"),
     [(7, "stuck on one record"), (6, "43 records are waiting. The diagnosis will be ready")],
 )
-async def test_diagnosis_reuses_a_stall_that_the_group_list_observed(
+async def test_lag_diagnosis_reuses_a_stall_that_the_group_list_observed(
     responses: list[GroupFacts | AdapterError], seen_at: int, said: str
 ) -> None:
     responses[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]
@@ -195,7 +201,7 @@ async def test_diagnosis_reuses_a_stall_that_the_group_list_observed(
         await ui.until(lambda: said in ui.text)
 
 
-async def test_diagnosis_explains_a_committed_offset_without_a_record(
+async def test_lag_diagnosis_explains_a_committed_offset_without_a_record(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     responses[:] = [group(part(1, end=50, committed=6, unread=unread(7, 60), seen_from=NOW - 60))]
@@ -209,7 +215,7 @@ async def test_diagnosis_explains_a_committed_offset_without_a_record(
         )
 
 
-async def test_a_known_open_transaction_is_shown_at_once_and_opens_the_producers(
+async def test_lag_diagnosis_shows_a_known_open_transaction_at_once_and_opens_the_producers_tab(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     responses[:] = [

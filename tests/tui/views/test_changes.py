@@ -72,7 +72,7 @@ async def opened(ui: Console, *keys: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
-async def test_the_form_names_the_brokers_defaults(cluster: Any, admin: FakeAdmin) -> None:
+async def test_create_topic_form_shows_the_broker_defaults(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         assert "Create a topic" in ui.text
@@ -84,7 +84,7 @@ async def test_the_form_names_the_brokers_defaults(cluster: Any, admin: FakeAdmi
 
 
 @pytest.mark.thorough
-async def test_form_offers_rf_3_on_three_brokers_although_the_default_is_1(
+async def test_create_topic_form_offers_rf_3_on_three_brokers_although_the_default_is_1(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
@@ -98,7 +98,9 @@ async def test_form_offers_rf_3_on_three_brokers_although_the_default_is_1(
 
 
 @pytest.mark.thorough
-async def test_form_explains_why_it_offers_fewer_replicas(cluster: Any, admin: FakeAdmin) -> None:
+async def test_create_topic_form_explains_why_it_offers_fewer_replicas(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     *up, away = SNAPSHOT.brokers
     snapshot = replace(SNAPSHOT, brokers=(*up, replace(away, state=BrokerState.MISSING)))
@@ -149,7 +151,9 @@ def _with(name: str) -> Any:
     return replace(SNAPSHOT, topics=SNAPSHOT.topics.updated([topic(name, 1)]))
 
 
-async def test_form_errors_are_shown_while_typing_and_nothing_is_sent(cluster: Any, admin: FakeAdmin) -> None:
+async def test_create_topic_form_errors_are_shown_while_typing_and_nothing_is_sent(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("orders")
@@ -160,7 +164,7 @@ async def test_form_errors_are_shown_while_typing_and_nothing_is_sent(cluster: A
         assert admin.sent == []
 
 
-async def test_rejected_creation_shows_the_controllers_message(cluster: Any, admin: FakeAdmin) -> None:
+async def test_rejected_topic_creation_shows_the_controllers_message(cluster: Any, admin: FakeAdmin) -> None:
     admin.answer = ChangeResult(44, "No topic without an owner.")
     async with topics(cluster) as ui:
         await opened(ui, "n")
@@ -172,7 +176,7 @@ async def test_rejected_creation_shows_the_controllers_message(cluster: Any, adm
 
 
 @pytest.mark.thorough
-async def test_timeout_before_the_request_reports_that_nothing_was_created(
+async def test_timeout_before_the_request_reports_that_no_topic_was_created(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     async with topics(cluster) as ui:
@@ -184,7 +188,7 @@ async def test_timeout_before_the_request_reports_that_nothing_was_created(
         assert admin.sent == []
 
 
-async def test_create_like_copies_the_selected_topics_partitions_and_configs(
+async def test_cloning_a_topic_copies_the_selected_topics_partitions_and_configs(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     async with topics(cluster) as ui:
@@ -199,7 +203,7 @@ async def test_create_like_copies_the_selected_topics_partitions_and_configs(
         ]
 
 
-async def test_create_like_warns_when_the_source_configs_cannot_be_read(
+async def test_cloning_a_topic_warns_when_the_source_configs_cannot_be_read(
     cluster: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
@@ -211,7 +215,7 @@ async def test_create_like_warns_when_the_source_configs_cannot_be_read(
         assert "Could not read the source topic's configs, so none are copied." in ui.text
 
 
-async def test_the_command_can_be_copied(cluster: Any) -> None:
+async def test_create_topic_form_can_copy_the_equivalent_cli_command(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
@@ -229,7 +233,7 @@ async def test_very_long_topic_name_leaves_the_other_fields_visible(cluster: Any
 
 
 @pytest.mark.thorough
-async def test_the_form_opens_when_the_defaults_cannot_be_read(admin: FakeAdmin) -> None:
+async def test_create_topic_form_opens_when_the_defaults_cannot_be_read(admin: FakeAdmin) -> None:
     async with topics(None) as ui:
         await opened(ui, "n")
         assert "default (unknown)" in ui.text
@@ -238,14 +242,14 @@ async def test_the_form_opens_when_the_defaults_cannot_be_read(admin: FakeAdmin)
         await ui.until(lambda: "there is no cluster behind this feed" in ui.text)
 
 
-async def test_no_form_without_a_connection(cluster: Any) -> None:
+async def test_create_topic_form_does_not_open_without_a_connection(cluster: Any) -> None:
     async with console(cluster=cluster) as ui:
         await ui.press("n")
         await ui.until(lambda: "Not connected to the cluster yet." in ui.text)
         assert "╭" not in ui.text
 
 
-async def test_a_topic_is_deleted_by_its_typed_name_only(cluster: Any, admin: FakeAdmin) -> None:
+async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster, environment="production") as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.until(lambda: "definition will be saved" in ui.text)
@@ -281,7 +285,9 @@ async def test_deleting_the_open_topic_returns_to_the_topic_list(cluster: Any, a
         await ui.until(lambda: ui.lines[2].startswith("Topics"))
 
 
-async def test_deletion_refused_by_a_guard_is_explained_and_not_sent(cluster: Any, admin: FakeAdmin) -> None:
+async def test_topic_deletion_refused_by_a_safety_guard_is_explained_and_not_sent(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
         await ui.until(lambda: "cannot be deleted" in ui.text and "Delete (refused)" in ui.text)
@@ -305,7 +311,9 @@ def block_planning(admin: FakeAdmin) -> asyncio.Event:
     return may_answer
 
 
-async def test_name_typed_before_the_plan_does_not_bypass_a_refusal(cluster: Any, admin: FakeAdmin) -> None:
+async def test_topic_name_typed_before_the_deletion_plan_loads_does_not_bypass_a_refusal(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     may_answer = block_planning(admin)
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
@@ -317,7 +325,9 @@ async def test_name_typed_before_the_plan_does_not_bypass_a_refusal(cluster: Any
         assert admin.sent == []
 
 
-async def test_name_typed_before_the_plan_needs_another_enter(cluster: Any, admin: FakeAdmin) -> None:
+async def test_topic_name_typed_before_the_deletion_plan_loads_needs_another_enter(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     may_answer = block_planning(admin)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
@@ -332,7 +342,7 @@ async def test_name_typed_before_the_plan_needs_another_enter(cluster: Any, admi
 
 
 @pytest.mark.thorough
-async def test_deletion_is_reported_after_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
+async def test_topic_deletion_is_reported_after_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
     admin.takes_effect = False
     cluster.operator._wait_policy = WaitPolicy(1.0, 0.01)
     async with topics(cluster) as ui:

@@ -11,7 +11,7 @@ from tests.tui.harness import console
 from tests.tui.rate_builders import busy, rates
 
 
-async def test_c_charts_the_selected_topic() -> None:
+async def test_chart_shortcut_charts_the_selected_topic() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -43,7 +43,7 @@ async def test_chart_shows_the_cluster_a_broker_or_named_topics() -> None:
         assert "Topic nope does not exist in this cluster." in ui.text
 
 
-async def test_marked_topics_are_series_of_one_chart_and_pinned() -> None:
+async def test_marked_topics_become_pinned_series_of_one_chart() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -87,7 +87,7 @@ async def test_marked_partitions_become_chart_series() -> None:
         assert ui.feed.pinned == ("payments",)
 
 
-async def test_exceeding_the_pin_limit_is_reported_once() -> None:
+async def test_exceeding_the_chart_pin_limit_is_reported_once() -> None:
     async with console(small()) as ui:
         await ui.move(busy(pins_left_out=7_000))
         await ui.until(lambda: "no history for 7,000 partitions" in ui.text)
@@ -198,7 +198,7 @@ async def test_unused_filter_text_is_discarded_when_leaving_the_chart() -> None:
         assert chart.filter_text == ""
 
 
-async def test_a_chart_has_one_series_until_it_is_broken_down():
+async def test_chart_has_a_single_series_until_a_breakdown_is_requested():
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.command("chart orders")

@@ -103,7 +103,9 @@ async def test_overview_names_a_failed_connector_and_opens_it(ui: Console) -> No
 
 
 @pytest.mark.thorough
-async def test_connectors_stay_listed_while_the_worker_rebalances(stub: StubWorker, ui: Console) -> None:
+async def test_connectors_stay_listed_while_the_connect_worker_rebalances(
+    stub: StubWorker, ui: Console
+) -> None:
     await go(ui, "connectors", CAUSE)
     stub.refuses["GET"] = (409, "")
     await ui.until(lambda: "rebalancing" in ui.text)
@@ -125,7 +127,7 @@ async def test_connectors_screen_explains_how_to_configure_a_worker_address() ->
         await go(ui, "connectors", "--kafka-connect http://HOST:8083, or set kafka_connect in the profile.")
 
 
-async def test_one_key_restarts_the_failed_tasks(stub: StubWorker, ui: Console) -> None:
+async def test_one_keystroke_restarts_the_failed_connector_tasks(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     await ui.press("A")
     await ui.until(lambda: "bad was restarted and is running." in ui.text)
@@ -137,7 +139,9 @@ async def test_one_key_restarts_the_failed_tasks(stub: StubWorker, ui: Console) 
 
 
 @pytest.mark.thorough
-async def test_keys_do_not_wait_for_an_unresponsive_worker(stub: StubWorker, ui: Console) -> None:
+async def test_key_presses_do_not_wait_for_an_unresponsive_connect_worker(
+    stub: StubWorker, ui: Console
+) -> None:
     await go(ui, "connectors", CAUSE)
     stub.goes_on.clear()
     await ui.press("A")
@@ -159,7 +163,9 @@ async def test_connector_that_fails_again_after_a_restart_is_reported(stub: Stub
     assert "Not done" not in ui.text
 
 
-async def test_pausing_acts_at_once_and_deleting_asks_for_the_name(stub: StubWorker, ui: Console) -> None:
+async def test_connector_pauses_immediately_but_its_deletion_asks_for_the_name(
+    stub: StubWorker, ui: Console
+) -> None:
     await go(ui, "connectors", CAUSE)
     await go(ui, "pause-connector", "bad is paused.")
     await ui.press("ctrl+d")
@@ -170,7 +176,9 @@ async def test_pausing_acts_at_once_and_deleting_asks_for_the_name(stub: StubWor
     await ui.until(lambda: set(stub.connectors) == {"good"})
 
 
-async def test_failed_connector_is_opened_and_restarted_with_two_keys(stub: StubWorker, ui: Console) -> None:
+async def test_failed_connector_is_opened_and_restarted_with_two_keystrokes(
+    stub: StubWorker, ui: Console
+) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
     await ui.press("enter")
     await ui.until(lambda: CAUSE in ui.text and "[tasks]" in ui.text)
@@ -297,7 +305,7 @@ async def test_new_connector_form_asks_for_required_configs(stub: StubWorker, ui
     await ui.until(lambda: "new" in stub.connectors)
 
 
-async def test_v_opens_the_schemas_when_a_registry_is_configured() -> None:
+async def test_schema_shortcut_opens_the_schemas_screen_when_a_registry_is_configured() -> None:
     with StubRegistry() as registry:
         async with console(small(), schema_registry=registry.url) as ui:
             await ui.press("0")
@@ -317,7 +325,9 @@ async def test_a_marked_connector_is_not_paused_without_confirmation(stub: StubW
     await ui.until(lambda: stub.changes == ["PUT /connectors/bad/pause"])
 
 
-async def test_marked_connectors_are_deleted_by_phrase(stub: StubWorker, ui: Console) -> None:
+async def test_marked_connectors_are_deleted_with_a_confirmation_phrase(
+    stub: StubWorker, ui: Console
+) -> None:
     stub.put("kept", "RUNNING")
     await go(ui, "connectors", "kept")
     await ui.press("g", "space", "space", "ctrl+d")

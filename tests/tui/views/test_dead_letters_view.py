@@ -50,7 +50,7 @@ def open_console(
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
 
 
-async def test_one_dead_letter_is_found_from_the_topic_list_and_sent_back(
+async def test_single_dead_letter_record_is_found_from_the_topic_list_and_redriven(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with open_console(dead_letters, tmp_path) as ui:
@@ -77,7 +77,7 @@ async def test_one_dead_letter_is_found_from_the_topic_list_and_sent_back(
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
-async def test_masks_of_the_source_and_dead_letter_topics_both_apply(
+async def test_field_masks_of_the_source_and_dead_letter_topics_both_apply(
     dead_letters: InMemoryDeadLetters, tmp_path: Path, masked: str
 ) -> None:
     async with open_console(dead_letters, tmp_path, mask_rules=(MaskRule(masked, ".card"),)) as ui:
@@ -90,7 +90,7 @@ async def test_masks_of_the_source_and_dead_letter_topics_both_apply(
         assert in_the_tail.text == '{"card":"***","order":7}'
 
 
-async def test_a_key_in_the_list_has_the_masks_of_every_source_topic(
+async def test_dead_letter_list_applies_the_key_masks_of_every_source_topic(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     dead_letters.logs[DLQ, 0].clear()
@@ -143,7 +143,7 @@ async def test_dead_letter_timestamp_in_nanoseconds_is_shown_as_unknown(
         await ui.until(lambda: "1 dead letter with cause" in ui.text and "pending" in ui.text)
 
 
-async def test_q_returns_from_the_dead_letters_to_their_causes(
+async def test_back_key_returns_from_the_dead_letter_records_to_their_causes(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with open_console(dead_letters, tmp_path) as ui:
@@ -155,7 +155,7 @@ async def test_q_returns_from_the_dead_letters_to_their_causes(
         await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
 
 
-async def test_only_the_marked_causes_are_sent_back(
+async def test_only_dead_letters_with_the_marked_causes_are_redriven(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     for offset, error in enumerate(("b.Timeout", "c.Invalid"), 2):

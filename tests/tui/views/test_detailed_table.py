@@ -11,7 +11,7 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize("more", [2, 6])
-async def test_details_shrink_when_the_table_grows(more: int) -> None:
+async def test_details_panel_shrinks_when_the_table_grows(more: int) -> None:
     ill = without_broker_2(kraft([topic(f"topic-{number}", 6) for number in range(8)]))
     async with console(ill, size=(80, 40)) as ui:  # Tall enough for the whole placement map.
         await ui.press("2", "down")

@@ -88,7 +88,7 @@ async def test_new_events_appear_on_top_and_the_cursor_keeps_its_row() -> None:
         assert running.app.pages.view.table.cursor_index == 2  # type: ignore[attr-defined]
 
 
-async def test_a_pause_holds_the_events_too() -> None:
+async def test_pausing_the_console_also_freezes_the_events_screen() -> None:
     scripted = cluster_at_noon()
     async with console(small()) as running:
         await running.press("7", "p")
@@ -130,7 +130,7 @@ async def test_event_export_writes_grouped_text_and_raw_json_lines(
     assert [json.loads(line)["seq"] for line in raw] == [1, 2, 3, 4, 5]
 
 
-async def test_the_overview_shows_the_last_changes() -> None:
+async def test_overview_shows_the_latest_events() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     async with console(small()) as running:
@@ -154,7 +154,7 @@ async def test_the_overview_shows_the_last_changes() -> None:
         ]
 
 
-async def test_h_opens_the_history_tab_of_a_topic() -> None:
+async def test_history_shortcut_opens_the_history_tab_of_a_topic() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     scripted.wait(5)
@@ -174,7 +174,7 @@ async def test_h_opens_the_history_tab_of_a_topic() -> None:
         assert running.app.page_stack.here.subject == 2
 
 
-async def test_a_topic_without_a_history_says_so() -> None:
+async def test_topic_history_tab_says_when_there_are_no_events() -> None:
     async with console(small()) as running:
         await show(running, cluster_at_noon())
         await running.press("colon")
@@ -200,7 +200,7 @@ async def test_broker_history_lists_only_that_brokers_events() -> None:
         assert "topic created" in running.text
 
 
-async def test_the_detail_panel_does_not_repeat_an_expanded_group() -> None:
+async def test_detail_panel_does_not_repeat_an_expanded_event_group() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     async with console(small(), size=(100, 24)) as running:

@@ -243,7 +243,9 @@ async def check_marking(table: Table) -> None:
     assert not view.marks
 
 
-async def test_no_other_screen_has_a_table(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+async def test_shared_table_tests_cover_every_screen_with_a_table(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     async with filled_console(monkeypatch, tmp_path) as ui:
         for name in SCREENS:
             if not issubclass(view_class := load_view_class(name), TableScreen):

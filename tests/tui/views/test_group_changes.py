@@ -101,7 +101,7 @@ async def test_a_share_group_is_reset_from_its_acknowledged_position(stage: Stag
     assert [api for api, _ in stage.groups.admin.link.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]
 
 
-async def test_the_plan_waits_until_the_members_are_gone(
+async def test_offset_reset_plan_waits_until_the_group_has_no_members(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(change_dialog, "RETRY_INTERVAL_S", 0.05)
@@ -121,7 +121,7 @@ async def test_the_plan_waits_until_the_members_are_gone(
 
 
 @pytest.mark.parametrize("denied", [(SubjectKind.GROUP, "billing"), (SubjectKind.TOPIC, "orders")])
-async def test_unauthorized_reset_does_not_advise_stopping_the_members(
+async def test_unauthorized_offset_reset_does_not_advise_stopping_the_members(
     stage: Stage, denied: tuple[SubjectKind, str]
 ) -> None:
     stage.groups.members["billing"] = [MEMBER]
@@ -133,7 +133,7 @@ async def test_unauthorized_reset_does_not_advise_stopping_the_members(
         assert "Keep this dialog open" not in ui.text
 
 
-async def test_reset_form_defaults_cannot_rewind_a_group(stage: Stage) -> None:
+async def test_offset_reset_form_defaults_cannot_rewind_a_group(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         assert "a time" in ui.line_with("To  ")
@@ -146,7 +146,7 @@ async def test_reset_form_defaults_cannot_rewind_a_group(stage: Stage) -> None:
 @pytest.mark.parametrize(
     ("status", "target"), [(LagStatus.STALLED, "skip one record"), (LagStatus.WARNING, "a time")]
 )
-async def test_the_form_opens_on_skipping_only_for_a_stuck_partition(
+async def test_offset_reset_form_defaults_to_skipping_a_record_only_for_a_stuck_partition(
     stage: Stage, status: LagStatus, target: str
 ) -> None:
     async with on_billing(stage) as ui:
@@ -158,7 +158,7 @@ async def test_the_form_opens_on_skipping_only_for_a_stuck_partition(
         assert "earliest" in ui.line_with("To  ")
 
 
-async def test_reset_from_a_partition_row_applies_only_to_that_partition(stage: Stage) -> None:
+async def test_offset_reset_from_a_partition_row_applies_only_to_that_partition(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await ui.press("enter", "j")
         await opened(ui, "R")
@@ -207,7 +207,7 @@ async def test_partial_offset_export_warns_about_omitted_offsets(
         await ui.until(lambda: any("are omitted" in each.message for each in ui.app._notifications))
 
 
-async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(
+async def test_browser_session_cannot_read_offset_files_on_the_server(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
@@ -218,7 +218,7 @@ async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(
 
 
 @pytest.mark.thorough
-async def test_reset_time_uses_the_display_time_zone(stage: Stage) -> None:
+async def test_offset_reset_time_uses_the_display_time_zone(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await opened(ui, "R")
@@ -229,7 +229,7 @@ async def test_reset_time_uses_the_display_time_zone(stage: Stage) -> None:
 
 
 @pytest.mark.thorough
-async def test_relative_reset_time_counts_from_submission(stage: Stage) -> None:
+async def test_relative_offset_reset_time_counts_from_submission(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         ui.feed.clocks.passed += 600
@@ -240,7 +240,7 @@ async def test_relative_reset_time_counts_from_submission(stage: Stage) -> None:
         await ui.until(lambda: f"first record at or after {sent:%Y-%m-%d %H:%M:%S} UTC" in ui.text)
 
 
-async def test_a_group_is_deleted_by_its_typed_name(stage: Stage) -> None:
+async def test_group_is_deleted_after_its_name_is_typed(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "2 offsets on 1 topic will be deleted" in ui.text)

@@ -40,7 +40,9 @@ async def on_billing(cluster: InMemoryCluster, directory: Path) -> AsyncIterator
         yield ui
 
 
-async def test_d_lists_the_configs_of_the_selected_group(cluster: InMemoryCluster, tmp_path: Path) -> None:
+async def test_config_shortcut_lists_the_configs_of_the_selected_group(
+    cluster: InMemoryCluster, tmp_path: Path
+) -> None:
     async with on_billing(cluster, tmp_path) as ui:
         await ui.press("d")
         await ui.until(lambda: RESET in ui.text)
@@ -53,7 +55,9 @@ async def test_d_lists_the_configs_of_the_selected_group(cluster: InMemoryCluste
         assert ui.line_with(RESET).split()[:3] == [RESET, "latest", "default"]
 
 
-async def test_e_changes_the_config_under_the_cursor(cluster: InMemoryCluster, tmp_path: Path) -> None:
+async def test_edit_shortcut_changes_the_selected_group_config(
+    cluster: InMemoryCluster, tmp_path: Path
+) -> None:
     async with on_billing(cluster, tmp_path) as ui:
         await ui.press("d")
         await ui.until(lambda: RESET in ui.text)
@@ -70,7 +74,7 @@ async def test_e_changes_the_config_under_the_cursor(cluster: InMemoryCluster, t
 
 
 @pytest.mark.parametrize("keys", [("e",), ("enter", "e")], ids=["in the list", "on a partition"])
-async def test_e_edits_the_group_and_not_its_topic(
+async def test_edit_shortcut_edits_the_group_and_not_its_topic(
     cluster: InMemoryCluster, tmp_path: Path, keys: tuple[str, ...]
 ) -> None:
     async with on_billing(cluster, tmp_path) as ui:
@@ -79,7 +83,7 @@ async def test_e_edits_the_group_and_not_its_topic(
 
 
 @pytest.mark.parametrize("key", ["d", "e"])
-async def test_group_configs_on_an_old_cluster_name_the_required_version(
+async def test_group_configs_on_an_old_cluster_report_the_required_version(
     cluster: InMemoryCluster, tmp_path: Path, key: str
 ) -> None:
     cluster.groups = None

@@ -74,14 +74,14 @@ def test_group_partition_rows_are_built_on_demand(monkeypatch: pytest.MonkeyPatc
     ("state", "status"),
     [({}, "keeping up"), ({"is_empty": True}, "no members"), ({"is_stale": True}, "unknown")],
 )
-def test_a_partition_keeps_up_only_in_a_reachable_group_with_members(
+def test_partition_is_shown_as_caught_up_only_in_a_reachable_group_with_members(
     state: dict[str, bool], status: str
 ) -> None:
     rows = group_rows.GroupPartitionRows([part(0, 9, 9, status=LagStatus.OK)], lambda topic: True, **state)
     assert status in map(plain, rows.row(0).cells)
 
 
-def test_a_group_that_commits_on_other_partitions_is_not_said_to_have_stopped() -> None:
+def test_group_that_commits_on_other_partitions_is_not_reported_as_stopped() -> None:
     stuck = part(0, 5, 9, behind_s=100.0, status=LagStatus.STALLED)
     group = detail("mailer", stuck, part(1, 9, 9), part(2, 9, 9))
     assert "stuck on 1 of 3 partitions" in lines(group)[1]

@@ -145,7 +145,7 @@ async def test_group_history_stays_visible_while_the_log_cannot_be_read(
         await ui.until(lambda: "is silent" not in ui.text)
 
 
-async def test_denied_group_history_names_the_permission_and_shows_observed_lag(
+async def test_denied_group_history_reports_the_permission_and_shows_observed_lag(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:

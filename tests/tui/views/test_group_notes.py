@@ -19,7 +19,7 @@ def test_healthy_group_has_no_offset_warnings() -> None:
     assert warning_texts(part(0, 900, 1_000, behind_s=5.0), part(1, None, 50)) == []
 
 
-def test_lost_records_warning_names_the_partitions() -> None:
+def test_lost_records_warning_reports_the_partitions() -> None:
     lost = [part(at, 5, 100, start=25, lost=20) for at in range(5)]
     assert warning_texts(*lost) == [
         "▲ 100 records deleted before being consumed: orders-0, orders-1, orders-2 and 2 more."
@@ -36,7 +36,7 @@ def test_lost_records_warning_gives_their_minimum_age() -> None:
     ]
 
 
-def test_warning_names_partitions_whose_records_retention_will_soon_delete() -> None:
+def test_group_warning_lists_partitions_whose_records_retention_will_soon_delete() -> None:
     soon = ["▲ Retention will soon delete unconsumed records: orders-0."]
     capped = TopicRetention(lambda _: TopicSettings(retention_bytes=1 << 20, cleanup_policy="delete"))
     positions = (
@@ -53,26 +53,26 @@ def test_warning_names_partitions_whose_records_retention_will_soon_delete() -> 
     )
 
 
-def test_warning_names_partitions_blocked_by_an_open_transaction() -> None:
+def test_group_warning_lists_partitions_blocked_by_an_open_transaction() -> None:
     waiting = part(3, 5, 9, status=LagStatus.OPEN_TRANSACTION)
     assert warning_texts(waiting) == ["▲ An open transaction is blocking read_committed consumers: orders-3."]
 
 
-def test_retention_seconds_needs_a_delete_policy_and_a_time_limit() -> None:
+def test_retention_time_applies_only_with_a_delete_policy_and_a_time_limit() -> None:
     assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact,delete")) == 60
     assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact")) is None
     assert retention_seconds(TopicSettings(retention_ms=-1, cleanup_policy="delete")) is None
     assert retention_seconds(TopicSettings()) is None
 
 
-def test_a_purged_repartition_topic_is_not_at_risk() -> None:
+def test_purged_repartition_topic_is_not_flagged_as_at_risk_of_data_loss() -> None:
     unlimited = TopicRetention(
         lambda _: TopicSettings(retention_ms=-1, retention_bytes=-1, cleanup_policy="delete")
     )
     assert not list(offset_warnings([part(0, 364, 375, start=364, behind_s=1.0)], unlimited))
 
 
-def test_a_consumer_that_stopped_committing_is_not_catching_up() -> None:
+def test_consumer_that_stopped_committing_is_not_shown_as_catching_up() -> None:
     def status(stall: Stall) -> str:
         return status_cell(
             part(0, 90, 100, status=LagStatus.OK, trend=-0.5, behind_s=40.0, standing=stall)
@@ -81,7 +81,7 @@ def test_a_consumer_that_stopped_committing_is_not_catching_up() -> None:
     assert (status(Stall(40.0, 5.0)), status(Stall(40.0, 60.0))) == ("lagging", "catching up")
 
 
-def test_a_purged_partition_far_below_its_size_limit_is_not_at_risk() -> None:
+def test_purged_partition_far_below_its_size_limit_is_not_flagged_as_at_risk_of_data_loss() -> None:
     def warns(size: int) -> bool:
         sizes = DiskSizes(by_topic={"orders": size}, replicas={1: {"orders": {0: size}}, 2: {}})
         capped = TopicRetention(lambda _: TopicSettings(retention_bytes=1_000), sizes)

@@ -35,7 +35,7 @@ def repaints(monkeypatch: pytest.MonkeyPatch) -> list[Widget]:
 @pytest.mark.thorough_cases("zookeeper-*")
 @pytest.mark.parametrize("key", VIEWS)
 @pytest.mark.parametrize("snapshot", [small(), zookeeper(small().topics)], ids=["kraft", "zookeeper"])
-async def test_an_idle_cluster_draws_nothing(
+async def test_console_does_not_redraw_while_the_cluster_is_idle(
     key: str, snapshot: ClusterSnapshot, repaints: list[Widget]
 ) -> None:
     async with console(snapshot) as ui:
@@ -80,7 +80,7 @@ async def test_clock_tick_redraws_only_the_header(repaints: list[Widget]) -> Non
         assert ui.header.endswith("3s old")
 
 
-async def test_hidden_views_do_nothing(repaints: list[Widget]) -> None:
+async def test_hidden_views_do_no_work(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("4", "3")
         hidden = ui.app.pages.view

@@ -25,7 +25,7 @@ async def burst(ui: Console, text: str) -> None:
     await ui.until(lambda: ui.app._drain_task is None and not ui.app.message_queue_size)
 
 
-async def test_a_command_with_its_argument_opens_that_topic() -> None:
+async def test_key_burst_with_a_command_and_argument_opens_that_topic() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await burst(ui, ":topic orders\r")
@@ -38,7 +38,7 @@ async def test_key_burst_fills_the_filter_and_then_runs_commands() -> None:
         assert ui.lines[2].startswith("orders")
 
 
-async def test_letters_never_run_commands_by_accident() -> None:
+async def test_letters_in_a_key_burst_never_run_commands_by_accident() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/nqp")
         assert ui.app.filter_bar.text == "nqp"
@@ -47,7 +47,7 @@ async def test_letters_never_run_commands_by_accident() -> None:
         assert ui.app.filter_bar.text == "ord"
 
 
-async def test_colon_and_slash_can_be_typed() -> None:
+async def test_colon_and_slash_can_be_typed_as_text_in_a_key_burst() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/a:b/c")
         assert ui.app.filter_bar.text == "a:b/c"
@@ -59,7 +59,7 @@ async def test_key_burst_moves_the_cursor_before_opening_the_row() -> None:
         assert ui.lines[2].startswith("payments")
 
 
-async def test_ctrl_c_does_not_wait() -> None:
+async def test_ctrl_c_is_not_queued_behind_other_keys() -> None:
     async with console(small()) as ui:
         await burst(ui, "3")
         await ui.press("ctrl+c")
@@ -67,7 +67,7 @@ async def test_ctrl_c_does_not_wait() -> None:
         assert ui.app.return_code == 130
 
 
-async def test_a_form_is_filled_field_by_field() -> None:
+async def test_key_burst_fills_a_form_field_by_field() -> None:
     async with console(small()) as ui:
         await burst(ui, "3nhello\r4\r")
         assert "> hello" in ui.text
@@ -77,7 +77,7 @@ async def test_a_form_is_filled_field_by_field() -> None:
 
 
 @pytest.mark.thorough
-async def test_letters_wait_for_the_form_that_is_about_to_open(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_typed_letters_wait_for_the_form_that_is_about_to_open(monkeypatch: pytest.MonkeyPatch) -> None:
     may_open = asyncio.Event()
 
     async def slowly(state: ConsoleState) -> TopicDefaults:
@@ -95,7 +95,7 @@ async def test_letters_wait_for_the_form_that_is_about_to_open(monkeypatch: pyte
         assert not ui.app.state.is_paused
 
 
-async def test_ctrl_u_clears_what_is_typed_before_it_and_not_after() -> None:
+async def test_ctrl_u_in_a_key_burst_clears_only_the_text_typed_before_it() -> None:
     async with console(small()) as ui:
         await burst(ui, "3nwrong\x15hello")
         assert "> hello" in ui.text
@@ -111,7 +111,7 @@ async def test_paste_goes_to_the_input_opened_before_it() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_key_held_down_is_never_lost() -> None:
+async def test_repeated_presses_of_a_held_key_are_never_lost() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/" + "x" * 200)
         assert ui.app.filter_bar.text == "x" * 200

@@ -37,7 +37,7 @@ def test_key_bar_lists_the_available_commands() -> None:
     assert shown(TOPICS, 80, way_back=True).endswith("q back")
 
 
-def test_a_command_whose_key_the_user_has_taken_gets_no_hint() -> None:
+def test_key_bar_omits_a_command_whose_key_the_user_has_rebound() -> None:
     offered, first = TOPICS | {"abort-transaction"}, {"abort-transaction": "abort"}
     assert shown(offered, 80, first=first).startswith("H abort")
     assert "abort" not in shown(offered, 80, first=first, keymap={"abort-transaction": ""})
@@ -48,7 +48,7 @@ def test_key_bar_lists_the_views_own_commands_first() -> None:
     assert shown(TOPICS, 80, first=own).startswith("enter partitions  d settings  / filter")
 
 
-def test_a_wider_line_never_shows_less() -> None:
+def test_wider_key_bar_never_shows_fewer_keys() -> None:
     before: set[str] = set()
     for width in range(30, 260):
         now = set(shown(TOPICS, width).split("  "))

@@ -20,7 +20,7 @@ LATENCY = LatencySnapshot(
 @pytest.mark.parametrize(
     ("keys", "shown"), [(("2", "j", "W"), "180ms"), (("5", "enter"), "broker 2 is slow")]
 )
-async def test_a_slow_broker_leads_to_its_diagnosis(keys: tuple[str, ...], shown: str) -> None:
+async def test_slow_broker_links_to_its_latency_diagnosis(keys: tuple[str, ...], shown: str) -> None:
     async with console(small()) as ui:
         ui.feed.give(latency=LATENCY)
         await ui.press(keys[0])
@@ -30,7 +30,7 @@ async def test_a_slow_broker_leads_to_its_diagnosis(keys: tuple[str, ...], shown
         assert "clicks 84%" in " ".join(" ".join(ui.lines).split())
 
 
-async def test_response_times_push_no_column_off_a_narrow_screen() -> None:
+async def test_broker_response_times_push_no_column_off_a_narrow_screen() -> None:
     async with console(small(), first_screen="brokers") as ui:
         await ui.until(lambda: "DISK" in ui.lines[3])
         before = set(ui.lines[3].split())
@@ -39,7 +39,7 @@ async def test_response_times_push_no_column_off_a_narrow_screen() -> None:
         assert before < set(ui.lines[3].split())
 
 
-async def test_the_warning_suggests_the_command_and_yields_to_an_outage() -> None:
+async def test_slow_broker_warning_suggests_the_diagnosis_command_and_is_superseded_by_an_outage() -> None:
     async with console(small()) as ui:
         ui.feed.give(latency=LATENCY)
         assert shell_step(ui.feed.picture.problems.by_key["slow-broker:2"]) == "ktui broker why 2"

@@ -7,7 +7,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_locked_offers_no_changes_until_the_name_is_typed() -> None:
+async def test_locked_console_offers_no_changes_until_the_cluster_name_is_typed() -> None:
     now = [0.0]
     lock = WriteLock(is_locked=True, monotonic=lambda: now[0])
     async with console(small(), environment="production", lock=lock) as ui:
@@ -44,7 +44,7 @@ async def test_lock_key_locks_an_unlocked_console_immediately() -> None:
         await ui.until(lambda: "Changes are locked. Press L to unlock them." in ui.text)
 
 
-async def test_lock_messages_name_the_custom_key() -> None:
+async def test_lock_messages_show_the_custom_key() -> None:
     lock = WriteLock(is_locked=True)
     async with console(small(), lock=lock, keymap={"lock": "K"}) as ui:
         await ui.press("3", "n")
@@ -53,7 +53,7 @@ async def test_lock_messages_name_the_custom_key() -> None:
         await ui.until(lambda: "Press K to lock them earlier" in " ".join(ui.text.replace("│", "").split()))
 
 
-async def test_read_only_is_never_unlocked() -> None:
+async def test_read_only_console_can_never_be_unlocked() -> None:
     lock = WriteLock(is_locked=True)
     async with console(small(), is_read_only=True, lock=lock) as ui:
         await ui.press("L")

@@ -78,7 +78,7 @@ async def mark_all_users(ui: Console) -> None:
     await ui.press("asterisk")
 
 
-async def test_a_mark_that_the_filter_hides_is_left_out(ui: Console, stage: Stage) -> None:
+async def test_bulk_change_skips_a_marked_row_that_the_filter_hides(ui: Console, stage: Stage) -> None:
     await ui.press("asterisk")
     await ui.command("filter dead")
     assert "2 marked, 1 hidden" in ui.lines[2]
@@ -87,19 +87,21 @@ async def test_a_mark_that_the_filter_hides_is_left_out(ui: Console, stage: Stag
     await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
 
 
-async def test_several_groups_are_deleted_by_name(ui: Console, stage: Stage) -> None:
+async def test_several_marked_groups_are_deleted_after_name_confirmation(ui: Console, stage: Stage) -> None:
     await ui.command("delete-group dead-1 dead-2")
     await confirm(ui, "delete 2 groups")
     await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
 
 
-async def test_one_marked_row_wins_over_the_cursor(ui: Console, stage: Stage) -> None:
+async def test_change_applies_to_a_single_marked_row_rather_than_the_cursor_row(
+    ui: Console, stage: Stage
+) -> None:
     await ui.press("j", "space", "ctrl+d")
     await confirm(ui, "dead-1")
     await ui.until(lambda: list(stage.groups.offsets) == ["billing", "dead-2"])
 
 
-async def test_one_form_resets_all_marked_groups(ui: Console, stage: Stage) -> None:
+async def test_one_form_resets_the_offsets_of_all_marked_groups(ui: Console, stage: Stage) -> None:
     await ui.press("j", "space", "space", "R")
     await ui.until(lambda: "2 marked rows" in ui.text)
     await ui.press("right", "ctrl+s")
@@ -109,7 +111,7 @@ async def test_one_form_resets_all_marked_groups(ui: Console, stage: Stage) -> N
     assert offsets["dead-1"] == offsets["dead-2"] != offsets["billing"]
 
 
-async def test_each_change_of_a_batch_is_audited(ui: Console, stage: Stage) -> None:
+async def test_each_step_of_a_bulk_change_is_audited(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
     await ui.press("ctrl+d")
     await confirm(ui, "ann")
@@ -123,7 +125,7 @@ async def test_each_change_of_a_batch_is_audited(ui: Console, stage: Stage) -> N
     assert results.count("done") == 3
 
 
-async def test_a_batch_stops_at_the_first_failure(ui: Console, stage: Stage) -> None:
+async def test_bulk_change_stops_at_the_first_failure(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
     await ui.press("ctrl+d")
     await ui.until(lambda: "To undo" in ui.text)
@@ -135,7 +137,9 @@ async def test_a_batch_stops_at_the_first_failure(ui: Console, stage: Stage) -> 
     assert list(stage.users.users) == ["cat"]
 
 
-async def test_the_outcome_of_a_long_batch_names_only_the_ends(stage: Stage) -> None:
+async def test_outcome_of_a_long_bulk_change_lists_only_the_first_and_last_item_of_each_range(
+    stage: Stage,
+) -> None:
     names = [f"user-{number:02}" for number in range(20)]
     stage.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in names}
     operation, executor = OPERATIONS_BY_NAME["delete-user"], stage.cluster.operator
@@ -148,7 +152,7 @@ async def test_the_outcome_of_a_long_batch_names_only_the_ends(stage: Stage) -> 
     )
 
 
-async def test_a_batch_stops_at_a_change_that_does_not_take_effect(ui: Console, stage: Stage) -> None:
+async def test_bulk_change_stops_at_a_change_that_does_not_take_effect(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
     stage.admin.takes_effect = False
     await ui.press("ctrl+d")
@@ -159,7 +163,7 @@ async def test_a_batch_stops_at_a_change_that_does_not_take_effect(ui: Console, 
     assert "bob" not in stage.audit.read_text()
 
 
-async def test_the_cluster_is_checked_before_each_change(ui: Console, stage: Stage) -> None:
+async def test_bulk_change_verifies_the_cluster_before_each_step(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
     stage.admin.on_change = lambda: setattr(stage.admin, "cluster_id", "another")
     await ui.press("ctrl+d")
@@ -169,7 +173,7 @@ async def test_the_cluster_is_checked_before_each_change(ui: Console, stage: Sta
     assert "planned for cluster" in stage.audit.read_text().splitlines()[-1]
 
 
-async def test_marked_acls_are_deleted_and_all_copied_as_commands(
+async def test_marked_acls_can_be_deleted_and_copied_as_commands(
     ui: Console, stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     acls = [replace(RULES[0], principal=f"User:{name}", name=f"{name}-topic") for name in USERS]
@@ -215,7 +219,7 @@ async def test_marked_loggers_are_listed_by_name(ui: Console, stage: Stage) -> N
     }
 
 
-async def test_a_command_for_one_row_refuses_several(ui: Console) -> None:
+async def test_single_row_command_refuses_several_marked_rows(ui: Console) -> None:
     await mark_all_users(ui)
     await ui.press("e")
     await ui.until(
@@ -269,7 +273,7 @@ async def test_marked_configs_are_reset_together(tmp_path: Path, monkeypatch: py
         assert stage.little.topics["payments"] == {"segment.ms": "5"}
 
 
-async def test_an_unexpected_error_is_shown_in_the_dialog(
+async def test_unexpected_error_is_shown_in_the_bulk_change_dialog(
     ui: Console, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def fail(*_: object, **__: object) -> None:

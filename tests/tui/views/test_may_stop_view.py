@@ -66,7 +66,7 @@ def with_broker_2_back(snapshot: ClusterSnapshot, came_at: float) -> ClusterSnap
     return replace(well, brokers=brokers, revision=snapshot.revision + 1)
 
 
-async def test_stop_check_opens_on_the_selected_broker(brokers: Brokers) -> None:
+async def test_safe_to_stop_check_opens_on_the_selected_broker(brokers: Brokers) -> None:
     async with opened(small(), "down") as ui:
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
         assert "partitions stay online" in ui.line_with("● 2 ")
@@ -86,7 +86,7 @@ async def test_no_broker_is_safe_to_stop_while_the_rolling_restart_waits(brokers
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
 
 
-async def test_unsafe_verdict_names_the_broker_to_wait_for(brokers: Brokers) -> None:
+async def test_safe_to_stop_screen_names_the_broker_to_wait_for_when_unsafe(brokers: Brokers) -> None:
     async with opened(without_broker_2(small()), "g") as ui:
         await ui.until(lambda: "─ Broker 1: no" in ui.text)
         assert "down 41s" in ui.line_with("○ 2 ")
@@ -94,7 +94,9 @@ async def test_unsafe_verdict_names_the_broker_to_wait_for(brokers: Brokers) -> 
         assert "Broker 2 has been down for 41s. Do not stop another node" in ui.text
 
 
-async def test_outage_that_every_restart_causes_is_a_warning_not_a_refusal(brokers: Brokers) -> None:
+async def test_safe_to_stop_only_warns_about_an_outage_that_every_restart_would_cause(
+    brokers: Brokers,
+) -> None:
     well = small()
     alone = replace(well, topics=TopicMap.of([*well.topics, topic("audit", [partition(0, (1,))])]))
     async with opened(alone) as ui:
@@ -112,7 +114,7 @@ async def test_outage_that_every_restart_causes_is_a_warning_not_a_refusal(broke
         assert f"{well.shares[1].leaders} leaders would move" in ui.text
 
 
-async def test_safe_verdict_waits_until_every_broker_has_responded(brokers: Brokers) -> None:
+async def test_safe_to_stop_verdict_waits_until_every_broker_has_responded(brokers: Brokers) -> None:
     brokers.error = NoResponseError("no broker is responding")
     async with opened(small()) as ui:
         await ui.until(lambda: "checking" in ui.text)
@@ -123,7 +125,7 @@ async def test_safe_verdict_waits_until_every_broker_has_responded(brokers: Brok
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
-async def test_no_broker_is_next_while_zookeeper_is_down(brokers: Brokers) -> None:
+async def test_rolling_restart_suggests_no_next_broker_while_zookeeper_is_down(brokers: Brokers) -> None:
     down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
     async with opened(zookeeper([topic("orders")], faults=(down,))) as ui:
         await ui.until(lambda: "Wait: " in ui.text and "─ Broker 1: no" in ui.text)
@@ -131,7 +133,7 @@ async def test_no_broker_is_next_while_zookeeper_is_down(brokers: Brokers) -> No
         assert "Next:" not in ui.text
 
 
-async def test_unverified_preconditions_are_listed(brokers: Brokers) -> None:
+async def test_safe_to_stop_screen_lists_unverified_preconditions(brokers: Brokers) -> None:
     hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 1 more topic", NOW)
     async with opened(replace(small(), faults=(hidden,))) as ui:
         await ui.until(lambda: "─ Broker 1: unknown" in ui.text)
@@ -139,7 +141,7 @@ async def test_unverified_preconditions_are_listed(brokers: Brokers) -> None:
         assert "Next: broker" not in ui.text
 
 
-async def test_a_yes_expires_when_the_next_check_does_not_finish(brokers: Brokers) -> None:
+async def test_safe_to_stop_verdict_expires_when_the_next_check_does_not_finish(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         brokers.is_held = True
@@ -164,7 +166,9 @@ async def test_rolling_restart_advances_after_a_broker_returns_and_settles(broke
 
 
 @pytest.mark.thorough
-async def test_restart_is_noticed_while_another_screen_is_shown(brokers: Brokers) -> None:
+async def test_rolling_restart_notices_a_broker_restart_while_another_screen_is_shown(
+    brokers: Brokers,
+) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("3")
@@ -176,7 +180,7 @@ async def test_restart_is_noticed_while_another_screen_is_shown(brokers: Brokers
         await ui.until(lambda: "Broker 2 came back" in ui.text)
 
 
-async def test_marked_nodes_are_checked_together(brokers: Brokers) -> None:
+async def test_safe_to_stop_checks_marked_nodes_together(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
         await ui.press("space", "space")
@@ -191,7 +195,9 @@ async def test_marked_nodes_are_checked_together(brokers: Brokers) -> None:
 @pytest.mark.parametrize(
     ("typed", "title"), [("1 3", "Nodes 1 and 3 together"), ("b", "Broker 2: yes"), ("3", "Broker 3")]
 )
-async def test_may_stop_command_accepts_node_ids_or_a_rack(brokers: Brokers, typed: str, title: str) -> None:
+async def test_safe_to_stop_command_accepts_node_ids_or_a_rack(
+    brokers: Brokers, typed: str, title: str
+) -> None:
     async with opened(small()) as ui:
         await ui.press("colon")
         await ui.type(f"may-stop {typed}")
@@ -199,7 +205,7 @@ async def test_may_stop_command_accepts_node_ids_or_a_rack(brokers: Brokers, typ
         await ui.until(lambda: title in ui.text)
 
 
-async def test_x_skips_a_broker_and_includes_it_again(brokers: Brokers) -> None:
+async def test_rolling_restart_can_skip_a_broker_and_include_it_again(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("x")
@@ -210,7 +216,7 @@ async def test_x_skips_a_broker_and_includes_it_again(brokers: Brokers) -> None:
         assert "Next: broker 1." in ui.text
 
 
-async def test_controller_whose_restart_goes_unnoticed_can_be_skipped(brokers: Brokers) -> None:
+async def test_rolling_restart_can_skip_a_controller_whose_restart_goes_unnoticed(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("x", "down", "x", "down", "x")
@@ -218,7 +224,9 @@ async def test_controller_whose_restart_goes_unnoticed_can_be_skipped(brokers: B
         assert "press x to skip it" in " ".join(ui.text.split())
 
 
-async def test_election_targets_the_restarted_broker_regardless_of_the_cursor(brokers: Brokers) -> None:
+async def test_leader_election_targets_the_restarted_broker_regardless_of_the_cursor(
+    brokers: Brokers,
+) -> None:
     async with opened(without_broker_2(small())) as ui:
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
         rows = [partition(0, (2, 1, 3), leader=1)]
@@ -249,7 +257,7 @@ async def test_bell_rings_when_the_next_node_is_safe_to_stop(
 
 @pytest.mark.thorough_except("size0")
 @pytest.mark.parametrize("size", [(60, 20), (80, 24), (160, 45)])
-async def test_stop_check_of_30_brokers_fits_every_terminal_size(
+async def test_safe_to_stop_check_of_30_brokers_fits_every_terminal_size(
     brokers: Brokers, size: tuple[int, int]
 ) -> None:
     many = tuple(broker(id) for id in range(1, 31))
@@ -258,7 +266,7 @@ async def test_stop_check_of_30_brokers_fits_every_terminal_size(
 
 
 @pytest.mark.thorough
-async def test_verdict_for_one_set_of_nodes_is_not_shown_for_another(brokers: Brokers) -> None:
+async def test_safe_to_stop_verdict_for_one_set_of_nodes_is_not_shown_for_another(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
         await ui.press("space", "space")
@@ -272,7 +280,7 @@ async def test_verdict_for_one_set_of_nodes_is_not_shown_for_another(brokers: Br
 
 @pytest.mark.thorough_except("nowhere")
 @pytest.mark.parametrize("typed", ["1 9", "nowhere"])
-async def test_may_stop_command_reports_an_unknown_node_or_rack(brokers: Brokers, typed: str) -> None:
+async def test_safe_to_stop_command_reports_an_unknown_node_or_rack(brokers: Brokers, typed: str) -> None:
     async with opened(small()) as ui:
         await ui.press("colon")
         await ui.type(f"may-stop {typed}")
@@ -314,7 +322,7 @@ async def test_group_stuck_before_the_rolling_restart_does_not_block_it(
         assert ("snooze the problem: press 5, then x." in ui.text) is holds_up
 
 
-async def test_stop_check_opened_while_paused_explains_why_it_waits(brokers: Brokers) -> None:
+async def test_safe_to_stop_check_opened_while_paused_explains_why_it_waits(brokers: Brokers) -> None:
     async with opened(small(), "p") as ui:
         await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
         await ui.press("p")
@@ -322,7 +330,7 @@ async def test_stop_check_opened_while_paused_explains_why_it_waits(brokers: Bro
 
 
 @pytest.mark.thorough
-async def test_named_nodes_are_checked_together_after_a_cluster_change(brokers: Brokers) -> None:
+async def test_safe_to_stop_checks_the_named_nodes_together_after_a_cluster_change(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.press("2", "colon")
         ui.app.state.changes_done += 1
@@ -331,7 +339,7 @@ async def test_named_nodes_are_checked_together_after_a_cluster_change(brokers: 
         await ui.until(lambda: "Nodes 1 and 3 together" in ui.text)
 
 
-def test_stop_impact_summary_counts_all_offline_partitions() -> None:
+def test_broker_stop_impact_summary_counts_all_offline_partitions() -> None:
     behind = UnsafeReason(ReasonKind.OFFLINE, 2, (("clicks", (0, 1)),), waits_for=(2,))
     alone = UnsafeReason(ReasonKind.OFFLINE, 1, (("audit", (0,)),))
     assert (

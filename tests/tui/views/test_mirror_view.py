@@ -71,7 +71,7 @@ async def opened(
         yield ui
 
 
-async def test_both_directions_are_checked_and_problems_come_first(peer: Peer) -> None:
+async def test_mirror_screen_checks_both_directions_and_lists_problems_first(peer: Peer) -> None:
     async with opened("mirror prod", "Copied from a to a.events", size=(160, 30)) as ui:
         assert peer.checked[:2] == [("prod", "standby"), ("standby", "prod")]
         assert "a → b: running, last heartbeat 1s ago, 1 topic lost records, 1 of 2 groups ready" in ui.text
@@ -80,14 +80,14 @@ async def test_both_directions_are_checked_and_problems_come_first(peer: Peer) -
         assert ui.text.index("audit") < ui.text.index("billing")
 
 
-async def test_the_target_is_shown_alone_while_the_source_is_down(peer: Peer) -> None:
+async def test_mirror_screen_shows_only_the_target_cluster_while_the_source_is_down(peer: Peer) -> None:
     peer.error = NoResponseError("no response")
     async with opened("mirror prod", "Could not check the cluster prod: no response") as ui:
         assert set(peer.checked) == {(None, "standby")}
         assert "billing" in ui.text
 
 
-async def test_failed_authentication_is_retried_only_on_request(peer: Peer) -> None:
+async def test_mirror_screen_retries_failed_authentication_only_on_request(peer: Peer) -> None:
     peer.error = ConfigError("no password")
     async with opened("mirror prod", "no password") as ui:
         await ui.pass_time(3 * PERIOD_S)
@@ -98,18 +98,18 @@ async def test_failed_authentication_is_retried_only_on_request(peer: Peer) -> N
         await ui.until(lambda: peer.attempts == 2)
 
 
-async def test_a_console_that_cannot_switch_clusters_reaches_no_other_profile(peer: Peer) -> None:
+async def test_mirror_screen_reaches_no_other_profile_when_cluster_switching_is_disabled(peer: Peer) -> None:
     async with opened("mirror prod", "cannot connect to other clusters", can_switch=False):
         assert peer.attempts == 0
 
 
 @pytest.mark.usefixtures("peer")
-async def test_an_unknown_profile_is_named() -> None:
+async def test_mirror_screen_reports_an_unknown_profile() -> None:
     async with opened("mirror prd", "there is no profile prd") as ui:
         assert "billing" not in ui.text
 
 
-async def test_a_replay_shows_a_stopped_flow_but_cannot_check_it(tmp_path: Path) -> None:
+async def test_replay_shows_a_stopped_mirror_flow_but_cannot_check_it(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
     stopped_at = cluster.now - 600
     flow = FlowHeartbeat("eu").followed_by(stopped_at, cluster.now - 10).followed_by(stopped_at, cluster.now)

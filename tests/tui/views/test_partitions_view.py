@@ -61,7 +61,7 @@ async def test_changed_partition_row_is_marked_briefly() -> None:
         assert "~ audit.log" not in ui.text
 
 
-async def test_z_toggles_showing_only_unhealthy_partitions() -> None:
+async def test_problems_filter_toggles_showing_only_unhealthy_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("4", "z")
         assert "No partitions have problems." in ui.text
@@ -71,7 +71,7 @@ async def test_z_toggles_showing_only_unhealthy_partitions() -> None:
         assert "problems only" not in ui.lines[2]
 
 
-async def test_new_problems_are_shown_at_once_in_any_order() -> None:
+async def test_partitions_screen_shows_new_problems_immediately_in_any_sort_order() -> None:
     async with console(small()) as ui:
         await ui.press("4", "z", "s")
         await ui.until(lambda: "No partitions have problems." in ui.text)
@@ -92,7 +92,7 @@ async def test_partitions_can_be_filtered_by_topic_and_sorted() -> None:
         assert ui.lines[4].split()[:2] != ["▌", "orders"]
 
 
-async def test_enter_opens_the_topic() -> None:
+async def test_enter_on_a_partition_row_opens_its_topic() -> None:
     async with console(small()) as ui:
         await ui.press("4", "G", "enter")
         assert ui.lines[2].startswith("__consumer_offsets")
@@ -126,7 +126,7 @@ async def test_screen_of_200_000_partitions_builds_only_the_visible_rows() -> No
 
 
 @pytest.mark.thorough
-async def test_broker_page_lists_all_led_or_out_of_sync_partitions() -> None:
+async def test_broker_page_lists_all_partitions_or_only_led_or_out_of_sync_partitions() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("2", "enter")
         assert ui.lines[2].startswith("Broker 2  10.0.0.12:9092  missing 41s  30 partitions")
@@ -198,13 +198,13 @@ async def test_a_partition_is_found_by_its_name(text):
         assert listed_partitions(ui) == [("orders", 3)]
 
 
-async def test_a_partitions_name_is_a_command_and_still_matches_topics():
+async def test_partition_name_works_as_a_command_and_still_matches_topics():
     async with console(kraft([topic("orders", 6), topic("orders-3x", 2)])) as ui:
         await ui.command("orders-3")
         assert listed_partitions(ui) == [("orders", 3), ("orders-3x", 0), ("orders-3x", 1)]
 
 
-async def test_the_leaders_of_a_broker_open_from_the_list_of_brokers():
+async def test_partitions_led_by_a_broker_open_from_the_broker_list():
     async with console(kraft([topic("orders", 6)])) as ui:
         await ui.press("2", "down", "l")
         await ui.until(lambda: "as leader" in ui.text)
@@ -221,7 +221,7 @@ async def test_a_partition_that_was_found_by_its_name_is_tailed_alone():
         assert (here.screen, here.subject, here.aspect) == ("tail", "orders", "partition=3")
 
 
-async def test_a_partition_that_does_not_exist_is_not_an_unknown_command():
+async def test_nonexistent_partition_is_not_reported_as_an_unknown_command():
     async with console(kraft([topic("orders", 6)])) as ui:
         await ui.command("orders-6")
         await ui.until(lambda: "orders has no partition 6" in ui.text)

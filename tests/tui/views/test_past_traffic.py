@@ -31,7 +31,7 @@ def open_console(logs: FakeLogs, partitions: int = 1, **settings: Any) -> Any:
     return console(kraft([topic("orders", partitions)]), cluster=SimpleNamespace(pool=logs), **settings)
 
 
-async def test_the_cursor_finds_a_past_burst_and_opens_its_records() -> None:
+async def test_traffic_chart_cursor_finds_a_past_burst_and_opens_its_records() -> None:
     async with open_console(brokers(), first_screen="topics") as ui:
         await ui.press("c", "]", "]", "]")
         assert "[1 week]" in ui.text
@@ -46,7 +46,7 @@ async def test_the_cursor_finds_a_past_burst_and_opens_its_records() -> None:
         assert ui.app.page_stack.here == Location(ScreenName.TAIL, "orders", None, "2026-11-23T12:00:00.000Z")
 
 
-async def test_a_removed_period_is_unknown_at_the_cursor() -> None:
+async def test_traffic_chart_shows_a_period_with_deleted_records_as_unknown() -> None:
     logs = brokers()
     logs.firsts["orders", 0] = 3_890
     async with open_console(logs, first_screen="topics") as ui:
@@ -58,7 +58,7 @@ async def test_a_removed_period_is_unknown_at_the_cursor() -> None:
         assert "orders unknown" in ui.text
 
 
-async def test_leaving_the_chart_cancels_its_query() -> None:
+async def test_leaving_the_traffic_chart_cancels_its_query() -> None:
     logs = brokers()
     logs.delays_s[1] = 3_600
     async with open_console(logs, first_screen="topics") as ui:
@@ -69,7 +69,7 @@ async def test_leaving_the_chart_cancels_its_query() -> None:
         assert request.cancelled()
 
 
-async def test_the_backfill_is_drawn_but_never_enters_the_cluster_state() -> None:
+async def test_rate_history_backfill_is_drawn_but_never_enters_the_cluster_state() -> None:
     logs = brokers()
     async with open_console(logs, backfills=True) as ui:
         state = ui.app.state
@@ -88,7 +88,9 @@ async def test_the_backfill_is_drawn_but_never_enters_the_cluster_state() -> Non
 
 
 @pytest.mark.parametrize("is_slow", [True, False, None])
-async def test_the_backfill_skips_a_broker_that_is_found_slow_after_its_start(is_slow: bool | None) -> None:
+async def test_rate_history_backfill_skips_a_broker_that_is_found_slow_after_its_start(
+    is_slow: bool | None,
+) -> None:
     logs = brokers()
     async with open_console(logs, backfills=True) as ui:
         source, live = ui.app.state.past_traffic, replace(ui.app.state.picture, rates=LIVE)
@@ -102,7 +104,9 @@ async def test_the_backfill_skips_a_broker_that_is_found_slow_after_its_start(is
 
 
 @pytest.mark.parametrize(("partitions", "backfills"), [(1, False), (1_501, True)])
-async def test_no_backfill_if_it_is_off_or_the_cluster_is_large(partitions: int, backfills: bool) -> None:
+async def test_rate_history_backfill_is_skipped_if_disabled_or_the_cluster_is_large(
+    partitions: int, backfills: bool
+) -> None:
     async with open_console(brokers(), partitions, backfills=backfills) as ui:
         await ui.move(LIVE)
         assert ui.app.state.past_traffic._request is None

@@ -22,7 +22,7 @@ async def test_healthy_cluster_shows_no_problems() -> None:
         assert "open" not in ui.keys
 
 
-async def test_dead_broker_is_one_row_and_tab_lists_its_topics_and_partitions() -> None:
+async def test_dead_broker_is_one_problem_row_and_tab_lists_its_topics_and_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("5")
         await ui.give(without_broker_2(small()))
@@ -55,7 +55,7 @@ async def test_dead_broker_is_one_row_and_tab_lists_its_topics_and_partitions() 
         assert "missing" not in ui.text
 
 
-async def test_remedy_without_a_key_is_shown_as_a_command() -> None:
+async def test_problem_remedy_without_a_shortcut_is_shown_as_a_command() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     async with console(kraft([topic("a")], brokers=brokers)) as ui:
         await ui.press("5")
@@ -63,7 +63,7 @@ async def test_remedy_without_a_key_is_shown_as_a_command() -> None:
         assert "Next: start it, or :unregister 4" in ui.text
 
 
-async def test_the_cursor_leaves_a_note_for_a_new_problem() -> None:
+async def test_problem_list_cursor_moves_from_an_informational_item_to_a_new_problem() -> None:
     unused = broker(4, BrokerState.MISSING)
     before, after = small(), without_broker_2(small())
     async with console(replace(before, brokers=(*before.brokers, unused))) as ui:
@@ -77,7 +77,9 @@ async def test_the_cursor_leaves_a_note_for_a_new_problem() -> None:
 @pytest.mark.parametrize(
     ("row", "before", "after"), [(1, "broker 2", "no active controller"), (2, "broker 4", "broker 4")]
 )
-async def test_the_cursor_does_not_fall_from_a_resolved_problem_to_a_note(row, before, after):
+async def test_problem_list_cursor_does_not_move_from_a_resolved_problem_to_an_informational_item(
+    row, before, after
+):
     brokers = (*small().brokers, broker(4, BrokerState.MISSING))
     leaderless = replace(small(), brokers=brokers, controller=None, has_no_controller=True)
     degraded = without_broker_2(leaderless)
@@ -89,7 +91,7 @@ async def test_the_cursor_does_not_fall_from_a_resolved_problem_to_a_note(row, b
 
 
 @pytest.mark.parametrize(("resolved", "selected"), [("a", "b is offline"), ("b", "no active controller")])
-async def test_the_cursor_moves_to_a_similar_problem_or_else_to_the_worst(resolved, selected):
+async def test_problem_list_cursor_moves_to_a_similar_problem_or_else_to_the_worst(resolved, selected):
     topics = [topic(name, [partition(0, [1, 2, 3], isr)]) for name, isr in (("a", []), ("b", []), ("c", [1]))]
     leaderless = {"controller": None, "has_no_controller": True}
     async with console(kraft(topics, **leaderless)) as ui:

@@ -167,7 +167,9 @@ async def test_delete_user_is_not_prefilled_from_a_selected_quota(
         assert ui.line_with("User *").rstrip(" │").endswith(">"), "asked for"
 
 
-async def test_marked_quotas_keep_their_own_entities(quotas: InMemoryQuotas, tmp_path: Path) -> None:
+async def test_bulk_quota_edit_keeps_the_entity_of_each_marked_quota(
+    quotas: InMemoryQuotas, tmp_path: Path
+) -> None:
     others = ((("client-id", "alice"),), (("user", None),))
     quotas.quotas |= {entity: {"consumer_byte_rate": 1e6} for entity in others}
     before = {entity: dict(limits) for entity, limits in quotas.quotas.items()}

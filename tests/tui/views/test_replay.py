@@ -41,7 +41,7 @@ async def test_a_replay_has_no_topic_review(path: Path) -> None:
         assert "Reviewing" not in console.text
 
 
-async def test_the_header_has_the_time_and_the_state_of_the_replay(path: Path) -> None:
+async def test_header_shows_the_replay_time_and_playback_state(path: Path) -> None:
     async with replay(path) as console:
         await reach(console, "REPLAY 22:13:20Z PAUSED")
         assert "made-up" in console.header
@@ -95,7 +95,7 @@ async def test_seek_command_jumps_to_a_time_and_refuses_invalid_ones(path: Path)
         await console.until(lambda: "is not a valid time" in console.text)
 
 
-async def test_only_what_works_in_a_replay_is_offered(path: Path) -> None:
+async def test_replay_offers_only_the_commands_that_work_without_a_live_cluster(path: Path) -> None:
     async with replay(path) as console:
         offered = console.app.dispatch.offered()
         assert {"next-problem", "step", "step-back", "pause", "slower", "faster", "seek"} <= offered
@@ -115,7 +115,7 @@ async def test_only_what_works_in_a_replay_is_offered(path: Path) -> None:
         assert "\nReplay\n" in "\n".join(_help(console))
 
 
-async def test_a_configuration_that_was_not_recorded_is_not_waited_for(path: Path) -> None:
+async def test_replay_does_not_wait_for_a_configuration_that_was_not_recorded(path: Path) -> None:
     async with replay(path, first_screen="topics") as console:
         await console.press("d")
         await console.until(lambda: "is not recorded" in console.text)
@@ -128,7 +128,7 @@ def _help(console: Console) -> list[str]:
     return [plain(line) for line in help_lines(console.app.dispatch.offered(), {}, is_replay=True)]
 
 
-async def test_sparklines_and_charts_are_of_the_recorded_rates(path: Path) -> None:
+async def test_replay_sparklines_and_charts_show_the_recorded_rates(path: Path) -> None:
     async with replay(path, first_screen="topics") as console:
         await console.press("colon")
         await console.type("seek 22:14:10")
@@ -142,7 +142,7 @@ async def test_sparklines_and_charts_are_of_the_recorded_rates(path: Path) -> No
         assert "topic-1 3.0" in console.text
 
 
-async def test_a_live_console_has_no_keys_of_a_replay() -> None:
+async def test_live_console_offers_no_replay_shortcuts() -> None:
     from tests.tui.harness import console as live
 
     async with live() as console:

@@ -25,7 +25,7 @@ async def shows(running: Console, *parts: str) -> None:
     await running.until(lambda: all(part in running.text for part in parts))
 
 
-async def test_a_stuck_group_and_a_failed_task_are_shown_as_they_were(tmp_path: Path) -> None:
+async def test_replay_shows_a_recorded_stuck_group_and_failed_connector_task(tmp_path: Path) -> None:
     incident(tmp_path / "r")
     async with replay(tmp_path / "r", first_screen="groups") as running:
         running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]
@@ -77,7 +77,7 @@ async def test_leaving_a_replay_returns_to_the_live_console(tmp_path: Path) -> N
     assert running.app.wants_another_cluster
 
 
-async def test_a_replay_advises_no_key_that_needs_a_cluster(tmp_path: Path) -> None:
+async def test_replay_suggests_no_shortcut_that_needs_a_live_cluster(tmp_path: Path) -> None:
     incident(tmp_path / "r")
     async with replay(tmp_path / "r") as running:
         running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]

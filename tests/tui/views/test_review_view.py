@@ -45,7 +45,7 @@ async def opened(
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_the_findings_come_with_totals_evidence_and_a_fix() -> None:
+async def test_topic_review_shows_findings_with_totals_evidence_and_a_fix() -> None:
     async with opened("unused") as ui:
         assert "4 topics reviewed, 3 findings, up to 11 GiB to free  1 unknown" in ui.text
         assert "ktui topic delete payments" in ui.line_with("Command")
@@ -53,14 +53,14 @@ async def test_the_findings_come_with_totals_evidence_and_a_fix() -> None:
         assert ui.line_with("invoices").split()[:3] == ["invoices", "?", "unknown:"]
 
 
-async def test_progress_is_shown_until_the_review_ends(reviewer: Reviewer) -> None:
+async def test_progress_is_shown_until_the_topic_review_ends(reviewer: Reviewer) -> None:
     reviewer.may_finish = asyncio.Event()
     async with opened(awaited="Reviewing topics, step 2 of 5") as ui:
         reviewer.may_finish.set()
         await ui.until(lambda: "3 findings" in ui.text)
 
 
-async def test_review_rescans_only_on_request(reviewer: Reviewer) -> None:
+async def test_topic_review_rescans_only_on_request(reviewer: Reviewer) -> None:
     async with opened() as ui:
         await ui.pass_time(3_600)
         await ui.command("brokers")
@@ -76,7 +76,7 @@ async def test_review_rescans_only_on_request(reviewer: Reviewer) -> None:
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_each_marked_topic_goes_to_a_change_once() -> None:
+async def test_topic_review_passes_each_marked_topic_to_a_change_only_once() -> None:
     async with opened() as ui:
         await ui.press("space", "space", "space")
         selection = ui.app.pages.view.selection_for_command("edit-config")
@@ -84,20 +84,20 @@ async def test_each_marked_topic_goes_to_a_change_once() -> None:
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_a_deleted_topic_leaves_the_list_and_the_total() -> None:
+async def test_deleted_topic_is_removed_from_the_review_list_and_its_total() -> None:
     async with opened() as ui:
         await ui.give(replace(small(), topics=TopicMap.of(t for t in small().topics if t.name != "payments")))
         await ui.until(lambda: "4 topics reviewed, 2 findings, up to 2.0 GiB to free" in ui.text)
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_enter_opens_the_topic() -> None:
+async def test_enter_on_a_review_finding_opens_its_topic() -> None:
     async with opened() as ui:
         await ui.press("enter")
         await ui.until(lambda: ui.app.pages.view.places[-1] == Location("topic", "payments"))
 
 
-async def test_a_recreated_topic_does_not_inherit_a_finding(reviewer: Reviewer) -> None:
+async def test_recreated_topic_does_not_inherit_a_review_finding(reviewer: Reviewer) -> None:
     ids = {"payments": b"an earlier topic", "orders": topic("orders").id}
     reviewer.review = replace(REVIEW, end_offsets={name: EndOffsets(ids[name], 5, None) for name in ids})
     async with opened() as ui:
@@ -106,7 +106,7 @@ async def test_a_recreated_topic_does_not_inherit_a_finding(reviewer: Reviewer) 
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_a_read_only_console_reviews_but_offers_no_change() -> None:
+async def test_read_only_console_reviews_topics_but_offers_no_change() -> None:
     async with opened(is_read_only=True) as ui:
         assert "3 findings" in ui.text
         assert "delete" not in ui.keys

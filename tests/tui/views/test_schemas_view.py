@@ -66,7 +66,7 @@ async def test_long_schema_can_be_focused_scrolled_and_left() -> None:
 
 
 @pytest.mark.thorough
-async def test_only_visible_subjects_are_requested() -> None:
+async def test_only_visible_schema_subjects_are_requested() -> None:
     with StubRegistry() as stub:
         names = [f"topic-{number:04}-value" for number in range(5_000)]
         for name in names:
@@ -86,7 +86,7 @@ async def test_only_visible_subjects_are_requested() -> None:
 
 
 @pytest.mark.thorough
-async def test_hanging_registry_does_not_block_the_console(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_hanging_schema_registry_does_not_block_the_console(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(view, "TIMEOUT_S", 0.3)
     with StubRegistry() as stub:
         stub.add_subject("a", order())
@@ -121,7 +121,7 @@ async def go_to_schemas(ui: Console, part: str) -> None:
     await ui.until(lambda: part in ui.text)
 
 
-async def test_each_version_can_be_read() -> None:
+async def test_each_schema_version_can_be_viewed() -> None:
     with StatefulRegistry() as server:
         server.add("orders-value", order())
         server.add("orders-value", order(CURRENCY))
@@ -145,7 +145,7 @@ async def test_schema_references_are_shown_in_both_directions() -> None:
             await ui.until(lambda: "referenced by version 1 of cart" in ui.text)
 
 
-async def test_subject_names_the_topic_in_which_a_tail_saw_its_schema() -> None:
+async def test_schema_subject_shows_the_topic_in_which_a_tail_saw_its_schema() -> None:
     with StatefulRegistry() as server:
         number = server.add("shop.Order", order())
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
@@ -162,7 +162,7 @@ def cluster(tmp_path: Path) -> SimpleNamespace:
     return SimpleNamespace(target=ConnectionConfig(), operator=operator)
 
 
-async def test_e_sets_the_compatibility_level(cluster: SimpleNamespace) -> None:
+async def test_edit_shortcut_sets_the_schema_compatibility_level(cluster: SimpleNamespace) -> None:
     with StatefulRegistry() as server:
         server.add("orders-value", order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
@@ -184,7 +184,7 @@ async def test_e_sets_the_compatibility_level(cluster: SimpleNamespace) -> None:
             await ui.until(lambda: "BACKWARD_TRANSITIVE" in ui.line_with(" orders-value "))
 
 
-async def test_subject_deletion_is_confirmed_by_its_name(cluster: SimpleNamespace) -> None:
+async def test_schema_subject_deletion_is_confirmed_by_its_name(cluster: SimpleNamespace) -> None:
     with StatefulRegistry() as server:
         server.add("orders-value", order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
@@ -201,7 +201,7 @@ async def test_subject_deletion_is_confirmed_by_its_name(cluster: SimpleNamespac
             await ui.until(lambda: "The registry has no subjects." in ui.text)
 
 
-async def test_marked_subjects_get_a_level_and_are_deleted(cluster: SimpleNamespace) -> None:
+async def test_marked_subjects_can_get_a_compatibility_level_and_be_deleted(cluster: SimpleNamespace) -> None:
     with StatefulRegistry() as server:
         for name in ("a-value", "b-value", "c-value"):
             server.add(name, order())

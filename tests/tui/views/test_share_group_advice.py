@@ -11,13 +11,13 @@ from ktui.tui.views.groups.notes import offset_warnings
 from ktui.widgets.text.cells import plain
 
 
-def test_a_stalled_share_group_is_pointed_to_its_lock_duration() -> None:
+def test_advice_for_a_stalled_share_group_points_to_its_lock_duration() -> None:
     finding = Finding(LagCause.STUCK_RECORD, StuckRecordEvidence(40, "worker"), "jobs", 0, 7)
     assert "share." not in explain_finding(finding, 0)
     assert "share.record.lock.duration.ms" in explain_finding(replace(finding, is_share_group=True), 0)
 
 
-def test_no_reset_policy_is_promised_for_a_share_group_beyond_the_end() -> None:
+def test_advice_promises_no_reset_policy_for_a_share_group_beyond_the_log_end() -> None:
     finding = Finding(LagCause.BEYOND_END, BeyondEndEvidence(500, 10), "jobs", 0, 500)
     assert "reset policy" in explain_finding(finding, 0)
     assert "reset policy" not in explain_finding(replace(finding, is_share_group=True), 0)

@@ -9,12 +9,12 @@ from ktui.tui.views.groups.group_rows import summary_lines
 from ktui.widgets.text.cells import plain
 
 
-def test_correcting_the_name_of_a_source_topic_includes_deleting_the_group() -> None:
+def test_advice_to_correct_a_streams_source_topic_name_includes_deleting_the_group() -> None:
     text = explain_finding(Finding(LagCause.MISSING_SOURCE_TOPIC, _MissingSourceEvidence(False), "wrods"), 0)
     assert text.index("export") < text.index("delete the group")
 
 
-def test_a_group_without_offsets_says_so_unless_some_may_be_hidden() -> None:
+def test_streams_group_is_reported_without_offsets_unless_some_may_be_hidden() -> None:
     group = GroupListing("counter", 1, GroupType.STREAMS, "streams", "Empty")
     complete, partial = (GroupDetail("counter", parts=(), is_partial=each) for each in (False, True))
     assert plain(summary_lines(group, complete)[1]) == "no committed offsets"

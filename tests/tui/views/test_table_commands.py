@@ -37,7 +37,7 @@ async def exported(ui: Console, extension: str) -> str:
     return path.read_text()
 
 
-async def test_values_are_exact_and_unknown_ones_are_null() -> None:
+async def test_table_export_writes_exact_values_and_null_for_unknown_values() -> None:
     async with console(small(), first_screen="topics") as ui:
         await ui.move(busy())
         await ui.command("sort bytes")
@@ -53,7 +53,7 @@ async def test_values_are_exact_and_unknown_ones_are_null() -> None:
         assert (last["name"], last["msg_per_s"], last["bytes_per_s"]) == ("audit.log", None, None)
 
 
-async def test_the_key_saves_a_screenshot_and_a_csv_file_without_formulas() -> None:
+async def test_export_shortcut_saves_a_screenshot_and_a_csv_file_without_formulas() -> None:
     async with console(small(), first_screen="groups") as ui:
         ui.feed.give(groups=view(listed("=cmd()"), listed(" padded")))
         await ui.until(lambda: "=cmd()" in ui.text)
@@ -92,7 +92,7 @@ def test_an_empty_topic_has_no_last_write_time() -> None:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(("screen", "column"), [("topics", "partitions"), ("partitions", "leader")])
-async def test_an_export_has_the_rows_beyond_the_limit_of_a_sorted_list(screen: str, column: str) -> None:
+async def test_table_export_includes_rows_beyond_the_limit_of_a_sorted_list(screen: str, column: str) -> None:
     count = ordering.LIMIT + 5
     async with console(large(count, 1), first_screen=screen) as ui:
         await ui.command(f"sort {column}")
@@ -117,7 +117,7 @@ async def test_invalid_sort_export_and_mark_commands_are_refused(command: str, m
         assert any(message in note.message for note in ui.app._notifications)
 
 
-async def test_a_key_that_does_nothing_says_why() -> None:
+async def test_key_press_without_an_effect_explains_why() -> None:
     async with console(small()) as ui:
         await ui.press("9")
         for key, message in (
@@ -153,7 +153,7 @@ async def test_a_key_that_two_commands_share_runs_the_one_that_applies() -> None
 
 
 @pytest.mark.parametrize("screen", ["topics", "partitions", "overview", "problems"])
-async def test_long_names_that_differ_in_the_middle_look_different(screen: str) -> None:
+async def test_long_names_that_differ_in_the_middle_stay_distinguishable_when_truncated(screen: str) -> None:
     names = [f"{'company.payments.' * 3}{region}{'.settlement.events' * 3}" for region in ("emea", "apac")]
     snapshot = replace(small(), topics=TopicMap.of(topic(name, 1) for name in names))
     snapshot = replace(snapshot, sizes=replace(snapshot.sizes, by_topic=dict.fromkeys(names, GIB)))

@@ -59,7 +59,7 @@ async def test_the_last_tab_lists_every_screen_until_the_user_types() -> None:
         await ui.until(lambda: "Screens" not in ui.text)
 
 
-def test_the_menu_notes_what_needs_attention() -> None:
+def test_screen_menu_flags_the_screens_that_need_attention() -> None:
     note = Problem(ProblemKind.UPGRADE_NOT_FINALIZED, ProblemSubject(), Severity.NOTE)
     lines = screen_menu_lines(SCREENS, ClusterState(problems=ProblemsSnapshot((note,))), {}, 80)
     assert any("upgrade (not finalized)" in plain(line) for line in lines)

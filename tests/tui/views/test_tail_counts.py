@@ -15,13 +15,13 @@ def words(counts: TailCounts) -> str:
     return "  ".join("".join(run.text for run in segment.runs) for segment in segments)
 
 
-def test_counts_line_includes_lost_unreadable_and_blocked_records() -> None:
+def test_tail_counts_line_includes_lost_unreadable_and_blocked_records() -> None:
     assert words(TailCounts(seen=5, matched=5, shown=5)) == "5 records: from now on, then live"
     text = words(TailCounts(lost=7, damaged=2, held_back=1))
     assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in text
 
 
-def test_tail_advice_names_custom_keys() -> None:
+def test_tail_advice_shows_custom_key_bindings() -> None:
     spec = TailSpec("orders", start=LastRecords(20), filter=parse_filter("key=c42", 0))
     places = (PartitionPosition(0, start=5, position=10, end=10, is_read=True),)
     view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=5, matched=1), places=places)

@@ -35,7 +35,9 @@ async def test_topic_rows_show_rates_and_sparklines() -> None:
         assert ui.line_with("invoices").split()[4] == "0"
 
 
-async def test_newer_rates_are_shown_before_the_second_is_over(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_new_rates_are_displayed_without_waiting_for_the_next_clock_tick(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(watchman, "PERIOD_S", 3_600.0)
     async with console(small(), ticks=True) as ui:
         await ui.press("3")
@@ -43,7 +45,7 @@ async def test_newer_rates_are_shown_before_the_second_is_over(monkeypatch: pyte
         await ui.until(lambda: ui.line_with("payments").split()[4] == "8.1k")
 
 
-async def test_more_room_shows_bytes_and_longer_sparklines() -> None:
+async def test_wider_terminal_shows_byte_rates_and_longer_sparklines() -> None:
     long = busy()
     view = replace(long, samples={**long.samples, "payments": (8_000.0,) * 60})
     async with console(small(), size=WIDE) as ui:
@@ -55,14 +57,14 @@ async def test_more_room_shows_bytes_and_longer_sparklines() -> None:
         assert ui.header.split()[-4:] == ["12.0k", "msg/s", "●", "live"]
 
 
-async def test_the_header_drops_the_rate_first() -> None:
+async def test_narrow_header_drops_the_message_rate_first() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         assert "12.0k/s" not in ui.header
         assert ui.header.endswith("live")
 
 
-async def test_rate_order_is_held_between_periodic_sorts() -> None:
+async def test_topics_sorted_by_rate_keep_their_order_between_periodic_sorts() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("colon")
@@ -108,7 +110,7 @@ async def test_stopped_and_began_commands_list_topics_whose_activity_changed() -
         assert "No topic became active in the last five minutes." in ui.text
 
 
-async def test_the_overview_names_the_busiest_in_place_of_the_largest() -> None:
+async def test_overview_lists_the_busiest_instead_of_the_largest_topics_when_there_is_traffic() -> None:
     async with console(small()) as ui:
         assert "Largest topics" in ui.text
         await ui.move(busy())
@@ -177,7 +179,7 @@ def repaints(monkeypatch: pytest.MonkeyPatch) -> list[Widget]:
     return made
 
 
-async def test_newer_rates_cost_nothing_while_the_screen_is_paused(repaints: list[Widget]) -> None:
+async def test_new_rates_cause_no_work_while_the_screen_is_paused(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -236,7 +238,7 @@ async def test_new_rates_do_not_redraw_a_hidden_view(repaints: list[Widget]) -> 
         assert not any(widget in hidden.walk_children() for widget in repaints)
 
 
-async def test_busiest_selects_the_busiest_topic_but_going_back_keeps_the_cursor() -> None:
+async def test_busiest_command_selects_the_busiest_topic_but_going_back_keeps_the_cursor() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("3", "G", "colon", *"busiest", "enter")

@@ -114,7 +114,7 @@ async def test_configuration_tab_reports_an_unknown_topic(cluster: Cluster) -> N
         assert "Topic ordres does not exist in this cluster." in ui.text
 
 
-async def test_offsets_are_not_those_of_an_older_topic_of_the_same_name(cluster: Cluster) -> None:
+async def test_topic_page_does_not_show_offsets_of_an_older_topic_of_the_same_name(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: "1,234" in ui.text)
         ui.feed.cluster = None
@@ -156,7 +156,7 @@ async def test_tab_key_cycles_through_tabs_and_only_the_visible_tab_is_drawn(
             await ui.press("tab")
 
 
-async def test_location_opens_the_tab_that_it_names(cluster: Cluster) -> None:
+async def test_navigating_to_a_topic_tab_opens_that_tab(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "payments", "configuration"))
         await ui.settle()
@@ -164,7 +164,7 @@ async def test_location_opens_the_tab_that_it_names(cluster: Cluster) -> None:
         assert "[configuration]" in ui.text
 
 
-async def test_tab_without_data_explains_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_tab_without_data_explains_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     async def fail(*_: Any, **__: Any) -> TopicDetails:
         raise NoResponseError("No broker is responding.")
 
@@ -176,7 +176,7 @@ async def test_tab_without_data_explains_why(cluster: Cluster, monkeypatch: pyte
         await ui.until(lambda: "No broker is responding." in ui.text)
 
 
-async def test_the_exact_config_is_selected_and_its_value_has_the_focus(monkeypatch):
+async def test_config_filter_selects_the_exact_match_and_editing_focuses_its_value(monkeypatch):
     async def fetch(pool, topic, *, timeout_s):
         names = ("delete.retention.ms", "retention.ms")
         return TopicDetails(

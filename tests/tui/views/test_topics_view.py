@@ -70,7 +70,7 @@ async def test_sparklines_share_one_scale_until_toggled() -> None:
         assert "████████" in ui.line_with("orders")
 
 
-async def test_a_filter_narrows_while_it_is_typed_and_escape_clears_it() -> None:
+async def test_topic_filter_narrows_the_list_while_typing_and_escape_clears_it() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("o")
@@ -129,7 +129,7 @@ async def test_keys_change_the_topic_sort_column_and_direction() -> None:
         assert names(ui)[-2:] == ["payments", "__consumer_offsets"], "an unknown size stays last"
 
 
-async def test_sort_order_is_held_briefly_unless_topics_are_added() -> None:
+async def test_topic_sort_order_is_held_briefly_unless_topics_are_added() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("3", "s")
@@ -144,7 +144,7 @@ async def test_sort_order_is_held_briefly_unless_topics_are_added() -> None:
         assert "zzz" in names(ui)
 
 
-async def test_z_shows_only_unhealthy_topics() -> None:
+async def test_problems_filter_shows_only_unhealthy_topics() -> None:
     async with console(small()) as ui:
         await ui.press("3", "i", "z")
         assert "No topics have problems." in ui.text
@@ -153,7 +153,7 @@ async def test_z_shows_only_unhealthy_topics() -> None:
         assert len(names(ui)) == 5
 
 
-async def test_the_cursor_stays_on_its_topic() -> None:
+async def test_topic_list_cursor_stays_on_its_topic() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("3", "j", "j")
@@ -174,7 +174,7 @@ async def test_deleted_topic_loses_its_mark_even_if_it_is_recreated() -> None:
         assert "marked" not in ui.lines[2]
 
 
-async def test_y_copies_the_selected_row() -> None:
+async def test_copy_shortcut_copies_the_selected_row() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "y")
         assert ui.app.clipboard.split("\t")[:3] == ["payments", "12", "3"]
@@ -256,7 +256,7 @@ async def test_filtered_out_marks_are_ignored_and_a_change_clears_all_marks() ->
         assert "marked" not in ui.lines[2]
 
 
-async def test_marks_hidden_by_problems_only_are_ignored() -> None:
+async def test_marked_topics_hidden_by_the_problems_filter_are_ignored() -> None:
     async with console(small()) as ui:
         await ui.press("3", "space", "z")
         assert not ui.app.pages.view.current_selection().is_marked
@@ -265,14 +265,14 @@ async def test_marks_hidden_by_problems_only_are_ignored() -> None:
         assert ui.app.pages.view.current_selection().topics == ("audit.log",)
 
 
-async def test_space_leaves_the_cursor_where_nothing_can_be_marked() -> None:
+async def test_space_key_does_not_move_the_cursor_where_nothing_can_be_marked() -> None:
     async with console(small()) as ui:
         await ui.press("9", "space")
         assert ui.app.pages.view.table.cursor_index == 0
         await ui.until(lambda: "These rows cannot be marked" in ui.text)
 
 
-async def test_change_clears_the_marks_on_the_topic_page() -> None:
+async def test_applied_change_clears_the_marked_rows_on_the_topic_page() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "enter", "space", "space")
         assert "2 marked" in ui.text

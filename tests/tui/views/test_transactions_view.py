@@ -53,7 +53,7 @@ async def confirm(ui: Console, key: str, plan_text: str, name: str, outcome: str
     await ui.until(lambda: outcome in ui.text)
 
 
-async def test_one_key_leads_from_the_problem_to_the_abort(tmp_path: Path) -> None:
+async def test_one_keystroke_opens_the_abort_from_a_hanging_transaction_problem(tmp_path: Path) -> None:
     async with scanned(tmp_path) as (ui, fake):
         await ui.press("5")
         await ui.until(lambda: "Affects  billing" in ui.text)
@@ -62,13 +62,13 @@ async def test_one_key_leads_from_the_problem_to_the_abort(tmp_path: Path) -> No
         assert [api for api, _ in fake.admin.link.changes] == [ApiKey.WRITE_TXN_MARKERS]
 
 
-async def test_the_key_that_the_overview_suggests_works_there(tmp_path: Path) -> None:
+async def test_shortcut_suggested_on_the_overview_opens_the_transactions_screen(tmp_path: Path) -> None:
     async with scanned(tmp_path) as (ui, _):
         await ui.press("H")
         await ui.until(lambda: "open since offset 12" in ui.text)
 
 
-async def test_one_key_leads_from_a_blocked_group_to_fencing(tmp_path: Path) -> None:
+async def test_one_keystroke_opens_producer_fencing_from_a_blocked_group(tmp_path: Path) -> None:
     async with scanned(tmp_path) as (ui, _):
         blocked = Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group="billing"), Severity.AMBER)
         assert ui.feed.on_picture is not None
@@ -78,7 +78,9 @@ async def test_one_key_leads_from_a_blocked_group_to_fencing(tmp_path: Path) -> 
         await confirm(ui, "ctrl+k", "fatal error", "payer", "Fenced payer")
 
 
-async def test_the_screen_offers_only_the_remedy_that_fits_the_verdict(tmp_path: Path) -> None:
+async def test_transactions_screen_offers_only_the_remedy_that_fits_the_transaction_state(
+    tmp_path: Path,
+) -> None:
     async with scanned(tmp_path) as (ui, fake):
         await ui.press("5")
         await ui.until(lambda: "Affects" in ui.text)
@@ -96,7 +98,7 @@ async def test_the_screen_offers_only_the_remedy_that_fits_the_verdict(tmp_path:
         await ui.until(lambda: "No open transactions." in ui.text)
 
 
-async def test_without_its_key_the_problem_names_the_command(tmp_path: Path) -> None:
+async def test_transaction_problem_shows_the_command_when_its_shortcut_is_unbound(tmp_path: Path) -> None:
     async with scanned(tmp_path, keymap={"problems": "H", "abort-transaction": ""}) as (ui, _):
         await ui.press("H")
         await ui.until(lambda: "Affects" in ui.text)

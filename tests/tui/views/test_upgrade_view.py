@@ -44,7 +44,7 @@ async def opened(command: str) -> AsyncIterator[Console]:
 
 
 @pytest.mark.usefixtures("check")
-async def test_each_finding_follows_its_step_and_shows_its_fix() -> None:
+async def test_upgrade_screen_lists_each_finding_under_its_step_with_its_fix() -> None:
     async with opened("upgrade") as ui:
         assert "Not ready: 1 blocker. No blocker applies before step 2." in ui.text
         assert "current" in ui.line_with("Restart each controller and broker on Kafka 4.4")
@@ -60,7 +60,7 @@ async def test_upgrade_command_argument_sets_the_target_version() -> None:
         assert "Ready for step 1, subject to 2 manual checks." in ui.text
 
 
-async def test_an_earlier_ready_does_not_outlive_a_failed_check(check: Check) -> None:
+async def test_failed_upgrade_check_clears_an_earlier_ready_verdict(check: Check) -> None:
     async with opened("upgrade 4.0") as ui:
         check.error = NoResponseError("no broker responds")
         await ui.pass_time(view.PERIOD_S + 1)
@@ -70,7 +70,7 @@ async def test_an_earlier_ready_does_not_outlive_a_failed_check(check: Check) ->
 
 
 @pytest.mark.usefixtures("check")
-async def test_unfinalized_upgrade_note_opens_the_upgrade_screen() -> None:
+async def test_unfinalized_upgrade_notice_opens_the_upgrade_screen() -> None:
     async with console(replace(small(), metadata_version="4.0-IV3"), cluster=CLUSTER) as ui:
         await ui.press("5")
         assert "upgrade is not finalized" in ui.text
@@ -79,7 +79,7 @@ async def test_unfinalized_upgrade_note_opens_the_upgrade_screen() -> None:
 
 
 @pytest.mark.parametrize(("target", "undo"), [("4.2", "can be undone"), ("4.4", "cannot be undone")])
-async def test_finalizing_shows_its_levels_and_whether_it_is_permanent(
+async def test_finalizing_an_upgrade_shows_its_feature_levels_and_whether_it_is_permanent(
     check: Check, target: str, undo: str
 ) -> None:
     check.facts = facts(node(1, "4.4", level=25), node(101, "4.4", level=25))
@@ -89,20 +89,22 @@ async def test_finalizing_shows_its_levels_and_whether_it_is_permanent(
         assert ui.text.count("ktui upgrade finalize") == 1
 
 
-async def test_readiness_counts_only_the_first_steps_manual_checks(check: Check) -> None:
+async def test_upgrade_readiness_counts_only_the_first_steps_manual_checks(check: Check) -> None:
     check.facts = facts(node(1, level=None), reads_zookeeper=True)
     async with opened("upgrade") as ui:
         assert "Ready for step 1, subject to 1 manual check." in ui.text
 
 
 @pytest.mark.usefixtures("check")
-async def test_enter_shows_the_whole_text_of_a_finding() -> None:
+async def test_enter_shows_the_whole_text_of_an_upgrade_finding() -> None:
     async with opened("upgrade") as ui:
         await ui.press("end", "enter")
         await ui.until(lambda: ui.app.has_dialog and "Fix: ktui config set" in ui.text)
 
 
-async def test_enter_plans_to_finalize_the_target(check: Check, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_enter_on_the_upgrade_screen_plans_to_finalize_the_target_version(
+    check: Check, monkeypatch: pytest.MonkeyPatch
+) -> None:
     plan = AsyncMock(side_effect=NoResponseError("no controller responds"))
     monkeypatch.setattr(CLUSTER, "operator", SimpleNamespace(plan=plan), raising=False)
     check.facts = facts(node(1, "4.4", level=25), node(101, "4.4", level=25))

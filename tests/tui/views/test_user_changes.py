@@ -57,7 +57,7 @@ async def opened(ui: Console, *keys: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
-async def test_first_user_is_created_from_an_empty_list(stage: Stage) -> None:
+async def test_first_scram_user_is_created_from_an_empty_list(stage: Stage) -> None:
     stage.users.users = {}
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "users")

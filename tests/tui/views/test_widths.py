@@ -36,7 +36,7 @@ TABLES: Final[dict[str, Callable[[int], Sequence[ColumnSpec]]]] = {
 
 
 @pytest.mark.parametrize("table", TABLES)
-def test_columns_fit_with_whole_titles(table: str) -> None:
+def test_table_columns_fit_with_untruncated_titles(table: str) -> None:
     before: set[str] = set()
     for width in (*WIDTHS[:1], 100, *WIDTHS[1:]):
         columns = TABLES[table](width)
@@ -52,7 +52,7 @@ def test_columns_fit_with_whole_titles(table: str) -> None:
 
 
 @pytest.mark.parametrize("table", TABLES)
-def test_a_name_has_no_less_room_in_a_wider_window(table: str) -> None:
+def test_name_column_never_shrinks_in_a_wider_window(table: str) -> None:
     widths = [
         next(
             (
@@ -67,7 +67,7 @@ def test_a_name_has_no_less_room_in_a_wider_window(table: str) -> None:
     assert widths == sorted(widths)
 
 
-def test_the_epoch_gives_way_to_the_name_of_a_topic() -> None:
+def test_epoch_column_yields_space_to_the_topic_name() -> None:
     def shown(longest: int) -> dict[str, int]:
         placed = lay_out(partitions.columns(rates.OF_PARTITIONS.at(100), longest), 100 - GUTTER - SCROLLBAR)
         return {each.spec.key: each.width for each in placed}

@@ -24,7 +24,7 @@ class CommandApp(WidgetApp):
         self.heard.append("closed")
 
 
-async def test_enter_submits_the_command_and_restores_the_focus() -> None:
+async def test_command_bar_submits_on_enter_and_restores_the_focus() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press(*"topics pay", "enter")
@@ -32,7 +32,7 @@ async def test_enter_submits_the_command_and_restores_the_focus() -> None:
         assert app.table.has_focus
 
 
-async def test_escape_and_an_empty_line_only_close() -> None:
+async def test_command_bar_closes_without_submitting_on_escape_or_an_empty_line() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("t", "escape")
@@ -41,7 +41,7 @@ async def test_escape_and_an_empty_line_only_close() -> None:
         assert app.heard == ["closed", "closed"]
 
 
-async def test_tab_cycles_through_the_completions() -> None:
+async def test_tab_cycles_through_the_command_bar_completions() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("t", "tab")
@@ -56,7 +56,7 @@ async def test_tab_cycles_through_the_completions() -> None:
         assert app.bar.text == "topicx"
 
 
-async def test_right_accepts_the_shown_completion() -> None:
+async def test_right_arrow_accepts_the_shown_command_bar_completion() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("b", "r")
@@ -66,14 +66,14 @@ async def test_right_accepts_the_shown_completion() -> None:
         assert app.heard == ["closed", "brokers"]
 
 
-async def test_completions_are_listed_on_the_right() -> None:
+async def test_command_bar_lists_completions_on_the_right() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("t")
         assert app.bar.query_one("#note").render_line(0).text == "topics  topic"
 
 
-async def test_up_and_down_recall_and_keep_the_draft() -> None:
+async def test_command_bar_recalls_history_with_arrow_keys_and_keeps_the_draft() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         for command in ("topics", "brokers", "topics"):

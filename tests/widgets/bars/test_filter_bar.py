@@ -35,7 +35,7 @@ async def test_the_filter_bar_is_hidden_until_opened_and_then_takes_one_line() -
         assert app.table.size.height == 9
 
 
-async def test_every_edit_is_posted_and_enter_keeps_the_filter() -> None:
+async def test_filter_bar_posts_every_edit_and_enter_keeps_the_filter() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open()
@@ -45,7 +45,7 @@ async def test_every_edit_is_posted_and_enter_keeps_the_filter() -> None:
         assert app.table.has_focus
 
 
-async def test_escape_discards_the_filter() -> None:
+async def test_escape_discards_the_filter_bar_text() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open()
@@ -63,7 +63,7 @@ async def test_opening_the_filter_bar_with_text_posts_no_change() -> None:
         assert app.bar.text == "pays"
 
 
-async def test_the_filter_note_is_right_aligned() -> None:
+async def test_filter_bar_note_is_right_aligned() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("pay")
@@ -74,7 +74,7 @@ async def test_the_filter_note_is_right_aligned() -> None:
         assert note.region.right == 40
 
 
-async def test_pasted_control_characters_are_left_out() -> None:
+async def test_filter_bar_strips_pasted_control_characters() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open()
@@ -84,7 +84,7 @@ async def test_pasted_control_characters_are_left_out() -> None:
         assert app.bar.text == "a]0;xb"
 
 
-async def test_typing_replaces_the_previous_filter() -> None:
+async def test_typing_in_the_filter_bar_replaces_the_previous_filter() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("shop.orders")

@@ -23,7 +23,7 @@ def test_the_key_bar_shows_as_many_keys_as_fit_in_order() -> None:
     assert plain(arrange(KEYS, 5)) == ""
 
 
-def test_keys_and_labels_differ_in_tone() -> None:
+def test_key_bar_styles_keys_and_labels_differently() -> None:
     assert [run.tone for run in arrange(KEYS[:1], 80)] == [Tone.KEY, Tone.MUTED]
 
 

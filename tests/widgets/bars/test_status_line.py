@@ -28,7 +28,7 @@ class CountingLine(StatusLine):
         return super().render_line(y)
 
 
-def test_all_segments_fit_into_a_wide_line() -> None:
+def test_wide_status_line_shows_all_segments() -> None:
     text = plain(arrange(SEGMENTS, 80))
     assert text.startswith("local  production  3/3 brokers  204 topics  OK ")
     assert text.endswith(" 12.4k/s  live")
@@ -46,7 +46,7 @@ def test_status_segments_with_the_highest_rank_are_dropped_first(width: int, gon
 
 
 @pytest.mark.parametrize("width", range(1, 100))
-def test_the_line_is_never_too_wide_and_the_age_goes_last(width: int) -> None:
+def test_status_line_never_exceeds_its_width_and_drops_the_data_age_last(width: int) -> None:
     shown = arrange(SEGMENTS, width)
     assert cell_width(shown) <= width
     if width >= 4:

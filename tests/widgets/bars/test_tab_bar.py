@@ -32,7 +32,7 @@ def test_the_tab_bar_uses_the_widest_form_that_fits(width: int, text: str) -> No
     assert shown(width) == text
 
 
-def test_short_titles_leave_room_for_the_counts() -> None:
+def test_short_tab_titles_leave_room_for_the_counts() -> None:
     tabs = (Tab("partitions", "4", "Partitions", "Part", TextRun("2", Tone.WARN)),)
     assert [plain(runs) for _, runs in arrange(tabs, None, 12)] == [" 4 Part 2 "]
 

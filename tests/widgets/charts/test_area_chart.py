@@ -37,12 +37,12 @@ def test_an_area_chart_shows_values_gaps_scale_and_times() -> None:
     assert lines[4].endswith("14:00:00")
 
 
-def test_a_tiny_value_looks_different_from_zero() -> None:
+def test_area_chart_draws_a_tiny_value_differently_from_zero() -> None:
     lines = drawn(steps(100, 0, 0.1))
     assert lines[3][4:] == "⣿" * 20 + "_" * 20 + "⣀" * 20
 
 
-def test_an_event_marker_is_labelled_where_the_label_fits() -> None:
+def test_chart_event_marker_is_labelled_where_the_label_fits() -> None:
     data = steps(100, 100, 100)
     early = replace(data, happened=(ChartEvent(END - 50, "broker 2 left", Tone.BAD),))
     late = replace(data, happened=(ChartEvent(END - 5, "broker 2 left", Tone.BAD),))
@@ -70,20 +70,20 @@ def test_an_area_chart_with_too_little_space_is_empty() -> None:
     assert drawn(steps(1), 60, 1) == []
 
 
-def test_overlapping_marker_labels_are_stacked() -> None:
+def test_overlapping_chart_marker_labels_are_stacked() -> None:
     marks = tuple(ChartEvent(END - ago, f"broker {ago} left", Tone.BAD) for ago in (12, 5))
     lines = drawn(replace(steps(100, 100, 100), happened=marks))
     assert "broker 5 left⣿┊" in lines[0]
     assert "broker 12 left⣿┊" in lines[1]
 
 
-def test_complete_partial_zero_and_unknown_values_differ_without_colour() -> None:
+def test_area_chart_distinguishes_complete_partial_zero_and_unknown_values_without_colour() -> None:
     for glyphs in Glyphs:
         baseline = drawn(steps(None, 100, LowerBound(100), 0, None, each=12), glyphs=glyphs)[3][4:]
         assert len(set(baseline[6::12])) == 5, baseline
 
 
-def test_a_short_burst_is_clipped_and_labelled_but_a_lasting_one_is_not() -> None:
+def test_area_chart_clips_and_labels_a_short_burst_but_not_a_lasting_one() -> None:
     burst = drawn(steps(*[100] * 30, 5_000, *[100] * 29, each=1))
     assert burst[0].startswith("100 ")
     assert "▲5k" in burst[0]

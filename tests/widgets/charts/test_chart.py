@@ -64,7 +64,7 @@ async def test_the_rendered_chart_fills_the_widget() -> None:
         assert all(chart.render_line(y).cell_length == 80 for y in range(22))
 
 
-async def test_no_data_is_an_empty_widget() -> None:
+async def test_chart_without_data_renders_as_an_empty_widget() -> None:
     chart = Chart()
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
         assert set(shown_lines(chart)) == {""}
@@ -74,7 +74,7 @@ async def test_no_data_is_an_empty_widget() -> None:
         assert chart.data == data()
 
 
-async def test_equal_data_is_not_drawn_again(drawings: list[float]) -> None:
+async def test_chart_is_not_redrawn_for_equal_data(drawings: list[float]) -> None:
     chart = CountingChart(data(), pace_s=0)
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
         await pilot.pause()
@@ -84,7 +84,7 @@ async def test_equal_data_is_not_drawn_again(drawings: list[float]) -> None:
         assert (chart.rendered, len(drawings)) == ([], drawn)
 
 
-async def test_only_lines_that_differ_are_sent() -> None:
+async def test_chart_sends_only_changed_lines_to_the_terminal() -> None:
     chart = CountingChart(data(100.0), pace_s=0)
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
         await pilot.pause()
@@ -98,7 +98,7 @@ async def test_only_lines_that_differ_are_sent() -> None:
         assert 2 <= len(sent) <= 4
 
 
-async def test_new_data_waits_and_only_the_newest_is_drawn(drawings: list[float]) -> None:
+async def test_chart_defers_rapid_updates_and_draws_only_the_newest_data(drawings: list[float]) -> None:
     chart = Chart(data(), pace_s=0.2)
     async with WidgetApp(chart).run_test(size=SIZE):
         drawn = len(drawings)
@@ -140,7 +140,7 @@ async def test_a_hidden_chart_is_drawn_when_it_is_shown(drawings: list[float]) -
 
 
 @pytest.mark.parametrize("theme", ["textual-dark", "textual-light", "ansi-dark", "ansi-light"])
-async def test_series_have_colours_of_their_own_in_every_theme(theme: str) -> None:
+async def test_chart_series_have_distinct_colours_in_every_theme(theme: str) -> None:
     chart = Chart(data(count=5))
     app = WidgetApp(chart)
     app.theme = theme
@@ -163,7 +163,7 @@ async def test_a_theme_change_recolours_the_chart() -> None:
 
 
 @pytest.mark.parametrize("theme", ["textual-dark", "ansi-light"])
-async def test_the_svg_export_has_the_same_layout_as_the_text_export(theme: str) -> None:
+async def test_chart_svg_export_has_the_same_layout_as_the_text_export(theme: str) -> None:
     chart = Chart(data(count=2))
     app = WidgetApp(chart)
     app.theme = theme

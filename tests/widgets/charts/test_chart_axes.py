@@ -33,7 +33,7 @@ BERLIN = ZoneInfo("Europe/Berlin")
         (0.00001, "1e-05"),
     ],
 )
-def test_short_number_uses_three_significant_digits_and_a_suffix(value: float, text: str) -> None:
+def test_axis_label_uses_three_significant_digits_and_a_suffix(value: float, text: str) -> None:
     assert short_number(value) == text
 
 
@@ -49,7 +49,7 @@ def test_short_number_uses_three_significant_digits_and_a_suffix(value: float, t
         (-40, -10, 3, (-40, -20, 0)),
     ],
 )
-def test_value_ticks_enclose_zero_and_the_values(
+def test_chart_value_ticks_enclose_zero_and_the_values(
     lowest: float, highest: float, most: int, marks: tuple[float, ...]
 ) -> None:
     assert value_axis_ticks(lowest, highest, most) == pytest.approx(marks)
@@ -57,7 +57,7 @@ def test_value_ticks_enclose_zero_and_the_values(
 
 @pytest.mark.parametrize("most", range(2, 12))
 @pytest.mark.parametrize("highest", [1, 3, 7.3, 99, 1e-6, 123_456_789])
-def test_value_ticks_are_limited_in_number_and_reach_the_maximum(most: int, highest: float) -> None:
+def test_chart_value_ticks_are_limited_in_number_and_reach_the_maximum(most: int, highest: float) -> None:
     marks = value_axis_ticks(0, highest, most)
     assert 2 <= len(marks) <= most
     assert marks[-1] >= highest * (1 - 1e-9)
@@ -74,17 +74,17 @@ def test_value_ticks_are_limited_in_number_and_reach_the_maximum(most: int, high
         (86_400 * 6, 3, ["03-29", "03-31", "04-02"]),
     ],
 )
-def test_time_ticks_are_round_and_limited_in_number(seconds: int, most: int, labels: list[str]) -> None:
+def test_chart_time_ticks_are_round_and_limited_in_number(seconds: int, most: int, labels: list[str]) -> None:
     ticks = time_ticks(NOON, NOON + seconds, most, zone=UTC)
     assert [tick.label for tick in ticks] == labels
 
 
-def test_a_time_tick_is_positioned_at_its_label() -> None:
+def test_chart_time_tick_is_positioned_at_its_label() -> None:
     for tick in time_ticks(NOON + 7.5, NOON + 3_000.2, 9, zone=UTC):
         assert f"{datetime.fromtimestamp(tick.at, UTC):%H:%M:%S}" == f"{tick.label}:00"
 
 
-def test_time_ticks_are_round_in_the_displayed_time_zone() -> None:
+def test_chart_time_ticks_are_round_in_the_displayed_time_zone() -> None:
     nepal = timezone(timedelta(hours=5, minutes=45))
     assert [tick.label for tick in time_ticks(NOON, NOON + 7_200, 4, zone=nepal)] == [
         "18:00",
@@ -95,7 +95,7 @@ def test_time_ticks_are_round_in_the_displayed_time_zone() -> None:
     assert [tick.label for tick in time_ticks(NOON, NOON + 600, 6, zone=nepal)][:2] == ["17:46", "17:48"]
 
 
-def test_hour_ticks_stay_round_across_a_daylight_saving_change() -> None:
+def test_chart_hour_ticks_stay_round_across_a_daylight_saving_change() -> None:
     start = datetime(2026, 3, 28, 22, tzinfo=BERLIN).timestamp()
     ticks = time_ticks(start, start + 12 * 3_600, 6, zone=BERLIN)
     assert [tick.label for tick in ticks] == ["22:00", "03-29", "04:00", "06:00", "08:00", "10:00"]
@@ -103,7 +103,7 @@ def test_hour_ticks_stay_round_across_a_daylight_saving_change() -> None:
     assert [datetime.fromtimestamp(tick.at, BERLIN).hour for tick in days] == [0, 0, 0, 0]
 
 
-def test_time_range_labels_go_from_longest_to_shortest() -> None:
+def test_chart_time_range_labels_go_from_longest_to_shortest() -> None:
     assert time_range_labels(NOON, NOON + 300, UTC) == (
         "2026-03-28 12:00:00 to 12:05:00 UTC",
         "12:00:00 to 12:05:00 UTC",
@@ -116,7 +116,7 @@ def test_time_range_labels_go_from_longest_to_shortest() -> None:
     )
 
 
-def test_local_time_is_the_zone_of_the_process() -> None:
+def test_chart_local_time_uses_the_time_zone_of_the_process() -> None:
     here = datetime.fromtimestamp(NOON, UTC).astimezone()
     assert time_range_labels(NOON, NOON, None)[2].endswith(str(here.tzname()))
     days = time_ticks(NOON, NOON + 3 * 86_400, 4, zone=None)
@@ -126,5 +126,5 @@ def test_local_time_is_the_zone_of_the_process() -> None:
 @pytest.mark.parametrize(
     ("marks", "labels"), [((0, 0.01, 0.02), ["0", "0.01", "0.02"]), ((0, 0.5, 1), ["0.0", "0.5", "1.0"])]
 )
-def test_value_labels_get_more_digits_only_if_they_would_repeat(marks, labels):
+def test_chart_value_labels_get_more_digits_only_if_they_would_repeat(marks, labels):
     assert _value_axis_labels(marks, "{:.1f}".format) == labels

@@ -33,7 +33,7 @@ def lines(data: ChartData, width: int = 80, height: int = 22) -> list[str]:
 
 
 @pytest.mark.parametrize(("width", "height"), SIZES)
-def test_every_dot_is_at_its_time_and_value(width: int, height: int) -> None:
+def test_chart_draws_every_point_at_its_time_and_value(width: int, height: int) -> None:
     triangle = tuple(9_000.0 - abs(second - 100) * 45 for second in range(SECONDS))
     text = render_chart(one(values=triangle), width, height).text()
     axes = read_axes(text, START)
@@ -59,7 +59,7 @@ def test_a_chart_labels_both_axes() -> None:
     assert shown[1] == "msg/s  ━ payments 8.97k"
 
 
-def test_the_minimum_and_maximum_are_drawn_on_the_bottom_and_top_rows() -> None:
+def test_chart_draws_the_minimum_and_maximum_on_the_bottom_and_top_rows() -> None:
     values = tuple(10_000.0 if second == 150 else 0.0 for second in range(SECONDS))
     shown = lines(one(values=values))
     top, bottom = shown[2].partition("┤")[2], shown[-3].partition("┤")[2]
@@ -71,7 +71,7 @@ def test_the_minimum_and_maximum_are_drawn_on_the_bottom_and_top_rows() -> None:
     assert len(bottom.rstrip()) > 70
 
 
-def test_a_gap_is_not_joined_and_not_a_zero() -> None:
+def test_chart_neither_interpolates_a_data_gap_nor_draws_it_as_zero() -> None:
     values = tuple(None if 100 <= second < 160 else 5_000.0 for second in range(SECONDS))
     text = render_chart(one(values=values), 80, 22).text()
     axes = read_axes(text, START)
@@ -81,7 +81,7 @@ def test_a_gap_is_not_joined_and_not_a_zero() -> None:
     assert {round(value, -3) for _, value in dots(text, axes)} == {5_000}
 
 
-def test_samples_too_far_apart_are_not_joined() -> None:
+def test_chart_does_not_connect_samples_that_are_too_far_apart() -> None:
     times = (*TIMES[:50], *TIMES[-50:])
     series = ChartSeries("a", times, (5.0,) * 100, joined_s=3)
     text = render_chart(ChartData("x", (series,), zone=UTC), 80, 22).text()
@@ -97,7 +97,7 @@ def test_chart_times_use_the_displayed_time_zone() -> None:
     assert shown[0].endswith("19:30:05 to 19:35:04 IST")
 
 
-def test_series_are_distinguished_by_letter_and_colour() -> None:
+def test_chart_series_are_distinguished_by_letter_and_colour() -> None:
     series = tuple(ChartSeries(name, TIMES, (level,) * SECONDS) for name, level in (("x", 10.0), ("y", 20.0)))
     chart = render_chart(ChartData("Two", series, zone=UTC), 80, 22)
     assert chart.lines[1] == (("a x 10", 0), ("  ", Tone.MUTED), ("b y 20", 1))
@@ -107,7 +107,7 @@ def test_series_are_distinguished_by_letter_and_colour() -> None:
     assert {ink for text, ink in chart.lines[2] if set(text) & set(BLOCKS)} == {1}
 
 
-def test_each_curve_repeats_its_letter() -> None:
+def test_each_chart_curve_repeats_its_series_letter() -> None:
     series = tuple(ChartSeries(name, TIMES, (level,) * SECONDS) for name, level in (("x", 10.0), ("y", 20.0)))
     shown = lines(ChartData("Two", series, zone=UTC), 120)[2:-2]
     places = {letter: [line.index(letter) for line in shown if letter in line] for letter in "ab"}
@@ -128,11 +128,11 @@ def test_an_event_marker_is_drawn_at_its_time_behind_the_curve_with_a_label() ->
     assert lines(replace(data, happened=(earlier,))) == lines(data)
 
 
-def test_the_legend_says_when_the_newest_sample_is_missing() -> None:
+def test_chart_legend_says_when_the_newest_sample_is_missing() -> None:
     assert lines(one(values=(*RISING[:-1], None)))[1] == "msg/s  ━ payments no sample"
 
 
-def test_the_legend_takes_more_lines_and_says_what_it_leaves_out() -> None:
+def test_chart_legend_wraps_to_more_lines_and_reports_omitted_series() -> None:
     def legend(width: int, height: int, count: int = 6) -> list[str]:
         series = tuple(ChartSeries(f"topic-{at}", TIMES, (5.0,) * SECONDS) for at in range(count))
         shown = lines(ChartData("Many", series, unit="msg/s", zone=UTC), width, height)
@@ -148,7 +148,7 @@ def test_the_legend_takes_more_lines_and_says_what_it_leaves_out() -> None:
     assert legend(50, 12) == ["msg/s  a topic-0 5  b topic-1 5  +4 more"]
 
 
-def test_a_chart_that_follows_the_time_moves_by_whole_columns() -> None:
+def test_live_chart_scrolls_by_whole_columns() -> None:
     def body(second: int) -> list[str]:
         end = AT + 300 + second
         return lines(one(start=end - 300, end=end))[2:]
@@ -171,14 +171,14 @@ def test_a_chart_without_samples_shows_a_message(data: ChartData) -> None:
     assert lines(data) == ["Nothing", "", "No samples yet."]
 
 
-def test_a_single_sample_is_drawn() -> None:
+def test_chart_draws_a_single_sample() -> None:
     shown = lines(ChartData("One", (ChartSeries("a", (AT,), (10.0,)),), zone=UTC))
     assert sum(character in BLOCKS for line in shown[2:] for character in line) == 1
     assert shown[2].rstrip()[-1] in BLOCKS
     assert "14:00:00" in shown[-1]
 
 
-def test_only_zeros_lie_on_the_axis() -> None:
+def test_chart_draws_only_zero_values_on_the_axis() -> None:
     shown = lines(one(values=(0.0,) * SECONDS))
     assert shown[-3].startswith("   0┤")
     assert set(shown[-3]) & set(BLOCKS)
@@ -201,7 +201,7 @@ def test_a_chart_never_exceeds_the_requested_size(width: int, height: int, count
     assert all(len(line) <= width for line in chart.text().splitlines())
 
 
-def test_ascii_charts_hold_ascii_only() -> None:
+def test_ascii_charts_contain_only_ascii() -> None:
     two = (ChartSeries("x", TIMES, RISING), ChartSeries("y", TIMES, RISING[::-1]))
     for series in (two[:1], two):
         chart = render_chart(ChartData("Long " * 30, series, zone=UTC), 80, 22, glyphs=Glyphs.ASCII)
@@ -222,7 +222,7 @@ def test_chart_text_has_no_trailing_spaces() -> None:
     assert RenderedChart(9, 2, ((("a  ", 0), ("  ", 1)), ())).text() == "a\n\n"
 
 
-def test_lower_bounds_are_shaded_and_marked_in_the_legend() -> None:
+def test_chart_shades_lower_bounds_and_marks_them_in_the_legend() -> None:
     series = ChartSeries("orders", (0.0, 20.0, 40.0, 60.0), (100.0, 100.0, LowerBound(60), LowerBound(60)))
     text = render_chart(ChartData("Rate", (series,)), 60, 12).text()
     assert "orders ≥60" in text

@@ -25,14 +25,14 @@ print(Chart(ChartData("x", (ChartSeries("a", (1.0, 2.0), (1.0, 2.0)),))).export_
 """
 
 
-def test_the_library_is_loaded_by_the_first_drawing_and_without_its_documentation() -> None:
+def test_plotting_library_is_loaded_on_first_use_and_without_its_documentation() -> None:
     printed, loaded = loaded_by(DRAW + REPORT)
     assert "┤" in printed
     assert "plotext" in loaded
     assert not [name for name in loaded if name.startswith("plotext._doc")]
 
 
-def test_curves_and_axes_have_their_own_colours() -> None:
+def test_plot_curves_and_axes_have_their_own_colours() -> None:
     drawn = plot([DIAGONAL, Curve([[(0.0, 4.0), (10.0, 4.0)]])], FRAME, 40, 8)
     assert len(drawn) == 8
     assert {sum(len(text) for text, _ in line) for line in drawn} == {40}
@@ -51,7 +51,7 @@ def test_a_plot_does_not_affect_the_next_plot(capsys: pytest.CaptureFixture[str]
     assert capsys.readouterr() == ("", "")
 
 
-def test_a_letter_is_drawn_on_its_curve() -> None:
+def test_plot_draws_the_series_letter_on_its_curve() -> None:
     drawn = plot([Curve(DIAGONAL.stretches, "q", [(0.0, 0.0)]), Curve([])], FRAME, 40, 8)
     label, curve, *_ = drawn[-3]
     assert label == ("0┤", Tone.MUTED)

@@ -14,7 +14,9 @@ from ktui.widgets.text.cells import plain
         (1.0, "━━━━━━━━━━"), (1.3, "━━━━━━━━━━"), (None, "          "),
     ],
 )  # fmt: skip
-def test_a_bar_is_empty_or_full_only_where_the_share_is(share: float | None, drawn: str) -> None:
+def test_percentage_bar_is_empty_or_full_only_at_exactly_zero_or_100_percent(
+    share: float | None, drawn: str
+) -> None:
     assert plain(share_bar(share, 10)) == drawn
     assert len(set(drawn.translate(TABLE))) == len(set(drawn))
     assert plain(share_bar(share, 0)) == ""

@@ -45,22 +45,22 @@ def test_a_sparkline_distinguishes_gaps_zeros_and_missing_history() -> None:
         ((1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 7.0), "▂▃▄▅▆▇█"),
     ],
 )
-def test_own_scale_reaches_from_zero_to_the_highest_cell(values: Values, drawn: str) -> None:
+def test_sparkline_scale_runs_from_zero_to_its_highest_cell(values: Values, drawn: str) -> None:
     assert render_sparkline(values, len(values)) == drawn
 
 
-def test_a_common_scale_makes_rows_comparable() -> None:
+def test_shared_sparkline_scale_makes_rows_comparable() -> None:
     busy, calm = (9000.0, 4500.0), (9.0, 0.0)
     top = max(peak(busy, 2), peak(calm, 2))
     assert (render_sparkline(busy, 2, top=top), render_sparkline(calm, 2, top=top)) == ("█▅", "▂▁")
     assert render_sparkline((20.0,), 1, top=10.0) == "█"
 
 
-def test_ascii_has_a_character_for_each_meaning() -> None:
+def test_ascii_sparkline_has_a_distinct_character_for_each_meaning() -> None:
     assert render_sparkline((0.0, None, 1.6, 3.3, 5.0, 6.6, 8.3, 10.0), 9, shape=ASCII) == " _ .-=+*#"
 
 
-def test_more_samples_than_cells_are_folded_by_mean_or_maximum() -> None:
+def test_sparkline_aggregates_excess_samples_by_mean_or_maximum() -> None:
     values = (0.0, 8.0, 0.0, 0.0, None, 8.0, None, None)
     assert render_sparkline(values, 4) == "▅▁█·"
     assert render_sparkline(values, 4, shape=MAX) == "█▁█·"
@@ -68,7 +68,7 @@ def test_more_samples_than_cells_are_folded_by_mean_or_maximum() -> None:
     assert peak((0.0, 8.0, 0.0, 0.0), 2) == 4.0
 
 
-def test_aggregated_cells_do_not_change_until_the_newest_is_full() -> None:
+def test_aggregated_sparkline_cells_do_not_change_until_the_newest_is_full() -> None:
     rates = [float(number % 7) for number in range(64)]
     drawn = {
         newest: render_sparkline(
@@ -80,7 +80,7 @@ def test_aggregated_cells_do_not_change_until_the_newest_is_full() -> None:
     assert {text[:-1] for newest, text in drawn.items() if newest in range(55, 60)} == {drawn[54][1:]}
 
 
-def test_cells_of_several_samples_keep_their_width_while_there_are_few() -> None:
+def test_aggregated_sparkline_cells_keep_their_width_while_there_are_few_samples() -> None:
     shape = SparkShape(per_cell=5, newest=1)
     assert render_sparkline((4.0, 4.0), 4, shape=shape) == "   █"
     assert render_sparkline((0.0, 0.0, 0.0, 5.0), 4, shape=SparkShape(per_cell=2, newest=4)) == " ▁▁█"
@@ -132,6 +132,6 @@ async def test_rate_cells_align_in_table_columns() -> None:
         assert shown_lines(table)[1] == "▌  a       8.1k   ▅█"
 
 
-def test_a_lower_bound_looks_different_also_in_a_cached_cell() -> None:
+def test_sparkline_shows_a_lower_bound_differently_even_in_a_cached_cell() -> None:
     assert render_sparkline((8.0, LowerBound(8), LowerBound(0), 0.0, None), 5) == "█⣿⣀▁·"
     assert rate_cell("8", (8.0, 8.0)) != rate_cell("8", (LowerBound(8), 8.0))

@@ -32,7 +32,7 @@ def part(pilot: Pilot[None], name: str) -> str:
     return "\n".join(shown_lines(pilot.app.screen.query_one(f"#{name}")))
 
 
-async def test_the_full_name_and_enter_confirm() -> None:
+async def test_confirm_dialog_accepts_the_full_name_followed_by_enter() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         assert isinstance(app.screen.focused, LineInput)
@@ -42,7 +42,7 @@ async def test_the_full_name_and_enter_confirm() -> None:
 
 
 @pytest.mark.parametrize("typed", ["", "order", "Orders", "orders "])
-async def test_a_wrong_name_does_not_confirm_and_shows_a_message(typed: str) -> None:
+async def test_confirm_dialog_rejects_a_wrong_name_with_a_message(typed: str) -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*("space" if character == " " else character for character in typed), "enter")
@@ -53,7 +53,7 @@ async def test_a_wrong_name_does_not_confirm_and_shows_a_message(typed: str) -> 
         assert app.results == [False]
 
 
-async def test_the_button_is_labelled_as_locked_until_the_name_is_complete() -> None:
+async def test_confirm_button_is_labelled_as_locked_until_the_name_is_complete() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         button = app.screen.query_one("#act", PushButton)
@@ -73,7 +73,7 @@ async def test_the_button_is_labelled_as_locked_until_the_name_is_complete() -> 
         assert app.results == [True]
 
 
-async def test_a_long_name_is_shown_whole_and_a_long_body_scrolls() -> None:
+async def test_confirm_dialog_shows_a_long_name_in_full_and_scrolls_a_long_body() -> None:
     name = "n" * 249
     body = [line(f"group {number}") for number in range(100)]
     app = DialogApp(ConfirmName("Delete a topic", body, expected=name))
@@ -95,7 +95,7 @@ async def test_a_long_name_is_shown_whole_and_a_long_body_scrolls() -> None:
         assert app.results == [True]
 
 
-async def test_a_short_body_makes_a_short_dialog() -> None:
+async def test_confirm_dialog_shrinks_to_fit_a_short_body() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.pause()
@@ -103,7 +103,7 @@ async def test_a_short_body_makes_a_short_dialog() -> None:
         assert app.screen.query_one("#box").region.height == 2 + 2 + 3 + 1 + 2
 
 
-async def test_a_dialog_kept_open_posts_its_confirmation_once() -> None:
+async def test_confirm_dialog_kept_open_posts_its_confirmation_once() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         dialog = app.dialog
@@ -113,7 +113,7 @@ async def test_a_dialog_kept_open_posts_its_confirmation_once() -> None:
         assert app.confirmed == [dialog]
 
 
-async def test_a_dialog_kept_open_shows_the_status_until_it_is_closed() -> None:
+async def test_confirm_dialog_kept_open_shows_the_status_until_it_is_closed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         dialog = app.dialog
@@ -135,7 +135,7 @@ async def test_a_dialog_kept_open_shows_the_status_until_it_is_closed() -> None:
         dialog.finish([line("too late")])
 
 
-async def test_leaving_after_confirming_still_says_confirmed() -> None:
+async def test_confirm_dialog_still_returns_confirmed_when_closed_after_confirming() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter", "escape")
@@ -143,7 +143,7 @@ async def test_leaving_after_confirming_still_says_confirmed() -> None:
         assert app.results == [True]
 
 
-async def test_a_notice_is_read_and_closed() -> None:
+async def test_notice_dialog_shows_its_text_and_can_be_closed() -> None:
     app = DialogApp(Notice("Refused", "The name is taken.", [line("by orders")], tone=Tone.BAD))
     async with app.run_test(size=SIZE) as pilot:
         assert part(pilot, "sentence") == "The name is taken."
@@ -153,7 +153,7 @@ async def test_a_notice_is_read_and_closed() -> None:
         assert app.results == [None]
 
 
-async def test_a_refused_dialog_accepts_no_name_and_can_only_be_closed() -> None:
+async def test_confirm_dialog_for_a_refused_change_accepts_no_name_and_can_only_be_closed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"ord")
@@ -169,7 +169,7 @@ async def test_a_refused_dialog_accepts_no_name_and_can_only_be_closed() -> None
         assert app.confirmed == []
 
 
-async def test_a_refusal_after_confirmation_is_ignored() -> None:
+async def test_confirm_dialog_ignores_a_refusal_that_arrives_after_confirmation() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
@@ -179,7 +179,7 @@ async def test_a_refusal_after_confirmation_is_ignored() -> None:
         assert len(app.confirmed) == 1
 
 
-async def test_a_dialog_cannot_be_confirmed_before_its_body_has_loaded() -> None:
+async def test_confirm_dialog_cannot_be_confirmed_before_its_body_has_loaded() -> None:
     app = DialogApp(ConfirmName("Delete a topic", [line("Reading…")], expected="orders", awaits_body=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
@@ -191,7 +191,7 @@ async def test_a_dialog_cannot_be_confirmed_before_its_body_has_loaded() -> None
         assert app.results == [True]
 
 
-async def test_a_long_body_is_paged_through_while_the_name_is_typed() -> None:
+async def test_confirm_dialog_pages_through_a_long_body_while_the_name_is_typed() -> None:
     app = DialogApp(ConfirmName("Delete", [line(f"topic-{n}") for n in range(60)], expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.pause()
@@ -205,7 +205,7 @@ async def test_a_long_body_is_paged_through_while_the_name_is_typed() -> None:
         assert "topic-0\n" in part(pilot, "body")
 
 
-async def test_a_dialog_that_is_closed_twice_closes_once() -> None:
+async def test_closing_a_dialog_twice_dismisses_it_only_once() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         app.dialog.action_leave()
@@ -214,7 +214,7 @@ async def test_a_dialog_that_is_closed_twice_closes_once() -> None:
         assert (app.results, len(app.screen_stack)) == ([False], 1)
 
 
-async def test_a_dialog_below_another_closes_when_that_has_gone() -> None:
+async def test_covered_dialog_closes_only_after_the_dialog_above_it_has_closed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         above = Notice("Notice", "Read this.")

@@ -79,7 +79,9 @@ async def settled(pilot: Pilot[None]) -> None:
         (FieldSpec("k", "K", kind=FieldKind.INT), "1.5", "must be a whole number"),
     ],
 )
-def test_a_field_checks_its_own_kind(spec: FieldSpec, value: str, error: str) -> None:
+def test_form_field_validates_its_value_according_to_its_type(
+    spec: FieldSpec, value: str, error: str
+) -> None:
     assert basic_field_error(spec, value) == error
 
 
@@ -94,7 +96,7 @@ async def test_a_form_is_filled_and_submitted_by_keyboard() -> None:
         assert app.sent == [expected]
 
 
-async def test_typing_a_number_replaces_the_default() -> None:
+async def test_typing_in_a_numeric_form_field_replaces_the_default() -> None:
     app = FormApp(fields=FIELDS[:2])
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "tab", "1", "2", "enter")
@@ -102,7 +104,7 @@ async def test_typing_a_number_replaces_the_default() -> None:
         assert app.results == [{"name": "orders", "partitions": "12"}]
 
 
-async def test_enter_goes_to_the_next_field_and_sends_in_the_last() -> None:
+async def test_enter_moves_to_the_next_form_field_and_submits_from_the_last() -> None:
     app = FormApp(fields=FIELDS[:2])
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
@@ -112,7 +114,7 @@ async def test_enter_goes_to_the_next_field_and_sends_in_the_last() -> None:
         assert app.results == [{"name": "orders", "partitions": "6"}]
 
 
-async def test_errors_appear_while_typing_in_place_of_the_hint() -> None:
+async def test_form_shows_errors_in_place_of_the_hint_while_typing() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         assert remark(app, "name") == "letters and digits"
@@ -135,7 +137,7 @@ async def test_an_invalid_form_is_not_submitted_and_focuses_the_first_error() ->
         assert next(iter(app.form.query(FieldRow))).field.has_focus
 
 
-async def test_the_origin_of_a_default_is_hidden_once_the_value_is_edited() -> None:
+async def test_form_hides_the_source_of_a_default_once_the_value_is_edited() -> None:
     app = FormApp(fields=(FIELDS[0], replace(FIELDS[1], origin="the brokers' default")))
     async with app.run_test(size=SIZE) as pilot:
         assert remark(app, "partitions") == "the brokers' default"
@@ -143,7 +145,7 @@ async def test_the_origin_of_a_default_is_hidden_once_the_value_is_edited() -> N
         assert remark(app, "partitions") == ""
 
 
-async def test_a_refusal_is_shown_and_nothing_typed_is_lost() -> None:
+async def test_form_shows_a_rejection_and_keeps_the_typed_values() -> None:
     refused = FormOutcome(
         ok=False, sentence="Replication factor 5 is larger than 3.", errors={"partitions": "no"}
     )
@@ -160,7 +162,7 @@ async def test_a_refusal_is_shown_and_nothing_typed_is_lost() -> None:
         assert app.results == [{**app.sent[0], "partitions": "61"}]
 
 
-async def test_a_submit_can_add_fields_and_existing_fields_keep_their_values() -> None:
+async def test_form_submission_can_add_fields_while_existing_fields_keep_their_values() -> None:
     kinds = FieldSpec("kind", "Kind", kind=FieldKind.CHOICE, value="a", choices=("a", "b"))
     needs_login = FormOutcome(
         ok=False, sentence="A login is wanted.", fields=(FieldSpec("user", "User"), kinds)
@@ -180,7 +182,7 @@ async def test_a_submit_can_add_fields_and_existing_fields_keep_their_values() -
         assert app.results == [app.sent[1]]
 
 
-async def test_an_unexpected_error_is_shown_and_the_form_stays() -> None:
+async def test_form_shows_an_unexpected_error_and_stays_open() -> None:
     app = FormApp(OSError("connection lost"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "ctrl+s")
@@ -206,14 +208,14 @@ async def test_a_pending_form_is_submitted_once_and_can_be_closed() -> None:
         assert app.results == [None]
 
 
-async def test_the_preview_follows_the_values() -> None:
+async def test_form_preview_updates_with_the_field_values() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"ord")
         assert part(pilot, "preview") == "create ord"
 
 
-async def test_escape_leaves_without_sending() -> None:
+async def test_escape_closes_the_form_without_submitting() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"ord", "escape")
@@ -222,7 +224,7 @@ async def test_escape_leaves_without_sending() -> None:
         assert app.sent == []
 
 
-async def test_six_fields_fit_into_80_by_24() -> None:
+async def test_form_with_six_fields_fits_into_80_by_24() -> None:
     fields = (*FIELDS[:3], FieldSpec("rf", "RF"), FieldSpec("isr", "Min in-sync"), FIELDS[3])
     app = FormApp(FormOutcome(ok=False, sentence="No."), fields=fields)
     async with app.run_test(size=SIZE) as pilot:
@@ -234,7 +236,7 @@ async def test_six_fields_fit_into_80_by_24() -> None:
         assert app.form.query_one("#send").region.bottom < 24
 
 
-async def test_the_buttons_stay_visible_with_many_fields_and_a_long_preview() -> None:
+async def test_form_buttons_stay_visible_with_many_fields_and_a_long_preview() -> None:
     fields = (
         *FIELDS[:1],
         *(FieldSpec(f"f{number}", f"Field {number}", required=True) for number in range(20)),
@@ -249,7 +251,7 @@ async def test_the_buttons_stay_visible_with_many_fields_and_a_long_preview() ->
 
 
 @pytest.mark.thorough
-async def test_more_fields_scroll_and_the_focused_one_is_in_view() -> None:
+async def test_long_form_scrolls_to_keep_the_focused_field_visible() -> None:
     fields = (FIELDS[0], *(FieldSpec(f"f{number}", f"Field {number}") for number in range(20)))
     app = FormApp(fields=fields)
     async with app.run_test(size=SIZE) as pilot:
@@ -261,7 +263,7 @@ async def test_more_fields_scroll_and_the_focused_one_is_in_view() -> None:
         assert app.form.query_one("#fields").region.contains_region(focused.region)
 
 
-async def test_pasted_control_characters_are_left_out_of_several_lines() -> None:
+async def test_multiline_form_field_strips_pasted_control_characters() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = list(app.form.query(FieldRow))
@@ -283,7 +285,7 @@ async def test_enter_moves_past_a_choice_field_without_changing_it() -> None:
         assert rows[2].value == "delete"
 
 
-async def test_a_long_error_is_wrapped_rather_than_truncated() -> None:
+async def test_long_form_error_is_wrapped_rather_than_truncated() -> None:
     message = "this name and orders.eu differ only in . and _, which are the same in the names of metrics"
     app = FormApp(FormOutcome(ok=False, sentence="No.", errors={"name": message}))
     async with app.run_test(size=SIZE) as pilot:
@@ -296,7 +298,7 @@ async def test_a_long_error_is_wrapped_rather_than_truncated() -> None:
         assert app.form.query_one("#remark").size.height == 1
 
 
-async def test_arrows_change_the_field_and_move_within_several_lines() -> None:
+async def test_arrow_keys_switch_form_fields_and_move_within_a_multiline_field() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(
@@ -315,7 +317,7 @@ async def test_enter_in_a_password_field_submits_the_form() -> None:
         assert app.sent == [{"password": "x", "name": ""}]
 
 
-async def test_the_focus_is_restored_after_a_refusal() -> None:
+async def test_form_restores_the_focus_after_a_rejection() -> None:
     app = FormApp(FormOutcome(ok=False, sentence="No broker is responding."))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press("n", "tab", "ctrl+s")
@@ -335,7 +337,7 @@ async def test_filling_a_form_sets_choices_and_prints_no_escape_sequence() -> No
         assert shown_lines(app.form.query(FieldRow).first().field)[0] == "a?[2Jb"
 
 
-async def test_a_conditional_field_is_shown_only_for_its_choice() -> None:
+async def test_conditional_form_field_is_shown_only_for_its_choice() -> None:
     which = FieldSpec("who", "User", value="all", kind=FieldKind.CHOICE, choices=("all", "one"))
     name = FieldSpec("name", "Name", required=True, when=("who", frozenset({"one"})))
     app = FormApp(fields=(which, name, FieldSpec("rate", "Rate")))

@@ -21,7 +21,7 @@ def numbered(count: int) -> list[Line]:
     return [line(f"line {number}") for number in range(count)]
 
 
-async def test_only_changed_lines_are_redrawn() -> None:
+async def test_text_panel_redraws_only_changed_lines() -> None:
     panel = CountingPanel(numbered(8))
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         await pilot.pause()
@@ -35,7 +35,7 @@ async def test_only_changed_lines_are_redrawn() -> None:
         assert shown_lines(panel)[2:5] == ["line 2", "other", "line 4"]
 
 
-async def test_long_lines_are_cut_and_empty_ones_stay() -> None:
+async def test_text_panel_truncates_long_lines_and_keeps_empty_lines() -> None:
     panel = LinesPanel([line("x" * 50), (), line("end")])
     async with WidgetApp(panel).run_test(size=SIZE):
         assert shown_lines(panel)[:3] == ["x" * 39 + "…", "", "end"]
@@ -55,7 +55,7 @@ async def test_keys_scroll_a_focusable_panel() -> None:
         assert shown_lines(panel)[0] == "line 0"
 
 
-async def test_scrolling_stays_where_it_was_when_lines_change() -> None:
+async def test_text_panel_keeps_its_scroll_position_when_lines_change() -> None:
     panel = LinesPanel(numbered(100), focusable=True)
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         panel.focus()
@@ -68,7 +68,7 @@ async def test_scrolling_stays_where_it_was_when_lines_change() -> None:
         assert shown_lines(panel)[0] == "line 0"
 
 
-async def test_wrapping_follows_the_width() -> None:
+async def test_text_panel_wraps_to_its_current_width() -> None:
     panel = LinesPanel([line("one two three four five six seven eight nine")], wrap=True)
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         assert shown_lines(panel)[:2] == ["one two three four five six seven eight", "nine"]

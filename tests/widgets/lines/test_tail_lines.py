@@ -72,7 +72,7 @@ def words(lines: TailLines) -> list[str]:
     return [text[GUTTER:].removeprefix("p1 ") for text in shown_lines(lines) if text]
 
 
-async def test_the_newest_line_is_at_the_bottom() -> None:
+async def test_tail_list_shows_the_newest_line_at_the_bottom() -> None:
     async with tail() as (app, _):
         app.lines.show(Numbered(0, 3))
         assert words(app.lines) == ["line 0", "line 1", "line 2"]
@@ -84,14 +84,14 @@ async def test_the_newest_line_is_at_the_bottom() -> None:
         assert min(source.made) == 1_999_995
 
 
-async def test_an_empty_tail_shows_its_empty_text() -> None:
+async def test_empty_tail_list_shows_its_placeholder_text() -> None:
     async with tail() as (app, _):
         app.lines.empty_text = "Nothing yet."
         app.lines.show(Numbered(7, 7))
         assert words(app.lines) == ["Nothing yet."]
 
 
-async def test_only_lines_that_look_different_are_sent() -> None:
+async def test_tail_list_redraws_only_the_lines_that_changed() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 3))
         await pilot.pause()
@@ -126,7 +126,7 @@ async def test_a_scrolled_tail_stays_in_place_while_lines_are_added_and_dropped(
         assert app.lines.newer == 0
 
 
-async def test_moving_past_the_end_continues_only_if_no_lines_were_dropped() -> None:
+async def test_tail_list_cursor_moves_past_the_end_only_if_no_lines_were_dropped() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 10))
         await pilot.press("up")
@@ -139,7 +139,7 @@ async def test_moving_past_the_end_continues_only_if_no_lines_were_dropped() -> 
         assert app.lines.cursor == 19
 
 
-async def test_keys_move_the_cursor_and_enter_opens_the_line() -> None:
+async def test_tail_list_keys_move_the_cursor_and_enter_opens_the_line() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("down")
@@ -155,7 +155,7 @@ async def test_keys_move_the_cursor_and_enter_opens_the_line() -> None:
         assert app.heard[-1].number == 0
 
 
-async def test_new_lines_can_set_the_cursor_or_restart_following() -> None:
+async def test_tail_list_update_can_set_the_cursor_or_restart_following() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("g")
@@ -167,7 +167,7 @@ async def test_new_lines_can_set_the_cursor_or_restart_following() -> None:
         assert words(app.lines) == ["again 0", "again 1", "again 2"]
 
 
-async def test_a_resize_keeps_the_cursor_visible() -> None:
+async def test_tail_list_keeps_the_cursor_visible_after_a_resize() -> None:
     async with tail(8) as (app, pilot):
         app.lines.show(Numbered(0, 100))
         app.lines.go_to(50)
@@ -180,7 +180,7 @@ async def test_a_resize_keeps_the_cursor_visible() -> None:
         assert all(len(text) == 20 for text in (strip.text for strip in app.lines._painted))
 
 
-async def test_is_racing_when_more_lines_arrive_than_fit() -> None:
+async def test_tail_list_detects_when_more_lines_arrive_than_fit_on_screen() -> None:
     async with tail() as (app, _):
         app.lines.show(Numbered(0, 3))
         assert not app.lines.is_racing
@@ -190,7 +190,7 @@ async def test_is_racing_when_more_lines_arrive_than_fit() -> None:
         assert not app.lines.is_racing
 
 
-async def test_a_click_moves_the_cursor_and_a_double_click_opens_the_line() -> None:
+async def test_tail_list_click_moves_the_cursor_and_a_double_click_opens_the_line() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.click(app.lines, offset=(2, 1))
@@ -199,7 +199,7 @@ async def test_a_click_moves_the_cursor_and_a_double_click_opens_the_line() -> N
         assert isinstance(app.heard[-1], TailLines.Opened)
 
 
-async def test_moving_up_in_an_empty_list_keeps_following() -> None:
+async def test_moving_up_in_an_empty_tail_list_keeps_following() -> None:
     async with tail() as (app, _):
         app.lines.action_move(-1)
         app.lines.show(Numbered(0, 100))

@@ -70,7 +70,7 @@ def test_a_slow_connection_limits_the_frame_size() -> None:
     assert frame_limits == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
 
 
-def test_an_acknowledgement_covers_earlier_frames_and_a_lost_one_is_not_awaited() -> None:
+def test_terminal_acknowledgement_covers_earlier_frames_and_a_lost_one_is_not_awaited() -> None:
     tracker = FrameTracker(lambda: 0.0)
     tracker.register_frame(5_000)
     tracker.register_frame(10)

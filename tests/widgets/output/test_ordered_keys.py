@@ -89,7 +89,7 @@ async def test_ctrl_j_typed_before_startup_acts_as_enter() -> None:
         await until(pilot, lambda: app.kept == ["a"])
 
 
-async def test_keys_are_held_while_something_is_about_to_open() -> None:
+async def test_key_presses_are_queued_while_a_dialog_is_about_to_open() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.is_held = True
@@ -109,7 +109,7 @@ async def test_keys_typed_while_a_dialog_opens_reach_it_in_order() -> None:
 
 
 @pytest.mark.thorough
-async def test_letters_wait_for_a_dialog_that_no_key_opened() -> None:
+async def test_typed_letters_wait_for_a_dialog_that_was_not_opened_by_a_key() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.action_ask()

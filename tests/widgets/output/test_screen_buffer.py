@@ -75,7 +75,7 @@ def test_screen_diffs_produce_the_same_screen_as_textual() -> None:
         assert seen(shown) == seen(written)
 
 
-def test_half_of_a_wide_character_becomes_a_space() -> None:
+def test_screen_buffer_replaces_half_of_a_wide_character_with_a_space() -> None:
     row = CellRow(8)
     row.write(0, "日本語", PLAIN)
     row.write(1, "ab", PLAIN)

@@ -33,7 +33,7 @@ class Shown(App[None]):
         self.opened.append(event.key)
 
 
-async def test_panels_are_drawn_side_by_side() -> None:
+async def test_dashboard_panels_are_drawn_side_by_side() -> None:
     app = Shown()
     async with app.run_test(size=(40, 6)) as pilot:
         app.board.show((LEFT, RIGHT, FOOT))
@@ -48,7 +48,7 @@ async def test_panels_are_drawn_side_by_side() -> None:
         ]
 
 
-async def test_arrows_go_to_the_nearest_row_and_enter_opens_it() -> None:
+async def test_arrow_keys_move_to_the_nearest_dashboard_row_and_enter_opens_it() -> None:
     app = Shown()
     async with app.run_test(size=(40, 6)) as pilot:
         board = app.board
@@ -63,7 +63,7 @@ async def test_arrows_go_to_the_nearest_row_and_enter_opens_it() -> None:
         assert app.opened == ["foot0"]
 
 
-async def test_the_selection_is_kept_while_rows_are_added_and_removed() -> None:
+async def test_dashboard_selection_is_kept_while_rows_are_added_and_removed() -> None:
     app = Shown()
     async with app.run_test(size=(40, 6)) as pilot:
         board = app.board
@@ -81,7 +81,7 @@ async def test_the_selection_is_kept_while_rows_are_added_and_removed() -> None:
         await pilot.press("down", "enter", "home", "shift+tab")
 
 
-async def test_sideways_movement_can_be_disabled() -> None:
+async def test_horizontal_dashboard_navigation_can_be_disabled() -> None:
     app = Shown(moves_sideways=False)
     async with app.run_test(size=(40, 6)) as pilot:
         app.board.show((LEFT, RIGHT))

@@ -32,7 +32,7 @@ async def show(pilot: Pilot[None], model: Names | Numbers) -> CountingTable:
     return app.table
 
 
-async def test_header_and_rows_are_laid_out_by_column() -> None:
+async def test_table_header_and_rows_are_laid_out_by_column() -> None:
     app = TableApp()
     async with app.run_test(size=(40, 6)) as pilot:
         table = await show(pilot, Names(["orders", "payments"], {"orders": 12}))
@@ -48,7 +48,7 @@ async def test_header_and_rows_are_laid_out_by_column() -> None:
         )
 
 
-async def test_the_sort_arrow_appears_in_the_sorted_column() -> None:
+async def test_table_sort_arrow_appears_in_the_sorted_column() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -60,7 +60,7 @@ async def test_the_sort_arrow_appears_in_the_sorted_column() -> None:
         assert set(table.rendered) == {0}
 
 
-async def test_an_equal_model_draws_no_line() -> None:
+async def test_table_redraws_nothing_for_an_equal_model() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -71,7 +71,7 @@ async def test_an_equal_model_draws_no_line() -> None:
         assert again.row_calls == BODY
 
 
-async def test_only_lines_that_look_different_are_drawn() -> None:
+async def test_table_redraws_only_the_lines_that_changed() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -80,7 +80,7 @@ async def test_only_lines_that_look_different_are_drawn() -> None:
         assert sorted(table.rendered) == [1 + 4, 1 + 5, 1 + 20]
 
 
-async def test_a_change_outside_the_cut_cell_draws_nothing() -> None:
+async def test_table_redraws_nothing_for_a_change_in_the_truncated_part_of_a_cell() -> None:
     app = TableApp(CountingTable([ColumnSpec("name", "NAME", 5)]))
     async with app.run_test(size=SIZE) as pilot:
         app.table.show(TupleModel([Row("k", (TextRun("long name one"),))]))
@@ -91,7 +91,7 @@ async def test_a_change_outside_the_cut_cell_draws_nothing() -> None:
         assert app.table.rendered == []
 
 
-async def test_swapping_a_million_rows_draws_the_changed_line_only() -> None:
+async def test_replacing_a_million_table_rows_redraws_only_the_changed_line() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Numbers(1_000_000))
@@ -105,7 +105,7 @@ async def test_swapping_a_million_rows_draws_the_changed_line_only() -> None:
         assert swapped.row_calls == BODY
 
 
-async def test_one_row_down_draws_two_lines() -> None:
+async def test_moving_the_table_cursor_down_redraws_two_lines() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Numbers(200_000))
@@ -127,7 +127,7 @@ async def test_one_row_down_draws_two_lines() -> None:
         (["G", "g"], 0),
     ],
 )
-async def test_keys_move_the_cursor_and_keep_it_in_view(keys: list[str], index: int) -> None:
+async def test_keys_move_the_table_cursor_and_keep_it_in_view(keys: list[str], index: int) -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -139,7 +139,7 @@ async def test_keys_move_the_cursor_and_keep_it_in_view(keys: list[str], index: 
 
 
 @pytest.mark.parametrize(("theme", "is_underlined"), [("textual-dark", False), ("ansi-dark", True)])
-async def test_the_selected_row_keeps_its_colours(theme: str, is_underlined: bool) -> None:
+async def test_selected_table_row_keeps_its_colours(theme: str, is_underlined: bool) -> None:
     app = TableApp()
     app.theme = theme
     async with app.run_test(size=SIZE) as pilot:
@@ -160,7 +160,7 @@ async def test_the_selected_row_keeps_its_colours(theme: str, is_underlined: boo
             assert (chosen.bgcolor != plain.bgcolor) != is_underlined
 
 
-async def test_the_cursor_stays_on_its_key_when_the_order_changes() -> None:
+async def test_table_cursor_stays_on_its_row_when_the_order_changes() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -171,7 +171,7 @@ async def test_the_cursor_stays_on_its_key_when_the_order_changes() -> None:
         assert table.cursor_index in table.visible_rows
 
 
-async def test_a_row_above_the_view_moves_nothing_in_it() -> None:
+async def test_row_inserted_above_the_table_viewport_does_not_shift_the_visible_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -184,7 +184,7 @@ async def test_a_row_above_the_view_moves_nothing_in_it() -> None:
         assert table.cursor_key == "e0"
 
 
-async def test_a_view_scrolled_away_from_the_cursor_stays_put() -> None:
+async def test_table_scrolled_away_from_the_cursor_keeps_its_scroll_position() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -197,7 +197,7 @@ async def test_a_view_scrolled_away_from_the_cursor_stays_put() -> None:
         assert table.cursor_key == "a0"
 
 
-async def test_at_the_very_top_new_first_rows_come_into_view() -> None:
+async def test_table_scrolled_to_the_top_shows_newly_inserted_first_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -207,7 +207,7 @@ async def test_at_the_very_top_new_first_rows_come_into_view() -> None:
         assert table.cursor_key == "a0"
 
 
-async def test_a_cursor_resting_on_top_may_follow_the_newest() -> None:
+async def test_table_cursor_on_the_first_row_can_follow_the_newest_row() -> None:
     app = TableApp(CountingTable(COLUMNS, follow_top=True))
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -218,7 +218,7 @@ async def test_a_cursor_resting_on_top_may_follow_the_newest() -> None:
         assert table.cursor_key == "a0"
 
 
-async def test_the_cursor_moves_to_the_nearest_row_when_its_row_is_removed() -> None:
+async def test_table_cursor_moves_to_the_nearest_row_when_its_row_is_removed() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -231,7 +231,7 @@ async def test_the_cursor_moves_to_the_nearest_row_when_its_row_is_removed() -> 
         assert shown_rows(table) == LETTERS[:3]
 
 
-async def test_a_shrinking_model_leaves_no_empty_view() -> None:
+async def test_table_viewport_is_not_left_empty_when_the_model_shrinks() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Numbers(1_000_000))
@@ -241,7 +241,7 @@ async def test_a_shrinking_model_leaves_no_empty_view() -> None:
         assert shown_rows(table) == [f"topic-{index}" for index in range(100 - BODY, 100)]
 
 
-async def test_an_empty_table_says_so_and_remembers_where_the_cursor_was() -> None:
+async def test_empty_table_shows_a_message_and_remembers_the_cursor_position() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -255,7 +255,7 @@ async def test_an_empty_table_says_so_and_remembers_where_the_cursor_was() -> No
         assert table.cursor_key == "c3"
 
 
-async def test_table_messages_carry_the_key_and_index() -> None:
+async def test_table_events_carry_the_row_key_and_index() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         await show(pilot, Names(LETTERS))
@@ -273,7 +273,7 @@ async def test_table_messages_carry_the_key_and_index() -> None:
         assert marked.key == "a1"
 
 
-async def test_highlighted_is_posted_once_per_key() -> None:
+async def test_table_posts_the_highlighted_event_once_per_row_key() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -283,7 +283,7 @@ async def test_highlighted_is_posted_once_per_key() -> None:
         assert [event.key for event in app.heard if isinstance(event, BigTable.Highlighted)] == ["a0", None]
 
 
-async def test_the_mouse_selects_and_the_wheel_scrolls() -> None:
+async def test_mouse_click_selects_a_table_row_and_the_wheel_scrolls() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -299,7 +299,7 @@ async def test_the_mouse_selects_and_the_wheel_scrolls() -> None:
         assert table.visible_rows.start > 0
 
 
-async def test_marks_and_status_symbols_precede_the_row() -> None:
+async def test_table_draws_marks_and_status_symbols_before_the_row() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = [
@@ -312,7 +312,7 @@ async def test_marks_and_status_symbols_precede_the_row() -> None:
         assert [text[:4] for text in shown_lines(app.table)[1:4]] == ["▌✕ a", " * b", "   c"]
 
 
-async def test_a_row_of_one_tone_is_one_segment() -> None:
+async def test_table_row_with_a_single_style_renders_as_one_segment() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -322,7 +322,7 @@ async def test_a_row_of_one_tone_is_one_segment() -> None:
         await pilot.pause()
 
 
-async def test_a_narrow_terminal_drops_columns_by_rank_and_never_scrolls_sideways() -> None:
+async def test_narrow_table_drops_columns_by_priority_and_never_scrolls_sideways() -> None:
     columns = [*COLUMNS, ColumnSpec("extra", "EXTRA", 30, rank=1)]
     app = TableApp(CountingTable(columns))
     async with app.run_test(size=SIZE) as pilot:
@@ -335,7 +335,7 @@ async def test_a_narrow_terminal_drops_columns_by_rank_and_never_scrolls_sideway
         assert shown_rows(table) == LETTERS[:19]
 
 
-async def test_a_shorter_terminal_keeps_the_cursor_in_view() -> None:
+async def test_shorter_terminal_keeps_the_table_cursor_in_view() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -361,7 +361,7 @@ async def test_a_hidden_table_shows_the_newest_rows_and_its_cursor_when_it_comes
         assert "a5" in shown_rows(table)
 
 
-async def test_a_model_shown_before_mounting_is_displayed_immediately() -> None:
+async def test_table_model_shown_before_mounting_is_displayed_immediately() -> None:
     table = CountingTable(COLUMNS)
     table.show(Names(LETTERS))
     table.sort = ("name", False)
@@ -373,7 +373,7 @@ async def test_a_model_shown_before_mounting_is_displayed_immediately() -> None:
         assert LETTERS[70] in shown_rows(table)
 
 
-async def test_a_change_of_theme_draws_with_its_colours() -> None:
+async def test_table_redraws_in_the_new_colours_after_a_theme_change() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -384,7 +384,7 @@ async def test_a_change_of_theme_draws_with_its_colours() -> None:
         assert table.render_line(3).text == before.text
 
 
-async def test_wide_characters_keep_the_columns_in_place() -> None:
+async def test_wide_characters_keep_the_table_columns_in_place() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(["日本語" * 30, "plain"]))

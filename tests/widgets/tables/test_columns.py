@@ -18,26 +18,26 @@ def widths(width: int, columns: tuple[ColumnSpec, ...] = COLUMNS) -> dict[str, i
     return {placed.spec.key: placed.width for placed in lay_out(columns, width)}
 
 
-def test_the_growing_column_takes_what_is_left() -> None:
+def test_flexible_table_column_takes_the_remaining_width() -> None:
     assert widths(80) == {"name": 80 - 12 - 8 - 6 - 3 * GAP, "state": 12, "rate": 8, "size": 6}
 
 
-def test_columns_shrink_before_any_is_dropped() -> None:
+def test_table_columns_shrink_before_any_is_dropped() -> None:
     assert widths(10 + 6 + 8 + 6 + 3) == {"name": 10, "state": 6, "rate": 8, "size": 6}
 
 
-def test_the_highest_rank_is_dropped_first() -> None:
+def test_table_column_with_the_highest_drop_rank_is_dropped_first() -> None:
     assert list(widths(32)) == ["name", "state", "rate"]
     assert list(widths(25)) == ["name", "state"]
 
 
-def test_a_column_that_reserves_space_is_dropped_before_others_reach_their_minimum() -> None:
+def test_table_column_that_reserves_space_is_dropped_before_others_reach_their_minimum() -> None:
     columns = (NAME, ColumnSpec("note", "NOTE", 5, rank=1, leaves=6))
     assert widths(10 + GAP + 5 + 6, columns) == {"name": 16, "note": 5}
     assert widths(10 + GAP + 5 + 5, columns) == {"name": 21}
 
 
-def test_a_column_of_rank_zero_is_never_dropped() -> None:
+def test_table_column_of_rank_zero_is_never_dropped() -> None:
     assert list(widths(3)) == ["name", "state"]
 
 
@@ -46,7 +46,7 @@ def test_the_last_of_equally_ranked_columns_is_dropped_first() -> None:
     assert list(widths(25, columns)) == ["name", "a"]
 
 
-def test_a_column_does_not_grow_beyond_its_maximum_width() -> None:
+def test_table_column_does_not_grow_beyond_its_maximum_width() -> None:
     columns = (
         ColumnSpec("name", "NAME", 10, grow=True, max_width=30),
         ColumnSpec("note", "NOTE", 5, grow=True),
@@ -55,7 +55,7 @@ def test_a_column_does_not_grow_beyond_its_maximum_width() -> None:
 
 
 @pytest.mark.parametrize("width", range(24, 120))
-def test_columns_are_adjacent_and_fit_the_width(width: int) -> None:
+def test_table_columns_are_adjacent_and_fit_the_width(width: int) -> None:
     placed = lay_out(COLUMNS, width)
     for left, right in pairwise(placed):
         assert right.start == left.start + left.width + GAP

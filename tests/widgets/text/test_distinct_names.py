@@ -8,7 +8,7 @@ from ktui.widgets.text.distinct_names import cut_distinct
 from ktui.widgets.text.fitting import cut, cut_middle, cut_start, text_width
 
 
-def test_only_lookalikes_are_truncated_differently() -> None:
+def test_name_truncation_changes_only_for_names_that_would_look_alike() -> None:
     names = [
         "payments.settlement.eu.events.v2",
         "payments.settlement.us.events.v2",
@@ -18,7 +18,7 @@ def test_only_lookalikes_are_truncated_differently() -> None:
 
 
 @pytest.mark.parametrize("width", [4, 8, 16, 30])
-def test_no_two_names_look_the_same(width: int) -> None:
+def test_truncated_names_never_look_identical(width: int) -> None:
     generator = random.Random(width)
     for _ in range(30):
         names = {"".join(generator.choices(["a" * 12, "b", "注文"], (6, 1, 1), k=6)) for _ in range(40)}

@@ -29,28 +29,28 @@ from ktui.widgets.text.fitting import (
         ("日本語", 1, "…"),
     ],
 )
-def test_cut_counts_terminal_cells(text: str, width: int, expected: str) -> None:
+def test_text_truncation_counts_terminal_cells(text: str, width: int, expected: str) -> None:
     assert cut(text, width) == expected
     assert text_width(cut(text, width)) <= width
 
 
 @pytest.mark.parametrize("width", range(8))
 @pytest.mark.parametrize("text", ["", "a", "orders", "日本語", "e\u0301a", "ab日"])
-def test_fit_returns_exactly_the_requested_width(text: str, width: int) -> None:
+def test_text_fitting_returns_exactly_the_requested_width(text: str, width: int) -> None:
     assert text_width(fit(text, width)) == width
     assert text_width(fit(text, width, Align.RIGHT)) == width
 
 
-def test_fit_aligns_left_or_right() -> None:
+def test_text_fitting_aligns_left_or_right() -> None:
     assert fit("ab", 4) == "ab  "
     assert fit("ab", 4, Align.RIGHT) == "  ab"
 
 
-def test_head_never_cuts_through_a_wide_character() -> None:
+def test_text_prefix_never_splits_a_wide_character() -> None:
     assert head("日本", 3) == "日"
 
 
-def test_cut_line_keeps_the_tones_and_ends_with_an_ellipsis() -> None:
+def test_line_truncation_keeps_styles_and_ends_with_an_ellipsis() -> None:
     whole = line("up ", TextRun("missing", Tone.BAD), " since")
     assert cut_line(whole, 8) == (TextRun("up "), TextRun("miss…", Tone.BAD))
     assert cut_line(whole, cell_width(whole)) == whole
@@ -58,17 +58,17 @@ def test_cut_line_keeps_the_tones_and_ends_with_an_ellipsis() -> None:
 
 
 @pytest.mark.parametrize("width", range(20))
-def test_fit_line_returns_exactly_the_requested_width(width: int) -> None:
+def test_line_fitting_returns_exactly_the_requested_width(width: int) -> None:
     whole = line("up ", TextRun("missing", Tone.BAD), "", TextRun("日本", Tone.CHANGED))
     assert cell_width(fit_line(whole, width)) == width
     assert cell_width(fit_line(whole, width, Align.RIGHT)) == width
 
 
-def test_an_underlined_tone_does_not_underline_the_padding() -> None:
+def test_underlined_style_does_not_underline_the_padding() -> None:
     assert fit_line(TextRun("a", Tone.CHANGED), 3) == (TextRun("a", Tone.CHANGED), TextRun("  "))
 
 
-def test_wrapping_breaks_at_spaces_and_keeps_tones() -> None:
+def test_text_wrapping_breaks_at_spaces_and_keeps_styles() -> None:
     whole = line("the broker ", TextRun("three is", Tone.BAD), " missing")
     assert [plain(part) for part in wrap_line(whole, 12)] == ["the broker", "three is", "missing"]
     assert wrap_line(whole, 12)[1] == (
@@ -85,12 +85,12 @@ def test_wrapping_a_name_without_spaces_loses_nothing() -> None:
     assert "".join(plain(part) for part in parts) == name
 
 
-def test_wrapping_keeps_the_indent_and_an_empty_line() -> None:
+def test_text_wrapping_keeps_the_indent_and_an_empty_line() -> None:
     assert wrap_line((), 10) == ((),)
     assert [plain(part) for part in wrap_line(line("  ab cd"), 5)] == ["  ab", "cd"]
 
 
-def test_a_spare_run_is_dropped_rather_than_truncated() -> None:
+def test_optional_text_segment_is_dropped_rather_than_truncated() -> None:
     whole = (TextRun("__consumer_offsets"), TextRun(" internal", Tone.MUTED, is_spare=True))
     assert plain(cut_line(whole, 27)) == "__consumer_offsets internal"
     assert plain(cut_line(whole, 26)) == "__consumer_offsets"
@@ -98,7 +98,7 @@ def test_a_spare_run_is_dropped_rather_than_truncated() -> None:
     assert plain(cut_line(whole, 10)) == "__consume…"
 
 
-def test_cut_middle_keeps_both_ends_of_a_name() -> None:
+def test_middle_truncation_keeps_both_ends_of_a_name() -> None:
     names = ("connect-shipments-to-file", "connect-shipments-to-warehouse", "short")
     assert [cut_middle(name, 17) for name in names] == ["connect-…-to-file", "connect-…arehouse", "short"]
     assert all(text_width(cut_middle("注文と支払いの記録", width)) <= width for width in range(20))

@@ -35,6 +35,6 @@ def seen(colour: str, sight: str) -> Three:
 
 @pytest.mark.parametrize("theme", ["", ":light"])
 @pytest.mark.parametrize("sight", SIGHTS)
-def test_series_colours_are_distinguishable_with_colour_blindness(theme: str, sight: str) -> None:
+def test_chart_series_colours_are_distinguishable_with_colour_blindness(theme: str, sight: str) -> None:
     pairs = combinations(SERIES_COLOURS[theme], 2)
     assert not [pair for pair in pairs if dist(seen(pair[0], sight), seen(pair[1], sight)) < MIN_DISTANCE]

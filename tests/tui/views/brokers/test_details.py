@@ -19,7 +19,7 @@ async def test_broker_details_list_unhealthy_partitions_or_else_count_leaders() 
         assert ui.text.index("acks=all writes rejected") < ui.text.index("next failure blocks writes")
 
 
-async def test_details_are_hidden_when_the_table_fills_the_screen() -> None:
+async def test_broker_details_are_hidden_when_the_table_fills_the_screen() -> None:
     async with console(small(), size=(80, 15)) as ui:
         await ui.press("5")
         await ui.give(without_broker_2(small()))

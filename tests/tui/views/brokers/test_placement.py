@@ -32,7 +32,7 @@ def map_cells(ui: Console) -> dict[str, list[str]]:
     }
 
 
-async def test_a_dead_broker_fails_its_column_and_its_leaders_move() -> None:
+async def test_placement_map_marks_a_dead_brokers_column_as_failed_and_shows_the_new_leaders() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
         await ui.until(lambda: "invoices" in map_cells(ui))
         assert map_cells(ui)["invoices"] == ["●··●··", "·●··●·", "··●··●"]
@@ -43,7 +43,7 @@ async def test_a_dead_broker_fails_its_column_and_its_leaders_move() -> None:
         assert list(map_cells(ui)) == ["orders", "payments", "invoices", "audit.log", "__consumer_offsets"]
 
 
-def test_a_replica_that_is_being_added_is_not_out_of_sync() -> None:
+def test_placement_map_does_not_show_a_replica_being_added_as_out_of_sync() -> None:
     rows = [partition(0, (1, 2, 3), (1, 2)), partition(1, (1, 2, 3), (1, 2))]
     moved = topic("moved", rows, moving=(0,), adding=((0, (3,)),))
     snapshot = kraft([moved])
@@ -52,13 +52,13 @@ def test_a_replica_that_is_being_added_is_not_out_of_sync() -> None:
         assert +run_steps_sync(counts)[3] == {Role.MOVING: 1, Role.OUT_OF_SYNC: 1}
 
 
-def test_rounding_never_hides_a_failed_replica() -> None:
+def test_placement_map_bar_never_rounds_away_a_failed_replica() -> None:
     counts = Counter({Role.LEADER: 3_000, Role.IN_SYNC: 6_000, Role.DOWN: 1})
     assert bar_lengths(counts, 10) == {Role.LEADER: 3, Role.IN_SYNC: 6, Role.DOWN: 1}
     assert bar_lengths(counts, 1) == {Role.DOWN: 1}
 
 
-def test_every_role_has_its_own_ascii_symbol() -> None:
+def test_placement_map_has_a_distinct_ascii_symbol_for_each_replica_role() -> None:
     for drawing in ([style.symbol for style in STYLES.values()], [style.bar for style in STYLES.values()]):
         plain = "".join(drawing).translate(TABLE)
         assert plain.isascii()
@@ -69,7 +69,7 @@ def titles(snapshot: ClusterSnapshot) -> list[str]:
     return [each.names[-1] for each in choose_layout(snapshot, 79).columns]
 
 
-def test_brokers_that_do_not_fit_are_grouped_by_rack() -> None:
+def test_placement_map_groups_brokers_by_rack_when_they_do_not_fit() -> None:
     assert titles(racked(6)) == ["1", "4", "2", "5", "3", "6"]
     many = racked(100)
     assert titles(many) == titles(without(many, rack_b(many))) == ["a", "b", "c"]
@@ -78,14 +78,14 @@ def test_brokers_that_do_not_fit_are_grouped_by_rack() -> None:
 
 @pytest.mark.parametrize("width", [59, 79, 159])
 @pytest.mark.parametrize("count", [1, 12, 30, 100])
-def test_every_broker_without_a_rack_is_in_one_column_that_fits(count: int, width: int) -> None:
+def test_placement_map_puts_all_brokers_without_a_rack_in_one_column(count: int, width: int) -> None:
     ids = range(1_001, 1_001 + count)
     layout = choose_layout(replace(small(), brokers=tuple(broker(i, rack=None) for i in ids)), width)
     assert [i for each in layout.columns for i in each.brokers] == list(ids)
     assert 2 + sum(spec.width + 1 for spec in layout.specs) <= width
 
 
-async def test_enter_lists_the_partitions_of_a_cell_and_escape_returns_to_it() -> None:
+async def test_enter_on_a_placement_map_cell_lists_its_partitions_and_escape_returns() -> None:
     rows = [partition(0, (1,)), partition(1, (2,)), partition(2, (2, 3))]
     async with console(kraft([topic("a", rows), topic("ab")]), first_screen="brokers") as ui:
         await ui.until(lambda: "ab" in map_cells(ui))
@@ -101,7 +101,7 @@ async def test_enter_lists_the_partitions_of_a_cell_and_escape_returns_to_it() -
         await ui.until(lambda: ui.lines[2].startswith("Broker 2"))
 
 
-async def test_the_filter_applies_to_topics_while_the_map_is_active() -> None:
+async def test_filter_applies_to_topics_while_the_placement_map_is_active() -> None:
     async with console(small(), first_screen="brokers") as ui:
         await ui.until(lambda: "orders" in map_cells(ui))
         await ui.press("tab", "slash", *"pay", "enter")
@@ -111,7 +111,7 @@ async def test_the_filter_applies_to_topics_while_the_map_is_active() -> None:
         await ui.until(lambda: "orders" in map_cells(ui))
 
 
-async def test_a_click_selects_a_cell() -> None:
+async def test_click_selects_a_placement_map_cell() -> None:
     async with console(small(), first_screen="brokers") as ui:
         await ui.until(lambda: "orders" in map_cells(ui))
         y = next(y for y, line in enumerate(ui.lines) if "orders" in line)
@@ -119,7 +119,7 @@ async def test_a_click_selects_a_cell() -> None:
         await ui.until(lambda: "orders on broker 3" in ui.text)
 
 
-async def test_topics_are_ordered_by_severity_then_by_the_number_of_affected_partitions() -> None:
+async def test_placement_map_orders_topics_by_severity_then_by_affected_partitions() -> None:
     def degraded(name: str, count: int, isr: tuple[int, ...]) -> Topic:
         return topic(name, [partition(index, (1, 2, 3), isr) for index in range(count)])
 
@@ -132,7 +132,7 @@ async def test_topics_are_ordered_by_severity_then_by_the_number_of_affected_par
         await ui.until(lambda: [name[0] for name in map_cells(ui)] == list("dcbae"))
 
 
-async def test_partitions_that_do_not_fit_become_a_bar_with_their_number() -> None:
+async def test_placement_map_draws_a_bar_with_a_count_when_partitions_do_not_fit() -> None:
     async with console(without_broker_2(kraft([topic("wide", 300)])), first_screen="brokers") as ui:
         await ui.until(lambda: "wide" in map_cells(ui))
         assert [cell.split() for cell in map_cells(ui)["wide"]] == [
@@ -154,24 +154,24 @@ async def test_enter_on_a_rack_lists_the_partitions_on_any_of_its_brokers() -> N
     ("dead", "width", "expected"),
     [(5, 40, "✕ rack b: 5 of 33 not up"), (5, 16, "✕ b: 5 not up"), (33, 16, "✕ rack b")],
 )
-def test_the_title_of_a_rack_counts_its_failed_brokers(dead: int, width: int, expected: str) -> None:
+def test_placement_map_rack_title_counts_its_failed_brokers(dead: int, width: int, expected: str) -> None:
     many = racked(100)
     rack = choose_layout(without(many, sorted(rack_b(many))[:dead]), 79).columns[1]
     assert [run.text for run in rack.title(width, is_current=False)] == [expected]
 
 
-def test_a_legend_that_does_not_fit_keeps_the_failures() -> None:
+def test_shortened_placement_map_legend_keeps_the_failure_symbols() -> None:
     assert "".join(run.text for run in legend(set(Role), 25)) == "! out of sync  ✕ down"
 
 
 @pytest.mark.parametrize("count", [3, 6, 12])
-async def test_a_small_terminal_shows_the_impact_of_an_outage_below_the_map(count: int) -> None:
+async def test_small_terminal_shows_the_impact_of_an_outage_below_the_placement_map(count: int) -> None:
     async with console(without(racked(count), {2}), first_screen="brokers") as ui:
         await ui.until(lambda: "all topics" in ui.text and "Broker 2 left" in ui.text)
         assert "of 354 partitions" in ui.line_with("under-replicated")
 
 
-async def test_tab_enters_a_map_that_has_not_appeared_yet() -> None:
+async def test_tab_key_focuses_the_placement_map_even_before_it_is_drawn() -> None:
     async with console(small()) as ui:
         for key in ("2", "tab"):
             ui.app.post_message(events.Key(key, None))
@@ -180,7 +180,7 @@ async def test_tab_enters_a_map_that_has_not_appeared_yet() -> None:
         await ui.until(lambda: "All topics on broker 2" in ui.text)
 
 
-async def test_a_map_that_was_left_shows_the_worst_topics_of_a_later_outage() -> None:
+async def test_unfocused_placement_map_shows_the_worst_topics_of_a_later_outage() -> None:
     topics = [topic("audit", [partition(0, (1,))]), *(topic(f"t{index:02}") for index in range(30))]
     async with console(kraft(topics), first_screen="brokers") as ui:
         await ui.until(lambda: "audit" in map_cells(ui))
@@ -191,7 +191,7 @@ async def test_a_map_that_was_left_shows_the_worst_topics_of_a_later_outage() ->
         assert next(iter(map_cells(ui))) == "t00"
 
 
-async def test_the_partitions_of_a_cell_can_be_narrowed_to_its_leaders() -> None:
+async def test_partition_list_of_a_placement_map_cell_can_be_narrowed_to_leaders() -> None:
     rows = [partition(0, (1, 2)), partition(1, (2, 1))]
     async with console(kraft([topic("a", rows)]), first_screen="brokers") as ui:
         await ui.until(lambda: "a" in map_cells(ui))
@@ -202,7 +202,7 @@ async def test_the_partitions_of_a_cell_can_be_narrowed_to_its_leaders() -> None
         assert ui.app.pages.view.table.cursor_key == ("a", 1)
 
 
-async def test_t_tails_the_topic_under_the_cursor_of_the_map() -> None:
+async def test_t_tails_the_topic_under_the_cursor_of_the_placement_map() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
         await ui.until(lambda: "invoices" in map_cells(ui))
         first = next(iter(map_cells(ui)))

@@ -74,7 +74,7 @@ def test_denied_disk_usage_differs_from_unknown_disk_usage() -> None:
     assert broker_cells(snapshot, 2)["disk"] == "?"
 
 
-def test_a_broker_never_seen_has_no_address() -> None:
+def test_broker_that_was_never_seen_is_listed_without_an_address() -> None:
     unseen = Broker(9, None, None, None, BrokerState.MISSING)
     row = broker_cells(kraft([], brokers=(unseen,)), 9)
     assert (row["host"], row["rack"], row["version"], row["state"]) == ("?", "-", "?", "missing")
@@ -92,7 +92,7 @@ def test_control_characters_in_broker_fields_are_escaped() -> None:
     assert (row["host"], row["rack"], row["version"]) == ("h\\x1b[31m:1", "r\\u202e", "\\x9b")
 
 
-def test_volumes_are_counted_once() -> None:
+def test_broker_disk_usage_counts_each_volume_once() -> None:
     same = LogDirUsage("/a", None, 100, 60)
     assert brokers.total_disk_space((same, replace(same, path="/b"))) == brokers.BrokerDiskSpace(100, 60)
     assert brokers.total_disk_space((same, LogDirUsage("/c", None, None, None))) is None
@@ -113,7 +113,7 @@ def test_brokers_are_sorted_by_the_chosen_column(sort: tuple[str, bool], order: 
     assert [row.key for row in rows] == order
 
 
-def test_brokers_title_counts_brokers_and_the_controllers_line_names_the_leader() -> None:
+def test_brokers_screen_title_counts_brokers_and_the_controller_line_shows_the_leader() -> None:
     assert plain(brokers.title(small())) == "Brokers  3 known"
     assert plain(brokers.title(without_broker_2(small()))) == "Brokers  3 known, 1 missing"
     assert plain(brokers.title(kraft([], brokers_loaded=False))) == "Brokers  loading…"

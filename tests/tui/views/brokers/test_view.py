@@ -23,7 +23,7 @@ async def test_cursor_selects_the_missing_broker_unless_a_key_was_pressed(
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(chosen)
 
 
-async def test_a_broker_opens_on_its_largest_partition() -> None:
+async def test_broker_page_opens_with_its_largest_partition_selected() -> None:
     sizes = DiskSizes(1, replicas={1: {"orders": {0: 5, 3: 900}}})
     async with console(replace(small(), sizes=sizes), first_screen="brokers") as ui:
         await ui.press("enter")

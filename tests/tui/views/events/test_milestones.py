@@ -32,7 +32,9 @@ def texts(rows: EventRows) -> list[str]:
     return [" ".join(map(plain, rows.row(index).cells[1:3])) for index in range(rows.count)]
 
 
-def test_the_election_and_the_return_are_listed_above_the_departure(timeline: TimelineSnapshot) -> None:
+def test_leader_election_and_broker_return_events_are_listed_above_the_broker_departure(
+    timeline: TimelineSnapshot,
+) -> None:
     election, returned, departure = texts(rows_of(timeline, 2))
     assert election.startswith("leader election")
     assert election.endswith("leaders moved to broker 2")
@@ -41,7 +43,9 @@ def test_the_election_and_the_return_are_listed_above_the_departure(timeline: Ti
     assert "ISR shrinks" in departure
 
 
-def test_an_election_expands_to_its_partitions_and_keeps_its_key(timeline: TimelineSnapshot) -> None:
+def test_leader_election_event_expands_to_its_partitions_with_stable_row_keys(
+    timeline: TimelineSnapshot,
+) -> None:
     key = rows_of(timeline, 2).row(0).key
     assert isinstance(key, int)
     rows = rows_of(timeline, 2, (key,))
@@ -49,5 +53,5 @@ def test_an_election_expands_to_its_partitions_and_keeps_its_key(timeline: Timel
     assert [rows.index_of(rows.row(index).key) for index in range(rows.count)] == [*range(rows.count)]
 
 
-def test_an_export_has_each_event_once(timeline: TimelineSnapshot) -> None:
+def test_event_export_contains_each_event_once(timeline: TimelineSnapshot) -> None:
     assert len([*export_json_lines(rows_of(timeline).chosen)]) == timeline.kept

@@ -98,7 +98,7 @@ def test_stale_source_event_includes_the_reason() -> None:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_every_row_is_found_again_by_its_key(seed: int) -> None:
+def test_every_event_row_can_be_looked_up_by_its_row_key(seed: int) -> None:
     random = Random(seed)
     view = cluster_with_events(9).reducer.timeline.view
     opened = {story.id for story in view if is_expandable(story) and random.random() < 0.6}
@@ -151,7 +151,7 @@ def test_event_filter_matches_a_start_time_but_not_a_bare_number() -> None:
     assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), TIME_FORMAT.times)).stories
 
 
-def test_one_column_shows_the_whole_text_at_eighty_columns() -> None:
+def test_events_table_shows_the_full_event_text_at_eighty_columns() -> None:
     model = rows(cluster_with_events(1).reducer.timeline.view)
     text = plain(model.row(1).cells[1])
     _, event, _ = lay_out(COLUMNS, 76)

@@ -9,7 +9,7 @@ from tests.tui.builders import kraft, small, topic
 from tests.tui.harness import console
 
 
-async def test_all_actions_of_every_numbered_screen_fit_on_one_page():
+async def test_action_menu_of_every_main_screen_fits_on_one_page():
     async with console(small()) as ui:
         for screen in NUMBERED:
             await ui.press(screen.key, "question_mark")
@@ -27,7 +27,7 @@ async def test_action_menu_shows_custom_key_bindings():
 
 
 @pytest.mark.parametrize("query", ["chart", "c", "throughput chart", "/CHART"])
-async def test_enter_runs_the_best_match_on_the_selected_row(query):
+async def test_enter_in_the_action_menu_runs_the_best_match_on_the_selected_row(query):
     async with console(small()) as ui:
         await ui.press("3", "g")
         selected = ui.app.pages.view.current_topic()
@@ -36,13 +36,13 @@ async def test_enter_runs_the_best_match_on_the_selected_row(query):
         assert ui.app.page_stack.here.subject == selected
 
 
-async def test_the_arrow_keys_select_an_action():
+async def test_arrow_keys_select_an_action_in_the_action_menu():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", "down", "enter")
         await ui.until(lambda: ui.app.filter_bar.is_open)
 
 
-async def test_a_search_without_matches_runs_nothing_and_esc_clears_it():
+async def test_action_menu_search_without_matches_runs_nothing_and_escape_clears_it():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", *"zzq", "enter")
         assert "No action here matches" in ui.text
@@ -59,13 +59,13 @@ async def test_action_menu_closes_with_q_question_mark_f1_or_escape(key):
         assert len(ui.app.screen_stack) == 1
 
 
-async def test_a_read_only_console_lists_no_change():
+async def test_action_menu_of_a_read_only_console_lists_no_changes():
     async with console(small(), is_read_only=True) as ui:
         await ui.press("3", "question_mark")
         assert not [action for action in ui.app.screen._all if action.command.changes_cluster]
 
 
-async def test_a_change_is_refused_if_the_selection_moved_behind_the_page():
+async def test_action_menu_refuses_a_change_if_the_selection_moved_while_it_was_open():
     async with console(kraft([topic("a"), topic("b")])) as ui:
         await ui.press("3", "g", "question_mark")
         await ui.give(kraft([topic("b")]))
@@ -83,13 +83,13 @@ async def test_action_menu_leads_to_the_legend_and_the_palette():
         assert len(ui.app.screen_stack) == 2
 
 
-async def test_ctrl_u_clears_the_search_text():
+async def test_ctrl_u_clears_the_action_menu_search():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", *"zz", "ctrl+u", *"quo")
         assert ui.app.screen._query == "quo"
 
 
-async def test_a_search_for_purge_finds_the_deletion_of_records():
+async def test_action_menu_search_for_purge_finds_delete_records():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", *"purge")
         assert [action.command.name for action in ui.app.screen._listed] == ["delete-records"]

@@ -29,7 +29,7 @@ async def test_help_starts_with_the_screen_description_and_custom_keys() -> None
         assert "by name" in shown.text
 
 
-async def test_the_legend_and_the_keys_of_this_screen_come_before_the_other_screens() -> None:
+async def test_help_lists_the_legend_and_current_screens_keys_before_other_screens() -> None:
     async with console(small(), size=(80, 60)) as shown:
         await shown.press("3", "question_mark", "tab")
         parts = ("Legend", "add partitions", "search all commands and topics", "Screens")

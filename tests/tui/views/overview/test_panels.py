@@ -101,7 +101,7 @@ def facts_with_traffic(snapshot: ClusterSnapshot) -> OverviewFacts:
     ],
     ids=["healthy", "broker gone", "nothing known", "empty", "quorum", "no brokers yet"],
 )
-def test_panels_fill_the_terminal_without_overlap_or_duplicate_rows(
+def test_overview_panels_fill_the_terminal_without_overlap_or_duplicate_rows(
     size: Size, snapshot: ClusterSnapshot
 ) -> None:
     for made in (facts(snapshot), facts_with_traffic(snapshot)):
@@ -143,7 +143,7 @@ def test_health_panel_shows_a_dead_brokers_impact_by_topic_and_the_next_step() -
     ]
 
 
-def test_impact_scan_distinguishes_last_replica_from_writes_at_risk() -> None:
+def test_overview_impact_distinguishes_a_last_remaining_replica_from_writes_at_risk() -> None:
     risky = topic("a", [partition(0, [1, 2, 3], [1, 3])])
     last = replace(topic("b", [partition(0, [1, 2], [1])]), settings=replace(risky.settings, min_isr=1))
     fine = replace(topic("c", [partition(0, [1, 2, 3], [1, 3])]), settings=last.settings)
@@ -155,7 +155,7 @@ def test_impact_scan_distinguishes_last_replica_from_writes_at_risk() -> None:
     }  # fmt: skip
 
 
-def test_many_topics_are_counted_where_they_do_not_fit() -> None:
+def test_health_panel_counts_the_affected_topics_that_do_not_fit() -> None:
     many = kraft([topic(f"topic-{at:02}", [partition(0, [2], [2], leader=-1)]) for at in range(40)])
     (row, *_) = lines(health_panel(facts(many), 76))
     assert row.startswith("offline 40 topic-00-0 topic-01-0")
@@ -230,7 +230,7 @@ def test_narrow_broker_panel_drops_spaces_and_racks_before_words() -> None:
 
 
 @pytest.mark.parametrize("rack", [None, "r1", "eu-west-1a"])
-def test_the_broker_columns_keep_their_headings(rack: str | None) -> None:
+def test_overview_broker_panel_keeps_its_column_headings(rack: str | None) -> None:
     cluster = facts(kraft([topic("a", 3)], brokers=tuple(replace(broker(at), rack=rack) for at in (1, 2, 3))))
     for width in range(40, 90):
         panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
@@ -238,7 +238,7 @@ def test_the_broker_columns_keep_their_headings(rack: str | None) -> None:
         assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
 
 
-def test_the_headings_fit_beside_a_title_that_names_the_controller() -> None:
+def test_broker_panel_headings_fit_beside_a_title_that_shows_the_controller() -> None:
     cluster = facts(kraft([topic("a", 3)], brokers=tuple(broker(at) for at in range(1, 13))))
     for width in range(70, 90):
         panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
@@ -261,7 +261,7 @@ def test_long_broker_ids_keep_a_space_before_the_rack() -> None:
 
 
 @pytest.mark.parametrize("width", [30, 36, 60, 78])
-def test_denied_disk_usage_keeps_a_gap_before_it(width: int) -> None:
+def test_broker_panel_keeps_a_space_before_denied_disk_usage(width: int) -> None:
     faults = tuple(
         ReadFailure("log dirs", f"broker {at}", "needs Describe on Cluster", NOW) for at in (1, 2, 3)
     )
@@ -272,13 +272,13 @@ def test_denied_disk_usage_keeps_a_gap_before_it(width: int) -> None:
 
 
 @pytest.mark.parametrize(("trend", "said"), [(0.9, "lagging"), (-0.9, "catching up")])
-def test_lagging_group_is_catching_up_only_while_its_lag_shrinks(trend: float, said: str) -> None:
+def test_lagging_group_is_shown_as_catching_up_only_while_its_lag_shrinks(trend: float, said: str) -> None:
     late = detail("billing", part(0, 0, 50, status=LagStatus.OK, trend=trend, behind_s=90))
     groups = view(listed("billing"), details={"billing": late})
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [f"billing {said} 50 1m"]
 
 
-def test_empty_and_unreachable_groups_are_not_said_to_keep_up() -> None:
+def test_empty_and_unreachable_groups_are_not_shown_as_caught_up() -> None:
     fresh = part(0, 5, 9, status=LagStatus.OK, behind_s=1.0)
     details = {
         "dead": detail("dead", fresh, members=()),
@@ -293,14 +293,14 @@ def test_empty_and_unreachable_groups_are_not_said_to_keep_up() -> None:
     ]
 
 
-def test_a_group_stays_listed_while_its_leader_does_not_respond() -> None:
+def test_overview_keeps_a_group_listed_while_a_partition_leader_does_not_respond() -> None:
     groups = view(listed("billing"), details={"billing": detail("billing", part(0, 5, None))})
     assert lines(group_panel(facts(without_broker_2(small()), groups=groups), 70, 8)) == [
         "lag unknown: billing"
     ]
 
 
-def test_group_panel_lists_lagging_groups_before_those_that_keep_up() -> None:
+def test_group_panel_lists_lagging_groups_before_those_that_are_caught_up() -> None:
     groups = view(
         listed("billing"), listed("calm"), listed("report", "Empty"), listed("unread"),
         details={
@@ -351,7 +351,7 @@ def test_traffic_panels_show_the_rate_chart_busiest_topics_and_surges() -> None:
     )
 
 
-def test_headline_rate_excludes_internal_topics() -> None:
+def test_overview_headline_rate_excludes_internal_topics() -> None:
     now = rates({"orders": (14.5,) * 4, "__consumer_offsets": (24.0,) * 4, CLUSTER: (38.5,) * 4})
     chart = chart_panel(facts(small(), rates=now, curve=message_rate_history(now, ())), 70, 6)
     assert plain(chart.title) == "Messages per second  14"
@@ -359,18 +359,18 @@ def test_headline_rate_excludes_internal_topics() -> None:
 
 
 @pytest.mark.parametrize("recent", [0.0, None])
-def test_the_chart_never_shows_old_traffic_as_current(recent: float | None) -> None:
+def test_overview_chart_never_shows_old_traffic_as_current(recent: float | None) -> None:
     last_visit = message_rate_history(rates({CLUSTER: (50.0,) * 30}, at=NOW), ())
     later = rates({CLUSTER: (*(50.0,) * 30, *(recent,) * 35)}, at=NOW + 35)
     assert message_rate_history(later, last_visit)[-1] == (NOW + 35, recent)
 
 
-def test_the_chart_is_held_once_its_whole_window_is_zero() -> None:
+def test_overview_chart_is_not_rebuilt_once_its_whole_window_is_zero() -> None:
     drawn = message_rate_history(rates({CLUSTER: (0.0,) * 30}, at=NOW), ())
     assert message_rate_history(rates({CLUSTER: (0.0,) * 40}, at=NOW + 10), drawn) is drawn
 
 
-def test_an_outage_leaves_a_lower_bound_and_keeps_the_affected_topics_listed() -> None:
+def test_overview_shows_a_lower_bound_rate_and_keeps_affected_topics_listed_during_an_outage() -> None:
     cluster = samples.Cluster(samples.topic("payments", (2, 1)), samples.topic("orders", (2,)))
     for second in range(100):
         on_broker_2 = 5 * second if second < 30 else None
@@ -449,7 +449,7 @@ def test_groups_that_could_not_be_listed_are_not_shown_as_none() -> None:
 
 
 @pytest.mark.parametrize("height", [12, 17, 20])
-def test_the_next_step_stays_visible_in_a_small_terminal(height: int) -> None:
+def test_overview_keeps_the_recommended_next_step_visible_in_a_small_terminal(height: int) -> None:
     shapes = {"a": ((2,), 1), "b": ((1, 2), 2), "c": ((1, 2, 3), 2), "d": ((1, 2, 3), 1)}
     topics = [
         topic(name, [partition(0, replicas)], settings=replace(SETTINGS, min_isr=least))
@@ -468,12 +468,12 @@ def test_the_time_in_which_ktui_was_suspended_is_charted_as_unknown(period_s: fl
     assert glyph * 35 in lines(chart_panel(seen, 64, 8))[-2]
 
 
-def test_the_title_of_the_brokers_panel_does_not_use_a_reason_as_the_controller() -> None:
+def test_broker_panel_title_shows_an_unknown_controller_without_the_error_reason() -> None:
     snapshot = replace(small(), controller=None, quorum=None, controller_reason="ktui cannot authenticate")
     assert plain(broker_panel(facts(snapshot), 80, 3).title).endswith("controller unknown")
 
 
-def test_events_keep_their_order_and_approximate_mark_when_the_clock_is_set_back() -> None:
+def test_overview_events_keep_their_order_and_approximate_marker_when_the_clock_is_set_back() -> None:
     scripted = scripted_cluster.ScriptedCluster()
     scripted.load(scripted_cluster.topic("a"))
     for name in ("earlier", "later"):

@@ -10,7 +10,7 @@ from tests.tui.harness import console
 from tests.tui.states import zookeeper_lost
 
 
-async def test_two_faults_are_each_stated_once_above_one_recovery_list() -> None:
+async def test_overview_lists_two_faults_once_each_above_a_single_recovery_plan() -> None:
     lost = zookeeper_lost().snapshot
     withheld = ReadFailure(
         "min.insync.replicas", "cluster", "DescribeConfigs not sent: ZooKeeper is down", NOW

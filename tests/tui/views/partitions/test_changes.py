@@ -15,13 +15,13 @@ def holding(**topics: tuple[tuple[int, ...], int]) -> ClusterSnapshot:
     )
 
 
-def test_largest_movable_topic_skips_topics_that_no_other_broker_can_take() -> None:
+def test_reassignment_suggestion_skips_topics_that_no_other_broker_can_take() -> None:
     cluster = holding(everywhere=((1, 2, 3), 900), images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) == ("images", 50)
     assert largest_movable_topic(without_broker_2(cluster), 2, is_full=True) is None
 
 
-def test_drainable_broker_suggests_a_single_topic_only_when_its_disk_is_full() -> None:
+def test_drain_suggestion_names_a_single_topic_only_when_the_brokers_disk_is_full() -> None:
     cluster = holding(images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) is None
     assert largest_movable_topic(cluster, 2, is_full=True) == ("images", 50)

@@ -55,7 +55,7 @@ def test_reassigning_partition_is_not_shown_as_an_error() -> None:
     assert as_line(cell)[0].tone is Tone.MUTED
 
 
-def test_a_partition_of_a_topic_that_is_being_deleted_is_not_called_offline() -> None:
+def test_partition_of_a_topic_that_is_being_deleted_is_not_shown_as_offline() -> None:
     row = partition(0, [1, 2], [], leader=-1)
     assert (
         plain(partition_row(topic("a", [row], is_deleting=True), row, CONTEXT).cells[-1]) == "being deleted"
@@ -69,7 +69,7 @@ def test_changed_cells_are_marked_in_the_partition_row() -> None:
     assert as_line(row.cells[2])[0].tone is Tone.CHANGED
 
 
-def test_changed_parts_detects_leader_isr_and_epoch_but_ignores_isr_order() -> None:
+def test_partition_change_detection_covers_leader_isr_and_epoch_but_ignores_isr_order() -> None:
     before = partition(0, [1, 2, 3])
     assert changed_parts(before, replace(before, isr=(3, 2, 1))) == frozenset()
     assert changed_parts(before, replace(before, isr=(1,), leader=2, leader_epoch=9)) == {
@@ -91,7 +91,7 @@ def test_changed_parts_detects_leader_isr_and_epoch_but_ignores_isr_order() -> N
         (partition(0, [], [], leader=-1), PartitionClass.OFFLINE, "no replica left"),
     ],
 )
-def test_describe_cause_names_the_responsible_brokers(
+def test_partition_problem_cause_lists_the_responsible_brokers(
     row: Partition, which: PartitionClass, words: str
 ) -> None:
     assert describe_cause(row, which, STATES) == words
@@ -156,7 +156,7 @@ def test_partition_row_has_one_cell_per_column() -> None:
 
 
 @pytest.mark.parametrize(("isr", "eligible", "last_known"), [([2], (), ()), ([], (2,), (3,)), ([], (), (2,))])
-def test_an_offline_partition_does_not_need_a_running_stale_replica(
+def test_offline_partition_cause_does_not_ask_to_start_a_running_stale_replica(
     isr: list[int], eligible: tuple[int, ...], last_known: tuple[int, ...]
 ) -> None:
     offline = partition(0, [2, 3], isr, leader=-1)
@@ -168,5 +168,5 @@ def test_an_offline_partition_does_not_need_a_running_stale_replica(
 
 
 @pytest.mark.parametrize(("leader", "text"), [(1, "1  "), (3, "3* "), (-1, "none  ")])
-def test_a_leader_that_is_not_preferred_is_marked(leader: int, text: str) -> None:
+def test_partition_row_marks_a_non_preferred_leader(leader: int, text: str) -> None:
     assert plain(leader_column_cell(partition(0, (1, 2, 3), leader=leader))) == text

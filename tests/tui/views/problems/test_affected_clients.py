@@ -49,7 +49,7 @@ def affected_lines(
     ]
 
 
-def test_blocked_topic_names_its_producers_and_consumer_groups() -> None:
+def test_blocked_topic_problem_lists_its_producers_and_consumer_groups() -> None:
     result = affected_lines(
         ProblemSubject(topic="orders"), ProblemKind.PARTITIONS_OFFLINE, ProblemImpact(offline=1)
     )
@@ -78,7 +78,7 @@ def test_internal_topic_outage_affects_offset_commits_and_transactions() -> None
     assert result == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
 
 
-def test_broker_outage_names_the_clients_of_its_topics() -> None:
+def test_broker_outage_problem_lists_the_clients_of_its_topics() -> None:
     (result,) = affected_lines(ProblemSubject(broker=2))
     assert result.startswith("Affects  producers to ")
     assert "orders" in result
@@ -100,6 +100,6 @@ def test_stuck_group_shows_its_partition_offset_and_lag() -> None:
     assert affected_lines(ProblemSubject(group="unknown"), ProblemKind.GROUP_STUCK) == []
 
 
-def test_failed_sink_connector_names_its_undelivered_topics() -> None:
+def test_failed_sink_connector_lists_its_undelivered_topics() -> None:
     (result,) = affected_lines(ProblemSubject(connector="to-warehouse"), ProblemKind.CONNECTOR_FAILED)
     assert result == "Affects  JdbcSink is delivering no records from orders"

@@ -8,7 +8,7 @@ from tests.tui.builders import NOW
 from tests.tui.harness import console
 
 
-async def test_a_catch_up_is_one_row_with_its_progress_and_its_topics() -> None:
+async def test_broker_catching_up_is_one_problem_row_with_its_progress_and_topics() -> None:
     async with console(
         cluster(with_isr("orders", (1, 2)), with_isr("payments", (1, 2)), with_isr("idle"))
     ) as ui:
@@ -18,7 +18,7 @@ async def test_a_catch_up_is_one_row_with_its_progress_and_its_topics() -> None:
         assert "Causes 2 other problems" in ui.text
 
 
-async def test_a_cut_off_broker_names_the_config_to_check_and_is_no_read_failure() -> None:
+async def test_isolated_broker_problem_names_the_config_to_check_and_is_not_a_read_failure() -> None:
     faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
     async with console(
         cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=faults)

@@ -13,7 +13,7 @@ from tests.tui.builders import NOW
 UTC = TimeFormatter(is_utc=True)
 
 
-def test_time_axis_shows_its_start_when_it_spans_midnight() -> None:
+def test_problem_time_axis_shows_its_start_when_it_spans_midnight() -> None:
     after_midnight = NOW - NOW % 86_400 + 3 * 3_600
     assert axis_title(UTC, after_midnight, 6 * 3_600.0).split() == ["21:00", "03:00"]
     begins, ends = axis_title(UTC, after_midnight, 7 * 86_400.0).rsplit(maxsplit=1)
@@ -30,7 +30,7 @@ def test_narrow_problem_table_keeps_the_essential_columns() -> None:
     ]
 
 
-def test_the_duration_bars_give_way_to_a_long_name() -> None:
+def test_problem_duration_bars_yield_space_to_a_long_name() -> None:
     def cells(group: str) -> dict[str, str]:
         about = ProblemSubject(group=group)
         problem = Problem(

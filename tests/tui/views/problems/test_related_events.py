@@ -78,7 +78,7 @@ def test_related_events_show_why_a_connector_task_failed() -> None:
     assert line.endswith("task 0 of to-s3 failed no bucket (LoginException)")
 
 
-def test_problem_without_its_own_events_shows_those_shortly_before_it() -> None:
+def test_problem_without_its_own_events_shows_the_events_shortly_before_it() -> None:
     scripted = after_broker_failure()
     shown = event_texts(scripted, stuck(1_010.0))
     assert shown == [

@@ -84,7 +84,7 @@ def test_unhealthy_partition_search_stops_at_10_000() -> None:
     assert not find(TopicMap.of(MIXED)).is_full
 
 
-def test_repeated_search_of_unchanged_topics_gives_the_same_partitions() -> None:
+def test_repeated_unhealthy_partition_search_of_unchanged_topics_gives_the_same_result() -> None:
     search = UnhealthyPartitionSearch()
     topics = without_broker_2(small()).topics
     first = run_steps_sync(search.find(topics))

@@ -29,7 +29,7 @@ def texts(lines: tuple[quorum.Line, ...]) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def test_quorum_replica_is_caught_up_by_age_or_else_by_record_lag() -> None:
+def test_quorum_replica_counts_as_caught_up_by_fetch_age_or_else_by_record_lag() -> None:
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 5_000, 0.4)) is True
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 0, 60.0)) is False
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 3, None)) is True
@@ -37,7 +37,7 @@ def test_quorum_replica_is_caught_up_by_age_or_else_by_record_lag() -> None:
     assert quorum_lag.is_caught_up(QuorumReplica(1, None, None, None)) is None
 
 
-def test_majority_status_counts_caught_up_voters() -> None:
+def test_quorum_majority_status_counts_caught_up_voters() -> None:
     assert quorum.majority_status(made()).text == "3/3 voters caught up"
     lost = made(behind_s=90)
     assert quorum.majority_status(lost).text == "NO MAJORITY caught up: 0 of 3"
@@ -55,7 +55,7 @@ def test_quorum_rows_list_voters_then_observers_with_their_lag() -> None:
     ]  # fmt: skip
 
 
-def test_missing_observer_is_shown_as_missing_rather_than_lagging() -> None:
+def test_missing_quorum_observer_is_shown_as_missing_rather_than_lagging() -> None:
     rows = quorum.rows(without_broker_2(small()))
     assert [plain(row.cells[2]) for row in rows if row.key in (1, 2)] == ["caught up", "missing"]
 
@@ -152,7 +152,7 @@ def test_voter_that_never_fetched_is_lagging_unless_the_leader_is_new() -> None:
     assert quorum_lag.lagging_voters(elected) == ()
 
 
-def test_majority_is_unknown_rather_than_lost_when_voter_lag_is_unknown() -> None:
+def test_quorum_majority_is_unknown_rather_than_lost_when_voter_lag_is_unknown() -> None:
     first, *others = made().voters
     silent = [replace(voter, lag_records=None, caught_up_age_s=None) for voter in others]
     status = quorum.majority_status(replace(made(), voters=(first, *silent)))
@@ -169,7 +169,7 @@ def test_unresponsive_brokers_are_not_shown_as_waiting() -> None:
     }
 
 
-def test_the_two_disks_of_one_node_have_their_own_rows() -> None:
+def test_quorum_table_has_a_row_for_each_of_a_nodes_two_directories() -> None:
     rows = {row.key: [plain(cell) for cell in row.cells] for row in quorum.rows(replaced_voter())}
 
     assert (rows[103, OLD_DISK][1:3], rows[103, OLD_DISK][-1]) == (["voter", "replaced"], OLD_DISK)
@@ -177,7 +177,7 @@ def test_the_two_disks_of_one_node_have_their_own_rows() -> None:
     assert any(OLD_DISK in text for text in texts(quorum.summary_lines(replaced_voter(), UTC, NOW)))
 
 
-def test_the_previous_disk_of_a_broker_does_not_get_its_current_address() -> None:
+def test_quorum_row_of_a_brokers_previous_disk_does_not_show_its_current_address() -> None:
     snapshot = cluster(replicas=[replica(3, OLD_DISK, age_s=20), replica(3, NEW_DISK)])
 
     addresses = {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}
@@ -185,7 +185,7 @@ def test_the_previous_disk_of_a_broker_does_not_get_its_current_address() -> Non
     assert (addresses[3, OLD_DISK], addresses[3, NEW_DISK]) == ("?", "10.0.0.13:9092")
 
 
-def test_the_address_of_a_broker_is_not_shown_as_that_of_its_controller() -> None:
+def test_quorum_table_does_not_show_a_brokers_address_as_its_controller_address() -> None:
     snapshot = cluster(replicas=[replace(replica(3, NEW_DISK), is_combined=True)])
 
     assert {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}[3, NEW_DISK] == "?"

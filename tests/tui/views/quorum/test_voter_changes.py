@@ -14,7 +14,9 @@ from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened
 
 
-async def test_the_selected_voter_is_removed_and_a_typed_controller_is_added(tmp_path: Path) -> None:
+async def test_quorum_screen_removes_the_selected_voter_and_adds_an_entered_controller(
+    tmp_path: Path,
+) -> None:
     stage = Stage(tmp_path)
     little = InMemoryQuorum(stage.admin)
     voters = tuple(replica(node, topic_id_text(UUID(int=node).bytes)) for node in sorted(little.voters))
@@ -39,7 +41,7 @@ async def test_the_selected_voter_is_removed_and_a_typed_controller_is_added(tmp
     assert little.voters == {101, 103, 104}
 
 
-async def test_a_narrow_screen_shows_directory_ids_while_a_node_has_two_disks() -> None:
+async def test_narrow_quorum_screen_shows_directory_ids_while_a_node_has_two_disks() -> None:
     async with console(cluster(), size=(80, 24)) as ui:
         await ui.press("9")
         assert "DIRECTORY ID" not in ui.text

@@ -52,7 +52,7 @@ def test_reassignment_of_an_empty_partition_is_100_percent_done() -> None:
     assert cells(move(0, 0), CopyRateTracker())[4] == "100%"
 
 
-def test_throttle_remark_shows_the_lowest_broker_rate() -> None:
+def test_reassignment_throttle_note_shows_the_lowest_broker_rate() -> None:
     assert plain(throttle_remark(ThrottleStatus({1: 5000, 2: 1000}, ()))) == "throttled to 1 kB/s"
     assert plain(throttle_remark(ThrottleStatus({1: None}, ()))) == "throttled to an unknown rate"
     assert throttle_remark(ThrottleStatus({}, ("orders",))) == ()
@@ -63,14 +63,14 @@ def test_marked_reassignment_has_a_marked_row() -> None:
     assert row.marked
 
 
-def test_copy_rate_uses_the_read_time_rather_than_the_display_time() -> None:
+def test_replica_copy_rate_uses_the_read_time_rather_than_the_display_time() -> None:
     pace = CopyRateTracker()
     pace.update([replace(move(100), read_at=10.0)], 10.1)
     pace.update([replace(move(300), read_at=12.0)], 14.0)
     assert pace.rate_for(move(300)) == 100
 
 
-def test_bursts_are_averaged_and_a_real_stall_reaches_zero() -> None:
+def test_replica_copy_rate_averages_bursts_and_drops_to_zero_on_a_real_stall() -> None:
     pace, rates = CopyRateTracker(), []
     for second in range(0, 122, 2):
         pace.update([move(min(second, 80) // 10 * 1_000)], float(second))

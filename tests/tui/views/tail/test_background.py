@@ -14,7 +14,7 @@ def numbered(end):
     return [record(n, value=b"no %d;" % n) for n in range(end)]
 
 
-async def test_a_tail_runs_behind_other_screens_and_8_returns_to_it(tails):
+async def test_tail_keeps_running_behind_other_screens_and_its_tab_key_returns_to_it(tails):
     async with tail_of(tails, "tail orders c42") as ui:
         view = screen_of(ui)
         assert "tailing" not in ui.header
@@ -30,7 +30,7 @@ async def test_a_tail_runs_behind_other_screens_and_8_returns_to_it(tails):
         assert ui.app.page_stack.here.subject is None
 
 
-async def test_a_tail_that_the_user_went_back_from_is_due_to_stop(tails):
+async def test_tail_is_scheduled_to_stop_after_the_user_navigates_back(tails):
     async with tail_of(tails) as ui:
         view = screen_of(ui)
         await ui.press("escape")
@@ -67,7 +67,7 @@ async def test_a_pinned_tail_shows_its_newest_records_below_any_screen(tails):
         assert not tails.last.is_stopped
 
 
-async def test_a_pause_holds_the_pinned_tail(tails):
+async def test_pausing_the_console_freezes_the_pinned_tail(tails):
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(1))
         await ui.press("underscore", "2", "p")
@@ -101,7 +101,7 @@ async def test_ctrl_x_stops_the_tail_from_another_screen_and_it_stays_stopped(ta
 
 
 @pytest.mark.parametrize("text", ["key=c42", "c42", ".amount > 5"])
-async def test_every_filter_searches_to_the_same_depth(tails, text):
+async def test_every_tail_filter_searches_the_same_number_of_records(tails, text):
     async with tail_of(tails) as ui:
         await ui.press("slash")
         await ui.type(text)
@@ -109,7 +109,7 @@ async def test_every_filter_searches_to_the_same_depth(tails, text):
         assert screen_of(ui)._run.spec.start == LastRecords(10_000)
 
 
-async def test_a_stopped_tail_that_reads_again_is_in_the_header_and_can_be_stopped(tails):
+async def test_restarted_tail_appears_in_the_header_and_can_be_stopped_again(tails):
     async with tail_of(tails) as ui:
         await ui.press("3", "ctrl+x", "8")
         await give(ui, tails.last, numbered(1), state=TailState.ENDED)
@@ -122,7 +122,7 @@ async def test_a_stopped_tail_that_reads_again_is_in_the_header_and_can_be_stopp
         assert "tailing" not in ui.header
 
 
-async def test_8_returns_to_the_tail_that_the_user_went_back_to(tails):
+async def test_records_tab_returns_to_the_tail_that_the_user_navigated_back_to(tails):
     async with tail_of(tails) as ui:
         await ui.command("tail payments")
         await ui.press("escape", "underscore", "2", "8")

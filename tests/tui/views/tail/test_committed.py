@@ -63,7 +63,7 @@ async def test_tail_restarts_when_the_committed_offset_has_advanced(tails: Tails
         assert tails.last.spec.start == Offset(950)
 
 
-async def test_without_a_committed_offset_the_newest_records_are_shown(tails: Tails) -> None:
+async def test_tail_shows_the_newest_records_when_the_group_has_no_committed_offset(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await _open_group(ui)
         await ui.press("j", "t")

@@ -28,16 +28,16 @@ def exported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     os.umask(umask)
 
 
-def test_only_the_owner_can_read_an_export(exported: Path) -> None:
+def test_record_export_file_is_readable_only_by_its_owner(exported: Path) -> None:
     assert exported.stat().st_mode & 0o777 == 0o600
 
 
-def test_a_truncated_value_is_not_imported(exported: Path) -> None:
+def test_truncated_value_in_a_record_export_is_not_imported(exported: Path) -> None:
     with pytest.raises(ConfigError, match="line 2: the value was truncated"):
         JsonLineParser().parse_line(exported.read_bytes().splitlines()[1], 2)
 
 
-def test_an_export_without_the_mark_is_imported_with_a_warning(exported: Path) -> None:
+def test_record_export_without_the_truncated_flag_is_imported_with_a_warning(exported: Path) -> None:
     warned: list[int] = []
     parser = JsonLineParser(warn=lambda number, _: warned.append(number))
     for number, document in enumerate(map(json.loads, exported.read_text().splitlines()), 1):

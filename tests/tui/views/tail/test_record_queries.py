@@ -39,7 +39,7 @@ def listed(ui: Console) -> list[int]:
     return [each.offset for each in snapshot.window] if snapshot else []
 
 
-async def test_filters_accumulate_and_are_removed_one_at_a_time(tails: Tails) -> None:
+async def test_tail_filters_accumulate_and_are_removed_one_at_a_time(tails: Tails) -> None:
     async with tail_of(tails, "tail orders b") as ui:
         await ui.press("slash", "n", "enter", "slash", "x", "escape")
         assert "[key=b] [n]" in ui.lines[2]
@@ -51,7 +51,9 @@ async def test_filters_accumulate_and_are_removed_one_at_a_time(tails: Tails) ->
         assert screen_of(ui).filter_prompt() == "key=a"
 
 
-async def test_a_row_opens_exactly_its_records_and_going_back_restores_the_tail(tails: Tails) -> None:
+async def test_count_result_row_opens_exactly_its_records_and_going_back_restores_the_tail(
+    tails: Tails,
+) -> None:
     async with tail_of(tails) as ui:
         await run(ui, "filter .n")
         await run(ui, "count .n")
@@ -63,7 +65,7 @@ async def test_a_row_opens_exactly_its_records_and_going_back_restores_the_tail(
         assert screen_of(ui).filter_text == tails.last.spec.filter.text == ".n"
 
 
-async def test_the_filter_applies_to_the_latest_records(tails: Tails) -> None:
+async def test_tail_filter_applies_to_the_latest_per_key_records(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await run(ui, "latest-per-key")
         await ui.until(lambda: listed(ui) == [1, 2])
@@ -71,7 +73,7 @@ async def test_the_filter_applies_to_the_latest_records(tails: Tails) -> None:
         await ui.until(lambda: listed(ui) == [1])
 
 
-async def test_an_export_includes_dropped_records(tails: Tails) -> None:
+async def test_record_export_includes_records_dropped_from_the_tail_buffer(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, RECORDS[2:], first=2)
         await run(ui, "export csv")
@@ -93,7 +95,7 @@ async def start_export(ui: Console, tails: Tails) -> None:
 
 @pytest.mark.usefixtures("_stalled_export")
 @pytest.mark.parametrize("is_cancelled", [True, False])
-async def test_only_an_export_that_the_user_did_not_cancel_leaves_a_reminder(
+async def test_interrupted_record_export_leaves_a_reminder_unless_the_user_cancelled_it(
     tails: Tails, is_cancelled: bool
 ) -> None:
     async with tail_of(tails) as ui:
@@ -108,7 +110,9 @@ async def test_only_an_export_that_the_user_did_not_cancel_leaves_a_reminder(
 
 
 @pytest.mark.usefixtures("_stalled_export")
-async def test_a_replay_does_not_end_an_export(tails: Tails, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_starting_a_replay_is_refused_while_a_record_export_is_running(
+    tails: Tails, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("ktui.tui.application.dispatch.request_replay", lambda *_: asyncio.sleep(0))
     async with tail_of(tails) as ui:
         await start_export(ui, tails)

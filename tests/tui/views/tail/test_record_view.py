@@ -68,7 +68,7 @@ async def test_arrow_keys_open_adjacent_records_regardless_of_the_filter(tails: 
         assert tails.last.asked == [(0, 17, 1, 0), (0, 16, 1, 0), (0, 16, 0, 1)]
 
 
-async def test_long_value_is_truncated_until_the_user_shows_all(tails: Tails) -> None:
+async def test_long_record_value_is_truncated_until_the_user_expands_it(tails: Tails) -> None:
     whole = b"x" * 40_000 + b"END"
     async with tail_of(tails) as ui:
         tails.last.neighbours = (record(17, value=whole),)
@@ -122,7 +122,7 @@ async def test_numeric_key_is_decoded_and_its_other_interpretations_are_listed(t
         assert "or float64 3.5e-323  hex 00 00 00 00 00 00 00 07" in ui.text
 
 
-async def test_show_all_requests_a_missing_schema_again(tails: Tails) -> None:
+async def test_expanding_a_record_requests_its_missing_schema_again(tails: Tails) -> None:
     with StubRegistry() as stub:
         async with tail_of(tails, schema_registry=stub.url) as ui:
             await open_record(ui, tails.last, record(17, value=framed(7, b'{"id":1}')))
@@ -216,7 +216,7 @@ async def test_control_characters_in_a_record_are_escaped(tails: Tails) -> None:
             await ui.press("enter" if ui.lines[2].startswith("local") else "tab")
 
 
-async def test_the_binary_numbers_of_a_spring_dead_letter_are_shown_as_numbers(tails: Tails) -> None:
+async def test_binary_numeric_headers_of_a_spring_dead_letter_are_shown_as_numbers(tails: Tails) -> None:
     numbers = (("partition", 2, 4), ("offset", 0x4142, 8), ("timestamp", AT_MS, 8))
     headers = tuple((f"kafka_dlt-original-{name}", number.to_bytes(size)) for name, number, size in numbers)
     async with tail_of(tails) as ui:
@@ -237,7 +237,7 @@ async def test_unicode_escapes_are_readable_but_copied_as_they_were_produced(tai
         assert ui.app.clipboard == value
 
 
-async def test_a_truncated_value_is_not_copied(tails: Tails) -> None:
+async def test_truncated_record_value_is_not_copied(tails: Tails) -> None:
     """The kept part just fits the clipboard, and the whole record can no longer be fetched."""
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17, value=b"x" * MAX_COPY_LENGTH, cut=1))

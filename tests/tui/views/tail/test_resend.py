@@ -40,7 +40,7 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[NewRecord | None]:
     return records
 
 
-async def test_resend_form_marks_edits_and_names_the_groups_that_get_a_duplicate(
+async def test_resend_form_marks_edits_and_lists_the_groups_that_get_a_duplicate(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -83,14 +83,14 @@ async def test_resend_from_the_record_page_uses_the_displayed_record(
         assert not sent
 
 
-async def test_no_empty_form_opens_before_the_first_record_is_read(tails: Tails) -> None:
+async def test_resend_form_does_not_open_before_the_first_record_is_read(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await ui.press("P")
         await ui.until(lambda: "No record is selected" in ui.text)
 
 
 @pytest.mark.thorough
-async def test_newer_records_warning_applies_only_to_the_original_partition(
+async def test_resend_newer_records_warning_applies_only_to_the_original_partition(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -123,7 +123,7 @@ async def test_resend_form_counts_records_that_arrive_while_it_is_open(
         await ui.until(lambda: "This key has 2 newer records" in ui.text)
 
 
-async def test_a_read_only_console_opens_no_form(tails: Tails) -> None:
+async def test_read_only_console_opens_no_resend_form(tails: Tails) -> None:
     async with tail_of(tails, is_read_only=True) as ui:
         await give(ui, tails.last, [PAID])
         await ui.press("enter", "P")
@@ -131,7 +131,7 @@ async def test_a_read_only_console_opens_no_form(tails: Tails) -> None:
         assert "Resend a record" not in ui.text
 
 
-async def test_the_palette_keeps_its_record_while_newer_ones_arrive(
+async def test_palette_command_keeps_its_selected_record_while_newer_records_arrive(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -188,7 +188,7 @@ async def test_resend_cursor_starts_at_a_visible_value(
         assert sent[0].value == b"{%b}" % (before % b"10")
 
 
-async def test_from_the_brace_the_cursor_goes_to_the_end_of_a_long_value(
+async def test_resend_form_cursor_moves_from_the_opening_brace_to_the_end_of_a_long_value(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:

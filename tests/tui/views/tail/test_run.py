@@ -24,7 +24,7 @@ class ImmediateFeed:
         return answer
 
 
-def test_tail_run_can_report_a_failure_during_construction() -> None:
+def test_tail_can_report_a_failure_that_occurs_during_its_construction() -> None:
     woken: list[str | None] = []
     run = TailRun(
         cast(FeedPort, ImmediateFeed()),

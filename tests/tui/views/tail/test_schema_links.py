@@ -25,7 +25,7 @@ def server() -> Iterator[StatefulRegistry]:
         yield running
 
 
-async def test_v_opens_the_schema_version_that_a_record_was_written_with(
+async def test_schema_shortcut_opens_the_schema_version_that_a_record_was_written_with(
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
@@ -41,7 +41,7 @@ async def test_v_opens_the_schema_version_that_a_record_was_written_with(
 
 
 @pytest.mark.thorough
-async def test_subject_not_named_after_the_topic_still_links_back_to_it(
+async def test_schema_subject_not_named_after_its_topic_still_links_back_to_the_topic(
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
@@ -61,7 +61,7 @@ async def test_schema_missing_from_the_registry_is_reported(tails: Tails, server
 
 
 @pytest.mark.thorough
-async def test_record_without_a_schema_id_offers_no_schema_key(
+async def test_record_without_a_schema_id_offers_no_schema_shortcut(
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=(200, 40)) as ui:
@@ -72,7 +72,7 @@ async def test_record_without_a_schema_id_offers_no_schema_key(
 
 
 @pytest.mark.thorough
-async def test_a_topic_leads_to_its_schema_in_eighty_columns(server: StatefulRegistry) -> None:
+async def test_topic_links_to_its_schema_on_an_eighty_column_terminal(server: StatefulRegistry) -> None:
     async with console(small(), schema_registry=server.url) as ui:
         await ui.press("3", "/", *"orders", "enter")
         await ui.until(lambda: "n new  ^d delete  v schema" in ui.keys)

@@ -37,7 +37,7 @@ async def test_multi_topic_search_shows_topic_time_delta_and_topics_without_matc
         assert tails.last.spec.start == LastRecords(20), "without its filter it does not read everything"
 
 
-async def test_long_search_shows_its_size_and_keeps_its_matches_when_stopped(tails: Tails) -> None:
+async def test_long_record_search_shows_its_size_and_keeps_its_matches_when_stopped(tails: Tails) -> None:
     async with tail_of(tails, "tail * c42") as ui:
         await give(ui, tails.last, FOUND, topics=TOPICS, state=TailState.READING, progress=LONG.progress)
         assert "Up to 5,000 records (about 3.0 GiB) to read" in ui.text

@@ -17,7 +17,7 @@ from tests.tui.views.tailing import give
 
 
 @pytest.mark.thorough
-async def test_8_opens_the_topic_picker_and_then_returns_to_the_last_tail(tails: Tails) -> None:
+async def test_records_tab_opens_the_topic_picker_and_later_returns_to_the_last_tail(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
         await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
@@ -37,7 +37,7 @@ async def test_8_opens_the_topic_picker_and_then_returns_to_the_last_tail(tails:
         assert tails.count == 1
 
 
-async def test_t_tails_the_topic_selected_in_the_picker(tails: Tails) -> None:
+async def test_tail_shortcut_tails_the_topic_selected_in_the_picker(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
         await ui.until(lambda: ui.app.pages.view.current_topic() is not None)
@@ -99,7 +99,7 @@ async def test_digit_keys_switch_screens_from_the_topic_picker(tails: Tails) -> 
         assert ui.app.page_stack.here.screen == "quorum"
 
 
-async def test_t_keeps_the_key_typed_after_the_topic_name(tails: Tails) -> None:
+async def test_tail_shortcut_keeps_the_record_key_typed_after_the_topic_name(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type("s c7")
@@ -124,7 +124,7 @@ async def test_exact_topic_name_is_tailed_at_once_and_back_returns_to_the_picker
 
 
 @pytest.mark.parametrize("typed", ["orders", "orders c42"])
-async def test_leaving_while_a_name_is_typed_reads_nothing(tails: Tails, typed: str) -> None:
+async def test_leaving_the_topic_picker_while_typing_a_name_starts_no_tail(tails: Tails, typed: str) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type(typed)

@@ -27,7 +27,7 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
-async def test_key_search_fits_an_80_by_24_terminal(tails: Tails) -> None:
+async def test_record_key_search_fits_an_80_by_24_terminal(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         spec = tails.last.spec
         assert (spec.topic, spec.filter.exact_key, spec.start) == (
@@ -65,7 +65,7 @@ async def test_follow_toggle_updates_the_title_in_the_same_frame(tails: Tails) -
             assert word in ui.lines[2]
 
 
-async def test_t_tails_the_selected_topic(tails: Tails) -> None:
+async def test_tail_shortcut_tails_the_selected_topic(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("3")
         await ui.until(lambda: "orders" in ui.text)
@@ -90,7 +90,7 @@ async def test_new_tail_discards_the_previous_search(tails: Tails) -> None:
         assert tails.last.spec.filter.matches_all
 
 
-async def test_a_search_that_finds_nothing_says_how_to_look_further_back(tails: Tails) -> None:
+async def test_record_search_that_finds_nothing_says_how_to_look_further_back(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, counts=TailCounts(seen=12))
         assert "No matches in 12 records (last 10,000 per partition). Press b to search" in ui.text
@@ -99,7 +99,7 @@ async def test_a_search_that_finds_nothing_says_how_to_look_further_back(tails: 
 @pytest.mark.parametrize(
     ("trouble", "expected"), [(None, "Reading…"), ("no leader", "Partition 1 cannot be read: no leader.")]
 )
-async def test_no_matches_waits_for_a_partition_without_a_start_offset(
+async def test_no_matches_message_waits_for_a_partition_without_a_start_offset(
     tails: Tails, trouble: str | None, expected: str
 ) -> None:
     late = PartitionPosition(1, None, None, None, True, trouble=trouble)
@@ -109,7 +109,7 @@ async def test_no_matches_waits_for_a_partition_without_a_start_offset(
         assert "No matches" not in ui.text
 
 
-async def test_no_matches_does_not_wait_for_a_topic_that_has_failed(tails: Tails) -> None:
+async def test_no_matches_message_does_not_wait_for_a_topic_that_has_failed(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True),))
         read = tails.last.view
@@ -341,7 +341,9 @@ async def test_records_screen_does_not_change_while_no_records_arrive(tails: Tai
         assert ui.lines[1:] == before
 
 
-async def test_escape_discards_a_rejected_filter_before_the_applied_one(tails: Tails) -> None:
+async def test_escape_discards_a_rejected_tail_filter_before_clearing_the_applied_filter(
+    tails: Tails,
+) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 5))
         await ui.press("slash", *"key=c1", "enter", "slash", *"partition=x", "enter", "escape")

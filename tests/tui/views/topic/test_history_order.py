@@ -44,7 +44,7 @@ def test_overlapping_outages_are_listed_in_time_order_with_their_causes() -> Non
     ]
 
 
-def test_the_limit_keeps_the_newest_rows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_topic_history_limit_keeps_the_newest_rows(monkeypatch: pytest.MonkeyPatch) -> None:
     timeline = overlapping_outages()
     everything = history(timeline, "a")
     monkeypatch.setattr(history_rows, "MAX_ENTRIES", 2)

@@ -83,7 +83,7 @@ def visited(ui: Console, monkeypatch: pytest.MonkeyPatch) -> list[Location]:
     return locations
 
 
-async def test_a_sample_is_taken_only_on_opening_and_on_refresh(samples: Sampler) -> None:
+async def test_keys_are_sampled_only_when_the_tab_opens_or_is_refreshed(samples: Sampler) -> None:
     samples.may_finish.clear()
     async with keys_console() as ui:
         await ui.command("topic orders")
@@ -118,7 +118,7 @@ async def test_a_sample_is_taken_only_on_opening_and_on_refresh(samples: Sampler
     [replace(KEYS_TAB, aspect="groups"), Location(ScreenName.TOPIC, "payments"), Location("brokers")],
     ids=["tab", "topic", "screen"],
 )
-async def test_leaving_cancels_a_sample_and_returning_starts_it_again(
+async def test_leaving_the_keys_tab_cancels_sampling_and_returning_restarts_it(
     elsewhere: Location, samples: Sampler
 ) -> None:
     samples.may_finish.clear()
@@ -134,7 +134,9 @@ async def test_leaving_cancels_a_sample_and_returning_starts_it_again(
         assert samples.calls == 2
 
 
-async def test_leaving_keeps_a_finished_sample_and_postpones_its_refresh(samples: Sampler) -> None:
+async def test_leaving_the_keys_tab_keeps_a_finished_sample_and_postpones_its_refresh(
+    samples: Sampler,
+) -> None:
     async with keys_console() as ui:
         await show(ui, "customer-1")
         await ui.press("tab")
@@ -151,7 +153,7 @@ async def test_leaving_keeps_a_finished_sample_and_postpones_its_refresh(samples
         samples.may_finish.set()
 
 
-async def test_a_denied_sample_is_not_retried_by_itself(samples: Sampler) -> None:
+async def test_denied_key_sampling_is_not_retried_automatically(samples: Sampler) -> None:
     samples.result = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic orders")
     async with keys_console() as ui:
         await show(ui, "Cannot sample: needs Read on topic orders. Press r to retry.")
@@ -159,7 +161,7 @@ async def test_a_denied_sample_is_not_retried_by_itself(samples: Sampler) -> Non
         assert samples.calls == 1
 
 
-async def test_unread_partitions_are_named(samples: Sampler) -> None:
+async def test_key_sample_lists_the_partitions_that_it_did_not_read(samples: Sampler) -> None:
     samples.result = replace(
         STATS, partitions_read=4, unread={index: f"orders-{index} has no leader" for index in (1, 5)}
     )
@@ -182,7 +184,7 @@ async def test_enter_tails_exactly_the_selected_key(
         assert tuple(parse_filter(str(one.aspect), 0).exact_key for one in locations) == keys
 
 
-async def test_a_masked_field_appears_nowhere(
+async def test_masked_field_appears_nowhere_in_the_keys_tab(
     samples: Sampler, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -203,7 +205,7 @@ async def test_a_masked_field_appears_nowhere(
         await ui.until(lambda: not ui.app.pages.view.table.listed_rows.count)
 
 
-async def test_keys_are_decoded_once_their_schema_has_loaded(samples: Sampler) -> None:
+async def test_sampled_keys_are_decoded_once_their_schema_has_loaded(samples: Sampler) -> None:
     samples.result = replace(STATS, keys=shares(b"\0\0\0\0\x07\x54"))
     with StubRegistry() as registry:
         registry.add(7, {"type": "record", "name": "Key", "fields": [{"name": "id", "type": "long"}]})
@@ -211,7 +213,7 @@ async def test_keys_are_decoded_once_their_schema_has_loaded(samples: Sampler) -
             await show(ui, '{"id":42}')
 
 
-async def test_a_replay_takes_no_sample(samples: Sampler, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_replay_does_not_sample_keys(samples: Sampler, monkeypatch: pytest.MonkeyPatch) -> None:
     async with keys_console() as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "orders"))
         view, state = ui.app.pages.view, ui.app.state
@@ -222,7 +224,7 @@ async def test_a_replay_takes_no_sample(samples: Sampler, monkeypatch: pytest.Mo
         assert (view.tables["keys"].empty_text, samples.calls) == ("Keys are not recorded.", 0)
 
 
-async def test_the_details_follow_the_cursor_and_show_the_top_key_once_sampled(
+async def test_key_details_follow_the_cursor_and_show_the_top_key_once_sampled(
     samples: Sampler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with keys_console(first_screen="topics", first_topic="orders") as ui:

@@ -54,7 +54,7 @@ async def test_open_transactions_are_shown_with_their_age_and_offset(monkeypatch
         (120, "live for 1m on partition 123 from offset 1,234,567,890"),
     ],
 )
-async def test_a_large_start_offset_is_not_cut_off(
+async def test_large_transaction_start_offset_is_not_truncated(
     width: int, text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     on = {123: ActiveProducer(7, 2, 0, AT_MS, 1_234_567_890)}

@@ -31,7 +31,7 @@ def test_healthy_topic_has_a_title_and_a_summary() -> None:
     ]
 
 
-def test_summary_omits_retention_for_a_compact_only_topic() -> None:
+def test_topic_summary_omits_retention_for_a_compact_only_topic() -> None:
     for policy, kept in {
         "compact": "cleanup compact",
         "compact,delete": "retention 7d   cleanup compact,delete",
@@ -58,11 +58,11 @@ def test_config_values_are_formatted_with_readable_units() -> None:
     } == expected
 
 
-def test_summary_counts_the_unhealthy_partitions() -> None:
+def test_topic_summary_counts_the_unhealthy_partitions() -> None:
     assert plain(summary_lines(kraft([SHORT]), SHORT)[1]) == "1 offline   1 at min ISR   2 under-replicated"
 
 
-def test_summary_shows_unknown_values_as_question_marks() -> None:
+def test_topic_summary_shows_unknown_values_as_question_marks() -> None:
     bare = topic("a\x07", 1, settings=TopicSettings(), id=None, is_deleting=True)
     assert plain(title(bare, kraft([bare]))) == "a\\x07  being deleted"
     assert plain(summary_lines(kraft([bare]), bare)[0]) == (
@@ -90,7 +90,7 @@ def test_partition_rows_show_offsets_once_they_are_known() -> None:
     assert [plain(cell) for cell in rows.row(1).cells][-3:] == ["?", "?", "3"]
 
 
-def test_configuration_overrides_first_and_secrets_hidden() -> None:
+def test_topic_configuration_lists_overrides_first_and_hides_secrets() -> None:
     values = [
         value("a.default", "1", ConfigSource.DEFAULT),
         value("z.own", "x\x1b", ConfigSource.TOPIC),

@@ -15,7 +15,9 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_users_and_failed_checks_are_shown_only_on_their_topic(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_clients_and_failed_checks_are_shown_only_on_their_own_topic(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     snapshot = small()
     other = next(topic.name for topic in snapshot.topics if topic.name != "orders")
     users = (

@@ -55,7 +55,7 @@ def test_worst_consumer_group_is_listed_first_with_its_severity_symbol() -> None
     assert consumers_cell("payments", known, left) == "billing, reports"
 
 
-def test_a_short_cell_keeps_the_name() -> None:
+def test_narrow_consumers_cell_keeps_the_group_name() -> None:
     cell = update_index(ConsumerIndexer(), groups(REPORTS), PROBLEMS).cell(topic("payments"))
     assert isinstance(cell, tuple)
     assert plain(cut_line(cell, 10)) == "✕ reports"
@@ -66,7 +66,7 @@ def test_consumer_groups_beyond_the_first_four_are_counted() -> None:
     assert consumers_cell("orders", many) == "g0, g1, g2, g3 and 5 more"
 
 
-def test_topic_has_no_consumers_only_if_all_groups_are_known() -> None:
+def test_topic_is_shown_without_consumers_only_if_all_groups_are_known() -> None:
     known = groups(REPORTS)
     assert consumers_cell("clicks", known) == "none"
     hidden = replace(REPORTS, is_partial=True)

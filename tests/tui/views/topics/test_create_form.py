@@ -24,7 +24,9 @@ async def open_form(ui: Console, again: CreateTopic | None = None) -> CreateTopi
 
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
-async def test_the_common_fields_fit_in_groups_and_the_rare_ones_are_collapsed(size: tuple[int, int]) -> None:
+async def test_create_topic_form_groups_common_fields_and_collapses_rare_fields(
+    size: tuple[int, int],
+) -> None:
     async with console(small(), size=size) as ui:
         form = await open_form(ui)
         for heading in ("Partitions and replication ─", "Data retention ─", "▸ Advanced"):
@@ -33,7 +35,7 @@ async def test_the_common_fields_fit_in_groups_and_the_rare_ones_are_collapsed(s
         assert "Other configs" not in ui.text
 
 
-async def test_a_collapsed_field_keeps_its_value_and_is_expanded_for_its_error() -> None:
+async def test_collapsed_form_field_keeps_its_value_and_is_expanded_for_its_error() -> None:
     async with console(small()) as ui:
         form = await open_form(ui)
         await ui.press(*TO_ADVANCED, "enter", "x", "shift+tab", "enter")
@@ -43,13 +45,13 @@ async def test_a_collapsed_field_keeps_its_value_and_is_expanded_for_its_error()
         await ui.until(lambda: "Other configs" in ui.text and "! " in ui.text)
 
 
-async def test_prefilled_configs_are_not_hidden() -> None:
+async def test_create_topic_form_does_not_collapse_prefilled_configs() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await open_form(ui, CreateTopic("fresh", 1, 3, {"segment.ms": "60000"}))
         assert "segment.ms=60000" in ui.line_with("Other configs")
 
 
-async def test_the_form_warns_about_a_risky_config_and_a_cordoned_broker() -> None:
+async def test_create_topic_form_warns_about_a_risky_config_and_a_cordoned_broker() -> None:
     sizes = DiskSizes(directories={3: (LogDirUsage("/data", None, 100, 50, is_cordoned=True),)})
     async with console(replace(small(), sizes=sizes), size=(160, 45)) as ui:
         await open_form(ui, CreateTopic("fresh", 1, 3, {"retention.bytes": "0"}))

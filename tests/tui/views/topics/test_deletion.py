@@ -36,7 +36,7 @@ def plan(**fields: Any) -> ChangePlan:
     return ChangePlan(**values)
 
 
-def test_deletion_plan_shows_what_will_be_lost() -> None:
+def test_topic_deletion_plan_shows_what_will_be_lost() -> None:
     assert card(plan(), environment="production") == [
         "invoices   in  prod-eu (production)",
         "6 partitions   RF 3   size 4.0 KiB",
@@ -48,7 +48,7 @@ def test_deletion_plan_shows_what_will_be_lost() -> None:
     ]
 
 
-def test_deletion_plan_warns_about_recent_writes() -> None:
+def test_topic_deletion_plan_warns_about_recent_writes() -> None:
     written = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 3) * 1000)), warnings=())
     assert "0 msg/s now   newest record 3s ago" in card(written, 0.0)
     assert "▲ This topic was written to within the last minute." in card(written, 0.0)
@@ -57,7 +57,7 @@ def test_deletion_plan_warns_about_recent_writes() -> None:
     assert "▲ This topic is being written to right now." in card(long_ago, 12.0)
 
 
-def test_deletion_plan_says_no_records_only_for_an_empty_topic() -> None:
+def test_topic_deletion_plan_says_no_records_only_for_an_empty_topic() -> None:
     def impact_text(impact: TopicImpact) -> str:
         return card(plan(impact=impact))[2].removeprefix("? msg/s now   ")
 
@@ -69,7 +69,7 @@ def test_deletion_plan_says_no_records_only_for_an_empty_topic() -> None:
     assert not any("written to" in text for text in card(plan(impact=dated)))
 
 
-def test_a_refused_deletion_promises_nothing() -> None:
+def test_refused_topic_deletion_plan_promises_no_outcome() -> None:
     refused = plan(
         impact=TopicImpact(None, None, is_internal=True),
         refusals=(GuardRefusal(next(iter(GuardName)), "That is protected."),),
@@ -83,7 +83,7 @@ def test_a_refused_deletion_promises_nothing() -> None:
     ]
 
 
-def test_plan_shows_its_changes_and_how_to_undo_them() -> None:
+def test_change_plan_shows_its_changes_and_how_to_undo_them() -> None:
     made = plan(facts=("retention.ms   1 (topic) → 2\x1b",), undo="set it again", receiver="broker 1")
     assert texts(plan_lines(made, "prod-eu", None)) == [
         "invoices   in  prod-eu",
@@ -93,19 +93,19 @@ def test_plan_shows_its_changes_and_how_to_undo_them() -> None:
     ]
 
 
-def test_plan_shows_warnings_above_a_long_list_of_changes() -> None:
+def test_change_plan_shows_warnings_above_a_long_list_of_changes() -> None:
     facts = tuple(f"topic-{number}" for number in range(20))
     lines = texts(plan_lines(plan(facts=facts, undo="none", receiver="broker 1"), "prod-eu", None))
     assert lines[1] == "▲ It is\\x1b read."
     assert lines[2:22] == list(facts)
 
 
-def test_a_refused_plan_has_no_undo_advice() -> None:
+def test_refused_change_plan_has_no_undo_advice() -> None:
     refused = plan(undo="Delete the records.", refusals=(GuardRefusal(GuardName.RESTORE, "Not empty."),))
     assert refused.undo not in " ".join(texts(plan_lines(refused, "prod-eu", None)))
 
 
-def test_outcome_shows_its_notes_and_how_to_restore_topics() -> None:
+def test_deletion_outcome_shows_its_notes_and_how_to_restore_topics() -> None:
     queued = ChangeOutcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
     saved = ChangeOutcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))

@@ -58,7 +58,7 @@ def test_healthy_topic_details_list_consumer_groups_with_their_lag() -> None:
     assert len(lines) == 12
 
 
-def test_groups_and_partitions_that_do_not_fit_are_counted() -> None:
+def test_topic_details_count_the_groups_and_partitions_that_do_not_fit() -> None:
     lines = texts(topic("orders", 60), 80, 10)
     assert lines[5].strip() == "and 2 more groups"
     assert len(lines) <= 10

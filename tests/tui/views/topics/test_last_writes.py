@@ -46,7 +46,7 @@ def leaders(monkeypatch: pytest.MonkeyPatch) -> Leaders:
 CLUSTER = type("Cluster", (), {"pool": None})()
 
 
-async def test_last_write_is_queried_only_for_idle_topics(leaders: Leaders) -> None:
+async def test_last_write_time_is_queried_only_for_idle_topics(leaders: Leaders) -> None:
     async with console(small(), size=WIDE) as ui:
         ui.feed.cluster = CLUSTER
         await ui.move(rates({"payments": (8.0,) * 8, "orders": (0.0,) * 8, "invoices": (0.0,) * 8}))
@@ -86,7 +86,9 @@ async def test_intermittent_topic_is_queried_alone_at_the_minimum_interval(
         assert leaders.asked[1:] == [["orders"]]
 
 
-async def test_an_old_cluster_is_asked_again_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_last_write_time_is_queried_again_after_an_hour_on_an_old_cluster(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     leaders = Leaders(NotSupportedError("needs Kafka 3.0"))
     monkeypatch.setattr(last_writes, "fetch_last_writes", leaders)
     async with console(small(), size=WIDE) as ui:
@@ -101,7 +103,9 @@ async def test_an_old_cluster_is_asked_again_after_an_hour(monkeypatch: pytest.M
         await ui.until(lambda: len(leaders.asked) == 2)
 
 
-async def test_sorting_reads_every_idle_topic_within_the_traffic_budget(leaders: Leaders) -> None:
+async def test_sorting_by_last_write_reads_every_idle_topic_within_the_traffic_budget(
+    leaders: Leaders,
+) -> None:
     snapshot, sampler = large(60, 2), SimpleNamespace(borrowed_bytes=0.0)
     cost_bytes = sample_cost_bytes(snapshot.topics.topic_at(0))
     target = SimpleNamespace(rates_bytes_per_s=20.5 * cost_bytes / BUDGET_SHARE)

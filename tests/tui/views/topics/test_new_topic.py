@@ -95,12 +95,12 @@ def test_replication_factor_is_checked_against_the_running_brokers() -> None:
         ("forever", "-1"),
     ],
 )
-def test_parse_duration_converts_units_to_milliseconds(text: str, milliseconds: str) -> None:
+def test_duration_parser_converts_units_to_milliseconds(text: str, milliseconds: str) -> None:
     assert parse_duration(text) == milliseconds
 
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7x", "-7d", "\u0667d"])
-def test_parse_duration_refuses_invalid_text(text: str) -> None:
+def test_duration_parser_refuses_invalid_text(text: str) -> None:
     with pytest.raises(ValueError, match="expected a duration such as 7d"):
         parse_duration(text)
 
@@ -115,7 +115,7 @@ def test_invalid_config_lines_are_also_refused_on_submission() -> None:
         parse_topic_form({**GOOD, "configs": "nonsense"})
 
 
-def test_name_collision_is_found_among_many_topics() -> None:
+def test_topic_name_collision_is_found_among_many_topics() -> None:
     snapshot = kraft([topic(f"some.{i:05d}", 1) for i in range(1_000)])
     assert "collides" in check({**GOOD, "name": "some_00007"}, snapshot)["name"]
 

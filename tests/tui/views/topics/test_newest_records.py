@@ -34,7 +34,9 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
-async def test_only_the_topic_where_the_cursor_rests_is_read(asked: list[str], size: tuple[int, int]) -> None:
+async def test_record_preview_reads_only_the_topic_on_which_the_cursor_rests(
+    asked: list[str], size: tuple[int, int]
+) -> None:
     async with console(small(), size=size, cluster=CLUSTER, mask_rules=MASKS) as ui:
         await ui.press("3")
         for _ in range(2):

@@ -42,7 +42,7 @@ def test_topic_row_shows_all_its_values() -> None:
     ]
 
 
-def test_daily_growth_is_projected_from_the_current_rate() -> None:
+def test_daily_topic_growth_is_projected_from_the_current_rate() -> None:
     day, context = (
         [spec.key for spec in rows.COLUMNS].index("day"),
         rows.TopicRowContext(rates=RateRenderer(busy())),
@@ -54,7 +54,7 @@ def test_daily_growth_is_projected_from_the_current_rate() -> None:
     ]
 
 
-def test_unknown_empty_and_forbidden_sizes_look_different() -> None:
+def test_unknown_empty_and_denied_topic_sizes_look_different() -> None:
     size = [spec.key for spec in rows.COLUMNS].index("size")
     assert texts(topic("orders"))[size] == "12Gi"
     assert texts(topic("invoices"))[size] == "0"
@@ -94,7 +94,7 @@ def test_rf_1_has_no_warning_symbol_unless_it_is_a_listed_problem() -> None:
     assert texts(topic("audit", [partition(0, [1])]), context)[2:5] == ["1", "2", " RF 1"]
 
 
-def test_columns_are_no_wider_than_what_they_hold() -> None:
+def test_topic_columns_are_no_wider_than_their_content() -> None:
     calm, long = kraft([topic("orders")]), kraft([topic("a" * 70), topic("b")])
     assert rows.TopicColumnWidths.from_snapshot(calm) == (8, 8, 6)
     assert rows.TopicColumnWidths.from_snapshot(long).name == 70
@@ -105,7 +105,7 @@ def test_columns_are_no_wider_than_what_they_hold() -> None:
 
 
 @pytest.mark.parametrize("is_reversed", [False, True])
-def test_topics_by_name_need_no_list(is_reversed: bool) -> None:
+def test_topic_name_index_maps_rows_to_names_in_both_sort_directions(is_reversed: bool) -> None:
     index = rows.TopicsByName(large(1_000, 3).topics, is_reversed=is_reversed)
     assert index.count == 1_000
     assert index.name_at(0) == ("topic-000999" if is_reversed else "topic-000000")
@@ -115,7 +115,7 @@ def test_topics_by_name_need_no_list(is_reversed: bool) -> None:
         assert index.row_of(absent) is None
 
 
-def test_a_model_finds_rows_by_name() -> None:
+def test_topic_table_model_finds_rows_by_name() -> None:
     model = rows.TopicRows(rows.TopicsByName(small().topics), CONTEXT)
     assert model.count == 5
     assert model.index_of("orders") == 2
@@ -141,7 +141,7 @@ def test_topics_are_sorted_by_the_chosen_column(column: str, is_reversed: bool, 
     assert index.row_of(names[2]) == 2
 
 
-def test_sorted_index_keeps_its_order_and_labels_deleted_topics() -> None:
+def test_sorted_topic_index_keeps_its_order_and_labels_deleted_topics() -> None:
     topics = small().topics
     index = run_steps_sync(sort_topics(topics, rows.sort_key("partitions", {}), is_reversed=False))
     moved = index.over(topics.updated([topic("orders", 50)], ["payments"]))
@@ -150,14 +150,14 @@ def test_sorted_index_keeps_its_order_and_labels_deleted_topics() -> None:
     assert moved.row_of("orders") == 2
 
 
-def test_sorted_index_is_limited_to_10_000_topics() -> None:
+def test_sorted_topic_index_is_limited_to_10_000_topics() -> None:
     index = run_steps_sync(
         sort_topics(large(12_000, 1).topics, rows.sort_key("partitions", {}), is_reversed=False)
     )
     assert index.count == 10_000
 
 
-def test_have_same_names_detects_added_and_removed_topics() -> None:
+def test_topic_name_comparison_detects_added_and_removed_topics() -> None:
     topics = large(600, 3).topics
     changed = topics.updated([replace(topic("topic-000003"), is_internal=True)])
     assert run_steps_sync(have_same_names(topics, topics))
@@ -166,7 +166,7 @@ def test_have_same_names_detects_added_and_removed_topics() -> None:
     assert not run_steps_sync(have_same_names(topics, TopicMap()))
 
 
-def test_the_released_marks_parameter_still_marks_a_row() -> None:
+def test_deprecated_marks_parameter_still_marks_a_topic_row() -> None:
     context = rows.TopicRowContext(marks={"orders"})
 
     assert [rows.topic_row(topic(name), context).marked for name in ("orders", "other")] == [True, False]
