@@ -279,7 +279,7 @@ def test_latency_diagnosis_identifies_the_slowed_broker_in_at_least_18_of_20_tri
     assert wrong == 0
 
 
-def test_high_latency_network_causes_no_slow_broker_warning_in_ten_healthy_minutes(
+def test_one_distant_broker_causes_no_slow_broker_warning_in_ten_healthy_minutes(
     real: Real, report: Report
 ) -> None:
     status, states = real.cluster.status(), []

@@ -165,7 +165,7 @@ def test_the_console_gets_its_topics_one_round_trip_after_the_first_connection_i
     }
 
 
-def test_console_opens_a_broker_connection_for_each_request_class_at_startup(
+def test_console_polls_topics_and_brokers_on_separate_connections(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def poll_for_a_while() -> None:

@@ -69,7 +69,7 @@ def test_change_form_keeps_an_input_per_choice_and_lists_the_suggested_choice_fi
     }  # fmt: skip
 
 
-def test_acl_form_does_not_silently_drop_a_typed_topic_for_a_cluster_acl() -> None:
+def test_acl_form_keeps_the_typed_topic_when_a_cluster_acl_is_also_requested() -> None:
     rules = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
     change = rules.build_change(parse_form(rules, {**texts, "topic": "payments"}, NOW))

@@ -210,7 +210,7 @@ def test_unresponsive_broker_is_a_warning_on_every_screen_and_changes_no_exit_co
     assert health_exit_code(snapshot) == 0
 
 
-def test_down_voter_is_shown_as_down_on_both_screens_that_list_it() -> None:
+def test_down_voter_is_shown_as_down_on_the_brokers_and_quorum_screens() -> None:
     probes = tuple(ControllerProbe(voter, "host:9093", voter != 102, START) for voter in (101, 102, 103))
     snapshot = builders.kraft([], quorum=builders.quorum(behind_s=60), controllers=probes)
     assert "102 down  103 lagging" in text(broker_rows.controllers_line(snapshot))

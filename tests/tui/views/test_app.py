@@ -109,7 +109,9 @@ async def test_repeated_message_shows_one_toast() -> None:
         assert ui.text.count("Refreshing.") == 1
 
 
-async def test_withheld_requests_are_retried_by_their_own_command_and_not_by_refresh() -> None:
+async def test_requests_withheld_during_a_zookeeper_outage_resume_on_the_retry_command_not_on_refresh() -> (
+    None
+):
     async with console(small()) as ui:
         cluster_id = ui.app.state.snapshot.cluster_id
         slot = ClusterSlots(cluster_id).for_broker(1)

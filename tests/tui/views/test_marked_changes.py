@@ -87,7 +87,9 @@ async def test_bulk_change_skips_a_marked_row_that_the_filter_hides(ui: Console,
     await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
 
 
-async def test_several_marked_groups_are_deleted_after_name_confirmation(ui: Console, stage: Stage) -> None:
+async def test_several_named_groups_are_deleted_with_one_confirmation_phrase(
+    ui: Console, stage: Stage
+) -> None:
     await ui.command("delete-group dead-1 dead-2")
     await confirm(ui, "delete 2 groups")
     await ui.until(lambda: list(stage.groups.offsets) == ["billing"])

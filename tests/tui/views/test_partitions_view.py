@@ -126,7 +126,7 @@ async def test_screen_of_200_000_partitions_builds_only_the_visible_rows() -> No
 
 
 @pytest.mark.thorough
-async def test_broker_page_lists_all_partitions_or_only_led_or_out_of_sync_partitions() -> None:
+async def test_broker_page_filters_its_partitions_by_leadership_or_out_of_sync_state() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("2", "enter")
         assert ui.lines[2].startswith("Broker 2  10.0.0.12:9092  missing 41s  30 partitions")

@@ -72,7 +72,7 @@ def test_status_counts_the_problems_that_it_has_no_room_to_list() -> None:
     assert lines[-2] == "  and 10 more (use --all to list them)"
 
 
-async def test_status_treats_a_broker_that_refuses_connections_as_not_serving() -> None:
+async def test_partitions_are_not_counted_as_served_by_a_broker_that_refuses_connections() -> None:
     """The metadata still lists the broker as a leader and in sync."""
 
     async def refusing() -> frozenset[int]:

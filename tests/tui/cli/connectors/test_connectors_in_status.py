@@ -120,7 +120,7 @@ async def test_status_omits_connectors_without_a_worker_address(
     assert "Connectors" not in capsys.readouterr().out
 
 
-async def test_status_reads_the_log_once_per_connector_failure(
+async def test_status_looks_up_the_start_time_of_each_connector_failure_only_once(
     stub: StubWorker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """`--watch` polls every few seconds, and the failure may be a week old."""
