@@ -49,16 +49,16 @@ def check(flow: FlowHeartbeat, *ignore: str):
         pytest.param([-600, -600, 20], True, id="restarted"),
     ],
 )
-def test_a_flow_runs_while_heartbeats_arrive(timestamps, is_running):
+def test_mirror_maker_flow_is_running_while_heartbeats_arrive(timestamps, is_running):
     assert after(*timestamps).is_running is is_running
 
 
 @pytest.mark.parametrize(("age_s", "severity"), [(6 * DAY_S, Severity.AMBER), (8 * DAY_S, Severity.NOTE)])
-def test_a_stopped_flow_is_a_warning_for_a_week_and_then_a_note(age_s, severity):
+def test_stopped_mirror_maker_flow_is_a_warning_for_a_week_and_then_informational(age_s, severity):
     assert check(after(-age_s, -age_s)) == ([("mirror-stopped:eu", severity)], False)
 
 
-def test_unreadable_heartbeats_are_unknown_unless_the_flow_is_ignored():
+def test_unreadable_heartbeats_are_unknown_unless_the_mirror_maker_flow_is_ignored():
     assert check(FlowHeartbeat("eu")) == ([], True)
     assert check(FlowHeartbeat("eu"), "mirror-stopped:eu") == ([], False)
     assert check(after(-600, -600), "mirror-stopped") == ([], False)
@@ -74,7 +74,7 @@ def test_unreadable_heartbeats_are_unknown_unless_the_flow_is_ignored():
         pytest.param([], ("eu.heartbeats",), False, id="hidden-by-an-acl"),
     ],
 )
-def test_the_alert_resolves_only_on_evidence_about_its_own_flow(later, hidden, is_resolved):
+def test_alert_resolves_only_on_evidence_about_its_own_mirror_maker_flow(later, hidden, is_resolved):
     detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
     for second in range(0, 400, 10):
         flows = detector._flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))

@@ -68,18 +68,20 @@ def state(
         pytest.param(state(9, [], None, 10), None, 0, id="source unreadable"),
     ],
 )
-def test_lag_and_losses_follow_from_positions_and_the_last_sync(partition, uncopied, lost):
+def test_mirror_lag_and_data_loss_are_computed_from_positions_and_the_last_offset_sync(
+    partition, uncopied, lost
+):
     assert (partition.uncopied, count_lost([partition], may_be_compacted=False)) == (uncopied, lost)
     assert not partition.is_recreated
 
 
-def test_a_gap_in_a_compacted_topic_is_no_loss():
+def test_offset_gap_in_a_compacted_mirrored_topic_is_not_data_loss():
     assert (
         count_lost([state(1499, [(999, 699), (1200, 700)], (1200, 1500), 1000)], may_be_compacted=True) == 0
     )
 
 
-def test_a_position_beyond_the_end_means_that_the_topic_was_recreated():
+def test_mirror_position_beyond_the_end_means_that_the_topic_was_recreated():
     partition = state(49, [(49, 49)], (0, 10), 50)
     assert (partition.is_recreated, partition.uncopied) == (True, range(10))
     assert count_overlap(partition, 5, 50, None) is None
@@ -99,11 +101,13 @@ def test_a_position_beyond_the_end_means_that_the_topic_was_recreated():
         pytest.param(state(1499, [], None, 1500), 1200, 1118, (82, 0), id="source down"),
     ],
 )
-def test_duplicates_and_skipped_records_are_counted_across_gaps(partition, committed, resumes_at, expected):
+def test_mirror_failover_counts_duplicates_and_skipped_records_across_offset_gaps(
+    partition, committed, resumes_at, expected
+):
     assert count_overlap(partition, committed, resumes_at, None) == expected
 
 
-def test_markers_do_not_look_like_skipped_records_while_the_source_is_down():
+def test_transaction_markers_do_not_look_like_skipped_records_while_the_mirror_source_is_down():
     assert count_overlap(state(31, [], None, 30), 11, 10, Checkpoint("g", "a.t", 0, 11, 10)) == (0, 0)
 
 
@@ -120,27 +124,27 @@ def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_com
     return group.readiness, group.duplicates, group.missed
 
 
-def test_records_in_flight_count_as_missed_only_once_they_are_late():
+def test_mirrored_records_in_flight_count_as_missed_only_once_they_are_late():
     standby = GroupOffsets({("a.t", 0): 40}, False)
     assert forecast(standby) == (Readiness.READY, 10, 0)
     assert forecast(standby, backlog_age_s=600) == (Readiness.UNCOPIED, 10, 10)
 
 
-def test_a_checkpoint_without_offsets_on_the_target_is_not_ready():
+def test_group_with_a_checkpoint_but_no_target_cluster_offsets_is_not_ready_for_failover():
     assert forecast(None) == (Readiness.NOT_SYNCED, None, None)
 
 
-def test_a_group_that_may_be_hidden_on_the_target_is_unknown():
+def test_failover_readiness_is_unknown_for_a_group_that_the_target_cluster_may_hide():
     assert forecast(None, is_complete=False) == (Readiness.UNKNOWN, None, None)
 
 
-def test_a_group_with_members_on_the_target_is_not_ready_and_has_missed_nothing_there():
+def test_group_with_members_on_the_target_cluster_is_not_ready_for_failover_and_missed_nothing():
     assert forecast(GroupOffsets({("a.t", 0): 40}, True)) == (Readiness.ACTIVE, 10, 0)
     assert forecast(GroupOffsets({("a.t", 0): 90}, True)) == (Readiness.ACTIVE, None, None)
 
 
 @pytest.mark.parametrize(("committed", "expected"), [(0, Readiness.READY), (50, Readiness.NO_CHECKPOINT)])
-def test_an_empty_copy_needs_an_offset_only_if_the_group_has_consumed_records(committed, expected):
+def test_empty_mirrored_topic_needs_an_offset_only_if_the_group_has_consumed_records(committed, expected):
     partitions, backlogs = {KEY: state(None, [], (0, 100), 0)}, {KEY: Backlog(range(100), 1.0)}
     flow = PairedFlow("a", "b", IncomingFlow(), {}, {"t": "a.t"})
     progress = FlowProgress((), partitions, backlogs, has_source=True)
@@ -175,13 +179,13 @@ COPIED = state(99, [(0, 0)], (0, 100), 100)
 UNKNOWN = (Readiness.UNKNOWN, None, None, None)
 
 
-def test_without_the_source_the_duplicates_are_known_but_the_missed_records_are_not():
+def test_without_the_source_cluster_failover_duplicates_are_known_but_missed_records_are_not():
     partitions = {KEY: state(99, [], None, 100)}
     assert judge(partitions, None, {COPY: 40}) == (Readiness.SYNCED, None, 10, None)
     assert judge(partitions, None, {COPY: 90}) == (Readiness.AHEAD, False, 0, 40)
 
 
-def test_uncopied_records_of_unknown_age_are_not_taken_to_be_in_flight():
+def test_unmirrored_records_of_unknown_age_are_not_taken_to_be_in_flight():
     partitions, backlog = {KEY: state(99, [(0, 0)], (0, 110), 100)}, Backlog(range(100, 110), None)
     assert judge(partitions, {KEY: 50}, {COPY: 40}, backlog=backlog) == (Readiness.UNKNOWN, None, 10, None)
     assert judge(partitions, {KEY: 110}, {COPY: 100}, backlog=backlog)[0] is Readiness.READY
@@ -196,26 +200,26 @@ def test_uncopied_records_of_unknown_age_are_not_taken_to_be_in_flight():
         pytest.param((100, 100), 100, Readiness.READY, id="only consumed records have expired"),
     ],
 )
-def test_an_offset_outside_the_copy_is_not_ready(copy, committed, expected):
+def test_group_with_an_offset_outside_the_mirrored_topic_is_not_ready_for_failover(copy, committed, expected):
     partitions = {KEY: COPIED._replace(copy=OffsetRange(*copy))}
     assert judge(partitions, {KEY: committed}, {COPY: 40})[0] is expected
 
 
-def test_offsets_on_a_topic_that_the_source_hides_are_unknown_unless_it_was_deleted():
+def test_offsets_on_a_topic_that_the_mirror_source_hides_are_unknown_unless_it_was_deleted():
     partitions = {KEY: COPIED, ("secret", 0): COPIED._replace(source=None)}
     assert judge(partitions, {KEY: 50}, {COPY: 40}) == judge(partitions, {}, {COPY: 40}) == UNKNOWN
     deleted = (MirroredTopic("secret", "a.secret", is_deleted=True),)
     assert judge(partitions, {KEY: 50}, {COPY: 40}, topics=deleted) == (Readiness.READY, True, 10, 0)
 
 
-def test_offsets_on_a_copy_that_the_target_hides_are_unknown_unless_it_is_missing():
+def test_offsets_on_a_mirrored_topic_that_the_target_cluster_hides_are_unknown_unless_it_is_missing():
     partitions = {KEY: COPIED._replace(copy=None)}
     assert judge(partitions, {KEY: 50}, {}) == UNKNOWN
     missing = (MirroredTopic("t", "a.t", weaknesses=(Difference("t", DifferenceKind.MISSING),)),)
     assert judge(partitions, {KEY: 50}, {}, topics=missing)[0] is Readiness.NOT_SYNCED
 
 
-def test_a_group_that_consumes_a_copy_from_the_target_is_not_known_to_be_ready():
+def test_group_consuming_a_mirrored_topic_on_the_target_cluster_has_unknown_failover_readiness():
     on_source = {KEY: 50, ("b.t", 0): 7}
     assert judge({KEY: COPIED}, on_source, {COPY: 40})[0] is Readiness.NO_CHECKPOINT
     assert judge({KEY: COPIED}, on_source, {COPY: 40, KEY: 3}) == UNKNOWN

@@ -47,7 +47,7 @@ def test_a_group_is_a_standby_only_if_mirror_maker_alone_moves_its_offsets(detai
     assert as_standby(detail, CHECKPOINTED).standby_of == source
 
 
-def test_a_standby_group_keeps_its_lag_but_is_not_a_problem():
+def test_mirror_maker_standby_group_keeps_its_lag_but_is_not_a_problem():
     view, marker = GroupsSnapshot(details={"billing": stopped("eu.orders")}), StandbyMarker()
     marked = marker.mark(view, CHECKPOINTED)
     detail = marked.details["billing"]
@@ -60,7 +60,7 @@ def test_a_standby_group_keeps_its_lag_but_is_not_a_problem():
     ("translated", "is_latest", "source"),
     [(5, True, "eu"), (8, True, "eu"), (2, True, None), (2, False, "eu")],
 )
-async def test_a_command_sees_that_a_group_has_consumed_beyond_its_checkpoint(
+async def test_cli_detects_that_a_group_has_consumed_beyond_its_mirror_checkpoint(
     translated, is_latest, source, monkeypatch
 ):
     async def read_compacted(*_: object) -> CompactedLog[Checkpoint]:
@@ -73,7 +73,7 @@ async def test_a_command_sees_that_a_group_has_consumed_beyond_its_checkpoint(
     assert marked["billing"].standby_of == source
 
 
-async def test_a_cluster_without_mirror_maker_gets_no_requests():
+async def test_cluster_without_mirror_maker_gets_no_mirror_status_requests():
     snapshot = kraft([topic(name) for name in ("orders", "eu.orders", "heartbeats", "app.heartbeats")])
     view, unusable_client = GroupsSnapshot(details={"billing": stopped("eu.orders")}), None
     poller = FlowPoller(unusable_client, lambda: snapshot, lambda: view)

@@ -20,16 +20,16 @@ from ktui.adapters._topic_diff.unchecked import Unchecked
         (DifferenceKind.CONFIG, "unclean.leader.election.enable", "false", "true"),
     ],
 )
-def test_only_the_less_safe_direction_is_weaker(kind, config, stronger, weaker):
+def test_topic_diff_flags_a_config_as_weaker_only_in_the_less_safe_direction(kind, config, stronger, weaker):
     assert is_weaker(Difference("t", kind, config, stronger, weaker))
     assert not is_weaker(Difference("t", kind, config, weaker, stronger))
 
 
-def test_a_tuning_config_is_not_weaker():
+def test_topic_diff_does_not_flag_a_tuning_config_as_weaker():
     assert not is_weaker(Difference("t", DifferenceKind.CONFIG, "segment.bytes", "2000", "1000"))
 
 
-def test_failures_with_one_cause_share_a_line():
+def test_topic_diff_reports_failures_with_the_same_cause_on_one_line():
     unchecked = Unchecked()
     for name in ("t1", "t2", "t3", "t4", "t5"):
         unchecked.add("configs", "prod", f"needs DescribeConfigs on topic {name}", name)

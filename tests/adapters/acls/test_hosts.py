@@ -42,7 +42,7 @@ READ = AclOperation.READ
         ("10.0.0.0/8", "app.example", None),
     ],
 )
-def test_hosts_match_as_on_kafka_4_4(acl_host: str, client: str, matches: bool | None) -> None:
+def test_acl_hosts_are_matched_as_in_kafka_4_4(acl_host: str, client: str, matches: bool | None) -> None:
     assert host_matches(acl_host, client, has_cidr=True) is matches
 
 
@@ -60,7 +60,7 @@ def test_hosts_match_as_on_kafka_4_4(acl_host: str, client: str, matches: bool |
         ("11.0.0.1", "10.0.0.0/8", None, AccessDecision.NOT_ALLOWED, False),
     ],
 )
-def test_the_answer_is_unknown_only_if_cidr_support_decides_it(
+def test_acl_host_match_is_unknown_only_if_cidr_support_decides_it(
     allow: str, deny: str, has_cidr: bool | None, answer: AccessDecision, allowed: bool | None
 ) -> None:
     acls = [rule(READ, host=allow), rule(READ, host=deny, permission=Permission.DENY)]
@@ -72,7 +72,7 @@ def test_the_answer_is_unknown_only_if_cidr_support_decides_it(
 
 
 @pytest.mark.parametrize("has_cidr", [True, False])
-def test_a_range_is_listed_as_an_exception_only_if_brokers_apply_it(has_cidr: bool) -> None:
+def test_cidr_range_is_listed_as_an_exception_only_if_brokers_apply_it(has_cidr: bool) -> None:
     acls = [rule(READ), rule(READ, host="10.0.0.0/8", permission=Permission.DENY)]
     assert (
         bool(evaluate_access(acls, ALICE, READ, ResourceKind.TOPIC, "orders", has_cidr=has_cidr).elsewhere)
@@ -111,7 +111,7 @@ def test_cidr_support_is_unknown_on_a_compatible_server(mode: Mode) -> None:
     assert cluster_supports_cidr(snapshot) is None
 
 
-def test_only_hosts_that_cannot_match_get_a_warning() -> None:
+def test_only_acl_hosts_that_cannot_match_get_a_warning() -> None:
     for host in ("10.0.0.0/8", "2001:db8::/32", "2001:db8:0:0:0:0:0:1", "10.0.0.1"):
         assert not list(ineffective_acl_warnings(rule(READ, host=host), has_cidr=True))
     (warning,) = ineffective_acl_warnings(rule(READ, host="10.0.0.0/8"), has_cidr=False)

@@ -34,7 +34,7 @@ def alerts(seconds: int, snapshot_at: Callable[[int], ClusterSnapshot]) -> list[
     return changes
 
 
-def test_a_long_catch_up_is_one_alert_until_its_last_topic_is_in_sync() -> None:
+def test_long_broker_catch_up_is_one_alert_until_its_last_topic_is_in_sync() -> None:
     changes = alerts(1_000, lambda at: LAGGING if at < 400 else ONE_LAGGING if at < 900 else HEALTHY)
 
     assert changes == [(300, "amber broker-catching-up:3"), (960, "resolved broker-catching-up:3")]
@@ -46,29 +46,29 @@ def test_rejected_writes_alert_after_thirty_seconds_however_long_the_warning_was
     assert alerts(200, lambda at: REJECTING if 100 <= at < 120 else LAGGING) == []
 
 
-def test_writes_that_are_rejected_on_and_off_add_up() -> None:
+def test_intermittent_write_rejections_add_up_toward_the_alert_pending_period() -> None:
     ((second, alert),) = alerts(100, lambda at: REJECTING if at % 30 < 20 else LAGGING)
 
     assert (alert, 40 <= second <= 42) == ("red broker-catching-up:3", True)
 
 
-def test_a_critical_catch_up_is_downgraded_when_writes_succeed_again() -> None:
+def test_critical_broker_catch_up_alert_is_downgraded_when_writes_succeed_again() -> None:
     changes = alerts(200, lambda at: REJECTING if at < 50 else LAGGING)
 
     assert changes[1:] == [(110, "resolved broker-catching-up:3"), (110, "amber broker-catching-up:3")]
 
 
-def test_an_ordinary_restart_raises_no_alert() -> None:
+def test_ordinary_broker_restart_raises_no_alert() -> None:
     assert alerts(600, lambda at: DOWN if 10 <= at < 60 else LAGGING if 60 <= at < 300 else HEALTHY) == []
 
 
-def test_short_drops_that_are_minutes_apart_are_one_alert() -> None:
+def test_short_broker_outages_that_are_minutes_apart_are_one_alert() -> None:
     changes = alerts(1_500, lambda at: DOWN if at < 1_000 and 10 <= at % 120 < 20 else HEALTHY)
 
     assert changes == [(430, "amber broker-flapping:3"), (1_330, "resolved broker-flapping:3")]
 
 
-def test_a_cut_off_broker_is_one_alert_whichever_broker_supplies_the_metadata() -> None:
+def test_broker_cut_off_from_the_quorum_is_one_alert_whichever_broker_supplies_the_metadata() -> None:
     faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
     stale = cluster(with_isr("a"), faults=faults)
     fresh = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.FENCED}, faults=faults)
@@ -76,13 +76,13 @@ def test_a_cut_off_broker_is_one_alert_whichever_broker_supplies_the_metadata() 
     assert alerts(300, lambda at: stale if at < 100 else fresh) == [(60, "red broker-cut-off:3")]
 
 
-def test_a_topic_that_stays_out_of_sync_alerts_although_another_lags_now_and_then() -> None:
+def test_out_of_sync_topic_raises_an_alert_although_another_topic_lags_intermittently() -> None:
     changes = alerts(600, lambda at: LAGGING if at % 120 >= 110 else ONE_LAGGING)
 
     assert changes == [(410, "amber broker-catching-up:3")]
 
 
-def test_short_drops_that_reject_writes_become_critical_while_the_broker_flaps() -> None:
+def test_short_broker_outages_that_reject_writes_become_critical_while_the_broker_flaps() -> None:
     rejecting = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.MISSING})
 
     changes = alerts(600, lambda at: rejecting if at % 40 >= 30 else HEALTHY)
@@ -91,7 +91,7 @@ def test_short_drops_that_reject_writes_become_critical_while_the_broker_flaps()
     assert changes[-1][0] <= 280  # Seven drops of ten seconds
 
 
-def test_a_step_of_the_clock_does_not_count_as_time_in_which_writes_were_rejected() -> None:
+def test_clock_jump_does_not_count_as_time_in_which_writes_were_rejected() -> None:
     state = ClusterState(REJECTING, problems=ProblemDetector().check(REJECTING, now=NOW))
     tracker, sightings = AlertTracker("prod"), list(problem_sightings(state, lambda _: {}))
     for second in range(20):

@@ -51,7 +51,7 @@ def cluster_state(
     return ClusterState(snapshot, groups=groups, connectors=connectors, problems=problems)
 
 
-def test_every_problem_kind_has_a_pending_period_or_is_a_note() -> None:
+def test_every_problem_kind_has_an_alert_pending_period_or_is_informational() -> None:
     notes = {
         ProblemKind.ONE_COPY,
         ProblemKind.VERSIONS_DIFFER,
@@ -62,7 +62,7 @@ def test_every_problem_kind_has_a_pending_period_or_is_a_note() -> None:
     assert set(ProblemKind) - PENDING_PERIODS_S.keys() == notes | {ProblemKind.GROUP_OFF_BY_ONE}
 
 
-def test_a_missing_broker_is_one_sighting_including_its_effects() -> None:
+def test_missing_broker_and_its_effects_are_one_alert_cause() -> None:
     (seen,) = problem_sightings(
         cluster_state(without_broker_2(small())), lambda problem: {"summary": problem.key}
     )
@@ -70,21 +70,21 @@ def test_a_missing_broker_is_one_sighting_including_its_effects() -> None:
     assert seen.annotations == {"summary": "broker-missing:2"}
 
 
-def test_a_fenced_broker_is_the_same_cause_as_a_missing_one() -> None:
+def test_fenced_broker_is_the_same_alert_cause_as_a_missing_one() -> None:
     fenced = replace(small(), brokers=(broker(1), broker(2, BrokerState.FENCED), broker(3)))
     (seen,) = problem_sightings(cluster_state(fenced), lambda _: {})
     assert (seen.key, seen.cause) == ("broker-fenced:2", "broker-missing:2")
 
 
 @pytest.mark.parametrize("kind", PENDING_PERIODS_S)
-def test_recovery_is_not_confirmed_without_cluster_state(kind: ProblemKind) -> None:
+def test_alert_recovery_is_not_confirmed_without_cluster_state(kind: ProblemKind) -> None:
     assert not is_confirmed_recovered(kind, "1", ClusterState(), LONG_S)
     scanned = replace(cluster_state(small(), view()), transactions=TransactionsSnapshot(scanned_at=NOW))
     measured = replace(scanned, latency=LatencySnapshot(diagnosed(FAST)))
     assert is_confirmed_recovered(kind, "1", measured, LONG_S)
 
 
-def test_a_topic_has_not_recovered_when_its_problem_is_attributed_to_a_broker() -> None:
+def test_topic_alert_does_not_resolve_when_its_problem_is_attributed_to_a_broker() -> None:
     assert not is_confirmed_recovered(
         ProblemKind.UNDER_MIN_ISR, "orders", cluster_state(without_broker_2(small())), LONG_S
     )
@@ -97,7 +97,7 @@ def test_a_topic_has_not_recovered_when_its_problem_is_attributed_to_a_broker() 
     ("in_sync", "least", "is_well"),
     [((), 2, False), ((1,), None, False), ((1, 2), 2, True), ((1, 2, 3), None, True)],
 )
-def test_under_min_isr_has_not_recovered_when_offline_or_min_isr_is_unknown(
+def test_under_min_isr_alert_does_not_resolve_when_offline_or_when_min_isr_is_unknown(
     in_sync: tuple[int, ...], least: int | None, is_well: bool
 ) -> None:
     orders = builders.topic(
@@ -109,20 +109,20 @@ def test_under_min_isr_has_not_recovered_when_offline_or_min_isr_is_unknown(
     )
 
 
-def test_a_controller_has_not_recovered_while_the_quorum_is_unknown() -> None:
+def test_controller_alert_does_not_resolve_while_the_quorum_is_unknown() -> None:
     assert not is_confirmed_recovered(
         ProblemKind.CONTROLLER_MISSING, None, cluster_state(replace(small(), quorum=None)), LONG_S
     )
 
 
-def test_a_full_disk_that_fails_has_not_recovered() -> None:
+def test_disk_full_alert_does_not_resolve_when_the_disk_fails() -> None:
     failed = DiskSizes(directories={1: (LogDirUsage("/data", "KAFKA_STORAGE_ERROR", None, None),)})
     assert not is_confirmed_recovered(
         ProblemKind.DISK_FULL, "1", cluster_state(replace(small(), sizes=failed)), LONG_S
     )
 
 
-def test_failed_tasks_are_the_same_cause_as_their_failed_connector() -> None:
+def test_failed_tasks_are_the_same_alert_cause_as_their_failed_connector() -> None:
     kinds = (ProblemKind.TASK_FAILED, ProblemKind.CONNECTOR_FAILED)
     both = ProblemsSnapshot(
         tuple(Problem(kind, ProblemSubject(connector="sink"), Severity.RED) for kind in kinds)
@@ -133,14 +133,14 @@ def test_failed_tasks_are_the_same_cause_as_their_failed_connector() -> None:
     }
 
 
-def test_a_full_disk_has_not_recovered_while_its_usage_or_growth_is_unknown() -> None:
+def test_full_disk_alert_does_not_resolve_while_its_usage_or_growth_is_unknown() -> None:
     assert not is_confirmed_recovered(
         ProblemKind.DISK_FULL, "1", cluster_state(replace(small(), sizes=DiskSizes())), LONG_S
     )
     assert not is_confirmed_recovered(ProblemKind.DISK_FULL, "1", cluster_state(small()), 600)
 
 
-def test_a_group_has_not_recovered_before_it_is_evaluated() -> None:
+def test_group_alert_does_not_resolve_before_it_is_evaluated() -> None:
     late = view(listed("g"), details={"g": detail("g", part(0, 5, 900))})
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 100)
     assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 600)
@@ -148,7 +148,7 @@ def test_a_group_has_not_recovered_before_it_is_evaluated() -> None:
 
 
 @pytest.mark.parametrize(("committed", "is_well"), [(5, False), (900, True)])
-def test_a_stuck_group_has_not_recovered_when_its_consumers_die(committed: int, is_well: bool) -> None:
+def test_stuck_group_alert_does_not_resolve_when_its_consumers_die(committed: int, is_well: bool) -> None:
     left = part(0, committed, 900, member=None, status=LagStatus.OK if is_well else LagStatus.STOPPED)
     empty = cluster_state(small(), view(listed("g"), details={"g": detail("g", left, members=())}))
     assert not empty.problems.of(ProblemKind.GROUP_STUCK)
@@ -156,20 +156,22 @@ def test_a_stuck_group_has_not_recovered_when_its_consumers_die(committed: int, 
 
 
 @pytest.mark.parametrize("is_partial", [False, True])
-def test_a_group_without_members_or_offsets_recovers_unless_offsets_are_hidden(is_partial: bool) -> None:
+def test_alert_for_a_group_without_members_or_offsets_resolves_unless_offsets_are_hidden(
+    is_partial: bool,
+) -> None:
     bare = replace(detail("g", members=()), is_partial=is_partial)
     seen = cluster_state(small(), view(listed("g"), details={"g": bare}))
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100) is not is_partial
 
 
-def test_an_empty_group_with_unreadable_offsets_has_not_recovered() -> None:
+def test_empty_group_alert_does_not_resolve_while_its_offsets_are_unreadable() -> None:
     unread = replace(detail("g", members=()), reason="the coordinator is loading")
     seen = cluster_state(small(), view(listed("g"), details={"g": unread}))
     assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100)
 
 
 @pytest.mark.parametrize("behind_s", [None, 2.0])
-def test_a_group_whose_lag_dips_recovers_once_its_time_lag_is_known(behind_s: float | None) -> None:
+def test_group_lag_alert_resolves_after_a_dip_only_once_the_time_lag_is_known(behind_s: float | None) -> None:
     dips = detail("g", part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s))
     seen = cluster_state(small(), view(listed("g"), details={"g": dips}))
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, LONG_S) is (behind_s is not None)
@@ -216,7 +218,7 @@ def test_a_server_without_min_isr_raises_no_permanent_alert(reason: str) -> None
     assert not list(partly_blind_sightings(healthy))
 
 
-def test_a_missing_broker_explains_only_the_gap_in_groups() -> None:
+def test_missing_broker_explains_unknown_groups_but_not_unknown_topics_or_connectors() -> None:
     snapshot = replace(
         without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
     )

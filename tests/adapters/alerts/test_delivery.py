@@ -232,7 +232,7 @@ class PagesOnly(Receiver):
         self.taken.append(("firing" if alert.ends_at is None else "resolved", alert.key))
 
 
-async def test_a_new_outage_supersedes_a_refused_resolution() -> None:
+async def test_new_outage_supersedes_an_alert_resolution_that_the_receiver_refused() -> None:
     scenario, receiver = Scenario(), PagesOnly()
     for keys in (["a"], [], ["a"]):
         scenario.wrong(*keys)
@@ -243,7 +243,7 @@ async def test_a_new_outage_supersedes_a_refused_resolution() -> None:
     assert receiver.taken == [("firing", "a"), ("firing", "a")]
 
 
-async def test_many_refused_resolutions_do_not_delay_a_firing_alert() -> None:
+async def test_many_refused_alert_resolutions_do_not_delay_a_firing_alert() -> None:
     scenario, receiver = Scenario(), PagesOnly()
     for keys in ("abcdefgh", "", "hz"):
         scenario.wrong(*keys)
@@ -277,7 +277,7 @@ async def test_a_rejected_alert_does_not_block_other_alerts() -> None:
 
 
 @pytest.mark.parametrize("error", [AlertRejectedError, AlertDeliveryError], ids=["4xx", "5xx or no answer"])
-async def test_more_rejections_than_the_per_round_limit_do_not_block_other_alerts(
+async def test_more_rejections_than_the_delivery_limit_do_not_block_other_alerts(
     error: type[AlertDeliveryError],
 ) -> None:
     scenario, receiver = Scenario(), Picky(error)
@@ -305,7 +305,7 @@ async def test_an_alert_in_flight_at_shutdown_is_not_sent_again(
     assert receiver.taken == ["a"]
 
 
-def test_the_reason_in_an_error_response_is_kept_without_secrets(hook: Webhook) -> None:
+def test_reason_in_an_alert_receiver_error_is_kept_without_secrets(hook: Webhook) -> None:
     hook.status = 400
     hook.body = b"no channel\n for /hooks/T0123456789?token=s3cret as me:p@ss " + b"x" * 10_000
     with pytest.raises(AlertRejectedError, match=r"Bad Request$") as raised:

@@ -61,7 +61,7 @@ def test_a_problem_that_recurs_after_resolving_fires_again() -> None:
     ] * 2
 
 
-def test_the_pending_period_of_an_explained_problem_starts_when_its_cause_ends() -> None:
+def test_alert_pending_period_of_an_explained_problem_starts_when_its_cause_ends() -> None:
     old = replace(GONE, held_from=BEGIN - 3_600)
     assert alert_changes((replace(old, is_explained=True), 500), (old, 100)) == [(560, "amber")]
 
@@ -70,18 +70,18 @@ def test_an_alert_does_not_resolve_when_its_problem_is_explained_or_unknown() ->
     assert alert_changes((GONE, 100), (EXPLAINED, 500), (UNKNOWN, 500)) == [(60, "amber")]
 
 
-def test_the_pending_period_of_a_problem_detected_late_counts_from_its_start() -> None:
+def test_alert_pending_period_of_a_problem_detected_late_counts_from_its_start() -> None:
     assert alert_changes((replace(GONE, hold_s=300, held_from=BEGIN - 70), 400)) == [(230, "amber")]
     assert alert_changes((replace(GONE, held_from=BEGIN - 3_600), 2), (EXPLAINED, 100)) == []
 
 
-def test_an_escalation_fires_and_both_alerts_resolve_only_after_recovery() -> None:
+def test_alert_escalation_fires_and_both_alerts_resolve_only_after_recovery() -> None:
     assert alert_changes((GONE, 100), (RED, 100), (GONE, 50), (RED, 50), (HEALTHY, 100)) == [
         (60, "amber"), (130, "red"), (360, "amber over"), (360, "red over"),
     ]  # fmt: skip
 
 
-def test_each_critical_episode_fires_while_the_warning_stays_active() -> None:
+def test_each_critical_episode_fires_an_alert_while_the_warning_alert_stays_active() -> None:
     assert alert_changes((GONE, 100), (RED, 40), (GONE, 160), (RED, 100), (HEALTHY, 100)) == [
         (60, "amber"), (130, "red"), (200, "red over"), (330, "red"), (460, "amber over"), (460, "red over"),
     ]  # fmt: skip
@@ -97,13 +97,13 @@ def test_a_critical_alert_is_not_downgraded_by_a_minute_with_unknown_state() -> 
     assert alert_changes((RED, 100), (GONE, 40), (UNKNOWN, 40), (GONE, 40)) == [(60, "red")]
 
 
-def test_the_pending_period_pauses_while_a_problem_is_not_sighted() -> None:
+def test_alert_pending_period_pauses_while_a_problem_is_not_observed() -> None:
     assert alert_changes((GONE, 10), (UNKNOWN, 200), (GONE, 100)) == [(260, "amber")]
     assert alert_changes((GONE, 10), (UNKNOWN, 100), (RESTART, 100), (GONE, 100)) == [(260, "amber")]
 
 
 @pytest.mark.parametrize("absence", [UNKNOWN, RESTART])
-def test_the_pending_period_starts_again_after_a_long_absence(absence: str) -> None:
+def test_alert_pending_period_starts_again_after_a_long_absence(absence: str) -> None:
     assert alert_changes((GONE, 50), (absence, 1_000), (GONE, 100)) == [(1_110, "amber")]
 
 
@@ -112,7 +112,7 @@ def test_finding_a_problem_again_after_restarts_does_not_delay_its_alert() -> No
     assert alert_changes((GONE, 10), *restart, *restart, (GONE, 100)) == [(60, "amber")]
 
 
-def test_a_planned_shutdown_is_pending_for_ten_minutes_unless_it_becomes_critical() -> None:
+def test_planned_shutdown_alert_is_pending_for_ten_minutes_unless_it_becomes_critical() -> None:
     planned = replace(GONE, is_planned=True)
     assert alert_changes((planned, 10), (RESTART, 5), (GONE, 700)) == [(600, "amber")]
     assert alert_changes((planned, 100), (RED, 100)) == [(103, "red")]

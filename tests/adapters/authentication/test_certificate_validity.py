@@ -43,7 +43,7 @@ def test_certificate_validity_matches_openssl(path: Path, tmp_path: Path) -> Non
     assert client_certificate_validity(settings) == expected
 
 
-def test_corrupt_certificates_never_raise() -> None:
+def test_parsing_a_corrupt_certificate_never_raises() -> None:
     """Truncated or altered data gives a validity period or None."""
     whole = ssl.PEM_cert_to_DER_cert(first_certificate(CERTIFICATES[0]))
     dice = random.Random(8)
@@ -70,7 +70,7 @@ def test_corrupt_certificates_never_raise() -> None:
         (9, -1, True),
     ],
 )
-def test_expiry_is_near_within_thirty_days_and_the_last_quarter(
+def test_certificate_expiry_is_near_within_thirty_days_and_the_last_quarter(
     days: float, left: float, is_near: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
@@ -81,7 +81,7 @@ def test_expiry_is_near_within_thirty_days_and_the_last_quarter(
 @pytest.mark.parametrize(
     ("days", "left", "is_urgent"), [(365, 8, False), (365, 6, True), (1, 0.2, False), (1, 0.05, True)]
 )
-def test_expiry_is_urgent_within_seven_days_or_less_for_short_lifetimes(
+def test_certificate_expiry_is_urgent_within_seven_days_or_less_for_short_lifetimes(
     days: float, left: float, is_urgent: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)

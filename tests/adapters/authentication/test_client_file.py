@@ -49,18 +49,18 @@ def test_kafka_opts_supplies_missing_credentials_and_the_principal_is_named() ->
     "text",
     ["", "acks=all", "security.protocol: SSL", "client.rack=a", SASL + "sasl.username=me\nsasl.password=p"],
 )
-def test_other_files_ignore_kafka_opts_and_get_no_note(text: str) -> None:
+def test_other_client_config_files_ignore_kafka_opts_without_a_notice(text: str) -> None:
     Path("my jaas").unlink()
     assert read_security(written(text)) == parse_security(text, "client")
     assert not list(ClientFile("client").notes())
 
 
-def test_text_never_gets_the_credentials_in_kafka_opts() -> None:
+def test_inline_client_config_text_never_gets_the_credentials_in_kafka_opts() -> None:
     with pytest.raises(ConfigError, match="required for PLAIN"):
         parse_security(SASL + "sasl.mechanism=PLAIN", "pasted text")
 
 
-def test_a_brokers_section_is_not_used_for_a_client() -> None:
+def test_broker_jaas_section_is_not_used_for_client_authentication() -> None:
     Path("my jaas").write_text(JAAS.replace("KafkaClient", "Client"))
     with pytest.raises(ConfigError, match="no KafkaClient section"):
         read_security(written(SASL + "sasl.mechanism=PLAIN"))
@@ -92,7 +92,7 @@ def test_librdkafka_kerberos_settings_are_accepted(text: str, login: KerberosLog
         ("tls: true", "no Kafka client properties"),
     ],
 )
-def test_plaintext_is_never_assumed_silently(text: str, cause: str) -> None:
+def test_client_config_never_silently_defaults_to_plaintext(text: str, cause: str) -> None:
     (note,) = ClientFile(written(text)).notes()
     assert "PLAINTEXT" in note
     assert cause in note
@@ -100,23 +100,25 @@ def test_plaintext_is_never_assumed_silently(text: str, cause: str) -> None:
         ClientFile("client").bootstrap_servers()
 
 
-def test_a_named_pipe_is_left_for_the_connection() -> None:
+def test_named_pipe_is_rejected_as_a_client_config_file_because_it_is_readable_only_once() -> None:
     os.mkfifo("pipe")
     with pytest.raises(ConfigError, match="only once"):
         ClientFile("pipe")
 
 
-def test_key_files_are_left_for_the_connection() -> None:
+def test_checking_a_client_config_file_does_not_open_its_key_files() -> None:
     file = ClientFile(written("ssl.key.location=missing"))
     assert "no security.protocol" in next(file.notes())
 
 
-def test_only_anonymous_pipes_are_read_twice(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_client_config_in_a_named_fifo_is_rejected_as_readable_only_once(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(Path, "is_fifo", lambda path: True)
     with pytest.raises(ConfigError, match="only once"):
         ClientFile("/dev/shm/ktui-no-such-pipe")
 
 
-def test_a_kerberos_ticket_needs_no_client_section() -> None:
+def test_kerberos_ticket_needs_no_jaas_client_section() -> None:
     Path("my jaas").write_text(JAAS.replace("KafkaClient", "Client"))
     assert read_security(written(SASL + "sasl.mechanisms=GSSAPI")).login == KerberosLogin("kafka")

@@ -54,7 +54,9 @@ def test_properties_without_a_security_protocol_mean_plaintext() -> None:
     )
 
 
-def test_security_is_read_from_a_file_or_reports_it_missing(tmp_path: Path) -> None:
+def test_security_settings_are_read_from_a_properties_file_or_the_file_is_reported_missing(
+    tmp_path: Path,
+) -> None:
     file = tmp_path / "client.properties"
     file.write_text("security.protocol=SSL\n", encoding="utf-8")
     assert read_security(file).protocol is SecurityProtocol.SSL
@@ -190,7 +192,7 @@ def test_trailing_whitespace_in_a_password_is_trimmed_as_in_java() -> None:
     assert password == Secret("hunter2\N{NO-BREAK SPACE}")
 
 
-def test_the_store_format_is_detected_by_content_not_by_type(tmp_path: Path) -> None:
+def test_keystore_format_is_detected_by_content_not_by_type(tmp_path: Path) -> None:
     security = read(
         "security.protocol=SSL", f"ssl.truststore.location={AUTHORITY}", "ssl.truststore.type=JKS"
     )

@@ -89,7 +89,7 @@ def authenticated_name(client: ssl.SSLContext, server: ssl.SSLContext) -> str:
 
 
 @pytest.mark.parametrize("name", VARIANTS)
-def test_every_variant_authenticates(name: str, server: ssl.SSLContext) -> None:
+def test_every_java_keystore_variant_authenticates(name: str, server: ssl.SSLContext) -> None:
     loaded = settings(VARIANTS[name].properties())
     assert authenticated_name(create_ssl_context(loaded), server) == VARIANTS[name].common_name
     assert "PRIVATE" not in repr(loaded)
@@ -102,7 +102,7 @@ def test_a_keystore_used_as_a_truststore_trusts_its_own_certificate_but_not_the_
     assert trusted != CA
 
 
-def test_other_certificates_next_to_a_key_are_not_trusted(tmp_path: Path) -> None:
+def test_certificates_next_to_a_key_in_a_keystore_are_not_trusted(tmp_path: Path) -> None:
     file, client = tmp_path / "key.p12", CERTIFICATES / "client.pem"
     command = ["openssl", "pkcs12", "-export", "-passout", f"pass:{PASSWORD}", "-out", str(file)]
     subprocess.run([*command, "-in", str(client), "-certfile", str(STORES / "ca.pem")], check=True)
@@ -111,7 +111,7 @@ def test_other_certificates_next_to_a_key_are_not_trusted(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("name", ["several.jks", "several.p12"])
-def test_the_chosen_key_is_named_and_an_alias_overrides_it(name: str) -> None:
+def test_chosen_keystore_key_is_reported_and_an_alias_overrides_the_choice(name: str) -> None:
     stores = (keystore(STORES / name), truststore(STORES / "trust.jks"))
     chosen, named = settings(*stores), settings(*stores, "ssl.keystore.alias=b-foreign")
     assert re.fullmatch(
@@ -121,7 +121,7 @@ def test_the_chosen_key_is_named_and_an_alias_overrides_it(name: str) -> None:
     assert "has no key with the alias 'x', only '" in error_of(*stores, "ssl.keystore.alias=x")
 
 
-async def test_a_rejected_certificate_names_the_chosen_key() -> None:
+async def test_rejected_client_certificate_error_reports_the_chosen_keystore_key() -> None:
     other = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     other.load_cert_chain(CERTIFICATES / "server.pem")
     other.verify_mode = ssl.CERT_REQUIRED
@@ -161,7 +161,7 @@ def test_pkcs12_stores_from_openssl_are_loaded(options: str, password: str, tmp_
     assert loaded.identity.reveal().count("BEGIN CERTIFICATE") == 2
 
 
-def test_indefinite_lengths_and_segmented_strings_are_read(tmp_path: Path) -> None:
+def test_keystore_parser_reads_indefinite_lengths_and_segmented_strings(tmp_path: Path) -> None:
     def as_ber(element: Element) -> bytes:
         if element.children:
             return bytes([element.tag, 0x80]) + b"".join(map(as_ber, element.children)) + b"\0\0"
@@ -217,7 +217,7 @@ LOCKED_KEY: Final = "has a private key that cannot be decrypted"
     ],
     ids=lambda text: re.sub(r".*/|\W+", " ", text)[:40],
 )
-def test_the_error_names_the_setting_to_fix(properties: str, message: str) -> None:
+def test_keystore_error_reports_the_setting_to_fix(properties: str, message: str) -> None:
     error = error_of(properties)
     assert re.match(r"client.properties: line 2: ssl.\w+.location: /", error)
     assert message in error
@@ -227,7 +227,7 @@ def test_an_unusable_truststore_password_does_not_matter_for_a_pem_file() -> Non
     assert settings("config.providers=file", truststore(STORES / "ca.pem", "${file:/a:b}")).trusted == CA
 
 
-def test_zookeeper_reads_stores(server: ssl.SSLContext, tmp_path: Path) -> None:
+def test_zookeeper_tls_config_loads_java_keystores(server: ssl.SSLContext, tmp_path: Path) -> None:
     (tmp_path / "password").write_text(f"{PASSWORD}\n")
     text = (
         f"ssl.trustStore.location={STORES / 'trust.p12'}\nssl.trustStore.passwordPath={tmp_path / 'password'}\n"
@@ -241,7 +241,7 @@ def test_zookeeper_reads_stores(server: ssl.SSLContext, tmp_path: Path) -> None:
         parse_zk_config(f"{text}ssl.trustStore.password=x", "zk.properties")
 
 
-async def test_registries_and_connect_workers_use_the_stores(server: ssl.SSLContext) -> None:
+async def test_registries_and_connect_workers_use_the_java_keystores(server: ssl.SSLContext) -> None:
     security = parse_security(VARIANTS["jks-ec-key-password"].properties(), "client.properties")
     target = ConnectionConfig((Address("127.0.0.1", 1),), security=security)
     with serving(server) as web:
@@ -283,7 +283,7 @@ def written(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("name", ["jks-rsa", "pkcs12-key-password"])
-def test_without_memory_files_a_key_is_written_only_encrypted(
+def test_without_memfd_a_private_key_is_written_to_disk_only_encrypted(
     name: str, server: ssl.SSLContext, written: list[str], tmp_path: Path
 ) -> None:
     context = create_ssl_context(settings(VARIANTS[name].properties()))
@@ -292,7 +292,7 @@ def test_without_memory_files_a_key_is_written_only_encrypted(
     assert list(tmp_path.iterdir()) == []
 
 
-def test_without_memory_files_pem_keys_are_protected_too(written: list[str]) -> None:
+def test_pem_keys_are_also_protected_on_systems_without_memfd(written: list[str]) -> None:
     plain, encrypted = ((CERTIFICATES / name).read_text() for name in ("client.pem", "client-encrypted.pem"))
     create_ssl_context(TlsSettings(identity=Secret(plain + encrypted)))
     with pytest.raises(ConfigError, match=r"the private key requires ssl\.key\.password"):
@@ -302,7 +302,7 @@ def test_without_memory_files_pem_keys_are_protected_too(written: list[str]) -> 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs memfd_create")
 @pytest.mark.parametrize("is_portable_build", [False, True])
-def test_on_linux_a_key_needs_no_file_system(
+def test_private_key_is_loaded_on_linux_without_a_file_system(
     is_portable_build: bool, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     if is_portable_build:
@@ -311,7 +311,7 @@ def test_on_linux_a_key_needs_no_file_system(
     create_ssl_context(settings(VARIANTS["jks-rsa"].properties()))
 
 
-def test_a_key_loads_where_memory_files_are_denied(
+def test_private_key_loads_where_memfd_is_denied(
     written: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     def deny(name: str) -> int:
@@ -363,12 +363,12 @@ OVER_A_LIMIT: Final = {
 
 
 @pytest.mark.parametrize("message", OVER_A_LIMIT)
-def test_input_past_a_limit_is_refused(message: str, tmp_path: Path) -> None:
+def test_keystore_parser_rejects_input_beyond_its_limits(message: str, tmp_path: Path) -> None:
     (tmp_path / "store").write_bytes(OVER_A_LIMIT[message])
     assert message in error_of(truststore(tmp_path / "store"))
 
 
-def test_the_iteration_limit_covers_encrypted_certificates_and_keys(
+def test_keystore_iteration_limit_covers_encrypted_certificates_and_keys(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """The MAC, the certificates and each key take 10,000 iterations each."""
@@ -382,7 +382,9 @@ def test_the_iteration_limit_covers_encrypted_certificates_and_keys(
 
 
 @pytest.mark.parametrize("setting", ["ssl.keystore.password", "ssl.key.password"])
-def test_a_failure_is_not_derived_twice(setting: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_keystore_key_derivation_is_not_repeated(
+    setting: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     lines = (keystore(STORES / "rsa.p12"), f"{setting}=outdated")
     first = error_of(*lines)
     monkeypatch.setattr(model, "MAX_ITERATIONS", 0)
@@ -417,7 +419,9 @@ def mutations(data: bytes, rng: random.Random, count: int) -> Iterator[bytes]:
 @pytest.mark.thorough_except("0-*")
 @pytest.mark.parametrize("name", ["several.jks", "rsa.jks", "trust-open.p12", "openssl"])
 @pytest.mark.parametrize("seed", range(5))
-def test_fuzzing_gives_only_clear_errors_in_bounded_memory(name: str, seed: int, tmp_path: Path) -> None:
+def test_fuzzed_keystores_give_only_clear_errors_in_bounded_memory(
+    name: str, seed: int, tmp_path: Path
+) -> None:
     """No store password is given, so that damage gets past the integrity check and reaches the parsers."""
     file = tmp_path / "store"
     if name == "openssl":

@@ -25,7 +25,7 @@ def openssl(*words: str, given: bytes) -> bytes:
     return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
 
 
-def test_certificates_are_the_same_however_they_were_saved(tmp_path: Path) -> None:
+def test_truststore_certificates_are_read_the_same_in_any_encoding_and_line_ending(tmp_path: Path) -> None:
     chance = random.Random(3)
     file = tmp_path / "ca.cer"
     for _ in range(60):
@@ -60,7 +60,7 @@ def test_certificates_are_the_same_however_they_were_saved(tmp_path: Path) -> No
         ((CERTIFICATES / "client.p12").read_bytes(), StorePurpose.IDENTITY, "set ssl.keystore.password"),
     ],
 )  # fmt: skip
-def test_an_unusable_store_is_reported_with_its_actual_format(
+def test_unusable_keystore_is_reported_with_its_actual_format(
     data: bytes, role: StorePurpose, sentence: str, tmp_path: Path
 ) -> None:
     assert sentence in error_of(tmp_path, data, role)
@@ -74,7 +74,7 @@ def error_of(folder: Path, data: bytes, role: StorePurpose) -> str:
     return str(raised.value)
 
 
-def test_the_suggested_openssl_command_produces_a_readable_store(tmp_path: Path) -> None:
+def test_suggested_openssl_command_produces_a_readable_keystore(tmp_path: Path) -> None:
     pem, folder = AUTHORITY.encode(), tmp_path / "Application Support"
     folder.mkdir()
     for data in (

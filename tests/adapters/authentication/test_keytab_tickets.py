@@ -40,7 +40,7 @@ def realm(tmp_path: Path) -> Realm:
     return Realm(tmp_path / "ops.keytab")
 
 
-def test_connections_share_a_ticket_that_is_replaced_before_it_expires(realm: Realm) -> None:
+def test_connections_share_a_kerberos_ticket_that_is_replaced_before_it_expires(realm: Realm) -> None:
     [first] = realm.connect(0)
     assert (realm.connect(700), realm.attempts) == ({first}, 1)
     realm.connect(900)

@@ -31,12 +31,14 @@ async def rejections(revoked_after: int, *bursts: Iterable[int]) -> int:
     return attempts - revoked_after
 
 
-async def test_a_large_burst_causes_at_most_eight_rejections() -> None:
+async def test_burst_of_concurrent_logins_causes_at_most_eight_authentication_failures() -> None:
     assert max([await rejections(accepted, range(64)) for accepted in range(64)]) == 8
 
 
 @pytest.mark.parametrize(
     ("before", "after", "expected"), [([0], [0, 0, 0], 1), ([0], [1, 2, 3], 2), ([0, 1], [1, 1, 0], 2)]
 )
-async def test_a_recent_success_adds_no_rejection(before: list[int], after: list[int], expected: int) -> None:
+async def test_recent_successful_login_allows_no_extra_authentication_failure(
+    before: list[int], after: list[int], expected: int
+) -> None:
     assert await rejections(len(before), before, after) == expected

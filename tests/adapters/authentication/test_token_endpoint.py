@@ -99,6 +99,6 @@ async def test_an_id_token_is_accepted_in_place_of_an_access_token(monkeypatch: 
         (f'sasl.jaas.config={MODULE} unsecuredLoginStringClaim_sub="a";', "unsecured tokens"),
     ],
 )
-def test_unsupported_oauth_settings_are_named(lines: str, reason: str) -> None:
+def test_unsupported_oauth_settings_are_reported(lines: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason):
         parse_security(START + lines, "client.properties")

@@ -9,7 +9,9 @@ from ktui.adapters.authentication.token_source import TokenSource
 from ktui.adapters.common.secret import Secret
 
 
-async def test_a_token_that_expired_during_system_sleep_is_refreshed(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_oauth_token_that_expired_during_system_sleep_is_refreshed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     fetched = iter("abc")
     monkeypatch.setattr(TokenSource, "_fetch", lambda *_: (Secret(next(fetched)), 3600.0))
     source = TokenSource(OAuthLogin("http://127.0.0.1:1", "id", Secret("s")))

@@ -81,7 +81,7 @@ async def test_a_failure_to_list_groups_is_recorded_in_the_backup(cluster: LogCl
     assert len((await take(cluster, path)).header.group_errors) == 2
 
 
-async def test_a_corrupt_batch_is_a_gap(cluster: LogCluster, path: Path) -> None:
+async def test_backup_records_a_corrupt_batch_as_missing_offsets(cluster: LogCluster, path: Path) -> None:
     batches = cluster.topics["orders"][0].batches
     batches[1] = batches[1]._replace(data=batches[1].data[:-2] + b"x\0")
     result = await take(cluster, path)
@@ -89,7 +89,9 @@ async def test_a_corrupt_batch_is_a_gap(cluster: LogCluster, path: Path) -> None
     assert (await values(result), files(path)) == ([b"a", b"c"], ["orders.gz.incomplete"])
 
 
-async def test_a_corrupt_batch_that_looks_like_a_marker_is_a_gap(cluster: LogCluster, path: Path) -> None:
+async def test_backup_records_a_corrupt_batch_resembling_a_transaction_marker_as_missing_offsets(
+    cluster: LogCluster, path: Path
+) -> None:
     batches = cluster.topics["orders"][0].batches
     data = bytearray(batches[1].data)
     data[22] |= 0x20  # The control bit of the batch's attributes.
@@ -98,7 +100,7 @@ async def test_a_corrupt_batch_that_looks_like_a_marker_is_a_gap(cluster: LogClu
     assert [(gap.start, gap.end) for gap in result.trailer.gaps] == [(1, 2)]
 
 
-async def test_aborted_records_and_markers_are_omitted(cluster: LogCluster, path: Path) -> None:
+async def test_backup_omits_aborted_records_and_transaction_markers(cluster: LogCluster, path: Path) -> None:
     (log,) = cluster.topics["orders"]
     log.begin_transaction()
     log.end_transaction(commit=False)
@@ -106,7 +108,7 @@ async def test_aborted_records_and_markers_are_omitted(cluster: LogCluster, path
     assert (result.is_complete, await values(result)) == (True, [b"a", b"b", b"c"])
 
 
-async def test_a_transaction_that_ends_soon_is_awaited(cluster: LogCluster, path: Path) -> None:
+async def test_backup_waits_for_a_transaction_that_ends_soon(cluster: LogCluster, path: Path) -> None:
     (log,) = cluster.topics["orders"]
     log.begin_transaction(value=b"d")
     asyncio.get_running_loop().call_later(0.1, lambda: log.end_transaction(commit=True))
@@ -114,7 +116,7 @@ async def test_a_transaction_that_ends_soon_is_awaited(cluster: LogCluster, path
     assert (result.is_complete, (await values(result))[-1]) == (True, b"d")
 
 
-async def test_free_space_is_checked_before_reading(cluster: LogCluster, path: Path) -> None:
+async def test_backup_checks_free_disk_space_before_reading(cluster: LogCluster, path: Path) -> None:
     with pytest.raises(ConfigError, match="--skip-space-check"):
         await take(cluster, path, size=1 << 60)
     assert (cluster.fetches, files(path)) == ([], [])
@@ -128,7 +130,7 @@ async def test_free_space_is_checked_before_reading(cluster: LogCluster, path: P
         (os, "fsync", Mock(side_effect=OSError(errno.ENOSPC, "No space left on device"))),
     ],
 )
-async def test_a_full_disk_leaves_no_file(
+async def test_backup_leaves_no_file_when_the_disk_is_full(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, fault: tuple[Any, str, Any]
 ) -> None:
     with pytest.raises(ConfigError, match="space"):
@@ -136,7 +138,7 @@ async def test_a_full_disk_leaves_no_file(
     assert files(path) == []
 
 
-async def test_cancelling_leaves_no_file(cluster: LogCluster, path: Path) -> None:
+async def test_cancelled_backup_leaves_no_file(cluster: LogCluster, path: Path) -> None:
     task = asyncio.create_task(take(cluster, path))
     cluster.on_next_fetch = Mock(side_effect=task.cancel)
     await asyncio.wait([task])
@@ -144,7 +146,7 @@ async def test_cancelling_leaves_no_file(cluster: LogCluster, path: Path) -> Non
 
 
 @pytest.mark.parametrize("has_hard_links", [True, False])
-async def test_a_file_that_appears_meanwhile_is_kept(
+async def test_backup_does_not_overwrite_a_file_created_while_it_runs(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, has_hard_links: bool
 ) -> None:
     if not has_hard_links:
@@ -155,13 +157,13 @@ async def test_a_file_that_appears_meanwhile_is_kept(
     assert await values(await take(cluster, path.with_name("other"))) == [b"a", b"b", b"c"]
 
 
-async def test_a_masked_topic_is_refused(cluster: LogCluster, path: Path) -> None:
+async def test_backup_of_a_masked_topic_is_refused(cluster: LogCluster, path: Path) -> None:
     with pytest.raises(GuardError, match="masks"):
         await take(cluster, path, mask_rules=(MaskRule("ORD*", ".card"),))
     assert files(path) == []
 
 
-async def test_no_line_is_written_that_could_not_be_read(
+async def test_backup_writes_no_line_that_it_could_not_read_back(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(file_writer, "MAX_LINE_BYTES", 3_000)
@@ -174,7 +176,7 @@ async def test_no_line_is_written_that_could_not_be_read(
 
 
 @pytest.mark.parametrize("new_values", [[], [b"x", b"y", b"z"]])
-async def test_a_topic_without_an_id_that_is_recreated_leaves_no_file(
+async def test_backup_leaves_no_file_if_a_topic_without_an_id_is_recreated(
     cluster: LogCluster, path: Path, new_values: list[bytes]
 ) -> None:
     def recreate() -> None:
@@ -189,7 +191,7 @@ async def test_a_topic_without_an_id_that_is_recreated_leaves_no_file(
     assert files(path) == [path.name]
 
 
-async def test_final_offsets_replace_the_earlier_ones(
+async def test_final_group_offsets_in_a_backup_replace_the_earlier_offsets(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     earlier = TopicGroups({"stopped": {0: 1}, "moving": {0: 1}, "unread": {0: 2}}, active=["stopped"])
@@ -205,7 +207,7 @@ async def test_final_offsets_replace_the_earlier_ones(
     assert "broker 1: no response" in (await verify_backup(path)).trailer.notes[-1]
 
 
-async def test_the_records_read_before_the_topic_was_deleted_are_kept(
+async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(
     cluster: LogCluster, path: Path
 ) -> None:
     for log in cluster.create("orders", 17):  # One more than a fetch covers.

@@ -44,7 +44,7 @@ def indented(data: bytes) -> bytes:
     [TEXT + b"\n", TEXT[:-1], codecs.BOM_UTF8 + TEXT, (TEXT + b"\n\n").replace(b"\n", b"\r\n")],
     ids=["blank line", "no last newline", "byte order mark", "CRLF"],
 )
-async def test_an_editors_changes_are_undone(tmp_path: Path, text: bytes) -> None:
+async def test_backup_reader_undoes_changes_made_by_a_text_editor(tmp_path: Path, text: bytes) -> None:
     (tmp_path / "file").write_bytes(text)
     resaved, original = await verify_backup(tmp_path / "file"), await verify_backup(FORMAT_1)
     assert (resaved.sha256, list(resaved.read_records())) == (original.sha256, list(original.read_records()))
@@ -62,7 +62,9 @@ async def test_an_editors_changes_are_undone(tmp_path: Path, text: bytes) -> Non
         ("jq", indented),
     ],
 )
-def test_the_named_repair_works(tmp_path: Path, program: str, convert: Callable[[bytes], bytes]) -> None:
+def test_suggested_repair_command_fixes_a_resaved_backup(
+    tmp_path: Path, program: str, convert: Callable[[bytes], bytes]
+) -> None:
     (path := tmp_path / "my backup").write_bytes(convert(TEXT))
     with pytest.raises(ConfigError, match=f"{program} -") as raised:
         asyncio.run(verify_backup(path))
@@ -73,7 +75,7 @@ def test_the_named_repair_works(tmp_path: Path, program: str, convert: Callable[
     assert asyncio.run(verify_backup(next(tmp_path.glob("repaired*")))).record_count == 4
 
 
-def test_a_second_repair_does_not_overwrite_its_input(
+def test_second_backup_repair_does_not_overwrite_its_input(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -85,7 +87,9 @@ def test_a_second_repair_does_not_overwrite_its_input(
     assert path.read_bytes() == data
 
 
-def test_the_other_paths_that_a_deletion_names_are_recognized(tmp_path: Path) -> None:
+def test_backup_verification_explains_a_topic_definition_or_directory_given_as_a_backup(
+    tmp_path: Path,
+) -> None:
     save_definition(TopicDefinition("orders", None, ((1,),), {}), tmp_path, cluster_id="c", recreate="")
     with pytest.raises(ConfigError, match=":recreate"):
         asyncio.run(verify_backup(next(tmp_path.rglob("*.json"))))

@@ -48,14 +48,16 @@ async def test_a_format_1_backup_is_read_completely() -> None:
     ]
 
 
-async def test_a_decompressed_file_and_unknown_fields_are_accepted(tmp_path: Path) -> None:
+async def test_backup_verification_accepts_a_decompressed_file_and_unknown_fields(tmp_path: Path) -> None:
     path = write_backup(tmp_path / "file", [stored(3, later=1)], {"later": 1}, later=1)
     path.write_bytes(gzip.decompress(path.read_bytes()))
     assert (await verify_backup(path)).record_count == 1
 
 
 @pytest.mark.parametrize("is_compressed", [True, False])
-async def test_any_truncation_or_changed_byte_is_refused(tmp_path: Path, is_compressed: bool) -> None:
+async def test_backup_verification_rejects_a_truncated_or_corrupted_file(
+    tmp_path: Path, is_compressed: bool
+) -> None:
     data = FORMAT_1.read_bytes() if is_compressed else gzip.decompress(FORMAT_1.read_bytes())
     places = {*random.Random(1).sample(range(GZIP_HEADER_BYTES, len(data)), 100), 0, len(data) - 1}
     places |= {at + 1 for at in range(GZIP_HEADER_BYTES, len(data) - 1) if data[at] == ord("\n")}
@@ -87,7 +89,7 @@ async def test_any_truncation_or_changed_byte_is_refused(tmp_path: Path, is_comp
         ([], {"ktui_backup": 2, "partitions": "anything"}, "format 2"),
     ],
 )
-async def test_invalid_content_is_refused_despite_its_checksum(
+async def test_backup_verification_rejects_invalid_content_despite_a_valid_checksum(
     tmp_path: Path, records: list[dict[str, Any]], fields: dict[str, Any], reason: str
 ) -> None:
     with pytest.raises(ConfigError, match=reason):
@@ -95,7 +97,7 @@ async def test_invalid_content_is_refused_despite_its_checksum(
 
 
 @pytest.mark.parametrize("lines_before", [0, 2])
-async def test_an_oversized_line_is_not_loaded(tmp_path: Path, lines_before: int) -> None:
+async def test_backup_verification_does_not_load_an_oversized_line(tmp_path: Path, lines_before: int) -> None:
     start = b"".join(gzip.decompress(FORMAT_1.read_bytes()).splitlines(keepends=True)[:lines_before])
     (tmp_path / "file").write_bytes(gzip.compress(start) + gzip.compress(b"x" * (1 << 20)) * 1024)
     tracemalloc.start()
@@ -107,7 +109,7 @@ async def test_an_oversized_line_is_not_loaded(tmp_path: Path, lines_before: int
         tracemalloc.stop()
 
 
-async def test_records_that_changed_after_verification_are_not_returned(tmp_path: Path) -> None:
+async def test_backup_records_that_changed_after_verification_are_not_returned(tmp_path: Path) -> None:
     backup = await verify_backup(write_backup(tmp_path / "file", [stored(0)]))
     write_backup(backup.path, [stored(0, value="w")])
     with pytest.raises(DamagedBackupError, match="changed"):
@@ -123,7 +125,7 @@ async def test_records_that_changed_after_verification_are_not_returned(tmp_path
     ],
     ids=["epoch milliseconds", "UUID", "Avro"],
 )
-async def test_a_number_is_not_mistaken_for_a_schema_id(
+async def test_backup_does_not_mistake_a_number_for_a_schema_id(
     tmp_path: Path, value: bytes, has_schema_id: bool
 ) -> None:
     path = write_backup(tmp_path / "file", [stored(0, value={"base64": base64.b64encode(value).decode()})])

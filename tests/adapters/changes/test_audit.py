@@ -58,7 +58,7 @@ def test_audit_log_is_append_only(tmp_path: Path) -> None:
     assert [line.get("kept") for line in lines(path)] == [1, None]
 
 
-def test_a_line_cut_off_by_a_killed_writer_does_not_swallow_the_next(tmp_path: Path) -> None:
+def test_audit_log_line_cut_off_by_a_killed_writer_does_not_swallow_the_next(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
     path.write_text('{"phase":"int')
     AuditLog(path).write_intent(INTENT)

@@ -35,7 +35,7 @@ def killed(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.mark.parametrize("name", EXAMPLES)
 @pytest.mark.parametrize("step", STEPS)
-def test_intent_is_in_the_audit_log_after_a_kill(killed: Path, step: str, name: str) -> None:
+def test_change_intent_is_in_the_audit_log_after_a_kill(killed: Path, step: str, name: str) -> None:
     folder = killed / step / name
     assert int((folder / "ended").read_text()) == -signal.SIGKILL
     audit = folder / "audit.jsonl"

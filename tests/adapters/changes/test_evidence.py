@@ -43,14 +43,14 @@ async def test_change_is_done_once_the_requested_value_is_observed() -> None:
 
 
 @pytest.mark.parametrize("told", [1, None])
-async def test_other_value_or_failed_read_is_no_proof(told: int | None) -> None:
+async def test_change_is_not_confirmed_by_another_value_or_a_failed_read(told: int | None) -> None:
     assert await outcome_after(None, told) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
     with pytest.raises(UnknownOutcomeError, match=r"The connection was lost\. Is it\?"):
         await outcome_after(LOST, told)
 
 
 @pytest.mark.parametrize("is_seen", [True, False])
-def test_partial_change_is_neither_done_nor_queued(is_seen: bool) -> None:
+def test_partial_change_is_reported_as_neither_done_nor_queued(is_seen: bool) -> None:
     evidence = ChangeEvidence(
         None, is_seen, pending=OutcomeState.QUEUED, is_whole=False, notes=("One was refused.",)
     )
@@ -58,7 +58,7 @@ def test_partial_change_is_neither_done_nor_queued(is_seen: bool) -> None:
     assert (outcome.state, outcome.notes) == (OutcomeState.INCOMPLETE, ("One was refused.",))
 
 
-def test_notes_are_included_in_an_unknown_outcome() -> None:
+def test_unknown_change_outcome_includes_its_notices() -> None:
     with pytest.raises(UnknownOutcomeError, match=r"lost\. Is it\? The throttle stays on\.$"):
         evaluate_evidence(ChangeEvidence(LOST, False, unknown="Is it?", notes=("The throttle stays on.",)))
 

@@ -64,7 +64,7 @@ async def test_create_topic_plan_is_complete_and_sends_nothing(
     assert audit_lines(paths) == []
 
 
-async def test_plan_labels_cluster_defaults(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_create_topic_plan_labels_cluster_defaults(admin: FakeAdmin, operator_of: Make) -> None:
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request == (
         "CreateTopics: orders, partitions from the cluster default (1), replication factor from the cluster "
@@ -93,7 +93,7 @@ async def test_create_topic_waits_until_every_partition_has_a_leader(
     assert phases(paths) == [("intent", None), ("result", "done")]
 
 
-async def test_the_intent_is_on_disk_before_the_request(
+async def test_audit_intent_is_on_disk_before_the_request(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -132,7 +132,9 @@ async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmi
         await operator.apply(plan)
 
 
-async def test_outcome_reports_brokers_with_stale_metadata(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_change_outcome_reports_brokers_with_stale_metadata(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.other_views = [None]
@@ -229,7 +231,7 @@ async def test_each_create_topics_error_has_its_own_message(
     assert phases(paths) == [("intent", None), ("result", "refused")]
 
 
-async def test_a_validation_that_times_out_says_so_and_keeps_the_error_class(
+async def test_timed_out_topic_validation_is_reported_and_keeps_its_error_class(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def time_out(*_: object, **__: object) -> ChangeResult:
@@ -382,7 +384,7 @@ async def test_each_delete_topics_error_has_its_own_message(
 
 
 @pytest.mark.parametrize("mark", [True, None])
-async def test_zookeeper_deletion_is_queued_until_the_marker_is_gone(
+async def test_zookeeper_topic_deletion_is_queued_until_the_delete_topic_znode_is_gone(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths, mark: bool | None
 ) -> None:
     admin.mode = Mode.ZOOKEEPER
@@ -399,7 +401,7 @@ async def test_zookeeper_deletion_is_queued_until_the_marker_is_gone(
     assert phases(paths)[-1] == ("result", "queued")
 
 
-async def test_zookeeper_deletion_is_done_once_the_marker_is_gone(
+async def test_zookeeper_topic_deletion_is_done_once_the_delete_topic_znode_is_gone(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     admin.mode = Mode.ZOOKEEPER
@@ -421,7 +423,7 @@ async def test_zookeeper_deletion_is_done_once_the_marker_is_gone(
         (("payments.*",), False),
     ],
 )
-async def test_a_plan_warns_of_a_pattern_that_was_meant_as_a_regular_expression(
+async def test_plan_warns_of_a_topic_pattern_that_was_meant_as_a_regular_expression(
     admin: FakeAdmin, operator_of: Make, patterns: tuple[str, ...], warns: bool
 ) -> None:
     admin.put("orders", ((1, 2),))

@@ -29,7 +29,7 @@ def executor(cluster: InMemoryFeatures, tmp_path: Path) -> ChangeExecutor:
 @pytest.mark.parametrize(
     ("release", "undo"), [("4.2", "This can be undone"), ("4.3", "This cannot be undone")]
 )
-async def test_finalize_plan_sends_only_a_validate_only_request(
+async def test_finalize_upgrade_plan_sends_only_a_validate_only_request(
     cluster: InMemoryFeatures, executor: ChangeExecutor, release: str, undo: str
 ) -> None:
     assert (await executor.plan(FinalizeUpgrade(release))).undo.startswith(undo)
@@ -38,7 +38,7 @@ async def test_finalize_plan_sends_only_a_validate_only_request(
     ]
 
 
-async def test_finalize_is_refused_if_a_broker_is_fenced_after_planning(
+async def test_finalize_upgrade_is_refused_if_a_broker_is_fenced_after_planning(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
@@ -48,7 +48,7 @@ async def test_finalize_is_refused_if_a_broker_is_fenced_after_planning(
     assert not cluster.admin.link.changes
 
 
-async def test_finalize_is_refused_if_a_broker_disappears_after_planning(
+async def test_finalize_upgrade_is_refused_if_a_broker_disappears_after_planning(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
@@ -58,7 +58,7 @@ async def test_finalize_is_refused_if_a_broker_disappears_after_planning(
     assert not cluster.admin.link.changes
 
 
-async def test_a_running_migration_is_neither_finalized_nor_reversible(
+async def test_running_kraft_migration_can_be_neither_finalized_nor_reverted(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.is_migrating, cluster.finalized = True, {"metadata.version": 21}
@@ -67,7 +67,7 @@ async def test_a_running_migration_is_neither_finalized_nor_reversible(
     assert "cannot be undone" in plan.undo
 
 
-async def test_a_node_of_an_unknown_release_is_refused(
+async def test_finalize_upgrade_is_refused_for_a_node_of_an_unknown_release(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.other_apis[ApiKey.FETCH] = VersionRange(0, 99)
@@ -75,7 +75,7 @@ async def test_a_node_of_an_unknown_release_is_refused(
     assert "newer than this version of ktui" in plan.refusals[0].sentence
 
 
-async def test_a_plan_that_was_never_validated_stays_refused(
+async def test_finalize_upgrade_plan_that_was_never_validated_stays_refused(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.admin.dead.add(2)
@@ -86,7 +86,7 @@ async def test_a_plan_that_was_never_validated_stays_refused(
     assert not cluster.admin.link.changes
 
 
-async def test_controller_validation_error_is_reported(
+async def test_finalize_upgrade_reports_a_controller_validation_error(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.errors[ApiKey.UPDATE_FEATURES] = (95, "Controller 7 only supports versions 1-21")
@@ -94,6 +94,6 @@ async def test_controller_validation_error_is_reported(
         await executor.plan(FinalizeUpgrade("4.4"))
 
 
-async def test_an_unknown_release_is_refused(executor: ChangeExecutor) -> None:
+async def test_finalize_upgrade_refuses_an_unknown_release(executor: ChangeExecutor) -> None:
     with pytest.raises(ConfigError, match="newer than this version of ktui"):
         await executor.plan(FinalizeUpgrade("4.5"))

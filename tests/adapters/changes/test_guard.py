@@ -29,7 +29,7 @@ def refusing_guards(guard: ChangeGuard, change: GuardedChange) -> list[GuardName
     return [refusal.guard for refusal in guard.refusals(change)]
 
 
-def test_guard_allows_a_change_that_matches_no_restriction() -> None:
+def test_change_guard_allows_a_change_that_matches_no_restriction() -> None:
     assert (
         refusing_guards(
             ChangeGuard.from_config(ConnectionConfig(expect_cluster_id="a", protected_topics=("pay*",))),
@@ -40,7 +40,7 @@ def test_guard_allows_a_change_that_matches_no_restriction() -> None:
 
 
 @pytest.mark.parametrize("cluster_id", [None, "b"])
-def test_unknown_or_unexpected_cluster_id_is_refused(cluster_id: str | None) -> None:
+def test_change_is_refused_for_an_unknown_or_unexpected_cluster_id(cluster_id: str | None) -> None:
     assert refusing_guards(ChangeGuard(expect_cluster_id="a"), guarded_change(cluster_id=cluster_id)) == [
         GuardName.CLUSTER
     ]
@@ -53,7 +53,7 @@ def test_check_same_cluster_rejects_a_different_cluster_id() -> None:
 
 
 @pytest.mark.parametrize("name", ["__consumer_offsets", "__transaction_state", "__cluster_metadata"])
-def test_kafka_internal_topics_are_guarded_by_name(name: str) -> None:
+def test_kafka_internal_topics_are_protected_from_changes_by_name(name: str) -> None:
     assert refusing_guards(ChangeGuard(), guarded_change(ChangeSubject.topics("orders", name))) == [
         GuardName.INTERNAL
     ]
@@ -66,12 +66,12 @@ def test_kafka_internal_topics_are_guarded_by_name(name: str) -> None:
     )
 
 
-def test_topic_flagged_internal_by_the_broker_is_guarded() -> None:
+def test_topic_flagged_internal_by_the_broker_is_protected_from_changes() -> None:
     assert refusing_guards(ChangeGuard(), guarded_change(is_internal=True)) == [GuardName.INTERNAL]
 
 
 @pytest.mark.parametrize("typed", [None, "", "order", "Orders", "orders ", "orders\n"])
-def test_confirmation_name_must_match_exactly(typed: str | None) -> None:
+def test_confirmation_topic_name_must_match_exactly(typed: str | None) -> None:
     with pytest.raises(GuardError, match="orders was not deleted") as caught:
         check_confirmation(ORDERS, "deleted", Confirmation.name("orders"), typed)
     assert caught.value.guard is GuardName.NAME
@@ -104,7 +104,7 @@ def test_protected_patterns_apply_only_to_topics() -> None:
     assert refusing_guards(guard, guarded_change(ChangeSubject(SubjectKind.GROUP, ("orders",)))) == []
 
 
-def test_read_only_flag_of_a_guard_is_immutable() -> None:
+def test_read_only_flag_of_a_change_guard_is_immutable() -> None:
     guard = ChangeGuard(is_read_only=True)
     with pytest.raises(dataclasses.FrozenInstanceError):
         guard.is_read_only = False  # type: ignore[misc]

@@ -89,7 +89,7 @@ def gate(tmp_path: Path, operation: Operation[Any]) -> Gate:
     return Gate(tmp_path, operation)
 
 
-def test_operations_and_examples_correspond_one_to_one() -> None:
+def test_every_change_operation_has_exactly_one_test_example() -> None:
     assert set(EXAMPLES) == set(OPERATIONS_BY_NAME)
     assert len(OPERATIONS_BY_NAME) == len(OPERATIONS)
     for name, example in EXAMPLES.items():
@@ -101,7 +101,7 @@ def test_every_mutating_command_names_a_registered_operation() -> None:
 
 
 @EVERY
-async def test_a_plan_is_complete_and_sends_nothing(gate: Gate) -> None:
+async def test_plan_of_every_operation_is_complete_and_sends_nothing(gate: Gate) -> None:
     plan = await gate.plan()
     assert plan.refusals == ()
     assert plan.operation == gate.operation.name
@@ -170,7 +170,7 @@ async def test_operation_on_a_protected_topic_is_refused(gate: Gate) -> None:
 
 
 @ABOUT_TOPICS
-async def test_internal_topic_is_refused_by_operations_that_guard_it(gate: Gate) -> None:
+async def test_internal_topic_is_refused_by_operations_that_protect_internal_topics(gate: Gate) -> None:
     change = gate.example.internal
     assert change is not None
     gate.admin.put("__consumer_offsets", ((1, 2), (2, 3)), is_internal=True, leaders=(2, 3))
@@ -196,7 +196,7 @@ async def test_operation_is_refused_if_a_permission_is_known_to_be_missing(gate:
 
 
 @EVERY
-async def test_any_one_of_the_alternative_permissions_is_enough(gate: Gate) -> None:
+async def test_operation_is_allowed_with_any_one_of_its_alternative_permissions(gate: Gate) -> None:
     for need in gate.operation.required_permissions((await gate.plan()).change):
         for permission in need.any_of[1:]:
             gate.admin.granted[permission.kind, permission.name] = frozenset()
@@ -208,7 +208,9 @@ async def test_any_one_of_the_alternative_permissions_is_enough(gate: Gate) -> N
 
 @EVERY
 @pytest.mark.parametrize("typed", [None, "", "order", "YES", "orders ", "orders\n"])
-async def test_inexact_confirmation_is_refused(gate: Gate, typed: str | None) -> None:
+async def test_operation_is_refused_if_the_confirmation_does_not_match_exactly(
+    gate: Gate, typed: str | None
+) -> None:
     operator = gate.operator()
     plan = await gate.plan(operator)
     if plan.confirmation.kind is ConfirmKind.NONE:
@@ -229,7 +231,7 @@ async def test_unwritable_audit_log_refuses_every_operation(gate: Gate) -> None:
 
 @EVERY
 @pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER])
-async def test_the_intent_is_written_before_anything_is_sent(gate: Gate, mode: Mode) -> None:
+async def test_audit_intent_is_written_before_anything_is_sent(gate: Gate, mode: Mode) -> None:
     if mode not in gate.example.modes:
         return
     gate.admin.mode = mode

@@ -30,7 +30,7 @@ def tombstones(partitioner: str | None = None) -> Produce:
         (len, "No known partitioner"),
     ],
 )
-async def test_missed_keys_get_a_warning(
+async def test_produce_plan_warns_if_keys_would_miss_their_existing_partitions(
     admin: FakeAdmin, operator_of: Make, place: Callable[[bytes], int], advice: str
 ) -> None:
     fill(admin, place)
@@ -40,7 +40,7 @@ async def test_missed_keys_get_a_warning(
 
 
 @pytest.mark.parametrize("partitioner", ["auto", "crc32"])
-async def test_the_right_partitioner_reaches_every_key(
+async def test_matching_partitioner_sends_every_key_to_its_existing_partition(
     admin: FakeAdmin, operator_of: Make, partitioner: str
 ) -> None:
     fill(admin, crc32)
@@ -51,7 +51,9 @@ async def test_the_right_partitioner_reaches_every_key(
     assert [record.partition for record in admin.writer_made.stored] == [crc32(key) % 6 for key in KEYS]
 
 
-async def test_a_topic_without_compaction_is_not_read(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_key_placement_check_does_not_read_an_uncompacted_topic(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     fill(admin, crc32, "delete")
     assert (await operator_of().plan(tombstones())).warnings == ()
     assert [api for api, _ in admin.link.sent] == [ApiKey.DESCRIBE_CONFIGS]
@@ -62,7 +64,9 @@ async def test_auto_partitioner_warns_when_it_has_to_guess(admin: FakeAdmin, ope
     assert "Assuming murmur2" in (await operator_of().plan(tombstones("auto"))).warnings[0]
 
 
-async def test_an_offline_partition_does_not_hide_the_other_keys(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_key_placement_check_covers_other_keys_when_a_partition_is_offline(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     fill(admin, crc32)
     admin.put("users", ((1,),) * 6, topic_id=admin.topics["users"].id, leaderless=(2,))
     assert "--partitioner crc32" in (await operator_of().plan(tombstones())).warnings[-1]

@@ -6,7 +6,7 @@ from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 
 
-def test_production_starts_locked_unless_writes_are_allowed() -> None:
+def test_production_cluster_starts_locked_unless_writes_are_allowed() -> None:
     assert WriteLock.from_config(ConnectionConfig(environment="production")).is_locked
     assert not WriteLock.from_config(ConnectionConfig(environment="production", allows_writes=True)).is_locked
     assert not WriteLock.from_config(ConnectionConfig(environment="staging")).is_locked
@@ -33,12 +33,12 @@ def test_production_environment_is_recognized_in_any_spelling(word: str) -> None
         None,
     ],
 )
-def test_other_environments_are_not_locked(word: str | None) -> None:
+def test_non_production_environments_are_not_locked(word: str | None) -> None:
     assert not WriteLock.from_config(ConnectionConfig(environment=word)).is_locked
     assert not WriteLock.from_config(ConnectionConfig()).is_locked
 
 
-def test_unlock_expires_after_its_duration() -> None:
+def test_production_unlock_expires_after_its_duration() -> None:
     now = [100.0]
     lock = WriteLock(is_locked=True, monotonic=lambda: now[0])
     assert (lock.is_locked, lock.remaining_s) == (True, None)
@@ -50,7 +50,7 @@ def test_unlock_expires_after_its_duration() -> None:
     assert (lock.is_locked, lock.remaining_s) == (True, None)
 
 
-def test_lock_takes_effect_immediately() -> None:
+def test_production_lock_takes_effect_immediately() -> None:
     lock = WriteLock(is_locked=False)
     assert lock.remaining_s is None
     lock.lock()

@@ -28,12 +28,12 @@ __all__ = ["stage"]
         20261218130000,
     ],
 )
-def test_common_time_formats_look_like_timestamps(number: int) -> None:
+def test_common_time_formats_given_as_offsets_are_recognized_as_timestamps(number: int) -> None:
     assert looks_like_timestamp(number)
 
 
 @pytest.mark.parametrize("number", [0, 5000, 99_999_999, 9_999_999_999, 20261318, 2**63 - 1])
-def test_other_numbers_are_offsets(number: int) -> None:
+def test_numbers_that_do_not_look_like_timestamps_are_accepted_as_offsets(number: int) -> None:
     assert not looks_like_timestamp(number)
 
 
@@ -67,6 +67,6 @@ async def test_a_change_is_refused_when_a_lookup_by_time_is_inconclusive(
     assert caught.value.code == ErrorCode.INVALID_TIMESTAMP
 
 
-async def test_other_offset_beyond_the_log_end_deletes_all_records(stage: Stage) -> None:
+async def test_non_timestamp_offset_beyond_the_log_end_deletes_all_records(stage: Stage) -> None:
     plan = await stage.plan(DeleteRecords("orders", 2**63 - 1))
     assert plan.change.before == {0: 10, 1: 10}  # type: ignore[attr-defined]

@@ -201,7 +201,7 @@ async def test_topic_with_a_leaderless_partition_is_not_reported_as_empty(stage:
         (None, 10, None),
     ],
 )
-async def test_a_bulk_deletion_names_the_topics_that_may_still_be_written(
+async def test_bulk_topic_deletion_mentions_the_topics_that_may_still_be_written(
     stage: Stage, monkeypatch: pytest.MonkeyPatch, age_s: int | None, first: int, warning: str | None
 ) -> None:
     async def last_write(_: object, topic: TopicDescription) -> int | None:
@@ -216,7 +216,7 @@ async def test_a_bulk_deletion_names_the_topics_that_may_still_be_written(
     assert [text for text in plan.warnings if "writ" in text] == ([f"orders: {warning}"] if warning else [])
 
 
-async def test_a_bulk_deletion_lists_sizes_with_units(stage: Stage) -> None:
+async def test_bulk_topic_deletion_lists_sizes_with_units(stage: Stage) -> None:
     with_orders(stage.admin)
     stage.admin.size = 41 << 30
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
@@ -388,7 +388,7 @@ async def test_reassignment_without_waiting_is_reported_as_started(stage: Stage)
     assert "--clear-throttle" in outcome.notes[-1]
 
 
-async def test_definition_is_kept_for_an_unknown_deletion_when_another_is_refused(
+async def test_topic_definition_is_kept_for_an_unknown_deletion_when_another_is_refused(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with_orders(stage.admin)

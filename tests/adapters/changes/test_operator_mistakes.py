@@ -136,7 +136,7 @@ async def test_interrupted_change_is_audited_as_unknown(
     assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, message)
 
 
-def test_interruption_message_matches_the_stage() -> None:
+def test_interrupted_change_message_matches_the_stage_reached() -> None:
     spec = DeleteTopic("orders")
     messages = {stage: operation_for(spec).interruption_message(spec, stage) for stage in ChangeStage}
     assert messages[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
@@ -144,7 +144,7 @@ def test_interruption_message_matches_the_stage() -> None:
     assert messages[ChangeStage.SENT] == messages[ChangeStage.LOST] == unknown
 
 
-async def test_failure_to_audit_the_result_is_reported(
+async def test_failure_to_audit_a_change_result_is_reported(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()

@@ -33,13 +33,13 @@ async def failing() -> None:
 @pytest.mark.parametrize(
     ("question", "told"), [(returns_none(), None), (silent(), UNKNOWN), (failing(), UNKNOWN)]
 )
-async def test_best_effort_distinguishes_no_response_from_none(
+async def test_best_effort_read_distinguishes_no_response_from_none(
     question: Awaitable[None], told: object
 ) -> None:
     assert await best_effort(question, within_s=0.01) is told
 
 
-def test_unknown_has_no_truth_value() -> None:
+def test_unknown_read_result_has_no_truth_value() -> None:
     with pytest.raises(TypeError, match="UNKNOWN has no truth value"):
         bool(UNKNOWN)
     assert unknown_to_none(UNKNOWN) is None
@@ -47,7 +47,7 @@ def test_unknown_has_no_truth_value() -> None:
 
 
 @pytest.mark.parametrize(("timeout_s", "size"), [(60, 4096), (10, None)])
-def test_the_reads_of_a_plan_follow_the_timeout(
+def test_optional_reads_during_planning_respect_the_timeout(
     timeout_s: float, size: int | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     admin = FakeAdmin()

@@ -82,7 +82,9 @@ def cluster(admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change).__name__)
-async def test_the_users_of_other_topics_do_not_change_a_plan(cluster: Cluster, change: Change) -> None:
+async def test_plan_warnings_ignore_applications_that_use_other_topics(
+    cluster: Cluster, change: Change
+) -> None:
     alone = await cluster.warnings(change)
     cluster.append(SYNCS, string("others") + bytes(4), bytes(16))
     cluster.checkpoint("billing", 0, 5, "a.others")
@@ -96,7 +98,7 @@ async def test_the_users_of_other_topics_do_not_change_a_plan(cluster: Cluster, 
     ("change", "count"),
     [(DeleteTopic("orders"), 7), (DeleteRecords("orders", 6), 3), (DeleteRecords("orders", 3), None)],
 )
-async def test_deletions_count_what_the_last_offset_syncs_do_not_cover(
+async def test_deletion_plans_count_records_not_covered_by_the_last_mirror_offset_syncs(
     cluster: Cluster, change: Change, count: int | None
 ) -> None:
     cluster.sync(0, 9)
@@ -109,13 +111,15 @@ async def test_deletions_count_what_the_last_offset_syncs_do_not_cover(
     )
 
 
-async def test_a_sync_beyond_the_end_is_about_an_earlier_topic(cluster: Cluster) -> None:
+async def test_mirror_offset_sync_beyond_the_log_end_is_attributed_to_an_earlier_topic(
+    cluster: Cluster,
+) -> None:
     cluster.sync(0, 9)
     cluster.sync(1, 500)
     assert "Up to 10 records may not" in await cluster.warnings(DeleteTopic("orders"))
 
 
-async def test_records_turn_a_guessed_owner_into_evidence(cluster: Cluster) -> None:
+async def test_topic_records_confirm_the_guessed_owning_application(cluster: Cluster) -> None:
     positions = "mm2-offsets.a.internal"
     cluster.admin.put(positions, ((1,),))
     assert "positions of MirrorMaker (a guess" in await cluster.warnings(DeleteTopic(positions))
@@ -129,12 +133,14 @@ async def test_records_turn_a_guessed_owner_into_evidence(cluster: Cluster) -> N
     [DeleteTopic(CHANGELOG), DeleteRecords(CHANGELOG, 6), AddPartitions(CHANGELOG, 2)],
     ids=lambda change: type(change).__name__,
 )
-async def test_a_changelog_names_its_application(cluster: Cluster, change: Change) -> None:
+async def test_changelog_topic_warning_identifies_its_streams_application(
+    cluster: Cluster, change: Change
+) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     assert "changelog of Kafka Streams application billing (a guess" in await cluster.warnings(change)
 
 
-async def test_a_topology_is_evidence_of_the_owner(cluster: Cluster) -> None:
+async def test_streams_topology_identifies_the_application_that_owns_a_topic(cluster: Cluster) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     cluster.groups.types["billing"] = "streams"
     part = {"subtopology_id": "0", "state_changelog_topics": [{"name": CHANGELOG}]}
@@ -143,12 +149,12 @@ async def test_a_topology_is_evidence_of_the_owner(cluster: Cluster) -> None:
     assert "changelog of Kafka Streams application billing." in await cluster.warnings(DeleteTopic(CHANGELOG))
 
 
-async def test_a_reset_does_not_reset_the_state_of_an_application(cluster: Cluster) -> None:
+async def test_offset_reset_plan_warns_that_application_state_is_not_reset(cluster: Cluster) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     assert f"keeps its state in {CHANGELOG}" in await cluster.warnings(REWIND)
 
 
-async def test_a_reset_of_a_group_with_checkpoints_may_be_undone(cluster: Cluster) -> None:
+async def test_offset_reset_plan_warns_that_mirror_checkpoints_may_undo_the_reset(cluster: Cluster) -> None:
     cluster.checkpoint("shipping", 0, 3)
     assert "MirrorMaker" not in await cluster.warnings(REWIND)
     cluster.checkpoint("billing", 0, 3)
@@ -156,14 +162,16 @@ async def test_a_reset_of_a_group_with_checkpoints_may_be_undone(cluster: Cluste
 
 
 @pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change).__name__)
-async def test_a_failed_check_is_listed_and_does_not_block(cluster: Cluster, change: Change) -> None:
+async def test_failed_topic_usage_check_is_listed_and_does_not_block_the_change(
+    cluster: Cluster, change: Change
+) -> None:
     cluster.checkpoint("billing", 0, 3)
     cluster.read_error = NoResponseError("timed out")
     assert f"MirrorMaker (cannot read {CHECKPOINTS}: timed out)" in await cluster.warnings(change)
 
 
 @pytest.mark.parametrize("is_console", [True, False])
-async def test_the_plans_for_several_topics_share_one_download(
+async def test_deletion_plans_for_several_topics_download_the_topic_list_once(
     cluster: Cluster, operator_of: Make, monkeypatch: pytest.MonkeyPatch, is_console: bool
 ) -> None:
     cluster.admin.put("others", ((1,),))
@@ -180,7 +188,7 @@ async def test_the_plans_for_several_topics_share_one_download(
         assert download.await_count == attempt
 
 
-async def test_a_running_consumer_is_not_taken_for_the_application(cluster: Cluster) -> None:
+async def test_running_consumer_is_not_taken_for_the_streams_application(cluster: Cluster) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     cluster.groups.members["billing"] = [{"member_id": "one"}]
     warnings = await cluster.warnings(DeleteTopic(CHANGELOG))
@@ -195,7 +203,9 @@ def worker(cluster: Cluster) -> Iterator[StubWorker]:
         yield stub
 
 
-async def test_a_deletion_names_the_connectors(cluster: Cluster, worker: StubWorker) -> None:
+async def test_topic_deletion_plan_lists_the_connectors_that_use_the_topic(
+    cluster: Cluster, worker: StubWorker
+) -> None:
     worker.put("archive", "RUNNING")
     worker.put("unrelated", "RUNNING", topics="others")
     worker.put("router", "RUNNING", kind="source", topics="raw", transforms="route")
@@ -204,7 +214,7 @@ async def test_a_deletion_names_the_connectors(cluster: Cluster, worker: StubWor
 
 
 @pytest.mark.parametrize(("status", "is_listed"), [(500, True), (409, True), (403, False), (404, False)])
-async def test_active_topics_that_failed_this_time_are_listed(
+async def test_deletion_plan_reports_a_failed_check_of_the_active_topics_of_connectors(
     cluster: Cluster, worker: StubWorker, monkeypatch: pytest.MonkeyPatch, status: int, is_listed: bool
 ) -> None:
     monkeypatch.setattr("ktui.adapters.connectors.worker._REBALANCE_TIMEOUT_S", 0)
@@ -213,7 +223,9 @@ async def test_active_topics_that_failed_this_time_are_listed(
     assert ("Could not check connectors" in await cluster.warnings(DeleteTopic("orders"))) is is_listed
 
 
-async def test_a_deletion_names_the_subjects(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_deletion_plan_lists_the_schema_subjects(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(SubjectRegistry, "names", lambda _: ("orders-value", "orders-eu-value"))
     cluster.target = ConnectionConfig(schema_registry="http://127.0.0.1:1")
     assert "will keep subject orders-value," in await cluster.warnings(DeleteTopic("orders"))

@@ -55,7 +55,7 @@ def executor(cluster: InMemoryQuorum, tmp_path: Path) -> ChangeExecutor:
         (RemoveVoter(102), (103,), "0 → no majority"),
     ],
 )
-async def test_the_plan_counts_only_live_voters_in_the_tolerated_failures(
+async def test_voter_change_plan_counts_only_live_voters_in_the_tolerated_failures(
     cluster: InMemoryQuorum, executor: ChangeExecutor, change: Change, down: tuple[int, ...], tolerated: str
 ) -> None:
     cluster.silent_ms = dict.fromkeys(down, DOWN_MS)
@@ -66,7 +66,7 @@ async def test_the_plan_counts_only_live_voters_in_the_tolerated_failures(
     assert [each.guard for each in plan.refusals] == [GuardName.QUORUM] * ("no majority" in tolerated)
 
 
-async def test_a_removal_is_refused_if_another_voter_fails_after_planning(
+async def test_voter_removal_is_refused_if_another_voter_fails_after_planning(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(RemoveVoter(102))
@@ -77,7 +77,7 @@ async def test_a_removal_is_refused_if_another_voter_fails_after_planning(
     assert not cluster.admin.link.changes
 
 
-async def test_a_change_is_refused_if_the_voters_change_after_planning(
+async def test_voter_change_is_refused_if_the_voters_change_after_planning(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(RemoveVoter(102))
@@ -87,7 +87,7 @@ async def test_a_change_is_refused_if_the_voters_change_after_planning(
         await executor.apply(plan, typed="yes")
 
 
-async def test_the_only_voter_and_a_lagging_observer_are_refused(
+async def test_removing_the_only_voter_and_adding_a_lagging_observer_are_refused(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.voters, cluster.silent_ms = {101}, {104: DOWN_MS}
@@ -97,7 +97,7 @@ async def test_the_only_voter_and_a_lagging_observer_are_refused(
             await executor.apply(await executor.plan(change), typed="yes")
 
 
-async def test_a_removal_warns_about_the_leader_and_about_brokers_that_know_no_other_voter(
+async def test_voter_removal_warns_about_the_leader_and_about_brokers_that_know_no_other_voter(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.bootstrap_servers = "c101:9093"
@@ -108,7 +108,7 @@ async def test_a_removal_warns_about_the_leader_and_about_brokers_that_know_no_o
         assert (warning in of_leader, warning in of_follower) == (True, False)
 
 
-async def test_a_removal_warns_about_brokers_whose_only_other_voter_is_down(
+async def test_voter_removal_warns_about_brokers_whose_only_other_voter_is_down(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.voters, cluster.silent_ms = {101, 102, 103, 104}, {102: DOWN_MS}
@@ -122,7 +122,7 @@ async def test_a_removal_warns_about_brokers_whose_only_other_voter_is_down(
     [(DOWN_MS, 0, True), (0, DOWN_MS, False), (0, 0, False)],
     ids=["new disk", "previous disk", "two processes"],
 )
-async def test_only_a_replaced_voter_is_to_be_removed_for_another_disk(
+async def test_add_voter_suggests_removing_the_existing_voter_only_if_its_disk_was_replaced(
     cluster: InMemoryQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
 ) -> None:
     cluster.silent_ms, cluster.other_disks = {103: voter_ms}, {103: observer_ms}
@@ -136,7 +136,7 @@ async def test_only_a_replaced_voter_is_to_be_removed_for_another_disk(
 
 @pytest.mark.parametrize("is_committed", [False, True])
 @pytest.mark.parametrize("code", [ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER])
-async def test_an_unacknowledged_change_is_done_only_once_the_new_voters_are_committed(
+async def test_unacknowledged_voter_change_is_done_only_once_the_new_voters_are_committed(
     cluster: InMemoryQuorum, executor: ChangeExecutor, code: ErrorCode, *, is_committed: bool
 ) -> None:
     def append_and_fail(_: object) -> dict[str, object]:
@@ -154,7 +154,7 @@ async def test_an_unacknowledged_change_is_done_only_once_the_new_voters_are_com
             await applying
 
 
-async def test_an_addition_sends_the_registered_listener_and_the_observers_directory_id(
+async def test_voter_addition_sends_the_registered_listener_and_the_observers_directory_id(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     await executor.apply(await executor.plan(AddVoter(104)), typed="yes")
@@ -199,7 +199,7 @@ async def test_voter_change_is_refused_on_a_static_quorum(
 
 
 @pytest.mark.parametrize("text", ["c4:9093", "C://c4", "C://:9093", "C://0.0.0.0:9093", "C://c4:99999"])
-def test_a_listener_needs_a_name_a_host_and_a_port(text: str) -> None:
+def test_voter_listener_needs_a_name_a_host_and_a_port(text: str) -> None:
     with pytest.raises(ValueError, match="NAME://HOST:PORT"):
         parse_listener(text, FieldTimeContext(int))
 
@@ -207,7 +207,7 @@ def test_a_listener_needs_a_name_a_host_and_a_port(text: str) -> None:
 @pytest.mark.parametrize(
     ("auto_join", "silent_ms", "rejoins"), [("true", 0, True), ("true", DOWN_MS, False), ("false", 0, False)]
 )
-async def test_a_removal_warns_if_the_controller_would_rejoin(
+async def test_voter_removal_warns_if_the_controller_would_rejoin(
     cluster: InMemoryQuorum, executor: ChangeExecutor, auto_join: str, silent_ms: int, *, rejoins: bool
 ) -> None:
     cluster.auto_join, cluster.silent_ms = auto_join, {103: silent_ms}
@@ -215,7 +215,7 @@ async def test_a_removal_warns_if_the_controller_would_rejoin(
     assert ("will rejoin" in " ".join((await executor.plan(RemoveVoter(103))).warnings)) is rejoins
 
 
-async def test_a_refused_removal_does_not_advise_starting_a_replaced_voter(
+async def test_refused_voter_removal_does_not_advise_starting_a_replaced_voter(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.silent_ms, cluster.other_disks = {103: DOWN_MS}, {103: 0}

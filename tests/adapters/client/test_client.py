@@ -74,7 +74,9 @@ class Script:
         return [broker for broker, _ in self.sent]
 
 
-async def test_each_topic_has_a_description_or_an_error(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_returns_a_description_or_an_error_for_each_topic(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     cluster.denied = {"secret"}
     found = await client.describe_topics(["orders", "missing", "secret", "not a name"])
     assert isinstance(found["orders"], TopicDescription)
@@ -85,7 +87,9 @@ async def test_each_topic_has_a_description_or_an_error(cluster: FakeCluster, cl
         await client.describe_topic("secret")
 
 
-async def test_each_leader_gets_one_request(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_sends_one_request_to_each_partition_leader(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     cluster.leaders = {"orders": [1, 2, 1], "users": [2]}
     found = await client.list_offsets([*ORDERS, ("users", 0)], OffsetSpec.LATEST)
     assert list(found.items()) == [*ENDS.items(), (("users", 0), 100)]
@@ -93,7 +97,9 @@ async def test_each_leader_gets_one_request(cluster: FakeCluster, client: KafkaC
     assert len(cluster.receivers(ApiKey.METADATA)) == 1
 
 
-async def test_a_moved_leader_is_followed_and_remembered(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_follows_and_remembers_a_moved_partition_leader(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     leaders = await leaders_of(client)
     cluster.leaders["orders"][1] = 3
     assert await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders) == ENDS
@@ -102,7 +108,9 @@ async def test_a_moved_leader_is_followed_and_remembered(cluster: FakeCluster, c
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
 
 
-async def test_a_search_follows_a_moved_leader_and_waits_once_for_a_silent_one(cluster: FakeCluster) -> None:
+async def test_offset_search_follows_a_moved_leader_and_waits_once_for_a_silent_one(
+    cluster: FakeCluster,
+) -> None:
     client = KafkaClient(cluster, timeout_s=0.05)
     leaders = await leaders_of(client)
     cluster.silent, cluster.leaders["orders"][2] = {2}, 1
@@ -115,7 +123,7 @@ async def test_a_search_follows_a_moved_leader_and_waits_once_for_a_silent_one(c
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) <= 1
 
 
-async def test_a_search_does_not_mistake_a_missing_end_offset_for_an_empty_log(
+async def test_offset_search_does_not_mistake_a_missing_end_offset_for_an_empty_log(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     response = {"topics": [{"name": "orders", "partitions": [{"partition_index": 0, "offset": -1}]}]}
@@ -126,7 +134,9 @@ async def test_a_search_does_not_mistake_a_missing_end_offset_for_an_empty_log(
     assert "no offset for orders-0" in str(search.errors["orders", 0])
 
 
-async def test_without_retries_a_moved_leader_is_an_error(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_without_retries_reports_a_moved_leader_as_an_error(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     leaders = await leaders_of(client)
     cluster.leaders["orders"][1] = 3
     found = await KafkaClient(cluster, retry=NO_RETRY).list_offsets(ORDERS, OffsetSpec.LATEST, leaders)
@@ -134,7 +144,9 @@ async def test_without_retries_a_moved_leader_is_an_error(cluster: FakeCluster, 
         all_values(found)
 
 
-async def test_a_silent_broker_does_not_delay_the_retries_of_others(cluster: FakeCluster) -> None:
+async def test_unresponsive_broker_does_not_delay_client_retries_to_other_brokers(
+    cluster: FakeCluster,
+) -> None:
     client = KafkaClient(cluster, timeout_s=10 * PATIENCE_S)
     leaders = await leaders_of(client)
     cluster.silent, cluster.leaders["orders"][2] = {2}, 1
@@ -146,7 +158,7 @@ async def test_a_silent_broker_does_not_delay_the_retries_of_others(cluster: Fak
     listing.cancel()
 
 
-async def test_a_silent_broker_fails_only_its_partitions(cluster: FakeCluster) -> None:
+async def test_client_fails_only_the_partitions_of_an_unresponsive_broker(cluster: FakeCluster) -> None:
     cluster.silent = {2}
     found = await KafkaClient(cluster, timeout_s=0.01).list_offsets(ORDERS, OffsetSpec.LATEST)
     assert known_values(found) == {("orders", 0): 100, ("orders", 2): 102}
@@ -154,14 +166,18 @@ async def test_a_silent_broker_fails_only_its_partitions(cluster: FakeCluster) -
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
 
 
-async def test_a_timeout_longer_than_the_retries_still_leads_to_the_new_leader(cluster: FakeCluster) -> None:
+async def test_client_reaches_the_new_leader_even_if_a_timeout_outlasts_the_retries(
+    cluster: FakeCluster,
+) -> None:
     client = KafkaClient(cluster, timeout_s=0.02, retry=RetryPolicy(0.001))
     leaders = await leaders_of(client)
     cluster.silent, cluster.leaders["orders"][1] = {2}, 3
     assert await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders) == ENDS
 
 
-async def test_partitions_that_cannot_be_routed_say_why(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_reports_why_a_partition_cannot_be_routed(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     cluster.leaders["orders"][0] = -1
     found = await client.list_offsets([("orders", 0), ("orders", 9), ("missing", 0)], OffsetSpec.LATEST)
     assert [str(error) for error in found.values()] == [
@@ -171,7 +187,9 @@ async def test_partitions_that_cannot_be_routed_say_why(cluster: FakeCluster, cl
     ]
 
 
-async def test_a_patient_read_waits_for_an_election(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_read_with_retries_waits_for_a_leader_election(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     cluster.leaders["orders"][0] = -1
     metadata = cluster.handlers[ApiKey.METADATA]
 
@@ -186,7 +204,7 @@ async def test_a_patient_read_waits_for_an_election(cluster: FakeCluster, client
     assert send.sent == [(3, Lane.FETCH)]
 
 
-async def test_a_recreated_topic_is_not_read(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_does_not_read_a_recreated_topic(cluster: FakeCluster, client: KafkaClient) -> None:
     leaders = await leaders_of(client)
     cluster.topic_id, cluster.leaders["orders"] = UUID(int=2), [2, 3, 1]
     for _ in range(2):
@@ -194,14 +212,14 @@ async def test_a_recreated_topic_is_not_read(cluster: FakeCluster, client: Kafka
         assert all("deleted and created again" in str(error) for error in found.values())
 
 
-async def test_a_throttled_read_is_retried_until_the_time_is_up(client: KafkaClient) -> None:
+async def test_client_retries_a_throttled_read_until_the_timeout(client: KafkaClient) -> None:
     throttled = error_for_code(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     assert await client.on_leader(ApiKey.FETCH, ("orders", 0), Script(throttled, throttled, "ok")) == "ok"
     with pytest.raises(RequestError, match="quota"):
         await client.on_leader(ApiKey.FETCH, ("orders", 0), Script(throttled), retry=RetryPolicy(0.01))
 
 
-async def test_an_omitted_partition_is_an_error(client: KafkaClient) -> None:
+async def test_client_reports_a_partition_omitted_from_the_response_as_an_error(client: KafkaClient) -> None:
     async def send(link: Link, led: object) -> dict[tuple[str, int], int]:
         return {}
 
@@ -217,7 +235,7 @@ async def test_an_omitted_partition_is_an_error(client: KafkaClient) -> None:
         (error_for_code(ErrorCode.NOT_LEADER_OR_FOLLOWER), [2]),
     ],
 )
-async def test_a_change_follows_a_leader_only_if_it_was_not_sent(
+async def test_client_redirects_a_change_to_a_new_leader_only_if_it_was_not_sent(
     cluster: FakeCluster, client: KafkaClient, error: AdapterError, receivers: list[int]
 ) -> None:
     leaders, send = await leaders_of(client), Script(error, "ok")
@@ -238,7 +256,7 @@ async def test_kraft_brokers_forward_to_the_controller(cluster: FakeCluster, cli
     "rejection",
     [NOT_CONTROLLER, {"a": NOT_CONTROLLER}, [NOT_CONTROLLER], error_for_code(ErrorCode.NOT_CONTROLLER)],
 )
-async def test_where_brokers_do_not_forward_the_named_controller_is_used(
+async def test_client_uses_the_reported_controller_where_brokers_do_not_forward(
     cluster: FakeCluster, client: KafkaClient, rejection: object
 ) -> None:
     cluster.controllers, send = [3], Script(rejection, "ok")
@@ -247,14 +265,16 @@ async def test_where_brokers_do_not_forward_the_named_controller_is_used(
 
 
 @pytest.mark.parametrize("code", [0, ErrorCode.REQUEST_TIMED_OUT])
-async def test_a_change_that_may_be_applied_in_part_is_not_resent(client: KafkaClient, code: int) -> None:
+async def test_client_does_not_resend_a_change_that_may_be_partly_applied(
+    client: KafkaClient, code: int
+) -> None:
     send = Script({"a": ChangeResult(code), "b": NOT_CONTROLLER})
     await client.on_controller(send, PATIENCE_S)
     assert len(send.sent) == 1
 
 
 @pytest.mark.parametrize("first", [NOT_CONTROLLER, REFUSED])
-async def test_a_zookeeper_controller_is_followed(
+async def test_client_follows_a_moved_controller_in_zookeeper_mode(
     cluster: FakeCluster, client: KafkaClient, first: object
 ) -> None:
     cluster.is_kraft, cluster.controllers, send = False, [2, -1, 3], Script(first, "ok")
@@ -272,7 +292,9 @@ async def test_a_zookeeper_controller_is_followed(
         error_for_code(ErrorCode.REQUEST_TIMED_OUT),
     ],
 )
-async def test_a_change_is_not_resent_after_other_errors(client: KafkaClient, error: AdapterError) -> None:
+async def test_client_does_not_resend_a_change_after_an_error_unrelated_to_routing(
+    client: KafkaClient, error: AdapterError
+) -> None:
     send = Script(error, error, "ok")
     with pytest.raises(type(error)):
         await client.on_controller(send, PATIENCE_S)
@@ -281,11 +303,13 @@ async def test_a_change_is_not_resent_after_other_errors(client: KafkaClient, er
     assert len(send.sent) == 2
 
 
-async def test_a_controller_that_keeps_moving_is_reported(client: KafkaClient) -> None:
+async def test_client_reports_a_controller_that_keeps_moving(client: KafkaClient) -> None:
     assert await client.on_controller(Script(NOT_CONTROLLER), 0.02) == NOT_CONTROLLER
 
 
-async def test_without_a_controller_nothing_is_sent(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_sends_no_controller_request_without_a_controller(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     cluster.is_kraft, cluster.controllers, send = False, [-1], Script("ok")
     with pytest.raises(NoResponseError, match="Nothing was sent"):
         await client.on_controller(send, 0.02)
@@ -303,7 +327,7 @@ async def test_a_timeout_mentions_a_controller_that_is_known_to_be_missing(
         await client.on_controller(Script(ConnectionLostError("no response within 1 s")), PATIENCE_S)
 
 
-async def test_a_lost_lookup_does_not_look_like_a_lost_change(
+async def test_lost_routing_lookup_is_not_reported_as_a_lost_change(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     cluster.failing = {1: ConnectionLostError("gone")}
@@ -319,7 +343,7 @@ async def test_a_known_coordinator_needs_no_lookup(cluster: FakeCluster, client:
     assert cluster.receivers(ApiKey.FIND_COORDINATOR) == []
 
 
-async def test_a_coordinator_is_followed_while_it_moves_and_loads(client: KafkaClient) -> None:
+async def test_client_follows_a_coordinator_while_it_moves_and_loads(client: KafkaClient) -> None:
     loading = {("orders", 0): ChangeResult(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)}
     send = Script(error_for_code(ErrorCode.NOT_COORDINATOR), loading, "ok")
     assert await client.on_coordinator(ApiKey.OFFSET_COMMIT, "billing", send, coordinator=3) == "ok"
@@ -336,14 +360,16 @@ async def test_a_coordinator_is_followed_while_it_moves_and_loads(client: KafkaC
         (ApiKey.INIT_PRODUCER_ID, Lane.ADMIN),
     ],
 )
-async def test_the_request_decides_the_lane(client: KafkaClient, api: ApiKey, lane: Lane) -> None:
+async def test_client_chooses_the_connection_by_request_type(
+    client: KafkaClient, api: ApiKey, lane: Lane
+) -> None:
     send = Script("ok")
     await client.on_any_broker(api, send)
     await client.on_broker(api, 3, send)
     assert send.sent == [(1, lane), (3, lane)]
 
 
-async def test_slow_and_large_reads_stay_off_the_lane_of_metadata(
+async def test_slow_and_large_reads_do_not_use_the_metadata_connection(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     await client.list_offsets([("orders", 0)], 1_700_000_000_000)

@@ -292,14 +292,16 @@ def outcome(
 
 
 @every_reader
-def test_a_brief_throttle_is_waited_out(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_record_reader_waits_out_a_brief_throttle(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     wanted = cluster_with_record()
     assert outcome(name, wanted, monkeypatch, throttle_s=0.5) == FOUND
     assert wanted.cluster.throttled_fetches == 1
 
 
 @every_reader
-def test_a_long_throttle_names_the_quota(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_record_reader_reports_the_quota_after_a_long_throttle(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     wanted = cluster_with_record()
     result = outcome(name, wanted, monkeypatch, throttle_s=60)
     if name in STREAMING:
@@ -311,7 +313,7 @@ def test_a_long_throttle_names_the_quota(name: str, monkeypatch: pytest.MonkeyPa
 
 
 @every_reader
-def test_a_moved_leader_is_followed(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_record_reader_follows_a_moved_leader(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     wanted = cluster_with_record()
     wanted.cluster.on_next_fetch = wanted.cluster.move_leaders
     assert outcome(name, wanted, monkeypatch) == FOUND
@@ -319,7 +321,9 @@ def test_a_moved_leader_is_followed(name: str, monkeypatch: pytest.MonkeyPatch) 
 
 
 @every_reader
-def test_a_silent_broker_is_reported(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_record_reader_reports_an_unresponsive_broker(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     wanted = cluster_with_record()
     wanted.cluster.silent = set(BROKERS)
     result = outcome(name, wanted, monkeypatch)
@@ -327,14 +331,16 @@ def test_a_silent_broker_is_reported(name: str, monkeypatch: pytest.MonkeyPatch)
 
 
 @every_reader
-def test_the_successor_of_a_silent_broker_is_read(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_record_reader_reads_from_the_successor_of_an_unresponsive_leader(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     wanted = cluster_with_record()
     wanted.cluster.silent, wanted.cluster.on_next_fetch = {1}, wanted.cluster.move_leaders
     assert outcome(name, wanted, monkeypatch) == FOUND
 
 
 @every_reader
-def test_a_record_behind_an_open_transaction_is_not_called_absent(
+def test_record_behind_an_open_transaction_is_not_reported_as_absent(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     result = outcome(name, cluster_with_record(behind_open_transaction=True), monkeypatch)
@@ -347,7 +353,9 @@ def test_a_record_behind_an_open_transaction_is_not_called_absent(
 
 
 @every_reader
-def test_compressed_batches_are_not_all_decoded_at_once(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_record_readers_do_not_decode_all_compressed_batches_at_once(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Forty megabytes in batches of two, which fit into the smallest fetch."""
     wanted = cluster_with_record(padding=2_000)
     wanted.log.begin_transaction(None, b"\0")
@@ -366,7 +374,7 @@ def test_compressed_batches_are_not_all_decoded_at_once(name: str, monkeypatch: 
 
 @pytest.mark.parametrize("name", sorted(STREAMING))
 @pytest.mark.parametrize(("local_start", "ends"), [(0, True), (10, False)])
-def test_a_stream_ends_at_a_compacted_tail_but_waits_for_tiered_storage(
+def test_record_stream_ends_at_a_compacted_tail_but_waits_for_tiered_storage(
     name: str, local_start: int, ends: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()

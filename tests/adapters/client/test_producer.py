@@ -99,7 +99,7 @@ AFTER_APPEND = [
 
 
 @pytest.mark.parametrize("code", AFTER_APPEND)
-def test_retries_keep_the_order_and_store_each_record_once(cluster: Cluster, code: int) -> None:
+def test_producer_retries_keep_the_order_and_store_each_record_once(cluster: Cluster, code: int) -> None:
     cluster.respond(lambda number, response: with_code(code) if number % 2 else response)
     writer = cluster.writer(batch_bytes=100)
     cluster.write(writer, *map(record, range(1, 31)))
@@ -107,13 +107,13 @@ def test_retries_keep_the_order_and_store_each_record_once(cluster: Cluster, cod
     assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(30, 0, 29)}, None)
 
 
-def test_a_duplicate_sequence_number_is_an_acknowledgement(cluster: Cluster) -> None:
+def test_producer_treats_a_duplicate_sequence_number_as_an_acknowledgement(cluster: Cluster) -> None:
     cluster.respond(lambda *_: with_code(ErrorCode.DUPLICATE_SEQUENCE_NUMBER))
     cluster.write(writer := cluster.writer(), record(1))
     assert writer.landed == {0: ProduceResult(1, None, None)}
 
 
-def test_lost_responses_end_in_an_unknown_outcome(cluster: Cluster) -> None:
+def test_producer_reports_an_unknown_outcome_after_lost_responses(cluster: Cluster) -> None:
     cluster.admin.link.breaks.add(ApiKey.PRODUCE)
     with pytest.raises(UnknownOutcomeError, match=r"closed the connection.*may or may not have been stored"):
         cluster.write(writer := cluster.writer(), record(1))
@@ -121,14 +121,14 @@ def test_lost_responses_end_in_an_unknown_outcome(cluster: Cluster) -> None:
     assert len(cluster.batches) > 1
 
 
-def test_a_rejection_after_a_possible_append_is_an_unknown_outcome(cluster: Cluster) -> None:
+def test_produce_rejection_after_a_possible_append_is_an_unknown_outcome(cluster: Cluster) -> None:
     codes = {1: ErrorCode.REQUEST_TIMED_OUT}
     cluster.respond(lambda number, _: with_code(codes.get(number, ErrorCode.NOT_ENOUGH_REPLICAS)))
     with pytest.raises(UnknownOutcomeError):
         cluster.write(cluster.writer(), record(1))
 
 
-def test_too_few_replicas_is_a_rejection(cluster: Cluster) -> None:
+def test_producer_treats_not_enough_replicas_as_a_rejection(cluster: Cluster) -> None:
     cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
     with pytest.raises(RequestError, match=r"^t: .* min\.insync\.replicas requires \(retried for 3s\)$"):
         cluster.write(cluster.writer(), record(1))
@@ -145,7 +145,7 @@ def test_records_for_an_unreachable_or_missing_leader_are_not_sent(
     assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(2, 0, 1)}, 2)
 
 
-def test_a_moved_leader_is_followed(cluster: Cluster) -> None:
+def test_producer_follows_a_moved_leader(cluster: Cluster) -> None:
     writer = cluster.writer()
     cluster.admin.dead.add(2)
     cluster.admin.put("t", ((1,), (3,)))
@@ -153,7 +153,7 @@ def test_a_moved_leader_is_followed(cluster: Cluster) -> None:
     assert cluster.values == [b"1"]
 
 
-def test_a_retry_does_not_write_to_a_recreated_topic(cluster: Cluster) -> None:
+def test_producer_retry_does_not_write_to_a_recreated_topic(cluster: Cluster) -> None:
     writer = cluster.writer()
     cluster.admin.dead.add(2)
     cluster.admin.put("t", ((1,), (3,)), topic_id=b"x" * 16)
@@ -162,7 +162,7 @@ def test_a_retry_does_not_write_to_a_recreated_topic(cluster: Cluster) -> None:
     assert cluster.values == []
 
 
-def test_nothing_is_sent_after_a_rejection_and_buffered_records_count_as_unwritten(cluster: Cluster) -> None:
+def test_producer_stops_after_a_rejection_and_counts_buffered_records_as_unwritten(cluster: Cluster) -> None:
     cluster.logs.rejects = lambda _: ErrorCode.INVALID_RECORD
     writer = cluster.writer(batch_bytes=100)
     with pytest.raises(RequestError, match="a compacted topic requires a key"):
@@ -170,7 +170,7 @@ def test_nothing_is_sent_after_a_rejection_and_buffered_records_count_as_unwritt
     assert (writer.first_unwritten, len(cluster.batches)) == (1, 1)
 
 
-def test_acknowledgements_count_while_another_leader_is_down(cluster: Cluster) -> None:
+def test_producer_acknowledgements_count_while_another_leader_is_down(cluster: Cluster) -> None:
     cluster.admin.dead.add(2)
     writer = cluster.writer()
 
@@ -185,7 +185,7 @@ def test_acknowledgements_count_while_another_leader_is_down(cluster: Cluster) -
     assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(1, 0, 0)}, 2)
 
 
-def test_the_writer_stops_accepting_records_while_a_leader_is_down(cluster: Cluster) -> None:
+def test_producer_stops_accepting_records_while_a_leader_is_down(cluster: Cluster) -> None:
     cluster.admin.dead.add(1)
     writer, accepted = cluster.writer(batch_bytes=100), []
 
@@ -220,20 +220,20 @@ def test_without_a_producer_id_a_possible_append_is_not_retried(cluster: Cluster
     assert cluster.values == [b"1"]
 
 
-def test_a_missing_permission_is_named(cluster: Cluster) -> None:
+def test_producer_reports_the_missing_permission(cluster: Cluster) -> None:
     cluster.deny_producer_id()
     cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
     with pytest.raises(AuthorizationError, match=r"Write on topic t\b"):
         cluster.write(cluster.writer(), record(1))
 
 
-def test_a_topic_in_an_old_format_names_its_config(cluster: Cluster) -> None:
+def test_producer_reports_the_config_of_a_topic_in_an_old_message_format(cluster: Cluster) -> None:
     cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, None)
     with pytest.raises(RequestError, match=r"message\.format\.version is older than 0\.11.* every consumer"):
         cluster.write(cluster.writer(), record(1))
 
 
-def test_throttling_is_waited_out_however_long_it_lasts(cluster: Cluster) -> None:
+def test_producer_waits_out_throttling_however_long_it_lasts(cluster: Cluster) -> None:
     times = []
 
     def throttle(_: int, response: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -246,7 +246,9 @@ def test_throttling_is_waited_out_however_long_it_lasts(cluster: Cluster) -> Non
 
 
 @pytest.mark.parametrize("known_limit", [1_000, None])
-def test_only_a_batch_that_does_not_fit_is_compressed(cluster: Cluster, known_limit: int | None) -> None:
+def test_producer_compresses_only_a_batch_that_exceeds_the_size_limit(
+    cluster: Cluster, known_limit: int | None
+) -> None:
     cluster.logs.max_bytes = 1_000
     values = [b"a" * 900, b"b" * 70_000]
     cluster.write(cluster.writer(largest_batch=known_limit), *(record(1, value=value) for value in values))
@@ -262,6 +264,6 @@ def test_a_batch_that_does_not_fit_even_compressed_is_rejected(cluster: Cluster)
     assert len(cluster.batches) == 2
 
 
-def test_a_large_batch_is_not_compressed_for_a_limit_that_is_unknown(cluster: Cluster) -> None:
+def test_producer_does_not_compress_a_large_batch_if_the_size_limit_is_unknown(cluster: Cluster) -> None:
     cluster.write(cluster.writer(), record(1, value=b"a" * (2 << 20)))
     assert [stored.data[22] & 7 for stored in cluster.logs.logs["t", 0]] == [0]

@@ -28,7 +28,7 @@ async def reads(stream: RecordStream) -> list[list[int]]:
 
 
 @pytest.mark.parametrize(("read_committed", "offsets"), [(True, [2]), (False, [0, 2, 3, 4])])
-async def test_stream_excludes_aborted_and_open_transactions_only_with_read_committed(
+async def test_record_stream_excludes_aborted_and_open_transactions_only_with_read_committed(
     cluster: LogCluster, read_committed: bool, offsets: list[int]
 ) -> None:
     log, reader = cluster.topics["t"][0], reader_of(cluster, read_committed=read_committed)
@@ -50,7 +50,7 @@ async def test_a_batch_larger_than_the_memory_limit_is_decoded_in_parts(cluster:
     assert len(cluster.fetches) == 1
 
 
-async def test_each_partition_gets_a_result_from_its_own_leader(cluster: LogCluster) -> None:
+async def test_record_reader_gets_each_partition_from_its_own_leader(cluster: LogCluster) -> None:
     cluster.topics["t"][0].log_start = 5
     cluster.topics["t"][1].append([(None, b"v")])
     results = await reader_of(cluster).fetch_many({0: 4, 1: 0}, 100, 100)
@@ -60,21 +60,21 @@ async def test_each_partition_gets_a_result_from_its_own_leader(cluster: LogClus
     assert (results[1].next_offset, len(cluster.fetches)) == (1, 2)
 
 
-async def test_a_recreated_topic_is_not_read(cluster: LogCluster) -> None:
+async def test_record_reader_does_not_read_a_recreated_topic(cluster: LogCluster) -> None:
     reader = reader_of(cluster)
     cluster.create("t")[0].append([(None, b"of another topic")])
     with pytest.raises(RequestError, match="deleted and created again"):
         await reader.fetch(0, 0, 100)
 
 
-async def test_a_missing_permission_is_named_and_not_retried(cluster: LogCluster) -> None:
+async def test_record_reader_reports_a_missing_permission_without_retrying(cluster: LogCluster) -> None:
     cluster.denied.add("t")
     with pytest.raises(AuthorizationError, match="Read on topic t"):
         await reader_of(cluster).fetch(0, 0, 100)
     assert len(cluster.fetches) == 1
 
 
-async def test_corrupt_batch_is_an_error_rather_than_skipped(cluster: LogCluster) -> None:
+async def test_record_reader_fails_on_a_corrupt_batch_instead_of_skipping_it(cluster: LogCluster) -> None:
     log = cluster.topics["t"][0]
     log.append([(None, b"a")])
     log.append([(None, b"b")])
@@ -84,7 +84,7 @@ async def test_corrupt_batch_is_an_error_rather_than_skipped(cluster: LogCluster
 
 
 @pytest.mark.parametrize("cause", ["tiered storage", "partial batch"])
-async def test_an_empty_response_before_the_end_is_an_error(cluster: LogCluster, cause: str) -> None:
+async def test_empty_fetch_response_before_the_log_end_is_an_error(cluster: LogCluster, cause: str) -> None:
     """Callers read until the stream is done, so they would otherwise repeat this fetch forever."""
     log = cluster.topics["t"][0]
     log.append([(None, b"v")])
@@ -99,7 +99,7 @@ async def test_an_empty_response_before_the_end_is_an_error(cluster: LogCluster,
 
 @pytest.mark.parametrize("list_offsets_version", [7, 8])
 @pytest.mark.parametrize("is_held_back", [False, True])
-async def test_a_compacted_tail_without_records_is_the_end(
+async def test_record_reader_treats_a_compacted_tail_without_records_as_the_log_end(
     cluster: LogCluster, list_offsets_version: int, is_held_back: bool
 ) -> None:
     cluster.versions[ApiKey.LIST_OFFSETS] = VersionRange(list_offsets_version, list_offsets_version)
@@ -113,7 +113,7 @@ async def test_a_compacted_tail_without_records_is_the_end(
     assert (stream.position, stream.is_held_back) == (5, is_held_back)
 
 
-async def test_an_empty_partition_proves_nothing_if_another_one_filled_the_response(
+async def test_empty_partition_in_a_full_fetch_response_does_not_advance_the_read_position(
     cluster: LogCluster,
 ) -> None:
     full, empty = cluster.topics["t"]
@@ -125,7 +125,7 @@ async def test_an_empty_partition_proves_nothing_if_another_one_filled_the_respo
     assert result.next_offset == 0
 
 
-async def test_a_remote_offset_is_fetched_again_with_time_to_read_it(cluster: LogCluster) -> None:
+async def test_tiered_storage_offset_is_fetched_again_with_time_to_read_it(cluster: LogCluster) -> None:
     """Kafka 3.6 and 3.7 use the fetch's maximum wait as the deadline for tiered storage."""
     log = cluster.topics["t"][0]
     log.append([(None, b"v")])

@@ -13,14 +13,14 @@ def identified(
     return ClusterIdentified(Stamp(source, 1.0), None, mode, migration=migration)
 
 
-def test_polled_zookeeper_mode_does_not_hide_a_migration() -> None:
+def test_polled_zookeeper_mode_does_not_hide_a_kraft_migration() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     snapshot = kinds.take(snapshot, identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, identified(SourceName.POLL, Mode.ZOOKEEPER))
     assert (snapshot.mode, snapshot.migration) == (Mode.MIGRATING, MIGRATION)
 
 
-def test_polled_mode_applies_once_zookeeper_stops_reporting_a_migration() -> None:
+def test_polled_cluster_mode_applies_once_zookeeper_stops_reporting_a_migration() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     snapshot = kinds.take(snapshot, identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, identified(SourceName.POLL, Mode.KRAFT))
@@ -29,7 +29,7 @@ def test_polled_mode_applies_once_zookeeper_stops_reporting_a_migration() -> Non
     assert (snapshot.mode, snapshot.migration) == (Mode.KRAFT, None)
 
 
-def test_to_events_reproduces_the_mode_in_another_tracker() -> None:
+def test_replaying_cluster_mode_events_reproduces_the_mode_in_another_tracker() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     for event in (
         identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION), identified(SourceName.POLL, Mode.ZOOKEEPER),
@@ -43,7 +43,7 @@ def test_to_events_reproduces_the_mode_in_another_tracker() -> None:
     assert again.mode is Mode.ZOOKEEPER
 
 
-def test_event_without_a_mode_leaves_the_mode_unchanged() -> None:
+def test_event_without_a_cluster_mode_leaves_the_mode_unchanged() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot(mode=Mode.KRAFT)
     snapshot = kinds.take(snapshot, ClusterIdentified(Stamp(SourceName.POLL, 1.0), "id", None))
     assert (snapshot.cluster_id, snapshot.mode) == ("id", Mode.KRAFT)

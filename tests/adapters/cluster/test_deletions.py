@@ -21,12 +21,12 @@ def cluster(*up: int, **more: object) -> ClusterSnapshot:
     return replace(ClusterSnapshot(brokers=brokers, brokers_loaded=True), **more)  # type: ignore[arg-type]
 
 
-def test_down_brokers_with_replicas_block_a_deletion() -> None:
+def test_down_brokers_with_replicas_block_a_topic_deletion() -> None:
     assert not find_deletion_blockers(MARKED, cluster(1, 2, 3))
     assert find_deletion_blockers(MARKED, cluster(1, 4)) == DeletionBlockers(brokers=(2, 3))
 
 
-def test_reassignments_and_a_missing_controller_block_a_deletion() -> None:
+def test_reassignments_and_a_missing_controller_block_a_topic_deletion() -> None:
     moving = replace(MARKED, moving=(1,))
     assert find_deletion_blockers(moving, cluster(1, 2, 3)) == DeletionBlockers(moving=(1,))
     assert find_deletion_blockers(MARKED, cluster(1, 2, 3, has_no_controller=True)).has_no_controller
@@ -38,7 +38,7 @@ def test_partitions_of_a_topic_being_deleted_count_as_healthy() -> None:
     assert replace(offline, is_deleting=False).health.offline == 1
 
 
-def test_no_broker_blocks_a_deletion_while_brokers_are_unknown() -> None:
+def test_no_broker_blocks_a_topic_deletion_while_brokers_are_unknown() -> None:
     assert not find_deletion_blockers(MARKED, ClusterSnapshot())
 
 

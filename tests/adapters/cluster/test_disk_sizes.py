@@ -12,7 +12,7 @@ def observed(broker: int, **sizes: int) -> LogDirsObserved:
     return LogDirsObserved(stamp(), broker, (), {name: {0: size} for name, size in sizes.items()})
 
 
-def test_a_topic_is_as_large_as_its_leaders_replicas() -> None:
+def test_topic_size_is_the_sum_of_its_leader_replicas() -> None:
     store, topics = SizeStore(), TopicMap.of([topic("a"), topic("b")])
     store.take(observed(1, a=100, b=0))
     store.take(observed(2, a=999, b=999))
@@ -25,7 +25,7 @@ def test_unknown_topic_size_is_absent_rather_than_zero() -> None:
     assert store.follow(topics).by_topic == {}
 
 
-def test_unchanged_sizes_return_the_same_object() -> None:
+def test_unchanged_topic_sizes_reuse_the_cached_size_map() -> None:
     store, topics = SizeStore(), TopicMap.of([topic("a")])
     store.take(observed(1, a=100))
     first = store.follow(topics)

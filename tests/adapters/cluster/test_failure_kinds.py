@@ -13,7 +13,7 @@ def recorded(code: ErrorCode, message: str) -> ReadFailure:
     return from_plain(to_plain(failure), ReadFailure)
 
 
-def test_the_error_code_outranks_the_servers_wording() -> None:
+def test_failure_classification_prefers_the_error_code_to_the_server_message() -> None:
     assert recorded(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Forbidden").is_denied
     assert recorded(ErrorCode.UNSUPPORTED_VERSION, "Not implemented").is_unsupported
     violation = recorded(ErrorCode.POLICY_VIOLATION, "requires three replicas")

@@ -32,7 +32,7 @@ from tests.adapters.cluster.clusters import partition, table
         (1, (1, 2), (1,), 3, PartitionClass.UNDER_MIN_ISR),
     ],
 )
-def test_partition_gets_the_worst_applicable_class(
+def test_partition_gets_the_worst_applicable_health_class(
     leader: int,
     replicas: tuple[int, ...],
     isr: tuple[int, ...],
@@ -46,7 +46,7 @@ def test_healthy_topic_returns_the_shared_all_healthy_object() -> None:
     assert compute_health(table(100), 2) is ALL_HEALTHY
 
 
-def test_counts_agree_with_the_classes_of_the_rows() -> None:
+def test_topic_health_counts_agree_with_the_per_partition_health_classes() -> None:
     rows = [
         partition(0),
         partition(1, 2),
@@ -70,7 +70,7 @@ def test_counts_agree_with_the_classes_of_the_rows() -> None:
     ]  # fmt: skip
 
 
-def test_short_isrs_are_not_judged_without_the_minimum() -> None:
+def test_short_isrs_are_not_classified_without_a_known_min_isr() -> None:
     health = compute_health(table(3, isr=(1,)), None)
     assert (health.under_min_isr, health.at_min_isr, health.under_replicated, health.unjudged) == (0, 0, 3, 3)
     assert health.worst is PartitionClass.UNDER_REPLICATED

@@ -32,7 +32,7 @@ def test_electable_replica_check_agrees_for_a_topic_and_a_topic_map(
 
 
 @pytest.mark.parametrize(("up", "expected", "scans"), [({2}, False, 0), ({1, 2}, True, 1)])
-def test_a_large_outage_is_not_scanned_whole(
+def test_leaderless_partition_check_does_not_scan_all_of_a_large_outage(
     up: set[int], expected: bool, scans: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topics = kraft([offline_topic(f"topic-{number:04}", (3,)) for number in range(1_000)]).topics

@@ -23,7 +23,7 @@ def test_omitted_partition_index_is_not_loaded() -> None:
     assert [row.is_loaded for row in p.partitions(packed)] == [False, False, True]
 
 
-def test_an_empty_table_has_no_partitions() -> None:
+def test_empty_partition_table_has_no_partitions() -> None:
     assert p.count_partitions(b"") == 0
     assert list(p.partitions(b"")) == []
     with pytest.raises(IndexError):
@@ -36,7 +36,7 @@ def test_with_partitions_replaces_rows_and_grows_the_table() -> None:
     assert p.partition_at(packed, 1).isr == (3,)
 
 
-def test_columns_are_views_of_int32() -> None:
+def test_partition_table_columns_are_int32_views() -> None:
     assert p.column(table(3, leader=7), p.Column.LEADER).tolist() == [7, 7, 7]
 
 
@@ -53,7 +53,7 @@ def test_partitions_are_grouped_by_leader(times: int) -> None:
 
 
 @pytest.mark.parametrize("rows", [1, 7, 300])
-def test_rows_that_differ_are_marked(rows: int) -> None:
+def test_partition_table_comparison_marks_the_rows_that_differ(rows: int) -> None:
     one = memoryview(array("i", range(rows)))
     other = array("i", range(rows))
     other[rows // 2] += 1 << 24
@@ -64,7 +64,7 @@ def test_rows_that_differ_are_marked(rows: int) -> None:
     assert p.difference_mask(rows, (one, one)) == bytes(rows)
 
 
-def test_changed_rows_batch_matches_changed_rows_for_each_pair() -> None:
+def test_batched_partition_table_comparison_matches_pairwise_comparison() -> None:
     choose = random.Random(3)
 
     def some(epoch: int) -> bytes:

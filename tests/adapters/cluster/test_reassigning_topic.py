@@ -27,14 +27,16 @@ from tests.tui.builders import kraft, partition, topic
         ((1,), 2, "1 under min ISR"),
     ],
 )
-def test_only_a_missing_old_replica_is_a_fault(isr: tuple[int, ...], min_isr: int, label: str) -> None:
+def test_reassigning_partition_is_unhealthy_only_if_an_original_replica_is_missing(
+    isr: tuple[int, ...], min_isr: int, label: str
+) -> None:
     rows = [partition(0, (1, 3, 2), isr=isr), partition(1, (1, 2))]
     moving = topic("clicks", rows, moving=(0,), settings=TopicSettings(min_isr))
     assert (moving.replication_factor, topic_health_text(moving.health).text) == (2, label)
 
 
 @pytest.mark.parametrize(("isr", "factor"), [((1, 2), 2), ((1,), None)])
-def test_factor_of_a_fully_reassigning_topic_is_inferred_or_unknown(
+def test_replication_factor_of_a_fully_reassigning_topic_is_inferred_or_unknown(
     isr: tuple[int, ...], factor: int | None
 ) -> None:
     assert topic("clicks", [partition(0, (1, 3, 2), isr=isr)], moving=(0,)).replication_factor == factor
@@ -44,7 +46,7 @@ def test_factor_of_a_fully_reassigning_topic_is_inferred_or_unknown(
     ("isr", "offline", "label"),
     [((1, 2, 3), None, "1 reassigning"), ((1, 2), (3,), "1 under-replicated"), ((1,), (), "1 at min ISR")],
 )
-def test_an_unknown_factor_hides_no_fault(
+def test_unknown_replication_factor_hides_no_fault(
     isr: tuple[int, ...], offline: tuple[int, ...] | None, label: str
 ) -> None:
     row = replace(partition(0, (1, 4, 5, 2, 3), isr=isr), offline=offline)
@@ -52,7 +54,7 @@ def test_an_unknown_factor_hides_no_fault(
     assert topic_health_text(moving.health).text == label
 
 
-def test_json_has_a_factor_while_every_partition_moves() -> None:
+def test_topic_json_has_a_replication_factor_while_every_partition_is_reassigning() -> None:
     growing = topic("clicks", [partition(0, (1, 2, 3), isr=(1,))], moving=(0,))
     assert topic_document(kraft([growing]), growing)["replication_factor"] == 3
 
@@ -60,7 +62,9 @@ def test_json_has_a_factor_while_every_partition_moves() -> None:
 @pytest.mark.parametrize(
     ("isr", "under_replicated"), [((1, 2), 0), ((1, 2, 3), 0), ((1, 3), 0), ((1,), 1), ((3,), 1)]
 )
-def test_the_isr_is_compared_with_the_original_factor(isr: tuple[int, ...], under_replicated: int) -> None:
+def test_isr_is_compared_with_the_original_replication_factor(
+    isr: tuple[int, ...], under_replicated: int
+) -> None:
     growing = topic("clicks", [partition(0, (3, 4, 1, 2), isr=isr)], moving=(0,), settings=TopicSettings(1))
     growing = replace(growing, adding=((0, (3, 4)),))
     assert (growing.replication_factor, growing.health.under_replicated) == (2, under_replicated)

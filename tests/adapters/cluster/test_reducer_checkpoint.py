@@ -16,7 +16,7 @@ DERIVED = {"_served"}
 """Derived from the other fields."""
 
 
-def test_reducer_restored_from_a_checkpoint_has_an_empty_timeline() -> None:
+def test_cluster_state_reducer_restored_from_a_checkpoint_has_an_empty_timeline() -> None:
     reducer = TimelineReducer()
     for batch in history(3):
         reducer.apply(batch)
@@ -27,7 +27,7 @@ def test_reducer_restored_from_a_checkpoint_has_an_empty_timeline() -> None:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_restored_reducer_continues_like_the_original(seed: int) -> None:
+def test_restored_cluster_state_reducer_continues_like_the_original(seed: int) -> None:
     batches = list(history(seed))
     reducer = TimelineReducer()
     for batch in batches[: 10 + seed]:
@@ -38,14 +38,14 @@ def test_restored_reducer_continues_like_the_original(seed: int) -> None:
         assert picture(other.apply(batch)) == picture(reducer.apply(batch))
 
 
-def test_every_reducer_field_is_accounted_for_in_checkpoints() -> None:
+def test_every_cluster_state_reducer_field_is_accounted_for_in_checkpoints() -> None:
     """Add a new field to `TimelineReducer.checkpoint` and `TimelineReducer.from_checkpoint`,
     then to this list.
     """
     assert set(vars(TimelineReducer())) == CHECKPOINTED | RESET_ON_RESTORE | DERIVED
 
 
-def test_empty_reducer_round_trips_through_a_checkpoint() -> None:
+def test_empty_cluster_state_reducer_round_trips_through_a_checkpoint() -> None:
     assert picture(TimelineReducer.from_checkpoint(TimelineReducer().checkpoint()).snapshot) == picture(
         TimelineReducer().snapshot
     )

@@ -67,7 +67,7 @@ def test_polled_reassignments_do_not_override_the_metadata_log() -> None:
     assert snapshot.topics.get("a").moving == (1,)  # type: ignore[union-attr]
 
 
-def test_brokers_come_from_the_log_with_polled_addresses_and_liveness() -> None:
+def test_brokers_come_from_the_metadata_log_with_polled_addresses_and_liveness() -> None:
     reducer = TimelineReducer()
     inside = [
         replace(broker(node), host="inside", port=1, rack="r", state=state_)

@@ -31,7 +31,7 @@ TWINS = lookup_replicas(intern_replicas((300, 300 + 256)))
 SETS = [(), (7,), (1, 2, 3), (3, 2, 1), (1025, 1), (1, 2, 3, 4), (70_000, 1), (-1,)]
 
 
-def test_replica_sets_and_their_numbers_correspond_one_to_one() -> None:
+def test_interned_replica_sets_and_their_ids_correspond_one_to_one() -> None:
     numbers = [intern_replicas(each) for each in SETS]
     assert len(set(numbers)) == len(SETS)
     assert [intern_replicas(list(each)) for each in SETS] == numbers
@@ -43,7 +43,7 @@ def test_replica_sets_and_their_numbers_correspond_one_to_one() -> None:
 
 
 @pytest.mark.parametrize("sets", [SETS, SETS[:5]])
-def test_preferred_leaders_come_as_a_column(sets: list[tuple[int, ...]]) -> None:
+def test_preferred_leaders_of_replica_sets_are_returned_as_a_column(sets: list[tuple[int, ...]]) -> None:
     numbers = array("i", map(intern_replicas, sets))
     assert (
         preferred_leader_column(memoryview(numbers))
@@ -64,7 +64,7 @@ def test_intern_replica_column_returns_none_for_sets_it_cannot_pack(sets: list[t
     assert intern_replica_column(rows, 0, 4 * len(sets[0]), len(sets[0])) is None
 
 
-def test_interning_supports_more_than_256_brokers() -> None:
+def test_replica_set_interning_supports_more_than_256_brokers() -> None:
     many = [(broker, broker + 1) for broker in range(2_000, 2_600)]
     numbers = [intern_replicas(each) for each in many]
     assert len(set(numbers)) == len(many)
@@ -82,7 +82,7 @@ def test_may_have_single_replica_detects_every_single_replica_set() -> None:
         assert may_have_single_replica(memoryview(array("i", [*several, intern_replicas(one)])))
 
 
-def test_concurrent_threads_intern_a_set_under_one_number() -> None:
+def test_concurrent_threads_intern_a_replica_set_under_one_number() -> None:
     met = [(each, each + 1, each + 2, each + 3) for each in range(200_000, 202_000)]
     interval = sys.getswitchinterval()
     sys.setswitchinterval(1e-6)
@@ -95,7 +95,7 @@ def test_concurrent_threads_intern_a_set_under_one_number() -> None:
     assert [lookup_replicas(number) for number in results[0]] == met
 
 
-def test_membership_mask_marks_matching_sets_and_all_large_sets() -> None:
+def test_replica_set_membership_mask_marks_matching_sets_and_all_large_sets() -> None:
     column = array("i", map(intern_replicas, SETS)).tobytes()
     marks = membership_mask(column, {1, 9})
     assert [bool(mark) for mark in marks] == [len(each) > 3 or 1 in each or 70_000 in each for each in SETS]

@@ -56,14 +56,14 @@ def test_only_changed_topic_chunks_are_recomputed():
 
 
 @pytest.mark.parametrize("gone", [{1}, {1, 2}, {2, 9}])
-def test_broker_shares_are_derived_without_recounting(gone: set[int]) -> None:
+def test_per_broker_replica_counts_are_derived_without_recounting(gone: set[int]) -> None:
     reported = TopicMap.of([topic("orders", 3), topic("elsewhere", isr=(2, 3))])
     served = ServedTopics().follow(reported, gone)
     assert served.has_shares
     assert served.shares == TopicMap(served.chunks).shares
 
 
-def test_broker_shares_are_correct_if_a_down_broker_has_the_last_replica() -> None:
+def test_per_broker_replica_counts_are_correct_if_a_down_broker_has_the_last_replica() -> None:
     reported = TopicMap.of([topic("orders", 3), topic("alone", isr=(1,))])
     served = ServedTopics().follow(reported, {1})
     assert served.shares[1] == BrokerShare(leaders=0, replicas=4, in_sync=1)

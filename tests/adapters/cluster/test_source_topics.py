@@ -31,7 +31,7 @@ def test_offline_replica_change_updates_the_topic_and_reuses_its_health() -> Non
 
 
 @pytest.mark.parametrize("seed", range(2))
-def test_incremental_counts_match_a_full_recount(seed: int) -> None:
+def test_incremental_topic_health_counts_match_a_full_recount(seed: int) -> None:
     """After random changes, health, shares and row positions equal those of freshly built
     topics.
     """

@@ -13,7 +13,7 @@ def many(count: int, partitions: int = 3) -> TopicMap:
     return TopicMap.of(topic(f"t{i:06}", partitions) for i in range(count))
 
 
-def test_row_numbers_map_to_topics_and_partitions_and_back() -> None:
+def test_topic_map_row_numbers_map_to_topics_and_partitions_and_back() -> None:
     topics = TopicMap.of(topic(f"t{i:04}", i % 5) for i in range(1000))
     rows = [(t.name, index) for t in topics for index in range(t.partition_count)]
     assert topics.partition_count == len(rows)
@@ -25,7 +25,7 @@ def test_row_numbers_map_to_topics_and_partitions_and_back() -> None:
     assert topics.row_of("absent") is None
 
 
-def test_topics_are_found_by_name_and_by_number() -> None:
+def test_topic_map_finds_topics_by_name_and_by_number() -> None:
     topics = many(1000)
     assert topics.topic_at(999).name == "t000999"
     found = topics.get("t000500")
@@ -36,7 +36,7 @@ def test_topics_are_found_by_name_and_by_number() -> None:
     assert TopicMap().get("a") is None
 
 
-def test_a_change_shares_every_chunk_that_it_does_not_touch() -> None:
+def test_topic_map_update_shares_every_unchanged_chunk() -> None:
     before = many(10 * CHUNK_SIZE)
     after = before.updated([topic("t000001", 9)], ["t000002"])
     assert len(after) == len(before) - 1
@@ -46,7 +46,7 @@ def test_a_change_shares_every_chunk_that_it_does_not_touch() -> None:
 
 @pytest.mark.thorough_except("0")
 @pytest.mark.parametrize("seed", range(5))
-def test_any_sequence_of_changes_equals_a_plain_dict(seed: int) -> None:
+def test_topic_map_matches_a_plain_dict_after_any_sequence_of_changes(seed: int) -> None:
     chance = random.Random(seed)
     topics, plain = TopicMap(), {}
     for _ in range(60):
@@ -62,7 +62,7 @@ def test_any_sequence_of_changes_equals_a_plain_dict(seed: int) -> None:
         assert max((len(chunk.topics) for chunk in topics.chunks), default=0) <= 2 * CHUNK_SIZE
 
 
-def test_shares_count_leaders_replicas_and_in_sync_of_each_broker() -> None:
+def test_topic_map_counts_leaders_replicas_and_in_sync_replicas_per_broker() -> None:
     topics = TopicMap.of([topic("a", 4), topic("b", 2, isr=(1, 3))])
     assert dict(topics.shares) == {
         1: BrokerShare(6, 6, 6),

@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.common.atomic_file import write_atomically
 
 
-def test_an_existing_file_keeps_its_permissions_and_its_link(tmp_path):
+def test_atomic_write_keeps_the_permissions_and_symlink_of_an_existing_file(tmp_path):
     real, link = tmp_path / "real", tmp_path / "link"
     real.write_text("old")
     real.chmod(0o640)
@@ -20,13 +20,13 @@ def test_an_existing_file_keeps_its_permissions_and_its_link(tmp_path):
     assert (real.read_text(), real.stat().st_mode & 0o777) == ("new", 0o640)
 
 
-def test_a_new_file_gets_the_requested_mode(tmp_path):
+def test_atomic_write_creates_a_new_file_with_the_requested_mode(tmp_path):
     write_atomically(tmp_path / "secret", b"new", mode=0o600)
 
     assert (tmp_path / "secret").stat().st_mode & 0o777 == 0o600
 
 
-def test_a_failed_write_leaves_the_old_content_and_no_temporary_file(tmp_path, monkeypatch):
+def test_failed_atomic_write_leaves_the_old_content_and_no_temporary_file(tmp_path, monkeypatch):
     def fail(descriptor):
         raise OSError(errno.ENOSPC, "No space left on device")
 
@@ -41,7 +41,7 @@ def test_a_failed_write_leaves_the_old_content_and_no_temporary_file(tmp_path, m
     assert list(tmp_path.glob("*state*")) == [path]
 
 
-def test_a_file_is_replaced_on_a_file_system_that_refuses_chmod(tmp_path, monkeypatch):
+def test_atomic_write_works_on_a_file_system_that_refuses_chmod(tmp_path, monkeypatch):
     def refuse(descriptor, mode):
         raise OSError(errno.EPERM, "Operation not permitted")
 

@@ -8,13 +8,13 @@ import pytest
 from ktui.adapters.common.concurrency import shielded
 
 
-async def test_shielded_passes_on_results_and_errors() -> None:
+async def test_shielded_task_propagates_results_and_errors() -> None:
     assert await shielded(asyncio.create_task(asyncio.sleep(0, 7))) == 7
     with pytest.raises(ValueError, match="seven"):
         await shielded(asyncio.create_task(asyncio.to_thread(int, "seven")))
 
 
-async def test_an_error_after_the_caller_was_cancelled_is_not_reported(
+async def test_shielded_task_error_after_the_caller_was_cancelled_is_not_reported(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     loop, reported = asyncio.get_running_loop(), []

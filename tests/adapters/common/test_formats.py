@@ -9,7 +9,7 @@ from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.text.formats import size
 
 
-def test_a_displayed_amount_means_the_same_when_it_is_typed():
+def test_formatted_amount_parses_back_to_the_same_value():
     chance = random.Random(1)
     for amount in (int(10 ** chance.uniform(3.1, 14)) for _ in range(2000)):
         for text in (size(amount), format_size(amount), format_throughput(amount).removesuffix("/s")):
@@ -18,11 +18,11 @@ def test_a_displayed_amount_means_the_same_when_it_is_typed():
 
 
 @pytest.mark.parametrize("amount", [1, 999, 999_999, 1 << 20, 20_000_000, 123_456_789_012])
-def test_a_configured_rate_is_not_rounded(amount):
+def test_configured_rate_is_formatted_without_rounding(amount):
     assert parse_size_bytes(format_throughput(amount, is_exact=True).removesuffix("/s")) == amount
 
 
-def test_a_limit_keeps_the_units_in_which_it_was_set():
+def test_formatted_limit_keeps_the_units_in_which_it_was_set():
     assert [format_limit(64 << 20), format_limit(1536), format_limit(2 * 10**9)] == [
         "64 MiB",
         "1.5 KiB",
@@ -30,17 +30,17 @@ def test_a_limit_keeps_the_units_in_which_it_was_set():
     ]
 
 
-def test_lists_count_the_names_that_they_omit():
+def test_abbreviated_lists_show_the_count_of_omitted_names():
     assert [first_few("ab", 2), first_few("a" * 1002, 2)] == ["a, b", "a, a and 1,000 more"]
     assert [name_brokers([1]), name_brokers([1, 2, 3])] == ["broker 1", "brokers 1, 2 and 3"]
     assert name_brokers(range(10)).endswith("6, 7 and 2 more")
 
 
 @pytest.mark.parametrize("text", ["1000 MiB", "1.25 GiB", "1.234567 MB", "999.9 MB", "1 kB", "12 bytes"])
-def test_a_limit_is_not_rounded(text):
+def test_configured_limit_is_formatted_without_rounding(text):
     assert format_limit(parse_size_bytes(text)) == text
 
 
-def test_only_a_rounded_rate_moves_up_to_the_next_unit():
+def test_rate_formatting_moves_up_to_the_next_unit_only_when_rounding():
     assert format_throughput(999_900, is_exact=True) == "999.9 kB/s"
     assert format_throughput(999_900) == "1 MB/s"

@@ -14,7 +14,7 @@ from ktui.adapters.common.gc_tuning import (
 )
 
 
-def test_a_large_allocation_is_frozen_and_gc_is_enabled_again() -> None:
+def test_large_allocation_is_frozen_by_gc_tuning_and_gc_is_enabled_again() -> None:
     before = gc.get_freeze_count()
     with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
         assert not gc.isenabled()
@@ -29,7 +29,9 @@ def test_a_small_allocation_leaves_gc_enabled() -> None:
 
 
 @pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MIN_OBJECTS_TO_FREEZE, True)])
-def test_allocations_of_unknown_size_are_frozen_only_if_large(objects: int, are_kept: bool) -> None:
+def test_allocations_of_unknown_size_are_frozen_by_gc_tuning_only_if_large(
+    objects: int, are_kept: bool
+) -> None:
     before = gc.get_freeze_count()
     with freeze_allocations():
         assert not gc.isenabled()

@@ -42,7 +42,7 @@ def masked(
         (".card", '{"schema":null,"payload":null}', {"schema": None, "payload": None}),
     ],
 )  # fmt: skip
-def test_a_mask_hides_the_fields_that_its_path_selects(field: str, before: str, after: object) -> None:
+def test_record_mask_hides_the_fields_that_its_path_selects(field: str, before: str, after: object) -> None:
     assert json.loads(masked([MaskRule("pay*", field)], before)) == after
 
 
@@ -76,7 +76,7 @@ def test_the_whole_value_is_masked_without_a_field_path_or_if_unparsable() -> No
         assert masked([MaskRule("payments", ".card")], unreadable) == "***"
 
 
-def test_a_mask_applies_only_to_its_topic_and_record_part() -> None:
+def test_record_mask_applies_only_to_its_topic_and_record_part() -> None:
     rule = MaskRule("pay?ents", part=RecordPart.KEY)
     assert masked([rule], "secret", part=RecordPart.KEY) == "***"
     assert masked([rule], "open") == "open"

@@ -22,7 +22,7 @@ def test_a_replica_being_removed_does_not_count_toward_the_replication_factor() 
     assert plan_replication_factor(MOVING, ["orders"], 3, RUNNING) == {}
 
 
-def test_only_the_partitions_with_these_indexes_are_moved() -> None:
+def test_reassignment_moves_only_the_selected_partition_indexes() -> None:
     snapshot = kraft([topic("orders", 3), topic("payments", 3)])
     assert list(plan_replication_factor(snapshot, {"orders": (1,)}, 2, {})) == [("orders", 1)]
     assert len(plan_replication_factor(snapshot, ["orders"], 2, {})) == 3

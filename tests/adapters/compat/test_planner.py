@@ -81,7 +81,7 @@ def test_a_drain_with_too_few_remaining_brokers_is_rejected() -> None:
         assign_off_broker(many, 1, CandidateBrokers({1: None, 2: None, 3: None}))
 
 
-def test_every_plan_is_a_valid_assignment() -> None:
+def test_every_reassignment_plan_is_a_valid_assignment() -> None:
     state = brokers()
     many = rows(*(row(1 + i % 6, 1 + (i + 1) % 6) for i in range(60)))
     for moves in (assign_replication_factor(many, 3, state), assign_off_broker(many, 2, state)):

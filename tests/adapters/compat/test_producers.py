@@ -67,7 +67,7 @@ class FakeConnection:
 
 
 @pytest.mark.parametrize("module", ["records.writing.producer", "kafka.producer"])
-async def test_record_writer_writes_over_the_callers_connections_with_metadata_7_or_later(
+async def test_legacy_record_writer_writes_over_the_callers_connections_with_metadata_7_or_later(
     module: str,
 ) -> None:
     logs, opened = InMemoryDeadLetters(FakeAdmin()), list[FakeConnection]()
@@ -96,7 +96,7 @@ async def test_record_writer_writes_over_the_callers_connections_with_metadata_7
     assert not any(connection.is_open for connection in opened)
 
 
-async def test_batch_writer_commits_aborts_and_raises() -> None:
+async def test_legacy_batch_writer_commits_aborts_and_raises() -> None:
     logs = with_dead_letters(FakeAdmin(), 0)
     context = ApplyContext(logs.admin, WaitPolicy(), 5, lambda _: None)
     writer = released("changes.dead_letters.writer").BatchWriter(context, logs.admin.topics, "id")
@@ -109,7 +109,7 @@ async def test_batch_writer_commits_aborts_and_raises() -> None:
         await writer.write([SimpleNamespace(topic="orders", partition=1, record=NewRecord(b"v"))])
 
 
-async def test_released_requests_complete_a_transaction() -> None:
+async def test_legacy_transaction_request_api_completes_a_transaction() -> None:
     logs = with_dead_letters(FakeAdmin(), 0)
     link, requests = logs.admin.link, released("changes.dead_letters.requests")
     assert await requests.may_use(link, "id")
@@ -127,7 +127,7 @@ async def test_released_requests_complete_a_transaction() -> None:
         await requests.produce(link, "id", ("orders", 0), batch, TIMEOUT)
 
 
-def test_refusal_of_names_the_topic_and_the_time() -> None:
+def test_produce_refusal_message_includes_the_topic_and_the_time() -> None:
     refusal_of = released("records.writing.producer").refusal_of
     error = refusal_of(ErrorCode.NOT_ENOUGH_REPLICAS, "orders", within="within 30 s")
     assert str(error).startswith("orders: ")

@@ -57,7 +57,7 @@ async def test_every_connect_cluster_is_queried_and_connectors_name_their_cluste
     }
 
 
-async def test_two_workers_of_one_cluster_list_each_connector_once(
+async def test_two_connect_workers_of_one_cluster_list_each_connector_once(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     with pytest.raises(ConfigError, match="Several Connect clusters are configured"):
@@ -86,7 +86,7 @@ def reported_by(url: str, reason: str | None = None, **places: str) -> Connector
     ],
     ids=["its connectors went to the other", "nothing is where it was", "it tells of a new one first"],
 )
-def test_two_workers_stay_one_cluster_while_their_responses_differ(
+def test_two_connect_workers_stay_one_cluster_while_their_responses_differ(
     first: ConnectorsSnapshot,
 ) -> None:
     pairs = WorkerGrouping()
@@ -102,7 +102,7 @@ def test_two_workers_stay_one_cluster_while_their_responses_differ(
     )
 
 
-def test_two_responding_workers_that_share_nothing_are_two_clusters() -> None:
+def test_two_responding_connect_workers_that_share_nothing_are_two_clusters() -> None:
     pairs = WorkerGrouping()
     merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="w")], pairs)
     now = merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="v", t="v")], pairs)
@@ -127,7 +127,7 @@ async def test_a_hanging_connect_worker_does_not_block_the_others(
     ]
 
 
-async def test_an_immediate_error_from_one_worker_does_not_time_out_the_others(
+async def test_immediate_error_from_one_connect_worker_does_not_time_out_the_others(
     two: tuple[StubWorker, StubWorker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0)

@@ -25,7 +25,7 @@ def revealed(found: ConfigSecrets) -> Mapping[str, str]:
     return {name: value.reveal() for name, value in found.items()}
 
 
-def test_an_unedited_masked_value_keeps_its_secret() -> None:
+def test_unedited_masked_connector_config_keeps_its_secret() -> None:
     shown = {name: Secret(str(value)) for name, value in NOW.masked().items()}
     assert revealed(shown) == {
         "db.password": "***", "url": "jdbc:pg://***@db/x?user=a&password=***", "pin": "***", "topics": "a",
@@ -44,12 +44,12 @@ def test_an_unedited_masked_value_keeps_its_secret() -> None:
         ("url", "jdbc:pg://elsewhere/x?password=***"),
     ],
 )
-def test_a_mask_that_matches_no_known_secret_is_rejected(name: str, text: str) -> None:
+def test_connector_config_mask_that_matches_no_known_secret_is_rejected(name: str, text: str) -> None:
     with pytest.raises(ConfigError, match=r"contains \*\*\*"):
         NOW.resolve_masked(values(**{name: text}))
 
 
-def test_a_secret_is_hidden_where_another_value_repeats_it() -> None:
+def test_connector_secret_is_hidden_where_another_value_repeats_it() -> None:
     assert REPEATED.masked()["command"] == "load --as me/*** --all"
     assert revealed(REPEATED.resolve_masked(values(command="load --as me/*** --all")))["command"].endswith(
         "hunter2 --all"
@@ -58,7 +58,7 @@ def test_a_secret_is_hidden_where_another_value_repeats_it() -> None:
         REPEATED.resolve_masked(values(command="load --as me/***"))
 
 
-def test_a_secret_is_hidden_where_a_new_value_repeats_it() -> None:
+def test_connector_secret_is_hidden_where_a_new_value_repeats_it() -> None:
     assert REPEATED.masked(values(command="load --as you/hunter2")) == {"command": "load --as you/***"}
 
 

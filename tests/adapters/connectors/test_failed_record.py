@@ -17,7 +17,7 @@ from ktui.adapters.connectors.failed_record import location_from_trace
         "topic: 'orders.v2', partition: 3, offset: 42",
     ],
 )
-def test_location_from_trace_finds_topic_partition_and_offset(words: str) -> None:
+def test_connector_stack_trace_parser_finds_topic_partition_and_offset(words: str) -> None:
     assert location_from_trace(f"a.b.ConnectException: outer\nCaused by: a.b.C: {words}\n\tat x") == (
         "orders.v2",
         3,
@@ -25,6 +25,6 @@ def test_location_from_trace_finds_topic_partition_and_offset(words: str) -> Non
     )
 
 
-def test_location_from_trace_returns_none_without_a_location() -> None:
+def test_connector_stack_trace_parser_returns_none_without_a_location() -> None:
     assert location_from_trace("a.b.ConnectException: Tolerance exceeded in error handler") is None
     assert location_from_trace(None) is None

@@ -37,7 +37,7 @@ def members_of(pool: Pool) -> ConnectMembers:
     return ConnectMembers(cast(Any, pool), lambda: SNAPSHOT)
 
 
-async def test_tasks_of_a_departed_worker_become_unassigned() -> None:
+async def test_tasks_of_a_departed_connect_worker_become_unassigned() -> None:
     pool = Pool()
     members = members_of(pool)
     assert await members.mark_departed_workers(FOUND) == FOUND
@@ -59,7 +59,7 @@ async def test_worker_groups_are_queried_once_brokers_are_known() -> None:
     assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
 
 
-async def test_no_worker_is_marked_departed_without_a_matching_group() -> None:
+async def test_no_connect_worker_is_marked_departed_without_a_matching_group() -> None:
     pool = Pool()
     pool.broker.answers |= connect_group("elsewhere:8083")
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
@@ -67,7 +67,7 @@ async def test_no_worker_is_marked_departed_without_a_matching_group() -> None:
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
 
 
-async def test_a_departed_worker_is_a_failure_event_until_its_tasks_are_reassigned() -> None:
+async def test_departed_connect_worker_is_a_failure_event_until_its_tasks_are_reassigned() -> None:
     pool, detector = Pool(), ConnectorChangeDetector()
     pool.broker.answers |= connect_group("one:8083")
     assert list(detector.update(FOUND)) == []
@@ -80,7 +80,7 @@ async def test_a_departed_worker_is_a_failure_event_until_its_tasks_are_reassign
     assert (step.state, step.is_over) == ("RUNNING", True)
 
 
-async def test_a_worker_that_joins_during_a_rebalance_is_not_marked_departed() -> None:
+async def test_connect_worker_that_joins_during_a_rebalance_is_not_marked_departed() -> None:
     pool = Pool()
     members = members_of(pool)
     await members.mark_departed_workers(FOUND)

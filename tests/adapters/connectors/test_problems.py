@@ -62,7 +62,9 @@ def test_a_failed_connector_without_tasks_is_critical() -> None:
 
 
 @pytest.mark.parametrize(("since", "severity"), [(990.0, Severity.AMBER), (700.0, Severity.RED)])
-def test_a_departed_worker_becomes_critical_if_it_does_not_return(since: float, severity: Severity) -> None:
+def test_departed_connect_worker_becomes_critical_if_it_does_not_return(
+    since: float, severity: Severity
+) -> None:
     found = problem("UNASSIGNED", task(0, "UNASSIGNED", since), gone=("w:8083",), since=since)
     assert (found.kind, found.severity, found.since) == (ProblemKind.TASK_FAILED, severity, since)
     assert (found.next, found.effect.tasks_running) == (
@@ -72,7 +74,7 @@ def test_a_departed_worker_becomes_critical_if_it_does_not_return(since: float, 
     assert found.reason == "its worker w:8083 is gone, and no other worker has taken over yet"
 
 
-def test_a_departed_worker_becomes_critical_without_a_new_snapshot() -> None:
+def test_departed_connect_worker_becomes_critical_without_a_new_snapshot() -> None:
     lost = Connector("files", "sink", "UNASSIGNED", "w:8083", gone=("w:8083",), since=NOW)
     watch, view = ProblemDetector(), ConnectorsSnapshot((lost,))
     snapshot = ClusterSnapshot()

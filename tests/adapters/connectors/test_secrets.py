@@ -27,7 +27,7 @@ from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config
         ("jdbc:oracle:thin:scott/tiger@db:1521", "jdbc:oracle:thin:***@db:1521"),
     ],
 )
-def test_secrets_in_a_text_are_hidden(text: str, shown: str) -> None:
+def test_connector_secrets_in_free_text_are_masked(text: str, shown: str) -> None:
     assert mask_credentials(text) == shown
     assert has_masked_credentials(shown)
 

@@ -14,23 +14,23 @@ from ktui.adapters.connectors.topic_pattern import TopicPattern, topic_pattern
         (r"(\w+\.)*events", "shop.eu.events", "shop.eu.events2"),
     ],
 )
-def test_a_topic_regex_must_match_the_whole_name(source: str, taken: str, other: str) -> None:
+def test_connector_topics_regex_must_match_the_whole_name(source: str, taken: str, other: str) -> None:
     pattern = TopicPattern(source)
     assert (pattern.matches(taken), pattern.matches(other)) == (True, False)
 
 
-def test_a_java_only_regex_is_ignored() -> None:
+def test_java_only_connector_topics_regex_is_ignored() -> None:
     assert topic_pattern(r"\p{Alpha}+") is None
 
 
-def test_a_non_matching_name_does_not_cause_catastrophic_backtracking() -> None:
+def test_non_matching_topic_name_does_not_cause_catastrophic_backtracking() -> None:
     """`re` alone would try for hours, and nothing can interrupt it."""
     pattern = TopicPattern(r"(\w+\.?)+-events")
     assert pattern.matches("orders-events")
     assert not pattern.matches("a_name_of_more_than_forty_letters_that_does_not_fit")
 
 
-def test_a_regex_that_times_out_is_disabled_for_all_names() -> None:
+def test_connector_regex_that_times_out_is_disabled_for_all_names() -> None:
     pattern = TopicPattern("(a|a)+-events")
     assert pattern.matches("a-events")
     assert not pattern.matches(f"{'a' * 60}-events-old")

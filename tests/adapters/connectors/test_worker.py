@@ -76,7 +76,7 @@ async def test_connectors_sort_by_worst_state_first(stub: StubWorker) -> None:
     assert [each.name for each in found] == ["orders-to-s3", "e", "d", "c", "b", "a"]
 
 
-async def test_secrets_are_hidden_also_where_a_trace_repeats_them(stub: StubWorker) -> None:
+async def test_secrets_are_hidden_also_where_a_connector_stack_trace_repeats_them(stub: StubWorker) -> None:
     stub.passwords = ["pin"]
     config = {"pin": "bucket", "s3.secret.key": "hunter2", "url": "jdbc:x://me:hunter3@db/x?password=hunter4"}
     stub.put("c", "FAILED", **config)
@@ -88,13 +88,15 @@ async def test_secrets_are_hidden_also_where_a_trace_repeats_them(stub: StubWork
     assert summarize_trace(found.tasks[0].trace) == "no *** orders (LoginException)"
 
 
-def test_masking_a_long_trace_is_fast_and_hides_only_secrets() -> None:
+def test_masking_a_long_connector_stack_trace_is_fast_and_hides_only_secrets() -> None:
     """A search that restarts at each character would take hours on this word."""
     trace = f"{'a' * 1_000_000} password = 'hunter 2' tasks=3 token=hunter3"
     assert mask_secrets(trace, {}).endswith("a password = *** tasks=3 token=***")
 
 
-async def test_all_values_are_masked_while_the_plugin_definition_is_unavailable(stub: StubWorker) -> None:
+async def test_all_connector_config_values_are_masked_while_the_plugin_definition_is_unavailable(
+    stub: StubWorker,
+) -> None:
     stub.put("c", "RUNNING", pin="1234")
     stub.refuses["GET /connector-plugins"] = (500, "")
     worker = client(stub.url)
@@ -135,7 +137,7 @@ async def test_an_unexpected_connector_list_response_raises_a_clear_error(
         await client(stub.url).connectors()
 
 
-async def test_url_credentials_are_sent_but_never_displayed(stub: StubWorker) -> None:
+async def test_connect_worker_url_credentials_are_sent_but_never_displayed(stub: StubWorker) -> None:
     stub.login = "Basic bWU6aHVudGVyMg=="
     worker = client(stub.url.replace("//", "//me:hunter2@"))
     assert len(await worker.connectors()) == 1
@@ -144,7 +146,7 @@ async def test_url_credentials_are_sent_but_never_displayed(stub: StubWorker) ->
         await client(stub.url).connectors()
 
 
-async def test_a_request_to_a_hanging_worker_times_out(stub: StubWorker) -> None:
+async def test_request_to_a_hanging_connect_worker_times_out(stub: StubWorker) -> None:
     stub.goes_on.clear()
     began = time.monotonic()
     with pytest.raises(NoResponseError, match="did not respond"):
@@ -152,7 +154,7 @@ async def test_a_request_to_a_hanging_worker_times_out(stub: StubWorker) -> None
     assert time.monotonic() - began < 2
 
 
-async def test_an_unreachable_or_plaintext_worker_is_reported_with_the_cause(stub: StubWorker) -> None:
+async def test_unreachable_or_plaintext_connect_worker_is_reported_with_the_cause(stub: StubWorker) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         gone = f"http://127.0.0.1:{server.getsockname()[1]}"
     with pytest.raises(NoResponseError, match="connection refused"):
@@ -161,7 +163,7 @@ async def test_an_unreachable_or_plaintext_worker_is_reported_with_the_cause(stu
         await client(stub.url.replace("http", "https")).connectors()
 
 
-async def test_a_request_is_retried_during_a_brief_rebalance(stub: StubWorker) -> None:
+async def test_connect_request_is_retried_during_a_brief_rebalance(stub: StubWorker) -> None:
     stub.refuses["GET /connectors/"] = (409, {"message": "a rebalance is expected"})
     asking = asyncio.create_task(client(stub.url).connector("orders-to-s3"))
     await asyncio.to_thread(wait_until, lambda: stub.asked, PATIENCE_S, "it is asked")
@@ -169,7 +171,7 @@ async def test_a_request_is_retried_during_a_brief_rebalance(stub: StubWorker) -
     assert (await asking).name == "orders-to-s3"
 
 
-async def test_a_missing_plugin_is_reported_on_connector_class(stub: StubWorker) -> None:
+async def test_missing_connector_plugin_is_reported_as_a_connector_class_error(stub: StubWorker) -> None:
     message = (
         "Failed to find any class that implements Connector and which name matches Nope, available are: …"
     )
@@ -184,7 +186,7 @@ async def test_a_missing_connector_is_reported_by_name(stub: StubWorker) -> None
         await client(stub.url).connector("nope")
 
 
-def test_a_missing_worker_url_error_names_the_option() -> None:
+def test_missing_connect_worker_url_error_names_the_option() -> None:
     with pytest.raises(ConfigError, match="--kafka-connect http://HOST:8083"):
         create_workers(ConnectionConfig())
 

@@ -27,7 +27,9 @@ async def step(counter: CauseCounter, little: InMemoryDeadLetters, within_s: flo
     return await counter.step(little.admin, NOWHERE, "a", within_s=within_s)
 
 
-async def test_causes_are_sorted_by_count_with_first_and_last_timestamps(little: InMemoryDeadLetters) -> None:
+async def test_dead_letter_causes_are_sorted_by_count_with_first_and_last_timestamps(
+    little: InMemoryDeadLetters,
+) -> None:
     little.fail(5, "too late")
     little.put((DLQ, 0), b"k", b"no headers")
     little.fail(7, "too late", [("ktui-sent-back", b"1")])
@@ -42,7 +44,9 @@ async def test_causes_are_sorted_by_count_with_first_and_last_timestamps(little:
     assert found.is_complete
 
 
-async def test_steps_count_each_record_once_and_fetch_only_new_records(little: InMemoryDeadLetters) -> None:
+async def test_incremental_dead_letter_count_reads_only_new_records_and_counts_each_once(
+    little: InMemoryDeadLetters,
+) -> None:
     counter = CauseCounter(DLQ)
     unread = [(await step(counter, little, -1)).unread for _ in range(5)]
     assert unread == [4, 3, 2, 1, 0]
@@ -53,21 +57,23 @@ async def test_steps_count_each_record_once_and_fetch_only_new_records(little: I
     assert [read.topics[0].partitions[0].fetch_offset for read in fetches] == [5]
 
 
-async def test_a_recreated_topic_is_counted_from_the_start(little: InMemoryDeadLetters) -> None:
+async def test_recreated_dead_letter_topic_is_counted_from_the_start(little: InMemoryDeadLetters) -> None:
     counter = CauseCounter(DLQ)
     await step(counter, little)
     little.admin.put(DLQ, ((1,),), topic_id=b"another one.....")
     assert (await step(counter, little)).records == 5
 
 
-async def test_a_leaderless_partition_is_not_treated_as_empty(little: InMemoryDeadLetters) -> None:
+async def test_dead_letter_count_does_not_treat_a_leaderless_partition_as_empty(
+    little: InMemoryDeadLetters,
+) -> None:
     little.admin.put(DLQ, ((1,), (2,)), topic_id=little.admin.topics[DLQ].id, leaderless=(1,))
     found = await step(CauseCounter(DLQ), little)
     assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
     assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader.",)
 
 
-async def test_an_open_transaction_makes_the_count_incomplete_until_it_ends(
+async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_ends(
     little: InMemoryDeadLetters,
 ) -> None:
     stored, counter = little.logs[DLQ, 0][0], CauseCounter(DLQ)
@@ -80,7 +86,7 @@ async def test_an_open_transaction_makes_the_count_incomplete_until_it_ends(
     assert (found.records, found.is_complete) == (5, True)
 
 
-async def test_memory_does_not_grow_with_the_compressed_batches_of_all_partitions() -> None:
+async def test_dead_letter_count_memory_does_not_grow_with_the_compressed_batches_of_all_partitions() -> None:
     """Each of the 24 partitions has one batch that decompresses to 4 MB."""
     cluster = LogCluster()
     for log in cluster.create(DLQ, 24):
@@ -95,7 +101,9 @@ async def test_memory_does_not_grow_with_the_compressed_batches_of_all_partition
     assert peak < 56 << 20
 
 
-async def test_a_corrupt_batch_is_still_reported_in_later_steps(little: InMemoryDeadLetters) -> None:
+async def test_dead_letter_count_keeps_reporting_a_corrupt_batch_in_later_steps(
+    little: InMemoryDeadLetters,
+) -> None:
     stored, counter = little.logs[DLQ, 0][1], CauseCounter(DLQ)
     stored.data = stored.data[:-1] + b"?"
     for _ in range(2):
@@ -104,7 +112,7 @@ async def test_a_corrupt_batch_is_still_reported_in_later_steps(little: InMemory
         assert "offset 1 is corrupt" in found.faults[0]
 
 
-async def test_reaching_the_record_and_cause_limits_is_reported(
+async def test_dead_letter_count_reports_reaching_its_record_and_cause_limits(
     little: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)

@@ -22,7 +22,7 @@ from tests.adapters.dead_letters.old_journals import FORMAT_1
 IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]
 
 
-def test_targets_survive_a_rewrite(tmp_path: Path) -> None:
+def test_dlq_send_back_journal_keeps_its_target_topics_after_a_rewrite(tmp_path: Path) -> None:
     path = tmp_path / "journal"
     journal = Journal(path)
     for batch in (
@@ -39,7 +39,7 @@ def test_targets_survive_a_rewrite(tmp_path: Path) -> None:
     assert sent.last == JournalBatch((IDS[5],), None, ("c",))
 
 
-def test_format_1_is_read_whole_and_survives_a_rewrite(tmp_path: Path) -> None:
+def test_format_1_dlq_send_back_journal_is_read_completely_and_survives_a_rewrite(tmp_path: Path) -> None:
     path = tmp_path / "journal"
     path.write_bytes(FORMAT_1.read_bytes())
     for _ in range(2):
@@ -50,14 +50,16 @@ def test_format_1_is_read_whole_and_survives_a_rewrite(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("targets", ['[["a",2]]', '[["a",2],["b",-1]]', '"a"', '[["a","1"]]'])
-def test_journal_targets_that_do_not_match_the_records_are_rejected(tmp_path: Path, targets: str) -> None:
+def test_dlq_send_back_journal_targets_that_do_not_match_the_records_are_rejected(
+    tmp_path: Path, targets: str
+) -> None:
     path = tmp_path / "journal"
     path.write_text(f'{{"letters":[[0,0,0]],"written":null,"targets":{targets}}}\n')
     with pytest.raises(ConfigError, match="line 1"):
         read_journal(path)
 
 
-async def test_the_last_batch_is_unknown_without_describe_on_its_target() -> None:
+async def test_last_dlq_send_back_batch_is_unknown_without_describe_on_its_target_topic() -> None:
     admin = FakeAdmin(look_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
     assert (
         await check_batch_outcome(admin, JournalBatch((IDS[0],), ProducedRecordLocation("orders", 0, 0, 7)))

@@ -45,7 +45,7 @@ def cloud_stream_headers(topic: str, partition: int, offset: int, exception: str
     "headers_of",
     [connect_headers, spring_headers, retry_headers, cloud_stream_headers, quarkus_headers, streams_headers],
 )
-def test_origin_and_cause_are_parsed_and_only_failure_headers_are_removed(
+def test_dead_letter_origin_and_cause_are_parsed_and_only_failure_headers_are_removed(
     headers_of: Callable[..., Headers],
 ) -> None:
     headers = (*OWN[:2], *headers_of("orders", 3, 12_345, "com.shop.Unknown", "no customer c42"), *OWN[2:])
@@ -65,7 +65,7 @@ def test_origin_and_cause_are_parsed_and_only_failure_headers_are_removed(
         ({"MT-Fault-Message": b"no", "MT-Fault-Timestamp": b"1", "MT-Reason": b"fault"}, None, "no"),
     ],
 )  # fmt: skip
-def test_frameworks_with_fewer_headers_give_a_partial_origin_or_cause(
+def test_frameworks_with_fewer_headers_give_a_partial_dead_letter_origin_or_cause(
     headers: dict[str, bytes], origin: object, message: str | None
 ) -> None:
     read = letter([*headers.items()])
@@ -73,7 +73,7 @@ def test_frameworks_with_fewer_headers_give_a_partial_origin_or_cause(
     assert application_headers(tuple(headers.items())) == ()
 
 
-def test_the_first_failure_gives_the_origin_and_the_last_gives_the_cause() -> None:
+def test_dead_letter_origin_comes_from_the_first_failure_and_cause_from_the_last() -> None:
     for second in (connect_headers, spring_headers):
         headers = (*connect_headers("orders", 1, 2, "A", "first"), *second("orders-dlq", 0, 9, "B", "second"))
         assert letter(headers).origin == ("orders", 1, 2)
@@ -87,7 +87,7 @@ def test_a_record_that_was_only_copied_is_not_a_dead_letter() -> None:
     assert application_headers(headers) == headers
 
 
-def test_a_cause_id_is_stable() -> None:
+def test_dead_letter_cause_id_is_stable() -> None:
     """Scripts store the ID: a prefix of the SHA-256 of the three NUL-separated texts."""
     headers = connect_headers("orders", 1, 2, "X", "no customer c42")
     assert letter(headers).cause.outer_id == "3efe96c7"
@@ -103,7 +103,9 @@ def with_trace(headers_of: Callable[..., Headers], *lines: str) -> DeadLetter:
 @pytest.mark.parametrize(
     "headers_of", [connect_headers, spring_headers, retry_headers, cloud_stream_headers, streams_headers]
 )
-def test_the_root_cause_separates_failures_behind_one_wrapper(headers_of: Callable[..., Headers]) -> None:
+def test_dead_letter_root_cause_separates_failures_behind_one_wrapper(
+    headers_of: Callable[..., Headers],
+) -> None:
     roots = ("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid")
     suppressed = ("\tSuppressed: a.Close", "\tCaused by: a.Other")
     one, two, other = (
@@ -116,14 +118,14 @@ def test_the_root_cause_separates_failures_behind_one_wrapper(headers_of: Callab
     assert one.outer_id == other.outer_id == with_trace(headers_of).cause.id
 
 
-def test_quarkus_has_the_root_cause_in_headers() -> None:
+def test_quarkus_dead_letter_root_cause_is_read_from_headers() -> None:
     assert letter(quarkus_headers("orders", 0, 0, "X", "no")).cause[4:] == (
         "java.sql.SQLException",
         "no rows",
     )
 
 
-def test_a_root_cause_that_repeats_the_exception_keeps_the_id() -> None:
+def test_dead_letter_root_cause_that_repeats_the_exception_keeps_the_id() -> None:
     assert (
         with_trace(spring_headers, "Caused by: a.Wrapper: failed").cause == with_trace(spring_headers).cause
     )
@@ -137,7 +139,7 @@ def test_a_root_cause_that_repeats_the_exception_keeps_the_id() -> None:
         ('"customer" is null', '"customer" is null'),
     ],
 )
-def test_quoted_input_does_not_create_a_separate_root_cause(message: str, without: str) -> None:
+def test_quoted_input_does_not_create_a_separate_dead_letter_root_cause(message: str, without: str) -> None:
     assert with_trace(connect_headers, f"Caused by: a.Parse: {message}").cause.root_message == without
 
 
@@ -151,11 +153,11 @@ def test_quoted_input_does_not_create_a_separate_root_cause(message: str, withou
         ('"customer" is null', '"customer" is null'),
     ],
 )
-def test_numbers_and_ids_do_not_create_a_separate_cause(message: str, without: str) -> None:
+def test_numbers_and_ids_do_not_create_a_separate_dead_letter_cause(message: str, without: str) -> None:
     assert normalize_error_message(message) == without
 
 
-def test_arbitrary_headers_cause_no_error_and_no_negative_offset() -> None:
+def test_arbitrary_dead_letter_headers_cause_no_error_and_no_negative_offset() -> None:
     chance = random.Random(1)
     names = [name for one in CONVENTIONS for name in (one.sign, *one.origin, *one.message, "ktui-sent-back")]
     values = (None, b"", b"-1", b"\xff" * 4, b"\xff" * 8, b"9" * 5_000, "²".encode(), b"7")
@@ -177,7 +179,7 @@ def test_dead_letter_topics_are_recognized_by_name() -> None:
     assert all(map(may_be_dead_letter_topic, ("error.orders.billing", "a-parking-lot", "a-poison")))
 
 
-def test_quarkus_puts_the_second_failure_before_the_first() -> None:
+def test_quarkus_dead_letter_headers_list_the_second_failure_before_the_first() -> None:
     second, first = (
         quarkus_headers("orders-dlq", 0, 9, "B", "second"),
         quarkus_headers("orders", 1, 2, "A", "first"),

@@ -42,7 +42,7 @@ def test_a_dead_letter_is_masked_by_the_rules_of_every_topic_it_passed_through(
         assert tail_text.record_line(letter, None, DECODER).endswith(f"  {shown}\n")
 
 
-async def test_a_copy_of_the_value_in_a_header_is_masked() -> None:
+async def test_copy_of_the_value_in_a_dead_letter_header_is_masked() -> None:
     headers = (*quarkus_headers("orders", 0, 1, "X", "no"), ("deserialization-failure-data", ORDER))
     letter = record(topic="dlq", value=None, headers=headers)
     line = record_json.record_line(letter, DECODER)

@@ -16,7 +16,7 @@ from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
     ("is_open", "why"),
     [(True, "the original record could not be read (a transaction is still open)"), (False, ORIGINAL_GONE)],
 )
-async def test_an_original_behind_an_open_transaction_is_not_reported_as_deleted(
+async def test_original_of_a_dead_letter_behind_an_open_transaction_is_not_reported_as_deleted(
     is_open: bool, why: str
 ) -> None:
     little = with_dead_letters(FakeAdmin(), 1)
@@ -28,7 +28,7 @@ async def test_an_original_behind_an_open_transaction_is_not_reported_as_deleted
     assert [await originals.fetch(parse_dead_letter(record)) for _ in range(2)] == [why, why]
 
 
-async def test_missing_originals_do_not_cost_a_fetch_each() -> None:
+async def test_missing_dead_letter_originals_do_not_cost_a_fetch_each() -> None:
     little = with_dead_letters(FakeAdmin(), 20)
     records = await (await TopicLog.open(little.admin, DLQ)).newest(20)
     little.admin.link.sent.clear()

@@ -42,7 +42,7 @@ def with_offsets(snapshot: ClusterSnapshot, leader: int) -> ClusterSnapshot:
     return replace(snapshot, topics=TopicMap.of([*others, offsets]))
 
 
-def test_an_alert_does_not_resolve_while_the_partition_is_offline() -> None:
+def test_group_alert_does_not_resolve_while_its_offsets_partition_is_offline() -> None:
     """After a restart of the watcher the group is in no list at all."""
     snapshot, groups = with_offsets(small(), -1), view(listed("other"), details={})
     state = ClusterState(snapshot, groups=groups)
@@ -50,7 +50,7 @@ def test_an_alert_does_not_resolve_while_the_partition_is_offline() -> None:
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_ONLINE, state, 1e6)
 
 
-def test_groups_are_unknown_while_a_partition_is_offline() -> None:
+def test_groups_are_unknown_while_an_offsets_partition_is_offline() -> None:
     watch, groups = ProblemDetector(), view(listed("billing"))
     for leader, is_unknown in ((2, False), (-1, True), (2, False)):
         found = watch.check(with_offsets(small(), leader), groups, now=NOW)
@@ -58,7 +58,7 @@ def test_groups_are_unknown_while_a_partition_is_offline() -> None:
 
 
 @pytest.mark.parametrize("cause", ["failed disk", "missing broker", "missing broker, hidden topic"])
-async def test_the_group_is_kept_until_its_partition_is_back(
+async def test_group_stays_listed_until_its_offline_offsets_partition_is_back(
     monkeypatch: pytest.MonkeyPatch, cause: str
 ) -> None:
     monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.0)
@@ -82,7 +82,7 @@ async def test_the_group_is_kept_until_its_partition_is_back(
         await until(lambda: not watch.view.by_name and not watch.view.faults)
 
 
-async def test_a_command_reports_that_its_list_is_incomplete() -> None:
+async def test_group_list_command_reports_an_incomplete_list_while_an_offsets_partition_is_offline() -> None:
     broker = Coordinator([STORED_ONLINE])
     async with running(broker):
         pool = pool_of({1: broker.address})
@@ -99,7 +99,7 @@ async def test_a_command_reports_that_its_list_is_incomplete() -> None:
     [([STORED_ONLINE], 0), (["c"], 1), ([STORED_OFFLINE], 2), ([STORED_ONLINE, STORED_OFFLINE], 2)],
     ids=["online", "absent", "offline", "online and offline"],
 )
-async def test_describe_exits_2_only_for_a_group_that_may_be_offline(
+async def test_group_describe_exits_2_only_for_a_group_that_may_be_offline(
     monkeypatch: pytest.MonkeyPatch, names: list[str], code: int
 ) -> None:
     broker = Coordinator([STORED_ONLINE])
@@ -119,7 +119,7 @@ async def test_describe_exits_2_only_for_a_group_that_may_be_offline(
 
 
 @pytest.mark.parametrize(("name", "code"), [(STORED_ONLINE, 1), (STORED_OFFLINE, 2)])
-async def test_history_exits_2_if_the_log_is_offline(
+async def test_group_history_exits_2_if_the_offsets_log_is_offline(
     monkeypatch: pytest.MonkeyPatch, name: str, code: int
 ) -> None:
     cluster = SimpleNamespace(pool=None, snapshot=AsyncMock(return_value=with_offsets(small(), -1)))

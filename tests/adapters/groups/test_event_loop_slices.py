@@ -25,7 +25,7 @@ def pieces(monkeypatch: pytest.MonkeyPatch) -> LoopSliceProfiler:
     return LoopSliceProfiler(monkeypatch)
 
 
-async def test_reading_the_lag_of_a_large_group_yields_to_the_loop(pieces: LoopSliceProfiler) -> None:
+async def test_reading_the_lag_of_a_large_group_yields_to_the_event_loop(pieces: LoopSliceProfiler) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
         reader = GroupReader(cluster, cluster.snapshot, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
@@ -35,7 +35,7 @@ async def test_reading_the_lag_of_a_large_group_yields_to_the_loop(pieces: LoopS
 
 
 @pytest.mark.thorough
-async def test_parsing_many_rebalances_yields_to_the_loop(pieces: LoopSliceProfiler) -> None:
+async def test_parsing_many_rebalances_yields_to_the_event_loop(pieces: LoopSliceProfiler) -> None:
     """Ten megabytes of rebalances."""
     with pieces.left_out():
         value = rebalance(MEMBERS)
@@ -67,7 +67,7 @@ def rebalance(members: int) -> bytes:
 
 
 @pytest.mark.thorough
-async def test_inspecting_a_large_group_yields_to_the_loop(pieces: LoopSliceProfiler) -> None:
+async def test_inspecting_a_large_group_yields_to_the_event_loop(pieces: LoopSliceProfiler) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
         inspection = GroupInspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]

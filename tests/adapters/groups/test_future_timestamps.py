@@ -17,7 +17,7 @@ from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
 
 @pytest.mark.parametrize("ahead_s", [600, 86_400])
-def test_the_time_lag_is_unknown_and_then_a_lower_bound(
+def test_time_lag_with_future_timestamps_is_unknown_and_then_a_lower_bound(
     monkeypatch: pytest.MonkeyPatch, ahead_s: int
 ) -> None:
     """With ten minutes, the timestamps become plausible while the group is watched."""
@@ -28,26 +28,28 @@ def test_the_time_lag_is_unknown_and_then_a_lower_bound(
     assert time_lag_cell(group.detail).text == "20m+"
 
 
-def test_a_stuck_group_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_stuck_group_is_detected_despite_future_timestamps(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(-1), ahead_s=1_800)
     *_, (_, problems) = group.watch(400.0)
     assert [one.kind for one in problems] == [ProblemKind.GROUP_STUCK]
 
 
-def test_a_group_that_stays_an_hour_behind_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_an_hour_behind_is_detected_despite_future_timestamps(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600), ahead_s=86_400)
     late = {tuple(one.kind for one in problems) for at, problems in group.watch(2_000.0) if at > 340}
     assert late == {(ProblemKind.GROUP_BEHIND,)}
 
 
-def test_a_group_that_keeps_up_is_healthy(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_that_keeps_up_is_healthy_despite_future_timestamps(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3), ahead_s=1_800)
     assert not any(problems for _, problems in group.watch(900.0))
     assert (group.detail.status, group.detail.behind_s) == (LagStatus.OK, pytest.approx(3, abs=1))
 
 
 @pytest.mark.parametrize(("watched_s", "causes"), [(0, []), (40, [LagCause.STUCK_RECORD])])
-def test_group_why_watches_until_it_finds_the_record(watched_s: int, causes: list[LagCause]) -> None:
+def test_group_why_watches_until_it_finds_the_stuck_record_despite_future_timestamps(
+    watched_s: int, causes: list[LagCause]
+) -> None:
     stuck = fact_builders.part(
         ends=[OffsetMove(NOW - watched_s, 9), OffsetMove(NOW, 9)],
         moves=[OffsetMove(NOW - 300, 5)],

@@ -38,7 +38,9 @@ def test_a_group_that_stalled_before_startup_is_stuck_since_then(
     assert observed[0][1].since == pytest.approx(100_000 - 900, abs=1)
 
 
-def test_stuck_again_after_a_skip_counts_from_the_skip(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_stuck_again_after_a_skipped_record_is_timed_from_the_skip(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """The time does not count from when the first unread record was written."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(-900) + (at >= 200))
     *_, (_, (problem,)) = group.watch(600.0)
@@ -46,7 +48,7 @@ def test_stuck_again_after_a_skip_counts_from_the_skip(monkeypatch: pytest.Monke
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_group_that_resumes_is_healthy(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
+def test_stuck_group_that_resumes_consuming_is_healthy(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) if at < 600 else every_five(at))
     observed = list(group.watch(900.0, phase))
     assert any(problems for at, problems in observed if at < 600)
@@ -55,7 +57,9 @@ def test_a_group_that_resumes_is_healthy(monkeypatch: pytest.MonkeyPatch, phase:
 
 @pytest.mark.parametrize("phase", PHASES)
 @pytest.mark.parametrize("away_s", [10, 30, 50, 90, 200])
-def test_a_deployment_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: float, away_s: int) -> None:
+def test_consumer_deployment_is_not_reported_as_a_group_problem(
+    monkeypatch: pytest.MonkeyPatch, phase: float, away_s: int
+) -> None:
     """All members leave, and new ones join and start a few seconds later."""
 
     def members(at: float) -> tuple[str, ...]:
@@ -68,7 +72,9 @@ def test_a_deployment_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: floa
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_member_that_dies_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
+def test_member_that_dies_is_not_reported_as_a_group_problem(
+    monkeypatch: pytest.MonkeyPatch, phase: float
+) -> None:
     """The member stays in the group for 45 s, and then another takes its partitions."""
     group = WatchedGroup(
         monkeypatch,
@@ -79,7 +85,9 @@ def test_a_member_that_dies_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_group_that_commits_seldom_is_no_problem(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
+def test_group_that_commits_rarely_is_not_reported_as_a_problem(
+    monkeypatch: pytest.MonkeyPatch, phase: float
+) -> None:
     """The consumer polls 500 records at a time and takes 100 ms for each."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(at // 50 * 50 - 50))
     assert not any(problems for _, problems in group.watch(1_800.0, phase))
@@ -100,7 +108,7 @@ def test_a_group_that_commits_every_few_minutes_is_not_stuck(
 
 
 @pytest.mark.parametrize("phase", [40, 100, 160, 220])
-def test_infrequent_commits_are_not_stuck_when_the_log_history_is_short(
+def test_group_with_infrequent_commits_is_not_stuck_when_the_offsets_log_history_is_short(
     monkeypatch: pytest.MonkeyPatch, phase: int
 ) -> None:
     """The log history is short on a busy cluster."""
@@ -110,14 +118,14 @@ def test_infrequent_commits_are_not_stuck_when_the_log_history_is_short(
     assert not any(problems for _, problems in group.watch(1_200.0))
 
 
-def test_a_log_is_not_read_again_at_each_pause(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_offsets_log_is_not_read_again_at_each_commit_pause(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at // 300 * 300), has_log=True)
     assert not any(problems for _, problems in group.watch(3_600.0))
     assert group.logs_read == 1
 
 
 @pytest.mark.parametrize("has_log", [False, True])
-def test_a_short_check_is_inconclusive_for_infrequent_commits(
+def test_short_group_check_is_inconclusive_for_infrequent_commits(
     monkeypatch: pytest.MonkeyPatch, *, has_log: bool
 ) -> None:
     """Nothing was committed for four minutes."""
@@ -125,7 +133,7 @@ def test_a_short_check_is_inconclusive_for_infrequent_commits(
     assert group.status(240.0) == ([], False)
 
 
-def test_a_short_check_suffices_when_the_log_shows_frequent_commits(
+def test_short_group_check_suffices_when_the_offsets_log_shows_frequent_commits(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 100.0)), has_log=True)
@@ -133,7 +141,9 @@ def test_a_short_check_suffices_when_the_log_shows_frequent_commits(
     assert (problem.kind, problem.since, is_known) == (ProblemKind.GROUP_STUCK, 100_100, True)
 
 
-def test_a_group_is_not_called_slow_and_then_stuck(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_is_not_reported_as_slow_before_being_reported_as_stuck(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """The group list shows no status that the problem list later contradicts."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + round(PER_S / 2 * (min(at, 300.0) // 5 * 5)))
     observed = [(at, group.detail.status) for at, _ in group.watch(900.0)]
@@ -164,27 +174,31 @@ def test_a_group_an_hour_behind_stays_a_warning_when_its_lag_dips(
 
 
 @pytest.mark.parametrize(("pace", "kinds"), [(1.01, [ProblemKind.GROUP_BEHIND]), (2.0, [])])
-def test_a_short_check_distinguishes_catching_up_from_barely_gaining(
+def test_short_group_check_distinguishes_catching_up_from_barely_gaining(
     monkeypatch: pytest.MonkeyPatch, pace: float, kinds: list[ProblemKind]
 ) -> None:
     problems, is_known = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 3_600)).status(0.0)
     assert ([one.kind for one in problems], is_known) == (kinds, True)
 
 
-def test_a_long_stall_does_not_excuse_the_next_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_long_consumer_stall_does_not_raise_the_threshold_for_the_next_stall(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """The group stalls at 300 s, skips one record at 1,500 s, and stalls again."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)) + (at >= 1_500))
     late = [problems for at, problems in group.watch(2_000.0) if at > 1_500 + 150]
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
-def test_a_long_stall_that_is_the_first_pause_excuses_ten_minutes(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_consumer_is_reported_stuck_within_about_ten_minutes_after_a_long_first_stall(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + (at >= 1_500))
     late = [problems for at, problems in group.watch(2_400.0) if at > 1_500 + 630]
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
-def test_a_lagging_group_that_catches_up_is_no_problem(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lagging_group_that_catches_up_is_not_reported_as_a_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(
         monkeypatch, lambda at: min(end_at(at), end_at(-1_800) + round(2 * PER_S * (at // 5 * 5)))
     )
@@ -206,7 +220,7 @@ def test_crash_looping_members_are_stuck_until_one_makes_progress(
     assert not any(problems for at, problems in observed if at > 1_530)
 
 
-def test_a_group_without_members_is_a_note_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_without_members_is_informational_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
     """The group was never seen with members."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
     observed = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]

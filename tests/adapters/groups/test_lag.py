@@ -44,7 +44,7 @@ def test_lag_status_is_evaluated_from_samples(
     assert evaluate_samples(told, is_held=is_held) is status
 
 
-def test_the_trend_is_that_of_the_first_and_last_sample() -> None:
+def test_lag_trend_is_computed_from_the_first_and_last_samples() -> None:
     assert trend(Samples.of(samples((0, 0)))) is None
     assert trend(Samples.of(samples((0, 100), (0, 200)))) == 10.0
     assert trend(Samples.of(samples((0, 100), (90, 100)))) == -9.0
@@ -66,7 +66,7 @@ def test_one_sample_detects_a_stopped_group_by_its_time_lag(
 
 
 @pytest.mark.parametrize("is_held", [True, False])
-def test_a_commit_beyond_the_end_is_reported_immediately(is_held: bool) -> None:
+def test_commit_beyond_the_log_end_is_reported_immediately(is_held: bool) -> None:
     assert evaluate_samples([sample(0, 12, 10)], is_held=is_held) is LagStatus.BEYOND_END
     assert evaluate_samples(samples((12, 10), (12, 11), (12, 12)), is_held=is_held) is LagStatus.OK
 

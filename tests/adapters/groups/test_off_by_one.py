@@ -76,7 +76,9 @@ def group(monkeypatch: pytest.MonkeyPatch) -> Group:
     return Group(monkeypatch)
 
 
-def test_an_idle_topic_raises_only_a_note_also_when_records_come_or_expire(group: Group) -> None:
+def test_off_by_one_consumer_on_an_idle_topic_stays_informational_as_records_arrive_or_expire(
+    group: Group,
+) -> None:
     group.stay(5, [(3, 4)] * 3)
     assert group.stay(600, [(4, 5)] * 3) == NOTE
     group.stay(10, [(4, 6), (4, 5), (4, 5)])
@@ -92,7 +94,7 @@ def test_an_off_by_one_consumer_that_gets_stuck_is_found(group: Group) -> None:
 
 
 @pytest.mark.parametrize(("committed_s", "expected"), [(1, NOTE), (-60, STUCK)])
-def test_the_log_shows_whether_the_commits_came_after_the_last_records(
+def test_offsets_log_shows_whether_the_commits_came_after_the_last_records(
     group: Group, committed_s: int, expected: set[tuple[str, str]]
 ) -> None:
     written_at = group.clock.now
@@ -114,14 +116,14 @@ def test_a_group_that_is_stuck_on_its_last_record_is_critical(
 
 
 @pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
-def test_an_unproven_stall_is_a_warning_until_the_next_record(
+def test_unproven_consumer_stall_is_a_warning_until_the_next_record_arrives(
     group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
 ) -> None:
     assert group.stay(600, [(4, 5)]) == MAYBE_STUCK
     assert group.stay(600, [then]) == expected
 
 
-def test_skipping_one_of_two_bad_records_is_not_taken_for_off_by_one(group: Group) -> None:
+def test_skipping_one_of_two_bad_records_is_not_mistaken_for_an_off_by_one_commit(group: Group) -> None:
     group.stay(5, [(4, 4)])
     group.stay(300, [(4, 5)])
     group.stay(300, [(4, 6)])

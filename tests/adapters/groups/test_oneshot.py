@@ -47,7 +47,7 @@ class Loading(Coordinator):
         self.answers[LIST] = answer
 
 
-async def test_groups_that_are_being_loaded_are_waited_for() -> None:
+async def test_group_listing_waits_for_groups_that_the_coordinator_is_loading() -> None:
     coordinator = Loading(ever=True)
     async with running(coordinator):
         pool = pool_of({1: coordinator.address})
@@ -57,7 +57,7 @@ async def test_groups_that_are_being_loaded_are_waited_for() -> None:
         await pool.close()
 
 
-async def test_a_coordinator_that_does_not_get_ready_is_named() -> None:
+async def test_group_listing_reports_a_coordinator_that_never_becomes_ready() -> None:
     coordinator = Loading(ever=False)
     async with running(coordinator):
         pool = pool_of({1: coordinator.address})
@@ -70,7 +70,7 @@ async def test_a_coordinator_that_does_not_get_ready_is_named() -> None:
         await pool.close()
 
 
-async def test_groups_are_still_polled_while_many_logs_are_read(
+async def test_groups_are_still_polled_while_many_offsets_logs_are_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A group that was observed only part of the time would not be called stuck."""

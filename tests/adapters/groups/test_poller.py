@@ -64,7 +64,7 @@ async def test_only_visible_groups_of_ten_thousand_are_described() -> None:
         assert set(one.described.values()) == set(two.described.values()) == {1}
 
 
-async def test_new_group_data_is_published() -> None:
+async def test_group_poller_publishes_new_group_data() -> None:
     snapshots: list[GroupsSnapshot] = []
     async with watching(
         Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=snapshots.append
@@ -75,7 +75,7 @@ async def test_new_group_data_is_published() -> None:
         await until(lambda: [detail.lag for detail in snapshots[-1].details.values()] == [LAG] * 6)
 
 
-async def test_no_requests_are_sent_without_interest() -> None:
+async def test_group_poller_sends_no_requests_while_no_group_data_is_needed() -> None:
     coordinator = Coordinator(names(0, 3))
     async with watching(coordinator) as watch:
         watch.set_interest(GroupInterest(True, frozenset(names(0, 3))))
@@ -279,7 +279,7 @@ async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lack
     assert seen.members[0].assigned == {TOPIC: (0, 1, 2), "unseen": (0, 1, 2, 3, 4)}
 
 
-async def test_a_cycle_sends_each_leader_one_request_for_all_coordinators(
+async def test_group_poll_sends_each_leader_one_request_for_all_coordinators(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(watch_module, "MAX_HOLD_S", PATIENCE_S)
@@ -296,7 +296,9 @@ async def test_a_cycle_sends_each_leader_one_request_for_all_coordinators(
     assert coordinators[0].keys().count(LIST_OFFSETS) == 2  # end and start offsets
 
 
-async def test_a_cycle_is_published_without_a_hung_coordinator(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_poll_results_are_published_without_waiting_for_a_hung_coordinator(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 10 * PATIENCE_S)
     healthy, hung = Coordinator(names(0, 3)), Coordinator(names(3, 3))
     hung.answers[DESCRIBE] = lambda _: None

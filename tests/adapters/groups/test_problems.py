@@ -41,7 +41,7 @@ def test_a_stuck_group_reports_its_backlog_and_start_time() -> None:
     assert problem.effect == ProblemImpact(records=103, growth=4.0)
 
 
-def test_the_start_time_comes_from_unread_records_without_a_seen_commit() -> None:
+def test_stuck_group_start_time_comes_from_unread_records_if_no_commit_was_seen() -> None:
     (problem,) = found(detail("reports", part(standing=Stall(600.0))))
     assert problem.since == NOW - 700
 
@@ -57,7 +57,7 @@ def test_each_lag_status_maps_to_its_problem_kind_and_severity() -> None:
     ]
 
 
-def test_a_topic_that_a_group_reads_no_more_is_no_problem() -> None:
+def test_topic_that_a_group_no_longer_consumes_is_not_reported_as_a_problem() -> None:
     left = part(member=None, status=LagStatus.STOPPED)
     well = part(1, LagStatus.OK, lag=0, standing=None, behind_s=0.0)
     assert kinds(left, well) == []
@@ -104,7 +104,7 @@ def is_known(*views: GroupsSnapshot) -> bool:
     return rules.is_known
 
 
-def test_a_group_that_is_new_is_not_waited_for() -> None:
+def test_group_health_stays_known_when_a_new_group_appears() -> None:
     well = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
     before = view(well)
     new = replace(before, by_name={**before.by_name, "new": before.by_name["well"]})

@@ -96,21 +96,21 @@ async def test_lag_is_unknown_when_one_topic_of_a_group_is_hidden(kind: GroupTyp
         assert known[1:] == [("secret", None, None, True)]
 
 
-async def test_details_are_complete_when_all_topics_are_visible() -> None:
+async def test_group_details_are_complete_when_all_topics_are_visible() -> None:
     of_nothing = await Coordinator(GroupType.CLASSIC, set(), visible={OFFSETS}).detail()
     assert (of_nothing.is_partial, of_nothing.reason, of_nothing.lag) == (False, None, None)
     new = await Coordinator(GroupType.CLASSIC, set(), {"orders"}, {"orders"}).detail()
     assert (new.is_partial, [part.is_hidden for part in new.parts or ()]) == (False, [False])
 
 
-async def test_no_extra_requests_are_sent_for_a_complete_response() -> None:
+async def test_complete_group_response_triggers_no_extra_requests() -> None:
     coordinator = Coordinator(GroupType.CLASSIC, {"orders"}, {"orders"}, {"orders"})
     assert (await coordinator.detail()).lag == 0
     assert [api for api, _ in coordinator.sent] == [ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH]
 
 
 @pytest.mark.parametrize("steps", [1, 2, 3])
-async def test_a_cancelled_read_leaves_no_request_running(
+async def test_cancelled_group_read_leaves_no_request_running(
     monkeypatch: pytest.MonkeyPatch, steps: int
 ) -> None:
     link, before = Coordinator(GroupType.CLASSIC, NONE), asyncio.all_tasks()

@@ -17,27 +17,27 @@ def shown(*samples: tuple[float, int, int]) -> GroupPartition:
     return series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
 
 
-def test_the_trend_is_that_of_the_window() -> None:
+def test_lag_trend_is_computed_over_the_sample_window() -> None:
     late = [(WINDOW_S + 20 + 10 * number, 0, 1_000 + 100 * number) for number in range(7)]
     assert shown((0, 0, 10), *late).trend == 10.0
 
 
-def test_the_trend_after_a_long_stall_covers_only_the_window() -> None:
+def test_lag_trend_after_a_long_stall_covers_only_the_window() -> None:
     quiet = [(60.0 * number, 0, 100) for number in range(10)]
     assert shown(*quiet).trend == 0.0
     assert shown(*quiet, (600, 0, 700)).trend == 10.0
 
 
-def test_polls_a_minute_apart_give_a_trend() -> None:
+def test_polls_a_minute_apart_give_a_lag_trend() -> None:
     assert shown((0, 0, 100), (61, 0, 710)).trend == 10.0
     assert shown((0, 0, 100), (400, 0, 4_100)).trend == 10.0
 
 
-def test_a_partition_that_caught_up_has_a_trend() -> None:
+def test_partition_that_caught_up_has_a_lag_trend() -> None:
     assert shown((0, 0, 600), (60, 600, 600)).trend == -10.0
 
 
-def test_throughput_is_known_after_more_than_one_commit_interval() -> None:
+def test_group_throughput_is_known_after_more_than_one_commit_interval() -> None:
     assert shown((0, 0, 100), (10, 50, 200)).pace is None
     assert shown((0, 0, 100), (50, 100, 600)).pace == GroupThroughput(2.0, 10.0)
     assert shown((0, 0, 100), (50, 600, 600)).pace == GroupThroughput(12.0, 10.0)
@@ -55,7 +55,9 @@ def test_a_trailing_transaction_marker_gives_no_lag_or_trend() -> None:
     assert (part.lag, part.trend) == (0, 0.0)
 
 
-def test_a_stalled_partition_is_fetched_even_if_its_age_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_first_unread_record_of_a_stalled_partition_is_fetched_even_if_its_age_is_known(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """The offset that was added while watching may be a transaction marker."""
     monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
     series, requested = LagSeries(), []
@@ -66,7 +68,7 @@ def test_a_stalled_partition_is_fetched_even_if_its_age_is_known(monkeypatch: py
 
 
 @pytest.mark.parametrize("stamp_s", [-86_400, 3_600], ids=["of yesterday", "in the future"])
-def test_a_producer_does_not_change_the_age_that_was_watched(
+def test_producer_timestamps_do_not_change_the_observed_age_of_an_unread_record(
     monkeypatch: pytest.MonkeyPatch, stamp_s: int
 ) -> None:
     monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
@@ -83,7 +85,7 @@ def test_a_producer_does_not_change_the_age_that_was_watched(
     [(6, 6, LagStatus.OK), (5, 6, LagStatus.STALLED), (7, 7, LagStatus.STALLED)],
     ids=["maybe a marker", "it once reached the end", "more than a marker"],
 )
-def test_without_read_one_last_offset_may_be_the_end_of_a_transaction(
+def test_without_read_permission_a_lag_of_one_may_be_a_transaction_marker(
     first_end: int, end: int, status: LagStatus
 ) -> None:
     series = LagSeries()
@@ -112,7 +114,9 @@ def test_a_denied_record_fetch_is_retried_rarely(monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.parametrize("place", [6, 7])
-def test_skipped_offsets_are_not_fetched_again(monkeypatch: pytest.MonkeyPatch, place: int) -> None:
+def test_skipped_offsets_are_not_fetched_again_for_time_lag(
+    monkeypatch: pytest.MonkeyPatch, place: int
+) -> None:
     """A marker at 5 is followed by an open transaction at 6, or by partly read aborted ones."""
     now = 1_000.0
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
@@ -125,7 +129,7 @@ def test_skipped_offsets_are_not_fetched_again(monkeypatch: pytest.MonkeyPatch, 
         now += lag.REFETCH_INTERVAL_S
 
 
-def test_a_recreated_topic_resets_the_trend() -> None:
+def test_recreated_topic_resets_the_lag_trend() -> None:
     assert shown((0, 50, 100), (60, 0, 3)).trend is None
 
 

@@ -74,7 +74,7 @@ def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_
     assert 2_100 <= critical[0] <= 2_140
 
 
-def test_lost_records_of_a_crashed_group_are_a_problem_of_their_own() -> None:
+def test_lost_records_of_a_crashed_group_are_a_separate_problem() -> None:
     problems = ProblemDetector().check(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
     assert [(one.key, one.effect.lost) for one in problems.counted_problems] == [
         ("group-losing-records:g", 50_000),
@@ -83,11 +83,11 @@ def test_lost_records_of_a_crashed_group_are_a_problem_of_their_own() -> None:
 
 
 @pytest.mark.parametrize("left_s", [None, 30 * DAY_S])
-def test_an_abandoned_group_is_only_a_note(left_s: float | None) -> None:
+def test_abandoned_group_is_merely_informational(left_s: float | None) -> None:
     assert kinds(empty(left_s, lost=50_000)) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
 
-def test_lost_records_count_if_the_log_shows_recent_activity() -> None:
+def test_lost_records_count_if_the_offsets_log_shows_recent_activity() -> None:
     unseen = empty(None, lost=7)
     assert kinds(replace(unseen, stopped_at=NOW - HOUR_S)) == [
         (ProblemKind.GROUP_LOSING_RECORDS, Severity.RED)
@@ -98,7 +98,7 @@ def test_lost_records_count_if_the_log_shows_recent_activity() -> None:
 @pytest.mark.parametrize(
     ("topic_idle_s", "expected"), [(5.0, [ProblemKind.GROUP_LOSING_RECORDS]), (DAY_S, [])]
 )
-def test_old_offsets_of_a_group_without_members_are_no_loss(
+def test_old_offsets_of_a_group_without_members_are_not_data_loss(
     topic_idle_s: float, expected: list[ProblemKind]
 ) -> None:
     """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
@@ -121,7 +121,7 @@ def test_old_offsets_of_a_group_without_members_are_no_loss(
     assert [kind for kind, _ in kinds(store.view.details["g"])] == expected
 
 
-def test_offsets_on_a_topic_that_the_members_no_longer_read_do_not_count() -> None:
+def test_offsets_on_a_topic_that_the_members_no_longer_read_raise_no_problem() -> None:
     assert kinds(replace(empty(400, lost=7), assigned_topics=("payments",))) == []
 
 
@@ -129,7 +129,9 @@ def test_offsets_on_a_topic_that_the_members_no_longer_read_do_not_count() -> No
     ("left_s", "behind_s", "is_problem"),
     [(HOUR_S, HOUR_S, False), (DAY_S, HOUR_S, False), (HOUR_S, DAY_S, False), (DAY_S, DAY_S, True)],
 )
-def test_the_limit_of_a_batch_job_applies(left_s: float, behind_s: float, is_problem: bool) -> None:
+def test_configured_lag_limit_applies_to_a_stopped_batch_job(
+    left_s: float, behind_s: float, is_problem: bool
+) -> None:
     watch = ProblemDetector()
     watch.limits = ProblemLimits(groups=(("g", 12 * HOUR_S),))
     assert (
@@ -138,7 +140,7 @@ def test_the_limit_of_a_batch_job_applies(left_s: float, behind_s: float, is_pro
     )
 
 
-def test_a_stopped_group_is_not_dated_by_its_next_record() -> None:
+def test_stop_time_of_a_group_is_not_taken_from_its_next_record() -> None:
     assert [one.since for one in found(empty(None))] == [None]
     assert [one.since for one in found(replace(empty(None), stopped_at=NOW - 400))] == [NOW - 400]
 
@@ -147,7 +149,7 @@ def test_a_group_that_commits_without_members_has_not_stopped() -> None:
     assert not found(replace(empty(None), stopped_at=NOW - 9))
 
 
-def test_the_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups() -> None:
+def test_offsets_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups() -> None:
     turns, order = CommitPatternQueue(), []
     for _ in range(3):
         turns.offer([empty(None), detail("stuck", part())])

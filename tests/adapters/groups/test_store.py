@@ -57,7 +57,7 @@ def seen(name: str, *members: Member) -> GroupDescription:
     return GroupDescription(name, "Stable" if members else "Empty", members, "range")
 
 
-def test_details_show_lag_and_owner_per_partition() -> None:
+def test_group_details_show_lag_and_owner_per_partition() -> None:
     book = GroupStore()
     ours = member("m", orders=(0, 2))
     take(book, "g", seen("g", ours), {("orders", 0): Committed(5), ("orders", 1): Committed(7)})
@@ -75,7 +75,7 @@ def test_details_show_lag_and_owner_per_partition() -> None:
     assert (detail.lag, detail.trend, detail.status) == (6, None, None)
 
 
-def test_a_commit_beyond_the_end_has_its_own_status_and_no_lag() -> None:
+def test_commit_beyond_the_log_end_has_its_own_status_and_no_lag() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
     take_ends(book, "g", {("t", 0): (9, 1.0), ("t", 1): (3, 1.0)})
@@ -87,7 +87,7 @@ def test_a_commit_beyond_the_end_has_its_own_status_and_no_lag() -> None:
     assert (detail.lag, detail.trend, detail.status) == (None, None, LagStatus.BEYOND_END)
 
 
-def test_a_commit_during_the_end_offset_request_is_not_beyond_the_end() -> None:
+def test_commit_made_while_end_offsets_are_requested_is_not_reported_as_beyond_the_log_end() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)})
     before = book.committed(["g"])
@@ -104,7 +104,7 @@ def test_share_group_lag_comes_from_the_coordinator() -> None:
     assert (part.committed, part.end, part.lag) == (5, 10, 3)
 
 
-def test_status_trend_and_catch_up_time_follow_from_several_samples() -> None:
+def test_group_status_trend_and_catch_up_time_follow_from_several_samples() -> None:
     book = GroupStore()
     for number in range(5):
         take(book, "g", seen("g", member("m", t=(0,))), {("t", 0): Committed(20 * number)})
@@ -176,7 +176,7 @@ def test_ten_minutes_of_lag_history_are_kept_for_hidden_groups(monkeypatch: pyte
     assert [lag for _, lag in book.view.details["a"].past] == list(range(10, 20))
 
 
-def test_the_first_unread_record_is_fetched_once_during_a_stall() -> None:
+def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
     now = time.monotonic()
@@ -192,7 +192,7 @@ def test_the_first_unread_record_is_fetched_once_during_a_stall() -> None:
     assert book.offsets_to_fetch(["g"]) == set()
 
 
-def test_no_record_is_fetched_when_the_end_offset_was_observed() -> None:
+def test_time_lag_needs_no_record_fetch_when_the_end_offset_was_observed() -> None:
     book, now = GroupStore(), time.monotonic()
     for end, at in ((100, now - 10), (200, now - 5), (300, now)):
         take(book, "g", None, {("t", 0): Committed(150)})
@@ -260,7 +260,7 @@ def test_partitions_of_deleted_topics_are_evicted() -> None:
     assert {len(table) for table in (book._reports, book._series, book._series["g"])} == {1}
 
 
-def test_groups_and_coordinators_that_come_and_go_leave_nothing_behind() -> None:
+def test_group_store_keeps_no_state_for_removed_groups_and_coordinators() -> None:
     book, now = GroupStore(), time.monotonic()
     for number in range(3_000):
         name, broker = f"g-{number}", number // 10
@@ -327,7 +327,7 @@ def test_consumers_from_a_lost_broker_stay_until_others_are_queried() -> None:
     assert readers.result({2: 2}).names == {"b"}
 
 
-async def test_continuous_writes_are_published_periodically() -> None:
+async def test_group_store_publishes_continuous_updates_periodically() -> None:
     book, seen = GroupStore(), []
 
     def look(number: int) -> Steps[None]:
@@ -343,7 +343,7 @@ async def test_continuous_writes_are_published_periodically() -> None:
     assert 3 <= len(set(seen)) <= 6
 
 
-async def test_a_writer_that_was_cancelled_while_it_waited_delays_nothing() -> None:
+async def test_cancelled_group_store_writer_does_not_delay_other_writers() -> None:
     book = GroupStore()
 
     def look(number: int) -> Steps[None]:
@@ -361,7 +361,7 @@ async def test_a_writer_that_was_cancelled_while_it_waited_delays_nothing() -> N
 
 
 @pytest.mark.parametrize(("first_record", "lost"), [(6, 0), (5, 1)], ids=["marker", "record"])
-def test_an_expired_transaction_marker_is_no_lost_record(first_record: int, lost: int) -> None:
+def test_expired_transaction_marker_does_not_count_as_a_lost_record(first_record: int, lost: int) -> None:
     book, key = GroupStore(), ("t", 0)
     take(book, "g", None, {key: Committed(5)})
     take_ends(book, "g", {key: (6, time.monotonic())})

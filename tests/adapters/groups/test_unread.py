@@ -89,18 +89,18 @@ async def times(leader: Leader, *places: tuple[int, int]) -> dict[tuple[int, int
     return {(place.partition, place.offset): record.written_ms for place, record in results.items()}
 
 
-async def test_the_time_is_that_of_the_record_and_not_of_its_batch() -> None:
+async def test_unread_record_time_comes_from_the_record_rather_than_its_batch() -> None:
     leader = Leader({0: [batch_at(0, 100, 200, 300), batch_at(3, 400)]})
     assert await times(leader, (0, 1), (0, 2), (0, 3)) == {(0, 1): 200, (0, 2): 300, (0, 3): 400}
 
 
 @pytest.mark.parametrize("codec", [1, 2, 3, 4])
-async def test_timestamps_are_read_from_compressed_batches(codec: int) -> None:
+async def test_unread_record_timestamps_are_read_from_compressed_batches(codec: int) -> None:
     leader = Leader({0: [batch_at(0, 100, 200, 300, codec=codec)]})
     assert await times(leader, (0, 2)) == {(0, 2): 300}
 
 
-async def test_timestamps_are_read_from_legacy_message_formats() -> None:
+async def test_unread_record_timestamps_are_read_from_legacy_message_formats() -> None:
     log = [legacy([Made(0, 100, None, b"x", []), Made(1, 200, None, b"x", [])], magic=1)]
     assert await times(Leader({0: log}), (0, 1)) == {(0, 1): 200}
 
@@ -117,13 +117,13 @@ async def test_topics_share_a_fetch_unless_their_batches_are_large(size: int, re
     assert [len(request) for request in leader.asked] == requests
 
 
-async def test_a_transaction_marker_is_not_a_record() -> None:
+async def test_transaction_marker_does_not_count_as_an_unread_record() -> None:
     marker = batch_at(0, 5, attributes=CONTROL)
     leader = Leader({0: [marker, batch_at(1, 100, size=5_000)], 1: [marker]})
     assert await times(leader, (0, 0), (1, 0)) == {(0, 0): 100, (1, 0): None}
 
 
-async def test_records_of_an_aborted_transaction_are_not_waited_for() -> None:
+async def test_records_of_an_aborted_transaction_do_not_count_as_unread() -> None:
     """Otherwise a group that has consumed everything else would look stuck forever."""
     aborted, marker = batch_at(0, 100, 100, attributes=TRANSACTIONAL), batch_at(2, 5, attributes=CONTROL)
     leader = Leader({0: [aborted, marker], 1: [aborted, marker, batch_at(3, 200)]})
@@ -141,7 +141,7 @@ async def test_many_aborted_records_are_skipped_in_large_fetches() -> None:
     assert len(leader.asked) <= 4
 
 
-async def test_a_huge_aborted_transaction_is_skipped_incrementally() -> None:
+async def test_huge_aborted_transaction_is_skipped_incrementally_when_finding_unread_records() -> None:
     """A transaction of gigabytes would block the requests for all other groups."""
     log = [batch_at(n, 100, size=600_000, attributes=TRANSACTIONAL) for n in range(40)]
     leader = Leader({0: [*log, batch_at(40, 5, attributes=CONTROL), batch_at(41, 200)]})
@@ -156,7 +156,7 @@ async def test_a_huge_aborted_transaction_is_skipped_incrementally() -> None:
     assert (record.offset, record.written_ms) == (41, 200)
 
 
-async def test_completed_transactions_are_fetched_together() -> None:
+async def test_completed_transactions_are_fetched_together_when_finding_unread_records() -> None:
     leader = Leader({n: [batch_at(0, 100 + n, attributes=TRANSACTIONAL)] for n in range(3)})
     leader.aborted = []
     assert await times(leader, (0, 0), (1, 0), (2, 0)) == {(0, 0): 100, (1, 0): 101, (2, 0): 102}
@@ -167,7 +167,7 @@ async def test_completed_transactions_are_fetched_together() -> None:
     ("code", "told"),
     [(ErrorCode.TOPIC_AUTHORIZATION_FAILED, {(0, 0): None}), (ErrorCode.NOT_LEADER_OR_FOLLOWER, {})],
 )
-async def test_a_denied_record_has_no_time_and_an_unavailable_one_is_omitted(
+async def test_unread_record_has_no_time_if_denied_and_is_omitted_if_unavailable(
     code: ErrorCode, told: dict[tuple[int, int], None]
 ) -> None:
     assert await times(Leader({}, {0: code}), (0, 0)) == told

@@ -32,7 +32,7 @@ def reading(count: int, sum_ms: int, *more: str) -> BrokerCounters:
         ("jolokia.json", 2409, 33, 138_889),
     ],
 )
-def test_every_format_is_read_and_nothing_is_shown_without_requests(
+def test_latency_metrics_are_read_in_every_format_and_hidden_without_requests(
     name: str, count: int, median: int, total: int | None
 ) -> None:
     counters = recorded(name)
@@ -43,14 +43,14 @@ def test_every_format_is_read_and_nothing_is_shown_without_requests(
     assert (activity.produce_requests, activity.produce_ms) == (0, {})
 
 
-def test_medians_are_labelled_and_a_throttle_time_of_nan_is_no_throttle() -> None:
+def test_latency_medians_are_labelled_and_a_nan_throttle_time_is_not_throttling() -> None:
     activity = activity_between(recorded("jmx-strimzi-rules.txt"), recorded("jmx-example-rules.txt"), 200)
     assert (activity.uses_medians, activity.produce_ms[Phase.TOTAL]) == (True, 34)
     assert (activity.client_shares, activity.throttled_clients) == ((("shop", 1.0),), ())
     assert activity.gc_share == pytest.approx((10.237 - 7.989) / 200)
 
 
-def test_the_mean_covers_only_new_requests_of_the_same_process() -> None:
+def test_mean_latency_covers_only_new_requests_of_the_same_broker_process() -> None:
     log = ActivityLog()
     log.add(reading(1_000, 1_000), 0, 5)
     log.add(reading(1_010, 3_000), 5, 5)
@@ -62,13 +62,13 @@ def test_the_mean_covers_only_new_requests_of_the_same_process() -> None:
     assert log.current(400).produce_ms == {Phase.TOTAL: 3}
 
 
-def test_a_topic_that_is_first_written_between_the_readings_is_counted() -> None:
+def test_broker_activity_counts_a_topic_first_written_between_two_readings() -> None:
     after = BrokerCounters(topic_bytes_in={"old": 110, "new": 90})
     activity = activity_between(BrokerCounters(topic_bytes_in={"old": 100}), after, 5)
     assert activity.topic_shares == (("new", 0.9), ("old", 0.1))
 
 
-def test_concurrent_collection_is_not_a_pause() -> None:
+def test_concurrent_garbage_collection_is_not_counted_as_a_broker_pause() -> None:
     def collected(cycles_s: int, pauses_s: int) -> BrokerCounters:
         name = "jvm_gc_collection_seconds_sum"
         return reading(0, 0, f'{name}{{gc="ZGC Cycles"}} {cycles_s}', f'{name}{{gc="ZGC Pauses"}} {pauses_s}')

@@ -59,7 +59,7 @@ def test_only_brokers_with_evidence_are_diagnosed_as_slow(brokers: Any, expected
         ({"gc_share": 0.4}, Cause.GC, "40%"),
     ],
 )
-def test_each_cause_has_evidence_and_explains_the_waiting_leaders(
+def test_each_broker_latency_cause_has_evidence_and_explains_the_waiting_leaders(
     values: Any, cause: Cause, evidence: str
 ) -> None:
     verdicts = diagnosed(WAITING, activity(**values), activity())
@@ -68,23 +68,23 @@ def test_each_cause_has_evidence_and_explains_the_waiting_leaders(
     assert (verdicts[1].is_slow, verdicts[1].waits_for, verdicts[3].causes) == (False, (2,), ())
 
 
-def test_gaps_name_what_was_not_checked() -> None:
+def test_latency_diagnosis_lists_what_was_not_checked() -> None:
     quiet, not_exported = not_checked(diagnosed(Activity(produce_requests=0)).values())
     assert quiet.startswith("disk writes, replication on broker 1")
     assert not_exported.startswith("GC, request handlers, network threads, quotas on broker 1")
 
 
-def test_long_stalls_count_by_their_duration() -> None:
+def test_long_broker_stalls_count_by_their_duration_in_the_latency_diagnosis() -> None:
     assert responses(((2.0,) * 10 + (1_500.0,)) * 3, period_s=0.15).delay_ms > 500
 
 
-def test_a_warning_needs_an_unbroken_minute_and_outlasts_a_short_break() -> None:
+def test_slow_broker_warning_needs_an_unbroken_minute_and_outlasts_a_short_break() -> None:
     tracker, slow, fast = SlowBrokerTracker(), diagnosed(FAST, STALLING), diagnosed(FAST, FAST)
     steps = {0: slow, 58: fast, 60: slow, 119: slow, 120: slow, 125: fast, 130: slow, 150: fast}
     warnings = [tracker.update(verdicts, clock, 1_000 + clock) for clock, verdicts in steps.items()]
     assert warnings == [()] * 4 + [(SlowBroker(2, 1_060, Cause.STALLS),)] * 3 + [()]
 
 
-def test_recovery_needs_a_measurement() -> None:
+def test_slow_broker_recovers_only_after_a_new_latency_measurement() -> None:
     snapshot = LatencySnapshot(diagnosed(FAST, (), STALLING, FAR))
     assert [*map(snapshot.has_recovered, range(1, 6))] == [True, False, False, True, False]

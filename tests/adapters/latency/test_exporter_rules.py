@@ -30,18 +30,18 @@ def activity_of(scrape: Callable[[int], list[str]]) -> Activity:
 
 @pytest.mark.parametrize("drift", [1e-5, -1e-5])
 @pytest.mark.parametrize("ratio_suffix", ["_total", "_oneminuterate", ""])
-def test_idle_time_is_recognized_by_its_value(ratio_suffix: str, drift: float) -> None:
+def test_handler_idle_time_metric_is_recognized_by_its_value(ratio_suffix: str, drift: float) -> None:
     activity = activity_of(lambda s: [f"{IDLE} {0.9e9 * s}", f"{IDLE}{ratio_suffix} {0.95 + s * drift}"])
     assert activity.handler_idle == pytest.approx(0.9)
 
 
 @pytest.mark.parametrize("name", [f"{IDLE}_total 95.0", f"{IDLE} 95.0", f"{IDLE}_created 1.7e9"])
-def test_a_percentage_or_timestamp_is_not_an_idle_counter(name: str) -> None:
+def test_percentage_or_timestamp_metric_is_not_read_as_a_handler_idle_counter(name: str) -> None:
     assert activity_of(lambda _: [name]).handler_idle is None
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_control_plane_threads_are_ignored(order: int) -> None:
+def test_latency_metrics_ignore_control_plane_threads(order: int) -> None:
     activity = activity_of(
         lambda s: [
             f"{IDLE}_count {0.02e9 * s}",
@@ -53,7 +53,7 @@ def test_control_plane_threads_are_ignored(order: int) -> None:
     assert (activity.handler_idle, activity.network_idle) == pytest.approx((0.02, 0.1))
 
 
-def test_a_request_count_without_a_suffix_gives_medians() -> None:
+def test_request_count_metric_without_a_suffix_gives_latency_medians() -> None:
     activity = activity_of(
         lambda s: [
             f'{TIMES}totaltimems{{quantile="0.99",request="Produce"}} 80.0',
@@ -73,12 +73,16 @@ def test_a_request_count_without_a_suffix_gives_medians() -> None:
     ],
     ids=["counters", "rates", "explicit-counter"],
 )
-def test_bytes_without_a_suffix_count_only_as_whole_numbers(lines: list[str], expected: int | None) -> None:
+def test_byte_metrics_without_a_suffix_count_only_as_whole_numbers(
+    lines: list[str], expected: int | None
+) -> None:
     assert parse_prometheus(lines).bytes_in == expected
 
 
 @pytest.mark.parametrize(("has_times", "reason"), [(False, "endpoint"), (True, "too few")])
-def test_unchecked_disk_writes_blame_the_endpoint_only_without_times(has_times: bool, reason: str) -> None:
+def test_latency_diagnosis_blames_the_endpoint_for_unchecked_disk_writes_only_without_timings(
+    has_times: bool, reason: str
+) -> None:
     suffixes = ("count", "sum") if has_times else ("count",)
     lines = [
         f'{TIMES}{p}timems_{each}{{request="Produce"}} 5' for p in ("total", "local") for each in suffixes

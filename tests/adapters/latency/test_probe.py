@@ -23,12 +23,12 @@ async def probe_stub(throttle_ms: int = 0) -> Probe:
     return await probe(SimpleNamespace(link=lambda *_, **__: link), 1, 2.0)
 
 
-async def test_a_response_that_arrives_while_ktui_is_paused_is_not_timed() -> None:
+async def test_latency_probe_does_not_time_a_response_that_arrives_while_ktui_is_paused() -> None:
     asyncio.get_running_loop().call_soon(time.sleep, 0.2)
     assert (await probe_stub()).ms is None
 
 
-async def test_responses_are_ignored_while_a_quota_may_mute_the_connection() -> None:
+async def test_latency_probe_ignores_responses_while_a_quota_may_mute_the_connection() -> None:
     log = ResponseLog()
     log.add(await probe_stub(throttle_ms=900), 0)
     for now in range(1, 20):
@@ -36,7 +36,7 @@ async def test_responses_are_ignored_while_a_quota_may_mute_the_connection() -> 
     assert log.summarise(20, 1).upper_quartile_ms == 2
 
 
-def test_timeouts_alone_are_not_a_response_time() -> None:
+def test_latency_probe_derives_no_response_time_from_timeouts_alone() -> None:
     log = ResponseLog()
     for now in range(10):
         log.add(Probe(2_000.0, has_timed_out=True), now)

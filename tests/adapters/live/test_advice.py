@@ -17,7 +17,7 @@ from ktui.adapters.live.advice import connection_advice, with_advice
 
 
 @pytest.mark.parametrize("step", list(ConnectStep))
-def test_every_connect_step_has_advice(step: ConnectStep) -> None:
+def test_every_connection_step_has_troubleshooting_advice(step: ConnectStep) -> None:
     assert connection_advice(step, "some reason")
 
 
@@ -41,7 +41,7 @@ def test_every_connect_step_has_advice(step: ConnectStep) -> None:
         (ConnectStep.NAME, "its address is unknown", "that the broker is running"),
     ],
 )
-def test_advice_depends_on_the_failure_reason(step: ConnectStep, reason: str, words: str) -> None:
+def test_connection_advice_depends_on_the_failure_reason(step: ConnectStep, reason: str, words: str) -> None:
     assert words in connection_advice(step, reason)
 
 
@@ -53,7 +53,7 @@ def test_advice_to_disable_tls_warns_about_encryption() -> None:
     )
 
 
-def test_advice_is_appended_to_the_error_message() -> None:
+def test_connection_advice_is_appended_to_the_error_message() -> None:
     refused = ConnectError("b:9092", ConnectStep.CONNECT, "connection refused")
     assert with_advice(refused).startswith("b:9092: connect: connection refused; check the port")
     assert with_advice(AllAddressesFailedError([refused, refused])).count("; check the port") == 1

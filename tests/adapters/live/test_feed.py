@@ -31,7 +31,7 @@ async def refuse(cluster: LiveCluster) -> str:
     raise LookupError("no")
 
 
-def test_work_submitted_before_start_runs_after_start(feed: Feed) -> None:
+def test_work_submitted_before_the_cluster_monitor_starts_runs_after_the_start(feed: Feed) -> None:
     succeeding, failing = feed.submit(name_of), feed.submit(refuse)
     assert not succeeding.done()
     feed.start(lambda snapshot: None)
@@ -40,7 +40,7 @@ def test_work_submitted_before_start_runs_after_start(feed: Feed) -> None:
         failing.result(20)
 
 
-def test_group_interest_set_before_start_is_applied(feed: Feed) -> None:
+def test_groups_requested_before_the_cluster_monitor_starts_are_polled_after_the_start(feed: Feed) -> None:
     wanted = GroupInterest(has_list=True)
     feed.look_at_groups(wanted)
     feed.start(lambda snapshot: None)
@@ -51,14 +51,14 @@ def test_group_interest_set_before_start_is_applied(feed: Feed) -> None:
     assert feed.submit(looked_at).result(20) == wanted
 
 
-def test_work_submitted_after_stop_fails(feed: Feed) -> None:
+def test_work_submitted_after_the_cluster_monitor_stops_fails(feed: Feed) -> None:
     feed.start(lambda snapshot: None)
     feed.stop(20)
     with pytest.raises(NoResponseError):
         feed.submit(name_of).result(20)
 
 
-def test_state_received_while_screens_load_is_published_at_start(feed: Feed) -> None:
+def test_cluster_state_received_while_screens_load_is_published_at_start(feed: Feed) -> None:
     feed.begin()
     with pytest.raises(LookupError):
         feed.submit(refuse).result(20)

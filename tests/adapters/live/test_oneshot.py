@@ -71,7 +71,7 @@ def opened_by_hand(cluster: Any) -> OpenCluster:
     return OpenCluster(cluster, changed)
 
 
-async def test_the_controller_that_zookeeper_names_is_waited_for() -> None:
+async def test_cluster_snapshot_waits_for_the_controller_that_zookeeper_reports() -> None:
     zookeeper = SlowZooKeeper()
 
     async def nothing() -> None: ...

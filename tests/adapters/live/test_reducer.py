@@ -40,7 +40,7 @@ def loaded(*names: str) -> TimelineReducer:
     return reducer
 
 
-def test_a_batch_that_changes_nothing_gives_the_same_snapshot() -> None:
+def test_event_batch_that_changes_nothing_gives_the_same_snapshot() -> None:
     reducer = loaded("a", "b")
     before = reducer.snapshot
     after = reducer.apply(
@@ -61,7 +61,7 @@ def test_unchanged_topics_are_the_same_objects_in_the_next_snapshot() -> None:
     assert after.topics.partition_count == 3
 
 
-def test_a_lower_leader_epoch_of_the_same_topic_is_rejected() -> None:
+def test_state_reducer_rejects_a_lower_leader_epoch_of_the_same_topic() -> None:
     reducer = loaded()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, epoch=7, leader=2))])])
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, epoch=6, leader=1))])])
@@ -70,7 +70,7 @@ def test_a_lower_leader_epoch_of_the_same_topic_is_rejected() -> None:
     assert partition_at(topic.table, 1).leader == 2
 
 
-def test_a_recreated_topic_starts_with_its_own_epochs() -> None:
+def test_recreated_topic_starts_with_its_own_leader_epochs() -> None:
     reducer = loaded()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(1, epoch=7, leader=2))])])
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(1, epoch=0), topic_id=b"n" * 16)])])
@@ -79,7 +79,7 @@ def test_a_recreated_topic_starts_with_its_own_epochs() -> None:
     assert partition_at(topic.table, 0).leader == 1
 
 
-def test_the_better_source_owns_the_topics_until_it_is_stale() -> None:
+def test_preferred_metadata_source_supplies_the_topics_until_it_is_stale() -> None:
     reducer = loaded("a")
     reducer.apply([TopicsReplaced(stamp(source=ZK), [state("a", table(leader=3))], is_complete=True)])
 
@@ -99,7 +99,7 @@ def test_the_better_source_owns_the_topics_until_it_is_stale() -> None:
     assert reducer.snapshot.faults == ()
 
 
-def test_an_incomplete_source_does_not_take_over_the_topics() -> None:
+def test_incomplete_metadata_source_does_not_take_over_the_topics() -> None:
     reducer = loaded("a", "b")
     reducer.apply([TopicsReplaced(stamp(source=ZK), [state("a")])])
     assert len(reducer.snapshot.topics) == 2
@@ -117,7 +117,7 @@ def test_a_broker_that_leaves_is_missing_since_that_time() -> None:
     assert (back.state, back.since) == (BrokerState.UP, 300)
 
 
-def test_a_broker_named_only_in_replica_lists_is_missing_and_was_never_there() -> None:
+def test_broker_seen_only_in_replica_lists_is_missing_without_a_host_or_start_time() -> None:
     reducer = TimelineReducer()
     events = [
         BrokersChanged(stamp(), [broker(1), broker(2)]),
@@ -175,7 +175,7 @@ def test_learning_min_isr_does_not_start_a_problem() -> None:
     assert dict(changed.problem_since) == {("a", 0): 300, ("a", 1): 150}
 
 
-def test_the_quorum_controller_overrides_other_sources() -> None:
+def test_controller_reported_by_the_quorum_overrides_other_metadata_sources() -> None:
     reducer = loaded()
     quorum, metadata = Controller(101, 7, "quorum"), Controller(2, None, "metadata")
     reducer.apply([ControllerChanged(stamp(), metadata)])
@@ -187,7 +187,7 @@ def test_the_quorum_controller_overrides_other_sources() -> None:
     assert (after.controller, after.controller_reason) == (None, "no quorum leader")
 
 
-def test_reassigning_partitions_are_set_and_cleared() -> None:
+def test_cluster_state_sets_and_clears_reassigning_partitions() -> None:
     reducer = loaded("a")
     assert reducer.apply([MovingChanged(stamp(), {"a": (0,)})]).topics.health.moving == 1
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.moving == 0
@@ -211,7 +211,7 @@ def test_the_controller_is_shown_again_after_a_brief_absence() -> None:
     assert reducer.snapshot.controller.id == 2
 
 
-def test_reassignments_from_the_owning_source_are_not_overridden() -> None:
+def test_reassignments_from_the_owning_metadata_source_are_not_overridden() -> None:
     reducer = loaded("a")
     moving = replace(state("a"), moving=(0,))
     reducer.apply([TopicsReplaced(stamp(source=ZK), [moving], is_complete=True)])
@@ -250,7 +250,7 @@ def test_the_znode_controller_is_kept_when_brokers_briefly_report_none() -> None
     assert named.id == 3000
 
 
-def test_deleted_topics_leave_no_state() -> None:
+def test_deleted_topics_leave_nothing_in_the_cluster_state() -> None:
     reducer = loaded("a", "b")
     reducer.apply([TopicsReplaced(stamp(), [], ["a"])])
     assert "'a'" not in str(reducer.checkpoint())
@@ -323,7 +323,7 @@ def test_all_brokers_are_missing_while_none_responds() -> None:
 
 
 @pytest.mark.parametrize("kind", [FailureKind.TICKET, FailureKind.SASL, FailureKind.CLIENT_CERTIFICATE])
-def test_rejected_credentials_take_nothing_offline_but_a_refused_connection_does(kind: FailureKind) -> None:
+def test_rejected_credentials_mark_no_broker_offline_but_a_refused_connection_does(kind: FailureKind) -> None:
     reducer = loaded("a")
     reducer.apply([SourceState(stamp(), *NO_BROKER, "failed", blocks=True, kind=kind)])
     [problem] = ProblemDetector().check(reducer.snapshot, now=0).counted_problems
@@ -335,7 +335,7 @@ def test_rejected_credentials_take_nothing_offline_but_a_refused_connection_does
     assert reducer.snapshot.topics.health.offline == reducer.snapshot.topics.partition_count > 0
 
 
-def test_a_timeout_of_all_brokers_takes_nothing_offline_until_a_connection_is_refused() -> None:
+def test_timeout_of_all_brokers_marks_none_offline_until_a_connection_is_refused() -> None:
     reducer = loaded("a")
 
     def offline_after(kind: FailureKind) -> tuple[int, int]:

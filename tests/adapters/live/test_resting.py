@@ -142,7 +142,7 @@ def test_only_hidden_idle_topics_are_polled_every_third_second(
 @pytest.mark.thorough_except("2-False-0", "3-True-0")
 @pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
 @pytest.mark.parametrize(("broker", "is_fenced"), [(1, False), (2, False), (3, True)])
-def test_a_hung_or_fenced_broker_is_noticed_as_soon_as_without_resting(
+def test_idle_polling_does_not_delay_detection_of_a_hung_or_fenced_broker(
     monkeypatch: pytest.MonkeyPatch, broker: int, is_fenced: bool, phase: int
 ) -> None:
     def detection_s(*, rests: bool) -> float:
@@ -163,7 +163,7 @@ def test_a_hung_or_fenced_broker_is_noticed_as_soon_as_without_resting(
 
 @pytest.mark.thorough_except("0")
 @pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
-def test_a_burst_on_a_resting_topic_is_counted_in_full_and_ends_the_rest(
+def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
     monkeypatch: pytest.MonkeyPatch, phase: int
 ) -> None:
     console = Console(monkeypatch)
@@ -187,7 +187,7 @@ def test_a_burst_on_a_resting_topic_is_counted_in_full_and_ends_the_rest(
 
 
 @pytest.mark.parametrize(("changed", "within_s"), [([HIDDEN], _rest.REST_PERIOD_S), ([VISIBLE, HIDDEN], 1)])
-def test_a_shrunken_isr_is_noticed_and_ends_the_rest(
+def test_isr_shrink_is_detected_during_idle_polling_and_restores_normal_polling(
     monkeypatch: pytest.MonkeyPatch, changed: list[str], within_s: float
 ) -> None:
     console = Console(monkeypatch)
@@ -202,7 +202,7 @@ def test_a_shrunken_isr_is_noticed_and_ends_the_rest(
 
 
 @pytest.mark.parametrize(("change", "polls"), [("nothing", 1), ("traffic", 3), ("commits", 3)])
-def test_an_empty_group_skips_cycles_only_while_nothing_changes_its_lag(
+def test_empty_group_skips_polls_only_while_nothing_changes_its_lag(
     monkeypatch: pytest.MonkeyPatch, change: str, polls: int
 ) -> None:
     console = Console(monkeypatch)
@@ -226,7 +226,7 @@ def test_an_empty_group_skips_cycles_only_while_nothing_changes_its_lag(
 
 @pytest.mark.thorough_except("45")
 @pytest.mark.parametrize("cycle_s", [20, 30, 45])
-def test_a_resting_group_is_polled_once_a_minute_however_long_a_cycle_lasts(
+def test_idle_group_is_polled_once_a_minute_however_long_a_poll_cycle_lasts(
     monkeypatch: pytest.MonkeyPatch, cycle_s: float
 ) -> None:
     console = Console(monkeypatch)

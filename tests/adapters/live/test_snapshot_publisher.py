@@ -25,7 +25,7 @@ async def test_snapshots_lack_only_the_unclean_elections_that_the_timeline_detec
         assert picture(maker.snapshot()) == picture(replace(reducer.apply(batch), unclean_elections={}))
 
 
-async def test_events_are_reduced_without_a_flush() -> None:
+async def test_snapshot_publisher_applies_events_without_a_flush() -> None:
     changed = asyncio.Event()
     maker = SnapshotPublisher(changed.set)
     for batch in history(1):

@@ -29,7 +29,7 @@ async def until(fact: asyncio.Event) -> None:
         await fact.wait()
 
 
-async def test_simultaneous_events_become_one_state() -> None:
+async def test_simultaneous_events_become_one_cluster_state() -> None:
     states: list[ClusterState] = []
     reported = asyncio.Event()
 
@@ -44,7 +44,7 @@ async def test_simultaneous_events_become_one_state() -> None:
     assert [len(cluster_state.snapshot.brokers) for cluster_state in states] == [3]
 
 
-async def test_the_first_event_is_published_at_once_and_later_ones_are_batched() -> None:
+async def test_first_cluster_event_is_published_at_once_and_later_ones_are_batched() -> None:
     loop = asyncio.get_running_loop()
     published: asyncio.Queue[tuple[int, float]] = asyncio.Queue()
     sink = StatePublisher(
@@ -60,7 +60,7 @@ async def test_the_first_event_is_published_at_once_and_later_ones_are_batched()
     assert later - at >= BATCH_S / 2
 
 
-async def test_publishing_waits_while_held() -> None:
+async def test_cluster_state_publishing_waits_while_it_is_paused() -> None:
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait)
     held = iter([True, True, False])
@@ -99,7 +99,7 @@ async def beside() -> AsyncIterator[tuple[StatePublisher, asyncio.Queue[ClusterS
     slow.may_end.set()
 
 
-async def test_the_loop_runs_while_a_state_is_built(
+async def test_event_loop_runs_while_a_cluster_state_is_built(
     beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
     """Events that arrive meanwhile all go into the next state, so no state is inconsistent."""
@@ -115,7 +115,7 @@ async def test_the_loop_runs_while_a_state_is_built(
     assert threading.current_thread().name not in slow.threads
 
 
-async def test_reducer_access_waits_for_the_state_being_built(
+async def test_reducer_access_waits_for_the_cluster_state_being_built(
     beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
     sink, states, slow = beside
@@ -154,7 +154,7 @@ async def test_a_problem_detector_error_affects_only_the_current_state(
     ]
 
 
-async def test_a_state_is_rebuilt_later_if_no_thread_can_start(
+async def test_cluster_state_is_rebuilt_later_if_no_thread_can_start(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """A container can run out of threads. The lost events are then requested again."""
@@ -175,7 +175,7 @@ async def test_a_state_is_rebuilt_later_if_no_thread_can_start(
             assert len((await states.get()).snapshot.brokers) == 1
 
 
-def test_resyncs_back_off_after_repeated_failures(
+def test_cluster_state_resyncs_back_off_after_repeated_failures(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """A full resync of a large cluster transfers many megabytes."""
@@ -213,7 +213,7 @@ async def test_frozen_objects_do_not_accumulate_after_large_topic_changes() -> N
     assert left_out[2] <= left_out[1] <= left_out[0]
 
 
-async def test_a_failing_listener_does_not_stop_publishing(
+async def test_failing_listener_does_not_stop_cluster_state_publishing(
     beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
     loop_errors: list[dict[str, Any]],
 ) -> None:
@@ -232,7 +232,7 @@ async def test_a_failing_listener_does_not_stop_publishing(
     loop_errors.clear()
 
 
-async def test_a_batch_without_changes_is_not_published() -> None:
+async def test_event_batch_without_changes_is_not_published() -> None:
     states: list[ClusterState] = []
     sink = StatePublisher(states.append)
     for _ in range(2):
@@ -257,7 +257,7 @@ class Notes:
         self.told.append(picture)
 
 
-async def test_simultaneous_rates_share_a_state_and_listeners_get_all_updates() -> None:
+async def test_simultaneous_rates_share_a_cluster_state_and_listeners_get_all_updates() -> None:
     states: list[ClusterState] = []
     reported, notes = asyncio.Event(), Notes()
     sink = StatePublisher(lambda cluster_state: (states.append(cluster_state), reported.set())[0])
@@ -273,7 +273,7 @@ async def test_simultaneous_rates_share_a_state_and_listeners_get_all_updates() 
     assert notes.told == [older, newer, 1, states[0]]
 
 
-def test_totals_are_precomputed_before_publishing() -> None:
+def test_cluster_totals_are_precomputed_before_the_state_is_published() -> None:
     cluster_state = ClusterState(kraft(small().topics))
     assert precompute_totals(cluster_state) is cluster_state
     assert {"health", "shares", "_partition_ends", "_topic_ends"} <= vars(
@@ -282,7 +282,7 @@ def test_totals_are_precomputed_before_publishing() -> None:
 
 
 @pytest.mark.parametrize(("is_console", "expected"), [(True, [2, 4]), (False, [1, 2, 3, 4])])
-def test_unchanged_rates_wait_at_most_one_tick_for_a_state_in_the_console(
+def test_unchanged_rates_wait_at_most_one_tick_for_a_cluster_state_in_the_console(
     monkeypatch: pytest.MonkeyPatch, is_console: bool, expected: list[int]
 ) -> None:
     revisions: list[int] = []
@@ -297,7 +297,9 @@ def test_unchanged_rates_wait_at_most_one_tick_for_a_state_in_the_console(
     assert revisions == expected
 
 
-def test_only_a_new_latency_verdict_builds_a_state_in_the_console(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_console_rebuilds_the_cluster_state_only_for_a_changed_latency_diagnosis(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     errors: list[str | None] = []
 
     async def publish() -> None:

@@ -39,7 +39,7 @@ class FailingSource:
         return None
 
 
-async def test_a_source_that_fails_is_a_fault_and_is_restarted(caplog: pytest.LogCaptureFixture) -> None:
+async def test_failing_metadata_source_is_reported_and_restarted(caplog: pytest.LogCaptureFixture) -> None:
     source = FailingSource(NoResponseError("nobody there"), ZeroDivisionError("a bug"))
     emitted: list[ClusterEvent] = []
 

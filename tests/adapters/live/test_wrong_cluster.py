@@ -90,7 +90,7 @@ async def test_a_command_does_not_wait_for_a_silent_bootstrap_address(
 
 
 @pytest.mark.parametrize("is_advertised", [True, False])
-async def test_a_change_is_refused_and_audited(
+async def test_change_to_the_wrong_cluster_is_refused_and_audited(
     ours: Foreign, other: Foreign, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_advertised: bool
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
@@ -107,7 +107,7 @@ async def test_a_change_is_refused_and_audited(
 
 
 @pytest.mark.parametrize("is_advertised", [True, False])
-async def test_doctor_names_the_address_and_both_ids(
+async def test_doctor_reports_the_address_and_both_cluster_ids_of_a_mismatch(
     ours: Foreign, other: Foreign, is_advertised: bool
 ) -> None:
     ours.elsewhere = {3: other.address.port} if is_advertised else {}
@@ -117,7 +117,7 @@ async def test_doctor_names_the_address_and_both_ids(
     assert str(failed.mismatch) == f"{other.address} belongs to cluster B, not A"
 
 
-def test_a_mismatch_is_a_critical_problem_until_the_address_is_corrected(
+def test_cluster_id_mismatch_is_a_critical_problem_until_the_address_is_corrected(
     ours: Foreign, other: Foreign, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(mismatches, "RECHECK_PERIOD_S", 0.05)
@@ -162,7 +162,7 @@ async def test_an_unattended_reader_follows_a_replaced_cluster(
         assert tail.identity.cluster_id == "A"
 
 
-async def test_a_bootstrap_address_that_was_always_foreign_is_no_replacement(
+async def test_bootstrap_address_that_always_belonged_to_another_cluster_is_not_a_cluster_replacement(
     forward: SwitchableForward, other: Foreign
 ) -> None:
     cluster = make_cluster(target(f"{forward.address},{other.address}"), follows_replacement=True)

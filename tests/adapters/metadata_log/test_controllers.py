@@ -26,7 +26,7 @@ async def held(*_: object) -> None:
 
 
 @pytest.mark.parametrize("named", [(), (HUNG,)])
-async def test_controllers_from_broker_configs_are_added_to_the_named_ones(
+async def test_controllers_from_broker_configs_are_added_to_the_configured_ones(
     monkeypatch: pytest.MonkeyPatch, named: tuple[Address, ...]
 ) -> None:
     async def settings(_: PollState) -> ConfiguredControllers:
@@ -39,7 +39,7 @@ async def test_controllers_from_broker_configs_are_added_to_the_named_ones(
     assert await ControllerDirectory(made).find() == [*named, LEADER]
 
 
-async def test_named_controllers_suffice_when_no_broker_responds(
+async def test_configured_controllers_suffice_when_no_broker_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "describe_quorum", no_answer)

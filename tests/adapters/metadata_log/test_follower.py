@@ -52,7 +52,7 @@ def of(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
     return [event for event in events if isinstance(event, kind)]
 
 
-async def test_a_short_log_is_read_from_the_start_and_published_complete() -> None:
+async def test_short_metadata_log_is_read_from_the_start_and_published_complete() -> None:
     following = Following(sample_log_batches())
     await following.load()
     (event,) = of(following.told, TopicsReplaced)
@@ -63,7 +63,7 @@ async def test_a_short_log_is_read_from_the_start_and_published_complete() -> No
     assert controller.controller.endpoint == "quorum:1"
 
 
-async def test_the_fetch_replica_id_is_minus_one_in_every_version() -> None:
+async def test_metadata_log_fetch_replica_id_is_minus_one_in_every_version() -> None:
     for version in range(13, 19):
         quorum = sample_log_batches()
         quorum.fetch_version = version
@@ -77,7 +77,7 @@ async def test_the_fetch_replica_id_is_minus_one_in_every_version() -> None:
             assert replica == -1, version
 
 
-async def test_uncommitted_records_are_held_until_committed() -> None:
+async def test_uncommitted_metadata_records_are_held_until_committed() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1, is_committed=False)
@@ -87,7 +87,7 @@ async def test_uncommitted_records_are_held_until_committed() -> None:
     assert [s.name for s in of(await following.follow(), TopicsReplaced)[0].topics] == ["later"]
 
 
-async def test_a_tail_that_the_next_leader_does_not_have_is_withdrawn() -> None:
+async def test_metadata_log_tail_that_the_next_quorum_leader_lacks_is_discarded() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -103,7 +103,7 @@ async def test_a_tail_that_the_next_leader_does_not_have_is_withdrawn() -> None:
     assert of(following.told, Gap) == []
 
 
-async def test_a_new_leader_is_found_through_any_controller() -> None:
+async def test_new_quorum_leader_is_found_through_any_controller() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.leader, following.quorum.epoch = 103, 5
@@ -131,7 +131,7 @@ async def test_a_recreated_quorum_is_followed_although_its_epochs_restart(is_mis
     assert (event.controller.id, event.controller.epoch) == (102, 1)
 
 
-async def test_an_address_taken_over_by_another_cluster_is_skipped() -> None:
+async def test_metadata_log_follower_skips_an_address_taken_over_by_another_cluster() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.leader, following.quorum.epoch = 102, 2
@@ -140,7 +140,7 @@ async def test_an_address_taken_over_by_another_cluster_is_skipped() -> None:
     assert event.controller.endpoint == "quorum:2"
 
 
-async def test_a_snapshot_is_read_in_slices_that_end_anywhere() -> None:
+async def test_metadata_snapshot_is_read_in_slices_that_end_anywhere() -> None:
     records = [topic(), *(partition(index) for index in range(50))]
     for size in (7, 61, 1000, 100_000):
         quorum = Quorum(slice_bytes=size)
@@ -154,7 +154,7 @@ async def test_a_snapshot_is_read_in_slices_that_end_anywhere() -> None:
 
 
 @pytest.mark.parametrize("cut", [1, 40, 200])
-async def test_a_truncated_snapshot_is_rejected(cut: int) -> None:
+async def test_truncated_metadata_snapshot_is_rejected(cut: int) -> None:
     quorum = Quorum()
     whole = EMPTY + batch_of([topic(), *(partition(index) for index in range(5))]) + END
     quorum.snapshot = (100, 1, whole[:-cut])
@@ -162,7 +162,7 @@ async def test_a_truncated_snapshot_is_rejected(cut: int) -> None:
         await Following(quorum).load()
 
 
-async def test_falling_behind_reads_the_snapshot_and_marks_a_gap() -> None:
+async def test_lagging_metadata_log_follower_reads_the_snapshot_and_marks_missing_history() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -179,7 +179,7 @@ async def test_falling_behind_reads_the_snapshot_and_marks_a_gap() -> None:
     assert of(await following.follow(), Gap) == []
 
 
-async def test_a_replaced_log_is_reloaded_with_a_gap() -> None:
+async def test_replaced_metadata_log_is_reloaded_and_marks_missing_history() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -192,7 +192,9 @@ async def test_a_replaced_log_is_reloaded_with_a_gap() -> None:
 
 
 @pytest.mark.parametrize(("code", "error"), [(31, AuthorizationError), (104, RequestError)])
-async def test_top_level_fetch_errors_are_raised(code: int, error: type[AdapterError]) -> None:
+async def test_metadata_log_follower_raises_top_level_fetch_errors(
+    code: int, error: type[AdapterError]
+) -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = code
     with pytest.raises(error):
@@ -218,7 +220,7 @@ def test_quorum_voters_are_parsed_and_invalid_entries_skipped() -> None:
     assert {node: str(address) for node, address in voters.items()} == {101: "a:1", 102: "[::1]:2"}
 
 
-async def test_corrupt_records_raise_and_are_not_applied() -> None:
+async def test_corrupt_metadata_records_raise_and_are_not_applied() -> None:
     following = Following(sample_log_batches())
     await following.load()
     data = bytearray(batch_of([topic("later", b"l" * 16)], 3))
@@ -229,7 +231,7 @@ async def test_corrupt_records_raise_and_are_not_applied() -> None:
     assert following.names() == ["orders"]
 
 
-async def test_unknown_records_are_skipped() -> None:
+async def test_unknown_metadata_records_are_skipped() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)

@@ -56,14 +56,14 @@ def config(kind: int, resource: str, name: str, value: str | None) -> Record:
     return Record(4, {"type": kind, "resource": resource, "name": name, "value": value})
 
 
-def test_events_are_stamped_with_offset_batch_and_time() -> None:
+def test_metadata_log_events_are_stamped_with_offset_batch_and_time() -> None:
     log = Log()
     log.append(Record(20, {}))
     event = only(log.append(topic(), partition(), at_ms=5_500), TopicsReplaced)
     assert event.stamp == Stamp(SourceName.METADATA_LOG, 9.0, 5.5, position=2, batch=1)
 
 
-def test_a_topic_that_changes_in_two_batches_is_in_two_events() -> None:
+def test_topic_that_changes_in_two_metadata_batches_appears_in_two_events() -> None:
     log = Log()
     first = only(log.append(topic(), partition(0), partition(1)), TopicsReplaced)
     second = only(log.append(change(1, isr=[1, 2], leader=2)), TopicsReplaced)
@@ -73,14 +73,14 @@ def test_a_topic_that_changes_in_two_batches_is_in_two_events() -> None:
     assert partition_at(first.topics[0].table, 1).isr == (1, 2, 3)
 
 
-def test_a_repeated_leader_in_a_change_bumps_the_leader_epoch() -> None:
+def test_repeated_leader_in_a_partition_change_record_bumps_the_leader_epoch() -> None:
     log = Log()
     log.append(topic(), partition())
     event = only(log.append(change(leader=1)), TopicsReplaced)
     assert partition_at(event.topics[0].table, 0).leader_epoch == 1
 
 
-def test_a_topic_recreated_in_one_batch_is_replaced_not_removed() -> None:
+def test_topic_recreated_in_one_metadata_batch_is_replaced_not_removed() -> None:
     log = Log()
     log.append(topic(), partition())
     event = only(
@@ -91,7 +91,7 @@ def test_a_topic_recreated_in_one_batch_is_replaced_not_removed() -> None:
     assert event.removed == []
 
 
-def test_a_topic_created_and_deleted_in_one_batch_emits_nothing() -> None:
+def test_topic_created_and_deleted_in_one_metadata_batch_emits_nothing() -> None:
     assert Log().append(topic(), partition(), Record(9, {"topic": ORDERS})) == []
 
 
@@ -101,7 +101,7 @@ def test_a_remove_topic_record_removes_the_topic() -> None:
     assert only(log.append(Record(9, {"topic": ORDERS})), TopicsReplaced).removed == ["orders"]
 
 
-def test_reassignments_and_unclean_elections_are_reported() -> None:
+def test_reassignments_and_unclean_elections_are_reported_from_the_metadata_log() -> None:
     log = Log()
     log.append(topic(), partition(0), partition(1))
     event = only(log.append(change(1, adding=[4], replicas=[1, 2, 3, 4])), TopicsReplaced)
@@ -113,7 +113,7 @@ def test_reassignments_and_unclean_elections_are_reported() -> None:
     assert only(log.append(change(1, recovery=0)), TopicsReplaced).unclean == []
 
 
-def test_broker_fencing_shutdown_and_unregistration_are_reported() -> None:
+def test_broker_fencing_shutdown_and_unregistration_are_reported_from_the_metadata_log() -> None:
     """Offline replicas are derived from broker state, so no topic is replaced."""
     log = Log()
     reported = only(log.append(broker(1), broker(2), broker(3, fenced=True)), BrokersChanged).brokers
@@ -167,7 +167,7 @@ def test_the_broker_address_comes_from_the_listener_of_the_client_protocol(
     assert f"{reported.host}:{reported.port}" == address
 
 
-def test_an_election_names_the_controller_and_its_endpoint() -> None:
+def test_quorum_election_record_gives_the_controller_and_its_endpoint() -> None:
     log = Log()
     endpoint = {"name": "CONTROLLER", "host": "c1", "port": 9093, "protocol": 0}
     fields = {"controller": 101, "incarnation": bytes(16), "migration_ready": False}
@@ -205,7 +205,7 @@ def test_topic_configs_override_cluster_defaults_and_static_defaults() -> None:
     assert event.settings == {"orders": TopicSettings(3, 5, 2, "compact")}
 
 
-def test_a_recreated_topic_does_not_keep_its_settings() -> None:
+def test_recreated_topic_loses_its_old_configs_in_the_metadata_image() -> None:
     log = Log()
     log.append(topic(), partition(), config(2, "orders", "min.insync.replicas", "2"))
     log.append(Record(9, {"topic": ORDERS}))
@@ -213,7 +213,7 @@ def test_a_recreated_topic_does_not_keep_its_settings() -> None:
     assert only(events, SettingsChanged).settings == {"orders": TopicSettings()}
 
 
-def test_config_changes_are_reported_with_secrets_redacted() -> None:
+def test_metadata_log_config_changes_are_reported_with_secrets_redacted() -> None:
     secret = "hunter2-in-clear"
     log = Log()
     events = log.append(
@@ -293,7 +293,7 @@ def test_a_metadata_transaction_applies_at_its_end_unless_aborted() -> None:
     assert only(log.append(change(isr=[1])), TopicsReplaced).topics[0].name == "orders"
 
 
-def test_unknown_records_are_counted_and_critical_ones_make_the_state_inexact() -> None:
+def test_unknown_metadata_records_are_counted_and_critical_ones_make_the_state_inexact() -> None:
     log = Log()
     log.raw(batch_bytes([b"\x01\x63\x00\x00", b"\x01\x63\x00\x00"], log.next), 2)
     assert log.image.state.unreadable == {(99, 0): 2}
@@ -303,13 +303,13 @@ def test_unknown_records_are_counted_and_critical_ones_make_the_state_inexact() 
     assert not log.image.state.is_exact
 
 
-def test_changes_to_unknown_topics_are_counted_as_strays() -> None:
+def test_metadata_log_changes_to_unknown_topics_are_counted() -> None:
     log = Log()
     assert log.append(change(), Record(9, {"topic": ORDERS})) == []
     assert log.image.state.topics.strays == 2
 
 
-def test_a_newer_snapshot_is_published_as_a_difference() -> None:
+def test_newer_metadata_snapshot_is_published_as_a_difference() -> None:
     older = Log()
     older.append(topic(), partition(), topic("gone", OTHER), partition(topic_id=OTHER), broker(1))
     older.append(topic("same", b"s" * 16), partition(topic_id=b"s" * 16))

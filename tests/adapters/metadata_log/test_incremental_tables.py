@@ -61,7 +61,7 @@ def changes(rng: random.Random, size: int, *, in_order: bool) -> list[Record]:
 
 @pytest.mark.thorough_except("True")
 @pytest.mark.parametrize("in_order", [True, False])
-def test_batched_changes_give_the_same_tables_as_single_changes(in_order: bool) -> None:
+def test_batched_changes_give_the_same_partition_tables_as_single_changes(in_order: bool) -> None:
     rng = random.Random(3)
     bulk, single, with_steps, without = MetadataImage(), MetadataImage(), SourceTopics(), SourceTopics()
     known = 0
@@ -87,7 +87,7 @@ def test_batched_changes_give_the_same_tables_as_single_changes(in_order: bool) 
     assert known > (400 if in_order else 0)
 
 
-def test_changes_loaded_after_a_snapshot_give_the_same_tables() -> None:
+def test_changes_loaded_after_a_metadata_snapshot_give_the_same_partition_tables() -> None:
     rng = random.Random(4)
     batches = [list(initial_records()), *(changes(rng, 700, in_order=False) for _ in range(3))]
     loaded, followed = MetadataImage(), MetadataImage()

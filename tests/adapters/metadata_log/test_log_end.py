@@ -19,7 +19,7 @@ def committed_ranges(tail: LogTail, high_watermark: int) -> list[tuple[int, int]
     return [(b.base_offset, b.last_offset) for b in tail.pop_committed(high_watermark)]
 
 
-def test_uncommitted_batches_are_held() -> None:
+def test_uncommitted_metadata_log_batches_are_held_back() -> None:
     tail = LogTail(0, 0)
     tail.read(batch(0, 2) + batch(2) + batch(3, 2))
     assert (tail.next_offset, tail.last_epoch, tail.applied) == (5, 1, 0)
@@ -30,7 +30,7 @@ def test_uncommitted_batches_are_held() -> None:
     assert committed_ranges(tail, 5) == [(3, 4)]
 
 
-def test_a_response_may_overlap_earlier_data_and_end_in_a_partial_batch() -> None:
+def test_metadata_fetch_response_may_overlap_earlier_data_and_end_in_a_partial_batch() -> None:
     tail = LogTail(3, 1)
     tail.read(batch(0, 3) + batch(3) + batch(4)[:-1])
     assert committed_ranges(tail, 10) == [(3, 3)]
@@ -40,12 +40,12 @@ def test_a_response_may_overlap_earlier_data_and_end_in_a_partial_batch() -> Non
 @pytest.mark.parametrize(
     "records", [batch(5), batch(2, 3), batch(4, epoch=0)], ids=["hole", "overlap", "epoch"]
 )
-def test_a_non_contiguous_batch_is_corruption(records: bytes) -> None:
+def test_non_contiguous_metadata_log_batch_is_corruption(records: bytes) -> None:
     with pytest.raises(CorruptLogBatchError, match="does not follow offset 4"):
         LogTail(4, 1).read(records)
 
 
-def test_divergence_drops_held_batches() -> None:
+def test_metadata_log_divergence_drops_uncommitted_batches() -> None:
     tail = LogTail(3, 1)
     tail.read(batch(3) + batch(4, 2) + batch(6, epoch=2))
     assert tail.truncate(6, 1)
@@ -57,7 +57,7 @@ def test_divergence_drops_held_batches() -> None:
 
 
 @pytest.mark.parametrize(("end_offset", "epoch"), [(2, 1), (9, 0)])
-def test_divergence_below_applied_batches_means_a_different_log(end_offset: int, epoch: int) -> None:
+def test_divergence_below_applied_batches_means_a_different_metadata_log(end_offset: int, epoch: int) -> None:
     tail = LogTail(0, 0)
     tail.read(batch(0, 4))
     tail.pop_committed(4)

@@ -57,7 +57,7 @@ async def until(fact: Callable[[], Any]) -> None:
             await asyncio.sleep(0.01)
 
 
-async def test_a_live_log_replaces_broker_polling() -> None:
+async def test_live_metadata_log_replaces_broker_polling() -> None:
     async with running(sample_log_batches()) as made:
         assert made.standing.covers, "a head start"
         await until(lambda: made.standing.is_live)
@@ -66,7 +66,7 @@ async def test_a_live_log_replaces_broker_polling() -> None:
         assert made.source.heard_at() is not None
 
 
-async def test_a_missing_permission_is_named_and_brokers_are_polled_instead() -> None:
+async def test_missing_metadata_log_permission_is_reported_and_brokers_are_polled_instead() -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = 31
     async with running(quorum) as made:
@@ -90,7 +90,7 @@ async def test_controllers_that_cannot_be_reached_are_tried_again() -> None:
         await until(lambda: made.standing.is_live and made.fault() is None)
 
 
-async def test_a_briefly_missing_leader_is_not_a_fault(monkeypatch: Any) -> None:
+async def test_briefly_missing_quorum_leader_is_not_a_fault(monkeypatch: Any) -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
@@ -107,7 +107,7 @@ async def test_a_briefly_missing_leader_is_not_a_fault(monkeypatch: Any) -> None
         assert [list(event.topics) for event in again] == [[]], "what was held is told to be whole again"
 
 
-async def test_another_cluster_is_not_followed() -> None:
+async def test_metadata_log_of_another_cluster_is_not_followed() -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = 104
     async with running(quorum) as made:
@@ -121,7 +121,7 @@ async def test_another_cluster_is_not_followed() -> None:
         await until(lambda: any(isinstance(event, TopicsReplaced) for event in made.told))
 
 
-async def test_a_topic_deleted_while_the_log_was_stale_is_reported_as_removed() -> None:
+async def test_topic_deleted_while_the_metadata_log_was_stale_is_reported_as_removed() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
@@ -139,7 +139,7 @@ async def test_a_zookeeper_cluster_reports_that_it_has_no_metadata_log() -> None
         await until(lambda: "stores its metadata in ZooKeeper" in (made.fault() or ""))
 
 
-async def test_unknown_records_are_reported_and_a_critical_one_stops_the_follower() -> None:
+async def test_unknown_metadata_records_are_reported_and_a_critical_one_stops_the_follower() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
@@ -152,7 +152,7 @@ async def test_unknown_records_are_reported_and_a_critical_one_stops_the_followe
         assert "contains records that this version of ktui cannot read" in (made.fault() or "")
 
 
-async def test_an_unreadable_log_is_reloaded_only_on_upgrade_or_refresh(monkeypatch: Any) -> None:
+async def test_unreadable_metadata_log_is_reloaded_only_on_upgrade_or_refresh(monkeypatch: Any) -> None:
     monkeypatch.setattr(source_module, "REFUSED_BACKOFF_S", 0.001)
     quorum = sample_log_batches()
     quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 3), 1)
@@ -178,7 +178,7 @@ async def test_an_unreadable_log_is_reloaded_only_on_upgrade_or_refresh(monkeypa
         await until(lambda: len(quorum.sent) > request_count)
 
 
-async def test_static_broker_defaults_apply_beneath_the_log_configs() -> None:
+async def test_static_broker_defaults_apply_beneath_the_metadata_log_configs() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
@@ -189,7 +189,7 @@ async def test_static_broker_defaults_apply_beneath_the_log_configs() -> None:
         await until(lambda: "later" in cast(SettingsChanged, made.told.last(SettingsChanged)).settings)
 
 
-async def test_broker_defaults_that_arrive_during_loading_are_kept() -> None:
+async def test_broker_defaults_that_arrive_during_metadata_log_loading_are_kept() -> None:
     quorum = sample_log_batches()
     made = Running(quorum)
     fresh, defaults = made.source._follower._create_image, TopicSettings(min_isr=2, cleanup_policy="delete")

@@ -24,7 +24,7 @@ def test_parse_duration_accepts_single_and_combined_units(text: str, millisecond
 
 
 @pytest.mark.parametrize("text", ["6M", "6 M", "1d 6M", "6 months", "6mo"])
-def test_months_are_rejected_rather_than_parsed_as_minutes(text: str) -> None:
+def test_duration_parser_rejects_months_rather_than_reading_them_as_minutes(text: str) -> None:
     with pytest.raises(ValueError, match="use 5m for five minutes, or 30d for a month"):
         parse_duration_ms(text)
 

@@ -34,24 +34,24 @@ def test_a_required_number_field_accepts_only_whole_numbers() -> None:
     assert fault(COUNT, "-1") == fault(COUNT, "12.5") == fault(COUNT, "١٢") == "must be a whole number"
 
 
-def test_a_signed_number_accepts_at_most_one_sign() -> None:
+def test_signed_number_field_accepts_at_most_one_sign() -> None:
     assert [parse_signed_number(text, NOW) for text in ("5", "+5", "-5")] == [5, 5, -5]
     for wrong in ("", "+", "+-5", "--5"):
         with pytest.raises(ValueError, match="must be a whole number"):
             parse_signed_number(wrong, NOW)
 
 
-def test_an_empty_field_is_none_or_its_default() -> None:
+def test_empty_form_field_parses_to_none_or_its_default() -> None:
     assert parse_field_value(Field("host", "Host"), "", NOW) is None
     assert parse_field_value(Field("host", "Host", first="*"), " ", NOW) == "*"
 
 
-def test_a_name_keeps_leading_and_trailing_spaces() -> None:
+def test_name_field_keeps_leading_and_trailing_spaces() -> None:
     """Spaces are significant: `billing ` is a different group."""
     assert parse_field_value(Field("group", "Group", is_needed=True), " billing ", NOW) == " billing "
 
 
-def test_a_choice_is_case_insensitive() -> None:
+def test_choice_field_is_case_insensitive() -> None:
     field = Field("pattern", "Pattern", choices=("literal", "prefixed"))
     assert parse_field_value(field, "Prefixed", NOW) == "prefixed"
     assert fault(field, "all") == "must be one of literal, prefixed, not 'all'"

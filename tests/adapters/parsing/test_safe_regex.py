@@ -63,5 +63,5 @@ def test_safe_search_agrees_with_re_on_random_patterns() -> None:
         (r"(ab){2}", "abab", True),
     ],
 )
-def test_braces_and_flags_mean_the_same_as_in_re(expression: str, text: str, found: bool) -> None:
+def test_safe_regex_treats_braces_and_flags_as_re_does(expression: str, text: str, found: bool) -> None:
     assert safe_search(re.compile(expression), text) is found

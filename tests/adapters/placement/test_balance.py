@@ -79,7 +79,7 @@ def test_plan_balance_finds_the_known_optimal_plan(
         ),
     ],
 )
-def test_a_goal_that_is_out_of_reach_names_the_cause(
+def test_unreachable_balance_goal_is_reported_with_its_cause(
     layout: ClusterLayout, goal: BalanceGoal, why: str
 ) -> None:
     plan = plan_balance(layout, goal)
@@ -87,31 +87,31 @@ def test_a_goal_that_is_out_of_reach_names_the_cause(
     assert re.search(why, plan.why or "")
 
 
-def test_a_reachable_goal_has_no_cause_and_the_peak_counts_all_arrivals() -> None:
+def test_reachable_balance_goal_reports_no_cause_and_peak_usage_counts_all_incoming_replicas() -> None:
     plan = plan_balance(NEW_BROKER, EVEN)
     assert (plan.reachable, plan.why, plan.notes) == (True, None, ())
     swap = plan_balance(parse("7@1 5@1 6@2 2@2", 2), EVEN)
     assert [usage.peak_bytes for usage in swap.brokers] == [14, 13]
 
 
-def test_a_small_gain_is_not_worth_a_move() -> None:
+def test_balance_planner_makes_no_reassignment_for_a_small_gain() -> None:
     assert not plan_balance(parse("100@1 4@1 96@2", 2), EVEN).moves
     assert plan_balance(parse("100@1 6@1 94@2", 2), EVEN).moved_bytes == 6
 
 
-def test_the_next_brokers_are_balanced_when_the_fullest_cannot_be() -> None:
+def test_balance_planner_evens_out_the_other_brokers_when_it_cannot_relieve_the_fullest() -> None:
     assert after_bytes(plan_balance(parse("100@1 " + "10@2 " * 6, 3), EVEN)) == [100, 30, 30]
     assert after_bytes(plan_balance(parse("100@1 " + "7@2 " * 9, 3), EVEN)) == [100, 35, 28]
 
 
-def test_a_disk_above_the_limit_is_relieved_when_the_fullest_cannot_be() -> None:
+def test_balance_planner_relieves_a_disk_above_the_limit_when_it_cannot_relieve_the_fullest() -> None:
     layout = parse("950@1 460@2 440@2", 3)
     plan = plan_balance(layout, EVEN)
     assert after_bytes(plan) == [950, 460, 440]
     assert not plan_balance(applied(layout, plan), EVEN).moves
 
 
-def test_a_broker_that_stays_uneven_is_named_and_below_relieves_it() -> None:
+def test_broker_that_stays_unbalanced_is_reported_and_a_disk_usage_goal_relieves_it() -> None:
     layout = parse("800@1 300@2 200@2 100@2", 4)
     plan = plan_balance(layout, EVEN)
     assert not plan.moves
@@ -119,7 +119,7 @@ def test_a_broker_that_stays_uneven_is_named_and_below_relieves_it() -> None:
     assert after_bytes(plan_balance(layout, BalanceGoal(below=0.4)))[:2] == [800, 400]
 
 
-def test_a_new_broker_is_filled_although_the_others_are_within_five_percent() -> None:
+def test_balance_planner_fills_a_new_broker_although_the_others_are_within_five_percent() -> None:
     layout = build([(10, (1 + index % 30,)) for index in range(3_000)], dict.fromkeys(range(1, 32), 10_000))
     plan = plan_balance(layout, EVEN)
     assert 0.95 * 30_000 / 31 <= after_bytes(plan)[-1] == plan.moved_bytes
@@ -130,23 +130,23 @@ def test_bytes_are_balanced_as_a_share_of_each_brokers_disks() -> None:
     assert after_bytes(plan_balance(layout, EVEN)) == [30, 60]
 
 
-def test_below_counts_other_files_and_moves_no_more_than_it_must() -> None:
+def test_disk_usage_goal_counts_other_files_and_moves_no_more_replicas_than_needed() -> None:
     layout = with_broker(parse("30@1 12@1 8@1 5@1 5@2", 2, 100), 1, directories=(disk(100, 90),))
     plan = plan_balance(layout, BalanceGoal(below=0.8))
     assert (plan.moved_bytes, plan.reachable, plan.brokers[0].other_bytes) == (12, True, 35)
     assert not plan_balance(layout, BalanceGoal(below=0.9)).moves
 
 
-def test_below_relieves_the_other_brokers_if_one_cannot_get_there() -> None:
+def test_disk_usage_goal_relieves_the_other_brokers_if_one_cannot_reach_it() -> None:
     plan = plan_balance(parse("90@1 50@2 33@2 1@3", 3, 100), BalanceGoal(below=0.8))
     assert (after_bytes(plan), plan.reachable) == ([90, 50, 34], False)
 
 
-def test_only_the_named_brokers_receive_replicas() -> None:
+def test_balance_planner_places_replicas_only_on_the_selected_brokers() -> None:
     assert after_bytes(plan_balance(LOPSIDED, BalanceGoal(to_brokers=frozenset({3})))) == [30, 0, 30]
 
 
-def test_room_that_a_plan_frees_is_not_used_by_the_same_plan() -> None:
+def test_balance_plan_does_not_use_disk_space_that_it_frees_itself() -> None:
     assert not plan_balance(parse("49@1 35@1 42@2 14@2", 2, 100), EVEN).moves
 
 
@@ -164,7 +164,7 @@ def test_room_that_a_plan_frees_is_not_used_by_the_same_plan() -> None:
     ],
     ids=["down", "cordoned", "offline", "full", "unreadable"],
 )
-def test_a_down_cordoned_offline_full_or_unreadable_broker_receives_nothing(
+def test_down_cordoned_offline_full_or_unreadable_broker_receives_no_replicas(
     fields: dict[str, object], note: str
 ) -> None:
     plan = plan_balance(with_broker(LOPSIDED, 3, **fields), EVEN)
@@ -172,19 +172,19 @@ def test_a_down_cordoned_offline_full_or_unreadable_broker_receives_nothing(
     assert note in " ".join(plan.notes)
 
 
-def test_a_cordoned_broker_does_not_put_the_mean_out_of_reach() -> None:
+def test_cordoned_broker_does_not_make_the_balance_goal_unreachable() -> None:
     assert plan_balance(
         with_broker(LOPSIDED, 3, directories=(disk(1_000, 0, is_cordoned=True),)), EVEN
     ).reachable
 
 
-def test_each_replica_fits_one_directory_which_the_move_names() -> None:
+def test_balance_plan_assigns_each_replica_a_log_directory_that_fits_it() -> None:
     layout = parse("60@1 60@1 30@1 25@1", 2, 200)
     plan = plan_balance(with_broker(layout, 2, directories=(disk(60, 0, "/a"), disk(50, 0, "/b"))), EVEN)
     assert {move.size: move.log_dirs for move in plan.moves} == {30: {2: "/a"}, 25: {2: "/b"}}
 
 
-def test_unknown_disks_are_assumed_equal() -> None:
+def test_balance_planner_assumes_that_disks_of_unknown_size_are_equal() -> None:
     layout = parse("10@1 " * 6, 3, capacity=None)
     plan = plan_balance(layout, EVEN)
     assert (after_bytes(plan), plan.brokers[0].capacity_bytes) == ([20, 20, 20], None)
@@ -193,30 +193,30 @@ def test_unknown_disks_are_assumed_equal() -> None:
 
 
 @pytest.mark.parametrize("state", [state for state in PartitionState if state is not PartitionState.HEALTHY])
-def test_only_healthy_partitions_move(state: PartitionState) -> None:
+def test_balance_planner_moves_only_healthy_partitions(state: PartitionState) -> None:
     plan = plan_balance(with_partition(parse("30@1 20@1 10@1", 2), 0, state=state), EVEN)
     assert [move.size for move in plan.moves] == [20, 10]
     assert plan.notes == (f"The plan leaves out 1 partition: 1 {state.value}.",)
 
 
-def test_hidden_data_and_running_reassignments_count() -> None:
+def test_balance_planner_counts_hidden_data_and_running_reassignments() -> None:
     layout = parse("10@1 " * 6, 2)
     assert after_bytes(plan_balance(with_broker(layout, 2, stored_bytes=40), EVEN)) == [50, 50]
     receiving = plan_balance(with_broker(layout, 2, arriving_bytes=40), EVEN).brokers[1]
     assert (receiving.before_bytes, receiving.peak_bytes, receiving.after_bytes) == (0, 50, 50)
 
 
-def test_a_few_empty_partitions_need_no_note() -> None:
+def test_balance_plan_has_no_notice_for_a_few_empty_partitions() -> None:
     assert plan_balance(parse("10@1 10@1 0@1", 2), EVEN).notes == ()
 
 
-def test_empty_partitions_stay() -> None:
+def test_balance_planner_does_not_move_empty_partitions() -> None:
     plan = plan_balance(parse("0@1 0@1 0@1", 2), EVEN)
     assert (plan.moves, plan.reachable) == ((), True)
     assert "replica counts may stay uneven" in plan.notes[-1]
 
 
-def test_a_moved_replica_keeps_its_position() -> None:
+def test_moved_replica_keeps_its_position_in_the_replica_list() -> None:
     plan = plan_balance(parse("10@1,2 10@2,1 10@1,3 10@3,1", 4, racks="abba"), EVEN)
     assert len(plan.moves) == 2
     assert all(move.after.index(4) == move.before.index(1) for move in plan.moves)
@@ -243,14 +243,14 @@ def test_preferred_leaders_do_not_pile_up_on_a_new_broker() -> None:
         (LOPSIDED, BalanceGoal(limit=85), "at most 100%"),
     ],
 )
-def test_a_goal_that_cannot_be_planned_is_refused(
+def test_balance_goal_that_cannot_be_planned_is_refused(
     layout: ClusterLayout, goal: BalanceGoal, message: str
 ) -> None:
     with pytest.raises(ConfigError, match=message):
         plan_balance(layout, goal)
 
 
-def test_progress_rises_and_can_cancel() -> None:
+def test_balance_planning_reports_rising_progress_and_can_be_cancelled() -> None:
     layout = build([(10, (1,))] * 2_000, {1: 10**6, 2: 10**6})
     seen: list[float] = []
     plan_balance(layout, EVEN, seen.append)

@@ -7,7 +7,7 @@ from ktui.adapters.placement.disk_room import DiskRoom
 from tests.adapters.placement.layouts import disk
 
 
-def test_a_replica_must_fit_one_directory() -> None:
+def test_placed_replica_must_fit_in_a_single_log_directory() -> None:
     room = DiskRoom((disk(100, 45, "/a"), disk(100, 55, "/b")), 0.85)
     assert (room.largest, room.fits(40, "/a"), room.fits(40, "/b")) == (40, True, False)
     assert [room.take(25), room.take(25), room.largest] == ["/a", "/b", 15]
@@ -15,22 +15,22 @@ def test_a_replica_must_fit_one_directory() -> None:
     assert room.largest == 30
 
 
-def test_the_directories_also_count_together() -> None:
+def test_placed_replicas_must_also_fit_the_combined_space_of_the_log_directories() -> None:
     assert DiskRoom((disk(100, 99, "/a"), disk(100, 65, "/b")), 0.85).largest == 6
 
 
-def test_directories_on_one_volume_share_their_room() -> None:
+def test_log_directories_on_one_volume_share_their_free_space() -> None:
     room = DiskRoom((disk(10**6, 500_000, "/a"), disk(10**6, 500_010, "/b")), 0.85)
     assert [room.take(100_000), room.take(100_000), room.largest] == ["/a", "/b", 149_990]
 
 
-def test_cordoned_and_offline_directories_take_nothing() -> None:
+def test_cordoned_and_offline_log_directories_receive_no_replicas() -> None:
     offline, cordoned = LogDirUsage("/x", "KAFKA_STORAGE_ERROR", None, None), disk(900, 0, is_cordoned=True)
     assert not DiskRoom((offline, cordoned), 0.85).fits(0)
     room = DiskRoom((offline, cordoned, disk(100, 0, "/open")), 0.85)
     assert (room.largest, room.take(1)) == (85, "/open")
 
 
-def test_data_that_is_still_arriving_takes_room_and_unknown_disks_have_no_limit() -> None:
+def test_incoming_replicas_reserve_disk_space_and_unknown_disks_have_no_limit() -> None:
     assert DiskRoom((disk(100, 10),), 0.85, arriving_bytes=30).largest == 45
     assert DiskRoom((LogDirUsage("/data", None, None, None),), 0.85).fits(10**15)

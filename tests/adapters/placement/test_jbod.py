@@ -30,7 +30,9 @@ def broker(number: int, *directories: tuple[int, int]) -> BrokerLayout:
         pytest.param([(300, 600), (300, 200)], None, id="compressed"),
     ],
 )
-def test_the_capacity_is_right_or_unknown(directories: list[tuple[int, int]], capacity: int | None) -> None:
+def test_jbod_broker_capacity_is_either_correct_or_unknown(
+    directories: list[tuple[int, int]], capacity: int | None
+) -> None:
     plan = plan_balance(ClusterLayout((broker(1, *directories),), ()), BalanceGoal(below=0.8))
     assert plan.brokers[0].capacity_bytes == capacity
     assert any("capacity of broker 1 is unknown" in note for note in plan.notes) == (capacity is None)
@@ -42,20 +44,22 @@ def test_the_capacity_is_right_or_unknown(directories: list[tuple[int, int]], ca
     [([(400, 400), (200, 200)], 2_000), ([(600, 400), (600, 200)], 1_000), ([(600, 600)], None)],
     ids=["separate", "shared", "another layout"],
 )
-def test_an_empty_broker_follows_its_peers(peer: list[tuple[int, int]], capacity: int | None) -> None:
+def test_capacity_of_an_empty_jbod_broker_is_inferred_from_its_peers(
+    peer: list[tuple[int, int]], capacity: int | None
+) -> None:
     brokers = broker(1, *peer), broker(2, (0, 0), (0, 0))
     plan = plan_balance(ClusterLayout(brokers, parse("100@1 " * 6, 2).partitions), BalanceGoal())
     assert (after_bytes(plan), plan.brokers[1].capacity_bytes) == ([300, 300], capacity)
     assert any("count as one disk" in note for note in plan.notes) == (capacity == 1_000)
 
 
-def test_a_drain_uses_every_disk_of_an_empty_broker() -> None:
+def test_broker_drain_uses_every_disk_of_an_empty_broker() -> None:
     brokers = broker(1, (800, 800), (800, 800)), broker(2, (0, 0), (0, 0))
     plan = plan_drain(ClusterLayout(brokers, parse("800@1 800@1", 2).partitions), 1)
     assert [move.log_dirs for move in plan.moves] == [{2: "/0"}, {2: "/1"}]
 
 
-def test_every_plan_names_a_full_disk_that_the_brokers_other_disks_hide() -> None:
+def test_every_reassignment_plan_reports_a_full_disk_hidden_by_the_other_disks_of_its_broker() -> None:
     disks = disk(1_000, 950, "/a"), disk(1_000, 0, "/b")
     layout = with_broker(parse("10@1 " * 95 + "1@2", 2), 1, directories=disks)
     plans = [plan_balance(layout, goal) for goal in (BalanceGoal(), BalanceGoal(0.8), BalanceGoal(limit=1))]

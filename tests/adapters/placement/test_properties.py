@@ -39,7 +39,7 @@ def check_safety(layout: ClusterLayout, plan: PlacementPlan, limit: float) -> No
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_balance_is_safe_on_disks_that_are_nearly_full(seed: int) -> None:
+def test_balance_plan_is_safe_on_disks_that_are_nearly_full(seed: int) -> None:
     layout, random = layout_for(seed, fullness=0.95), Random(seed)
     targets = frozenset(random.sample(range(1, 5), random.choice((0, 0, 2))))
     goal = BalanceGoal(random.choice((None, 0.8)), random.choice((0.6, 0.85)), targets)
@@ -55,7 +55,7 @@ def test_a_balance_is_safe_on_disks_that_are_nearly_full(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_balance_is_deterministic_and_a_second_run_moves_nothing(seed: int) -> None:
+def test_balance_plan_is_deterministic_and_a_second_run_moves_nothing(seed: int) -> None:
     layout, goal = layout_for(seed, fullness=0.2), BalanceGoal(below=None if seed % 3 else 0.15)
     plan = plan_balance(layout, goal)
     assert plan == plan_balance(layout, goal)
@@ -63,7 +63,7 @@ def test_a_balance_is_deterministic_and_a_second_run_moves_nothing(seed: int) ->
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_drain_and_a_new_replication_factor_are_safe(seed: int) -> None:
+def test_broker_drain_and_a_new_replication_factor_are_safe(seed: int) -> None:
     layout = layout_for(seed, fullness=0.1)
     plan = plan_drain(layout, 1)
     check_safety(layout, plan, 0.85)
@@ -78,7 +78,7 @@ def test_a_drain_and_a_new_replication_factor_are_safe(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_drain_never_passes_the_limit(seed: int) -> None:
+def test_broker_drain_never_exceeds_the_disk_limit(seed: int) -> None:
     layout = layout_for(seed, fullness=0.8)
     with suppress(ConfigError):
         check_safety(layout, plan_drain(layout, 1), 0.85)
@@ -92,7 +92,7 @@ def test_a_drain_never_passes_the_limit(seed: int) -> None:
         pytest.param(2, 1_000, marks=pytest.mark.matrix),
     ],
 )
-def test_plans_for_small_cases_are_close_to_an_exhaustive_search(
+def test_placement_plans_for_small_cases_are_close_to_an_exhaustive_search(
     seed: int, cases: int, report: Report
 ) -> None:
     """The planner's constants were tuned on seed 1 only."""

@@ -30,7 +30,7 @@ def unreadable(layout: ClusterLayout, *brokers: int) -> ClusterLayout:
     return layout
 
 
-def test_a_drain_makes_one_more_move_to_avoid_a_fuller_broker() -> None:
+def test_broker_drain_makes_one_more_move_to_avoid_a_fuller_broker() -> None:
     plan = plan_drain(OFF_3, 3)
     assert (after_bytes(plan), plan.moved_bytes, len(plan.moves)) == ([17, 16, 0, 17], 20, 4)
     assert plan.notes == (
@@ -38,7 +38,7 @@ def test_a_drain_makes_one_more_move_to_avoid_a_fuller_broker() -> None:
     )
 
 
-def test_a_drain_leaves_other_topics_and_unselected_partitions_alone() -> None:
+def test_broker_drain_leaves_other_topics_and_unselected_partitions_alone() -> None:
     other_topic = with_partition(with_partition(OFF_3, 3, partition=("u", 0)), 4, partition=("u", 1))
     assert {move.partition[0] for move in plan_drain(other_topic, 3).moves} == {"t"}
     assert plan_drain(OFF_3, 3, {("t", index) for index in range(3)}).moved_bytes == 18
@@ -46,11 +46,11 @@ def test_a_drain_leaves_other_topics_and_unselected_partitions_alone() -> None:
     assert [move.partition for move in plan_drain(OFF_3, 3, {("t", 1)}).moves] == [("t", 1)]
 
 
-def test_a_drain_does_not_balance_the_cluster() -> None:
+def test_broker_drain_does_not_balance_the_cluster() -> None:
     assert afters(plan_drain(parse("100@1 " + "5@2 " * 40, 3), 1)) == [(3,)]
 
 
-def test_a_cordoned_broker_receives_nothing() -> None:
+def test_cordoned_broker_receives_no_replicas() -> None:
     layout = with_broker(parse("10@1 10@1 50@2", 3), 3, directories=CORDONED)
     assert afters(plan_drain(layout, 1)) == [(2,), (2,)]
     assert afters(plan_replication_factor(layout, 2)) == [(1, 2), (1, 2), (2, 1)]
@@ -58,20 +58,20 @@ def test_a_cordoned_broker_receives_nothing() -> None:
         plan_replication_factor(layout, 3)
 
 
-def test_many_small_replicas_respect_the_limit() -> None:
+def test_placement_of_many_small_replicas_respects_the_disk_limit() -> None:
     layout = build([(1, (1,))] * 500 + [(100, (3,))], {1: 1_000, 2: 1_000, 3: 1_000})
     layout = with_broker(layout, 2, directories=(disk(1_000, 800),))
     assert received(plan_drain(layout, 1)) == {2: 50, 3: 450}
 
 
-def test_a_drain_without_room_is_refused_until_the_limit_is_raised() -> None:
+def test_broker_drain_without_disk_space_is_refused_until_the_disk_limit_is_raised() -> None:
     layout = parse("40@1 50@2", 2, 100)
     with pytest.raises(ConfigError, match=r"limit of 85% leaves no room for t-0 on broker 2\. Raise"):
         plan_drain(layout, 1)
     assert afters(plan_drain(layout, 1, limit=0.9)) == [(2,)]
 
 
-def test_on_full_disks_only_new_replicas_need_a_higher_limit() -> None:
+def test_on_full_disks_only_new_replicas_need_a_higher_disk_limit() -> None:
     layout = parse("45@1,2 45@2,3 45@3,1 1@1", 3, 100)
     assert after_bytes(plan_replication_factor(layout, 1, limit=0.01)) == [46, 45, 45]
     for plan in (partial(plan_replication_factor, layout, 2), partial(plan_drain, layout, 1, {("t", 3)})):
@@ -80,7 +80,7 @@ def test_on_full_disks_only_new_replicas_need_a_higher_limit() -> None:
         assert plan(limit=0.91).moved_bytes == 1
 
 
-def test_a_full_disk_is_no_reason_to_give_up_rack_spread() -> None:
+def test_replica_placement_keeps_rack_spread_despite_a_full_disk() -> None:
     layout = parse("40@1,3 50@2", 4, 100, racks="aabb")
     with pytest.raises(ConfigError, match="any other broker would reduce its rack spread"):
         plan_drain(layout, 1)
@@ -117,12 +117,12 @@ def test_a_dead_broker_is_drained_by_the_sizes_of_the_other_replicas() -> None:
     assert "Reassigning 1 partition cannot finish while there is no leader to copy from." in plan.notes
 
 
-def test_racks_on_only_some_brokers_are_stated() -> None:
+def test_placement_plan_reports_racks_set_on_only_some_brokers() -> None:
     plan = plan_drain(with_broker(parse("10@1", 3), 1, rack="a"), 1)
     assert "broker.rack is not set on brokers 2 and 3" in plan.notes[0]
 
 
-def test_a_plan_with_too_few_or_unknown_brokers_is_rejected() -> None:
+def test_placement_plan_with_too_few_or_unknown_brokers_is_rejected() -> None:
     with pytest.raises(ConfigError, match="t needs 2 replicas, but only 1 broker remains without broker 1"):
         plan_drain(parse("1@1,2", 2), 1)
     with pytest.raises(ConfigError, match="Broker 7 does not exist"):
@@ -157,7 +157,7 @@ def test_replica_removal_prefers_out_of_sync_dead_and_crowded_rack_replicas(
     assert (afters(plan), plan.moved_bytes) == ([left], 0)
 
 
-def test_a_lower_factor_warns_if_it_concentrates_a_topic() -> None:
+def test_lower_replication_factor_warns_if_it_concentrates_a_topic() -> None:
     (note,) = plan_replication_factor(parse("5@1,2 5@1,3 " * 3, 3), 1).notes
     assert "broker 1 will hold 6 of 6 replicas of t (now 6 of 12)" in note
     assert not plan_replication_factor(parse("5@1,2 5@2,3 5@3,1 " * 2, 3), 1).notes

@@ -43,7 +43,7 @@ def check_spread(before: Cluster, plan: PlacementPlan, drained: int | None = Non
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_an_even_cluster_gets_no_moves(seed: int) -> None:
+def test_balanced_cluster_gets_no_reassignments(seed: int) -> None:
     cluster = random_cluster(seed, is_even=True)
     plan = plan_balance(cluster.layout(), EVEN)
     assert (plan.moves, plan.reachable, plan.notes) == ((), True, ())
@@ -70,7 +70,7 @@ def test_balancing_gives_added_brokers_a_fair_share(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_drain_empties_the_broker_and_keeps_topic_spread(seed: int) -> None:
+def test_broker_drain_empties_the_broker_and_keeps_topic_spread(seed: int) -> None:
     cluster = random_cluster(seed)
     plan = plan_drain(cluster.layout(new_brokers=seed % 2), 1, limit=1)
     after = check_spread(cluster, plan, drained=1)
@@ -106,14 +106,14 @@ def test_growing_from_six_to_nine_brokers_spreads_a_large_topic_evenly() -> None
     assert left.replicas == after.replicas()[left.topic, left.broker] <= left.fair_replicas + 2
 
 
-def test_below_adds_no_moves_for_spread() -> None:
+def test_disk_usage_goal_adds_no_reassignments_for_topic_spread() -> None:
     layout = parse("10@1 " * 82, 3)
     assert len(plan_balance(layout, BalanceGoal(below=0.8)).moves) == 2
     assert not plan_balance(layout, BalanceGoal(below=0.83)).moves
 
 
 @pytest.mark.parametrize("below", [None, 0.8])
-def test_a_full_disk_comes_before_spread(below: float | None) -> None:
+def test_placement_prefers_avoiding_a_full_disk_to_topic_spread(below: float | None) -> None:
     layout, goal = parse("230@1 " * 4 + "0@2 " * 8, 2), BalanceGoal(below)
     plan = plan_balance(layout, goal)
     assert after_bytes(plan) == [690, 230]
@@ -121,20 +121,20 @@ def test_a_full_disk_comes_before_spread(below: float | None) -> None:
     assert not plan_balance(applied(layout, plan), goal).moves
 
 
-def test_a_drain_says_what_gets_worse() -> None:
+def test_broker_drain_reports_where_topic_spread_gets_worse() -> None:
     layout = with_broker(parse("10@1 " * 4 + "10@2 " * 4, 3), 3, directories=(disk(1_000, 845),))
     spread, leaders = plan_drain(layout, 1).notes
     assert "disk space" in spread
     assert "broker 2 goes from 4 to 8" in leaders
 
 
-def test_existing_rack_violations_are_named() -> None:
+def test_placement_plan_reports_existing_rack_violations() -> None:
     (note,) = plan_balance(parse("5@1,2 5@1,3 5@2,4 5@3,4", 4, racks="aabb"), EVEN).notes
     assert ": t-0 and t-3." in note
     assert not plan_balance(parse("5@1,2,3", 3, racks="aab"), EVEN).notes
 
 
-def test_more_replicas_change_leaders_only_to_even_out_their_topic() -> None:
+def test_raising_the_replication_factor_changes_leaders_only_to_even_out_the_topic() -> None:
     layout = parse("5@1 " * 4, 2)
     assert [usage.after_leaders for usage in plan_replication_factor(layout, 2).brokers] == [2, 2]
     (move,) = plan_replication_factor(with_partition(layout, 0, partition=("u", 0)), 2, {("u", 0)}).moves

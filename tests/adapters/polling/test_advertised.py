@@ -34,7 +34,7 @@ def server() -> Iterator[Foreign]:
         yield server
 
 
-async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
+async def test_console_header_shows_an_unreachable_advertised_address(server: Foreign) -> None:
     async with open_cluster(
         ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
     ) as cluster:
@@ -55,7 +55,7 @@ async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
         (ConnectError, FailureKind.SERVICE_PRINCIPAL, SuggestedAction.CHECK_LISTENERS),
     ],
 )
-async def test_listeners_are_not_blamed_for_expired_credentials(
+async def test_advertised_listeners_are_not_blamed_for_expired_credentials(
     server: Foreign,
     monkeypatch: pytest.MonkeyPatch,
     error_class: type[ConnectError],
@@ -85,7 +85,7 @@ async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyP
     connect.assert_not_called()
 
 
-def test_the_list_of_clusters_names_the_address_until_one_broker_is_reachable(
+def test_cluster_list_shows_the_advertised_address_until_one_broker_is_reachable(
     server: Foreign, knowing: Knowing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The new address alone must trigger a probe: the one that a refresh starts can still use the old address.
@@ -101,7 +101,9 @@ def test_the_list_of_clusters_names_the_address_until_one_broker_is_reachable(
     becomes(known, "a", lambda glance: glance.is_answering)
 
 
-def test_the_watcher_reports_the_cluster_as_down(server: Foreign, tmp_path: Path) -> None:
+def test_watcher_reports_a_cluster_with_unreachable_advertised_addresses_as_down(
+    server: Foreign, tmp_path: Path
+) -> None:
     with WatchProcess(tmp_path, config=profile("a", server.address)) as watch:
         problem = 'ktui_problem{key="cluster-unreachable",kind="cluster-unreachable",severity="red"}'
         watch.wait_for({"ktui_up": 0, problem: 1})

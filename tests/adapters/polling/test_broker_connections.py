@@ -44,7 +44,9 @@ async def connected_poller(
     return poller, events
 
 
-async def test_recovery_keeps_the_connection_that_responded(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_broker_poll_recovery_keeps_the_connection_that_responded(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def fail(_: Link) -> ClusterDescription:
         raise NoResponseError("silent")
 
@@ -61,7 +63,9 @@ async def test_recovery_keeps_the_connection_that_responded(monkeypatch: pytest.
 
 
 @pytest.mark.parametrize("count", [1, 3])
-async def test_hung_logins_are_not_an_outage(monkeypatch: pytest.MonkeyPatch, count: int) -> None:
+async def test_hung_logins_are_not_reported_as_a_cluster_outage(
+    monkeypatch: pytest.MonkeyPatch, count: int
+) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("old", brokers=count)
     async with cluster.reached_by(login("old")):

@@ -18,7 +18,7 @@ from tests.support.patience import PATIENCE_S
 THREE = tuple(DescribedBroker(number, f"host{number}", 9092, None) for number in (1, 2, 3))
 
 
-async def test_a_starting_broker_does_not_empty_the_broker_list(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_starting_broker_does_not_empty_the_polled_broker_list(monkeypatch: pytest.MonkeyPatch) -> None:
     answers = [THREE, ()]
 
     async def describe(*_: Any, **__: Any) -> ClusterDescription:
@@ -48,7 +48,7 @@ class Silent:
         return ClusterDescription("c", THREE, tells_fenced=True)
 
 
-async def test_one_hung_broker_does_not_fail_the_poll(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_one_hung_broker_does_not_fail_the_broker_poll(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Silent(monkeypatch, 3)
     room, events = state()
     question = BrokersPoller(room, lambda were_known: None)
@@ -60,7 +60,9 @@ async def test_one_hung_broker_does_not_fail_the_poll(monkeypatch: pytest.Monkey
     assert any(isinstance(event, BrokersChanged) for event in events)
 
 
-async def test_no_broker_responding_is_a_fault_until_one_responds(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_broker_poll_reports_a_failure_until_any_broker_responds(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     brokers = Silent(monkeypatch)
     room, events = state()
     question = BrokersPoller(room, lambda were_known: None)
@@ -161,7 +163,7 @@ async def test_a_dead_broker_stays_missing_until_it_responds(monkeypatch: pytest
         shared.has_no_quorum = False
 
 
-async def test_a_cluster_that_responds_on_another_lane_is_not_unreachable(
+async def test_cluster_that_responds_on_another_connection_is_not_unreachable(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     poll_state, events = state()
@@ -182,7 +184,7 @@ async def test_a_cluster_that_responds_on_another_lane_is_not_unreachable(
     assert poller.last_error is None
 
 
-async def test_silence_during_a_dropped_link_is_not_held_against_a_broker(
+async def test_broker_is_not_blamed_for_silence_during_a_local_network_outage(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     Silent(monkeypatch, 3)
@@ -196,7 +198,7 @@ async def test_silence_during_a_dropped_link_is_not_held_against_a_broker(
     assert not poll_state.silent
 
 
-async def test_the_other_pollers_are_notified_once_when_the_link_returns(
+async def test_other_pollers_are_notified_once_when_the_network_returns(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:

@@ -100,7 +100,7 @@ async def test_the_quorum_leader_is_the_controller_and_is_queried_directly(
     assert voices.asked == [ADDRESSES[102]]
 
 
-async def test_all_nodes_are_queried_when_the_leader_is_lost(voices: QuorumNodes) -> None:
+async def test_all_nodes_are_queried_when_the_quorum_leader_is_lost(voices: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
     voices.says = {1: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
@@ -112,7 +112,7 @@ async def test_all_nodes_are_queried_when_the_leader_is_lost(voices: QuorumNodes
     assert controller(events) == (101, 8)
 
 
-async def test_the_pause_between_slow_rounds_is_not_silence(
+async def test_pause_between_slow_quorum_polls_does_not_count_as_an_unresponsive_controller(
     voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
@@ -126,7 +126,7 @@ async def test_the_pause_between_slow_rounds_is_not_silence(
     assert controller(events) == (102, 7)
 
 
-async def test_a_leader_of_an_older_epoch_is_ignored(voices: QuorumNodes) -> None:
+async def test_quorum_leader_of_an_older_epoch_is_ignored(voices: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
     voices.says = {1: quorum_response(102, 7, tells_listeners=False)}
@@ -140,7 +140,7 @@ async def test_a_leader_of_an_older_epoch_is_ignored(voices: QuorumNodes) -> Non
     assert controller(events) == (103, 8)
 
 
-async def test_a_recreated_cluster_may_restart_its_epochs_after_an_outage(
+async def test_recreated_cluster_may_restart_its_quorum_epochs_after_an_outage(
     voices: QuorumNodes,
 ) -> None:
     room, events = state()
@@ -155,7 +155,7 @@ async def test_a_recreated_cluster_may_restart_its_epochs_after_an_outage(
     assert controller(events) == (101, 1)
 
 
-async def test_a_new_cluster_id_resets_the_known_epoch(voices: QuorumNodes) -> None:
+async def test_new_cluster_id_resets_the_known_quorum_epoch(voices: QuorumNodes) -> None:
     """No outage lasted long enough to expire the epoch of the old cluster."""
     room, events = state()
     room.cluster_id = "old"
@@ -194,7 +194,7 @@ async def test_a_missing_quorum_leader_is_reported_with_its_reason(
     assert quorum.quorum is None
 
 
-async def test_a_failed_round_does_not_count_as_a_response(voices: QuorumNodes) -> None:
+async def test_failed_quorum_poll_does_not_count_as_a_response(voices: QuorumNodes) -> None:
     room, _ = state()
     voices.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     question = ControllerPoller(room)
@@ -238,7 +238,7 @@ async def test_a_controller_response_is_not_evidence_of_live_brokers(voices: Quo
 
 
 @pytest.mark.parametrize("named", [(), (101,), (101, 103)], ids=str)
-async def test_other_controllers_are_found_while_the_leader_hangs(
+async def test_other_controllers_are_found_while_the_quorum_leader_hangs(
     voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch, named: tuple[int, ...]
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
@@ -280,7 +280,7 @@ async def test_controllers_of_another_cluster_are_reported_and_ignored(
 
 
 @pytest.mark.parametrize(("then", "is_foreign"), [("ours", False), ("theirs", True), (None, True)])
-async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
+async def test_controller_stays_excluded_until_it_reports_the_expected_cluster_id(
     voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch, then: str | None, is_foreign: bool
 ) -> None:
     ids = iter(["theirs", then])
@@ -300,7 +300,7 @@ async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
     assert bool(question.foreign) == bool(room.fault_locations("controllers")) == is_foreign
 
 
-async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_leads(
+async def test_mismatch_at_a_quorum_leader_address_ends_when_another_controller_leads(
     voices: QuorumNodes,
 ) -> None:
     room, _ = state()
@@ -354,7 +354,7 @@ async def test_the_quorum_is_lost_only_without_a_majority(
     assert any("failover" in (entry.detail or "") for entry in cluster.told) == (len(kinds) == 1)
 
 
-async def test_a_dropped_link_is_not_a_quorum_without_a_leader(voices: QuorumNodes) -> None:
+async def test_local_network_outage_is_not_reported_as_a_leaderless_quorum(voices: QuorumNodes) -> None:
     poll_state, events = state()
     address = Address("host1", 9092)
     poll_state.pool.learn({1: address})

@@ -69,13 +69,15 @@ def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
     return Brokers(monkeypatch)
 
 
-def test_nothing_is_sent_while_every_broker_fetches(brokers: Brokers) -> None:
+def test_quorum_isolation_check_sends_nothing_while_every_broker_fetches_metadata(brokers: Brokers) -> None:
     assert not any(brokers.reported(lambda at: FOLLOWED))
     assert brokers.requests == 0
 
 
 @pytest.mark.parametrize("quorum", [WITHOUT_3, STALE_3], ids=["unlisted", "stale"])
-def test_a_broker_is_reported_and_avoided_until_it_fetches_again(brokers: Brokers, quorum: Quorum) -> None:
+def test_broker_cut_off_from_the_quorum_is_reported_and_avoided_until_it_fetches_again(
+    brokers: Brokers, quorum: Quorum
+) -> None:
     reported = brokers.reported(lambda at: quorum if at < 15 else FOLLOWED)
 
     assert (reported[6], reported[14], reported[15]) == ([], ["broker 3"], [])
@@ -83,19 +85,23 @@ def test_a_broker_is_reported_and_avoided_until_it_fetches_again(brokers: Broker
     brokers.choice.avoid.assert_called_with(frozenset())
 
 
-def test_a_broker_gets_time_to_find_each_new_leader(brokers: Brokers) -> None:
+def test_broker_gets_time_to_find_each_new_quorum_leader_before_it_counts_as_cut_off(
+    brokers: Brokers,
+) -> None:
     assert not any(
         brokers.reported(lambda at: replace(WITHOUT_3, leader_epoch=7 + at // 6) if at < 12 else FOLLOWED)
     )
 
 
-def test_a_broker_that_does_not_respond_is_not_cut_off(brokers: Brokers) -> None:
+def test_unresponsive_broker_is_not_reported_as_cut_off_from_the_quorum(brokers: Brokers) -> None:
     brokers.responds = False
 
     assert not any(brokers.reported(lambda at: STALE_3))
 
 
-def test_a_server_that_lists_no_observers_is_tested_once_and_not_reported(brokers: Brokers) -> None:
+def test_server_that_lists_no_quorum_observers_is_tested_once_and_not_reported_as_cut_off(
+    brokers: Brokers,
+) -> None:
     brokers.forwards = True
 
     assert not any(brokers.reported(lambda at: WITHOUT_3))

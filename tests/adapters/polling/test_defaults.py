@@ -32,14 +32,14 @@ def create_poller(
     return DefaultsPoller(made), made
 
 
-async def test_a_silent_broker_is_skipped(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_broker_defaults_poll_skips_an_unresponsive_broker(monkeypatch: pytest.MonkeyPatch) -> None:
     poller, made = create_poller(monkeypatch, {2: DEFAULTS})
     await poller.poll()
     assert made.log.defaults == DEFAULTS
     assert poller.period_s() == module.PERIOD_S
 
 
-async def test_a_failed_poll_is_retried_soon(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_failed_broker_defaults_poll_is_retried_soon(monkeypatch: pytest.MonkeyPatch) -> None:
     poller, _ = create_poller(monkeypatch, {})
     with pytest.raises(NoResponseError) as caught:
         await poller.poll()
@@ -47,7 +47,9 @@ async def test_a_failed_poll_is_retried_soon(monkeypatch: pytest.MonkeyPatch) ->
     assert poller.period_s() == module.SEARCH_PERIOD_S
 
 
-async def test_a_denied_poll_is_retried_at_the_slow_interval(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_denied_broker_defaults_poll_is_retried_at_the_slow_interval(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
     poller, _ = create_poller(monkeypatch, dict.fromkeys((1, 2, 3), refusal))
     with pytest.raises(AuthorizationError) as caught:

@@ -119,7 +119,7 @@ async def test_a_lost_quorum_is_reported_per_controller(controllers: Controllers
     }
 
 
-async def test_controllers_are_sorted_by_id(controllers: Controllers) -> None:
+async def test_probed_controllers_are_sorted_by_id(controllers: Controllers) -> None:
     room, events = state()
     question = EachControllerPoller(room)
     places = dict(zip((11, 9, 10), ADDRESSES.values(), strict=True))
@@ -132,7 +132,9 @@ async def test_controllers_are_sorted_by_id(controllers: Controllers) -> None:
     assert list(last_probes(events)) == [9, 10, 11]
 
 
-async def test_unchanged_probes_are_published_once_and_a_recovery_is_dated(controllers: Controllers) -> None:
+async def test_unchanged_controller_probes_are_published_once_and_a_recovery_gets_a_timestamp(
+    controllers: Controllers,
+) -> None:
     room, events = state()
     question = EachControllerPoller(room)
     question.learn(quorum_response())
@@ -224,21 +226,21 @@ async def test_controllers_without_ids_are_not_confused(controllers: Controllers
     ],
     ids=str,
 )
-def test_a_node_that_rejects_a_request_counts_as_responding(
+def test_controller_that_rejects_a_request_counts_as_responding(
     error: AdapterError, answers: bool | None
 ) -> None:
     assert is_node_responding(error) is answers
 
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
-def test_the_timeout_reason_omits_the_duration(seconds: str) -> None:
+def test_controller_probe_timeout_reason_omits_the_duration(seconds: str) -> None:
     assert (
         short_failure_reason(ConnectError("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s"))
         == "no response"
     )
 
 
-async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controllers) -> None:
+async def test_voter_that_the_quorum_leader_lost_is_also_probed(controllers: Controllers) -> None:
     question = EachControllerPoller(state()[0])
     first, second, third = quorum_response().quorum.voters
     unheard = replace(second, log_end_offset=None, lag_records=None, caught_up_age_s=None)
@@ -251,7 +253,7 @@ async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controller
 
 
 @pytest.mark.parametrize(("down", "has_majority"), [(1, True), (2, False), (3, None)])
-async def test_a_lost_majority_needs_evidence(
+async def test_lost_quorum_majority_is_reported_only_with_evidence(
     controllers: Controllers, down: int, has_majority: bool | None
 ) -> None:
     shared, _ = state()

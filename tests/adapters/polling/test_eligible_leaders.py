@@ -39,7 +39,9 @@ class Stage:
         return next((event.candidates for event in events), {})
 
 
-async def test_only_offline_topics_on_kraft_are_described(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_eligible_leaders_are_requested_only_for_offline_topics_on_kraft(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     stage = Stage(monkeypatch)
     await stage.poll(topic("healthy"), topic("short", isr=(1,)))
     await stage.poll(topic("healthy"), offline("a"))
@@ -49,7 +51,9 @@ async def test_only_offline_topics_on_kraft_are_described(monkeypatch: pytest.Mo
     assert not stage.requests
 
 
-async def test_a_large_outage_is_described_one_page_per_round(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_eligible_leaders_in_a_large_outage_are_requested_one_page_per_poll(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(eligible_leaders, "REFRESH_S", 1e6)
     stage = Stage(monkeypatch)
     for _ in range(3):
@@ -57,7 +61,7 @@ async def test_a_large_outage_is_described_one_page_per_round(monkeypatch: pytes
     assert stage.requests == [["a", "b"], ["c"]]
 
 
-async def test_candidates_are_kept_until_the_snapshot_shows_the_election(
+async def test_eligible_leaders_are_kept_until_the_snapshot_shows_the_election(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(eligible_leaders, "REFRESH_S", 0.0)

@@ -31,7 +31,7 @@ asyncio.run(ask())
 """
 
 
-async def test_prefetch_returns_while_the_metadata_request_is_in_flight() -> None:
+async def test_metadata_prefetch_returns_while_the_metadata_request_is_in_flight() -> None:
     request_seen = asyncio.Event()
     stub = Stub(
         {METADATA: lambda request: NO_TOPICS if request.version == ID_VERSION else request_seen.set()}
@@ -44,7 +44,7 @@ async def test_prefetch_returns_while_the_metadata_request_is_in_flight() -> Non
         await ahead.pool.close()
 
 
-async def test_prefetch_does_not_import_the_response_handlers() -> None:
+async def test_metadata_prefetch_does_not_import_the_response_handlers() -> None:
     stub = Stub({METADATA: NO_TOPICS})
     async with running(stub):
         _, loaded = await asyncio.to_thread(loaded_by, ASK, str(stub.address))
@@ -53,7 +53,7 @@ async def test_prefetch_does_not_import_the_response_handlers() -> None:
     assert loaded.isdisjoint({"ktui.adapters.live.reducer", "ktui.adapters.timeline.timeline"})
 
 
-async def test_a_prefetch_failure_is_raised_when_its_result_is_awaited() -> None:
+async def test_metadata_prefetch_failure_is_raised_when_its_result_is_awaited() -> None:
     stub = Stub()
     async with running(stub):
         pass
@@ -63,7 +63,7 @@ async def test_a_prefetch_failure_is_raised_when_its_result_is_awaited() -> None
         await ahead.topics
 
 
-async def test_prefetch_is_skipped_with_zookeeper_or_the_metadata_log() -> None:
+async def test_metadata_prefetch_is_skipped_with_zookeeper_or_the_metadata_log() -> None:
     assert await prefetch_metadata(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
     stub = Stub()
     async with running(stub):

@@ -48,7 +48,7 @@ def target_of(server: Foreign) -> ConnectionConfig:
         pytest.param("3", ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, False, id="enough brokers"),
     ],
 )
-async def test_status_reports_only_what_is_proven(
+async def test_status_reports_an_internal_topic_problem_only_when_it_is_proven(
     server: Foreign, capsys: pytest.CaptureFixture[str], factor: str, error: int, is_problem: bool
 ) -> None:
     server.configs["offsets.topic.replication.factor"], server.topic_errors[OFFSETS] = factor, error
@@ -59,7 +59,9 @@ async def test_status_reports_only_what_is_proven(
     assert code == int(is_problem)
 
 
-async def test_commands_name_the_setting(server: Foreign, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_commands_report_the_setting_that_prevents_creating_an_internal_topic(
+    server: Foreign, capsys: pytest.CaptureFixture[str]
+) -> None:
     target = target_of(server)
     await _run_status(target, as_json=False, limit=None, watch_s=None)
     assert CAUSE in capsys.readouterr().out
@@ -72,7 +74,9 @@ async def test_commands_name_the_setting(server: Foreign, capsys: pytest.Capture
     assert f"{CAUSE}, so consumer groups do not work. Start any broker that is down." in printed
 
 
-async def test_a_broker_that_is_down_still_counts(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_down_broker_still_counts_toward_the_replication_factor_of_internal_topics(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     counts: list[int] = []
 
     async def uncreatable(link: object, broker: int, broker_count: int, topics: object) -> dict[str, str]:

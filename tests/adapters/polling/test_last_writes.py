@@ -45,13 +45,13 @@ async def test_one_unreadable_partition_makes_the_last_write_unknown() -> None:
     assert await last_writes(cluster) == {"well": 7}
 
 
-async def test_a_topic_with_too_many_partitions_is_not_queried() -> None:
+async def test_last_write_is_not_queried_for_a_topic_with_too_many_partitions() -> None:
     cluster = FakeCluster({"huge": [1] * (MAX_BATCH_PARTITIONS + 1)})
     assert await last_writes(cluster) == {}
     assert cluster.requests == []
 
 
-async def test_large_topics_hide_no_others() -> None:
+async def test_large_topics_do_not_prevent_reading_the_last_write_of_other_topics() -> None:
     """Partitions that exceed one batch are requested in several."""
     large = MAX_BATCH_PARTITIONS - 1
     cluster = FakeCluster(

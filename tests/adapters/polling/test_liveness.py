@@ -34,7 +34,7 @@ class Brokers:
     [(TIMEOUT, 2, {2}), (REFUSED, 0, {2}), (TIMEOUT, 0, set()), (REJECTED, 0, set()), (None, 2, set())],
     ids=["hung", "dead", "slow-link-or-pause", "rejected-login", "one-timeout"],
 )
-async def test_a_broker_is_silent_until_it_responds(monkeypatch, error, silence_s, silent) -> None:
+async def test_broker_counts_as_unresponsive_until_it_responds(monkeypatch, error, silence_s, silent) -> None:
     brokers = Brokers(monkeypatch, error, silence_s)
     for _ in range(4 * ROUTINE_EVERY):
         await brokers.poller.poll()
@@ -44,7 +44,7 @@ async def test_a_broker_is_silent_until_it_responds(monkeypatch, error, silence_
     assert not brokers.state.silent
 
 
-async def test_one_failed_request_is_not_enough(monkeypatch) -> None:
+async def test_one_failed_request_does_not_mark_a_broker_unresponsive(monkeypatch) -> None:
     brokers = Brokers(monkeypatch, REFUSED, 0)
     while 2 not in brokers.probed:
         await brokers.poller.poll()
@@ -52,7 +52,7 @@ async def test_one_failed_request_is_not_enough(monkeypatch) -> None:
     assert (await brokers.poller.confirm([2])).keys() == {2}
 
 
-async def test_healthy_brokers_are_probed_in_turn(monkeypatch) -> None:
+async def test_liveness_check_probes_healthy_brokers_round_robin(monkeypatch) -> None:
     brokers = Brokers(monkeypatch, None, 0)
     for _ in range(3 * ROUTINE_EVERY):
         await brokers.poller.poll()

@@ -39,14 +39,14 @@ async def run(question: ScriptedPoller) -> None:
     task.cancel()
 
 
-async def test_a_fault_is_reported_once_and_cleared_by_the_first_success() -> None:
+async def test_poller_failure_is_reported_once_and_cleared_by_the_first_success() -> None:
     room, events = state()
     refused = ConnectError("h:1", ConnectStep.CONNECT, "refused")
     await run(ScriptedPoller(room, refused, refused, None, None))
     assert events.reasons("the weather") == ["h:1: connect: refused", None]
 
 
-async def test_a_single_timeout_is_not_a_fault() -> None:
+async def test_single_timeout_is_not_a_poller_failure() -> None:
     room, events = state()
     await run(ScriptedPoller(room, NoResponseError("broker 1 is silent"), None))
     assert events.reasons("the weather") == []
@@ -54,14 +54,14 @@ async def test_a_single_timeout_is_not_a_fault() -> None:
     assert events.reasons("the weather") == ["silent", None]
 
 
-async def test_a_fault_is_reported_again_when_it_becomes_urgent() -> None:
+async def test_poller_failure_is_reported_again_when_it_becomes_urgent() -> None:
     room, events = state()
     for is_urgent in (False, False, True, True):
         room.set_fault("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
     assert events.reasons("certificate") == ["ends in 7 days"] * 2
 
 
-async def test_faults_of_removed_locations_are_cleared() -> None:
+async def test_poller_failures_are_cleared_for_all_but_the_listed_brokers() -> None:
     room, events = state()
     room.set_fault("log dirs", "broker 1", "no answer")
     room.set_fault("log dirs", "broker 2", "no answer")
@@ -69,7 +69,7 @@ async def test_faults_of_removed_locations_are_cleared() -> None:
     assert events.reasons("log dirs") == ["no answer", "no answer", None]
 
 
-async def test_hurry_interrupts_the_sleep() -> None:
+async def test_requesting_an_early_poll_interrupts_the_poller_sleep() -> None:
     room, _ = state()
     question = ScriptedPoller(room)
     question.hurry()
@@ -124,7 +124,7 @@ async def test_only_vital_pollers_run_while_the_traffic_limit_is_exceeded() -> N
         task.cancel()
 
 
-async def test_tail_traffic_does_not_count_against_the_limit() -> None:
+async def test_tail_traffic_does_not_count_against_the_polling_traffic_limit() -> None:
     room, _ = state(traffic_bytes_per_s=10_000)
     moved = LaneTraffic(bytes_received=1_000_000)
     room.pool.traffic = lambda: {Lane.ADMIN: moved}  # type: ignore[method-assign]

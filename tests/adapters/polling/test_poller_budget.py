@@ -16,7 +16,7 @@ class Clock:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_mean_traffic_stays_under_the_limit_with_uneven_responses(seed: int) -> None:
+def test_mean_polling_traffic_stays_under_the_limit_with_uneven_responses(seed: int) -> None:
     rng, clock = random.Random(seed), Clock()
     limit = rng.choice([10_000, 250_000])
     allowance, moved, began = TrafficLimiter(limit, clock=clock), 0, clock.now

@@ -26,7 +26,7 @@ def ranges(release: str, kind: str) -> dict[int, VersionRange]:
 
 
 @pytest.mark.parametrize(("release", "kind"), NODES)
-def test_every_release_is_recognised(release: str, kind: str) -> None:
+def test_every_kafka_release_is_recognized_from_its_api_versions(release: str, kind: str) -> None:
     assert infer_release(ranges(release, kind)) == ALIKE.get((release, kind), release)
 
 
@@ -41,7 +41,7 @@ def test_an_unknown_future_release_is_reported_as_newer() -> None:
     assert infer_release(ranges("4.4", "broker") | {95: VersionRange(0, 0)}) == "newer than 4.4"
 
 
-def test_vendor_apis_are_ignored() -> None:
+def test_release_detection_ignores_vendor_apis() -> None:
     assert infer_release(ranges("4.2", "broker") | {10001: VersionRange(0, 3)}) == "4.2"
 
 
@@ -49,7 +49,7 @@ def without(offered: dict[int, VersionRange], *keys: int) -> dict[int, VersionRa
     return {key: versions for key, versions in offered.items() if key not in keys}
 
 
-def test_a_newer_release_may_remove_old_apis_and_versions() -> None:
+def test_release_detection_allows_a_newer_release_to_remove_old_apis_and_versions() -> None:
     classic_groups_and_alter_configs = (11, 12, 13, 14, 33)
     remaining = without(ranges("4.4", "broker"), *classic_groups_and_alter_configs, 24)
     newer = {key: VersionRange(versions.highest, versions.highest + 1) for key, versions in remaining.items()}
@@ -57,18 +57,20 @@ def test_a_newer_release_may_remove_old_apis_and_versions() -> None:
 
 
 @pytest.mark.parametrize("release", ["3.0", "3.1", "3.2"])
-def test_an_early_combined_node_omits_describe_quorum(release: str) -> None:
+def test_release_detection_handles_an_early_combined_node_without_describe_quorum(release: str) -> None:
     """This was observed on Kafka 3.2.3 (KAFKA-13228)."""
     assert infer_release(without(ranges(release, "broker"), 55)) == release
     assert infer_release(without(ranges(release, "broker"), 55, 27)) == KAFKA_COMPATIBLE
 
 
-def test_an_old_message_format_hides_the_transaction_apis() -> None:
+def test_release_detection_handles_an_old_message_format_that_hides_the_transaction_apis() -> None:
     assert infer_release(without(ranges("3.9", "zookeeper"), 22, 24, 25, 26, 27, 28)) == "3.9"
 
 
 @pytest.mark.parametrize(("broker", "controller"), [("3.9", "3.3"), ("4.0", "3.7"), ("4.4", "3.9")])
-def test_a_broker_limits_forwarded_apis_to_those_of_an_older_controller(broker: str, controller: str) -> None:
+def test_release_detection_handles_forwarded_apis_limited_by_an_older_controller(
+    broker: str, controller: str
+) -> None:
     forwarded = ranges("4.4", "controller").keys() - {1, 17, 18, 32, 36, 60}
     own, remote = ranges(broker, "broker"), ranges(controller, "controller")
     shared = {key: min(own[key], remote[key]) for key in forwarded & own.keys() & remote.keys()}
@@ -86,11 +88,13 @@ def test_a_broker_limits_forwarded_apis_to_those_of_an_older_controller(broker: 
         pytest.param({0: VersionRange(0, 7), 55: VersionRange(0, 0)}, id="a quorum before KRaft"),
     ],
 )
-def test_other_servers_get_no_release(offered: dict[int, VersionRange]) -> None:
+def test_release_detection_reports_no_kafka_release_for_other_servers(
+    offered: dict[int, VersionRange],
+) -> None:
     assert infer_release(offered) == KAFKA_COMPATIBLE
 
 
-def test_old_nodes_and_empty_api_lists_are_classified() -> None:
+def test_release_detection_classifies_old_nodes_and_empty_api_lists() -> None:
     assert (
         infer_release({0: VersionRange(0, 7), 3: VersionRange(0, 8), 4: VersionRange(0, 2)}) == "before 2.4"
     )

@@ -69,7 +69,7 @@ async def test_configs_are_requested_for_each_new_topic(broker: Broker) -> None:
     assert event.settings == {"c": TopicSettings(min_isr=2, cleanup_policy="delete")}
 
 
-async def test_priority_topics_go_first_in_bounded_concurrent_batches(
+async def test_configs_of_priority_topics_are_polled_first_in_bounded_concurrent_batches(
     broker: Broker,
 ) -> None:
     room, _ = state()
@@ -89,7 +89,7 @@ async def test_priority_topics_go_first_in_bounded_concurrent_batches(
     assert broker.keys == {TOPIC_NAMES}
 
 
-async def test_zookeeper_mode_brokers_get_small_batches(broker: Broker) -> None:
+async def test_zookeeper_mode_brokers_get_small_describe_configs_batches(broker: Broker) -> None:
     poll_state, _ = state()
     poll_state.mode = Mode.ZOOKEEPER
     poller = SettingsPoller(poll_state)
@@ -98,7 +98,7 @@ async def test_zookeeper_mode_brokers_get_small_batches(broker: Broker) -> None:
     assert [len(batch) for batch in broker.asked] == [ZOOKEEPER_BATCH] * 2
 
 
-async def test_a_withheld_request_ends_the_round_and_leaves_its_topics_due(
+async def test_withheld_config_request_ends_the_poll_and_leaves_its_topics_due(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     attempts = []
@@ -130,7 +130,7 @@ async def test_a_command_reads_only_min_isr_of_under_replicated_topics(broker: B
     assert broker.keys == {("min.insync.replicas",)}
 
 
-async def test_a_command_asks_for_every_topic_where_brokers_are_strict(broker: Broker) -> None:
+async def test_command_reads_the_configs_of_every_topic_where_min_isr_is_strict(broker: Broker) -> None:
     """Kafka before 3.7 refuses writes where there are fewer replicas than min.insync.replicas, all in sync or not."""
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
@@ -149,7 +149,7 @@ async def test_a_command_asks_for_every_topic_where_brokers_are_strict(broker: B
     assert broker.asked == [["short"], ["well"], ["new"]]
 
 
-async def test_a_command_splits_its_topics_over_two_connections(broker: Broker) -> None:
+async def test_command_splits_topic_config_requests_over_two_connections(broker: Broker) -> None:
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
     names = [f"t{i:05}" for i in range(2 * BATCH + 1)]
@@ -169,7 +169,7 @@ async def test_a_command_splits_its_topics_over_two_connections(broker: Broker) 
     assert not question.has_unrequested_topics
 
 
-async def test_a_failed_batch_affects_only_its_own_topics(broker: Broker) -> None:
+async def test_failed_config_batch_affects_only_its_own_topics(broker: Broker) -> None:
     room, events = state()
     question = SettingsPoller(room)
     question.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
@@ -180,7 +180,7 @@ async def test_a_failed_batch_affects_only_its_own_topics(broker: Broker) -> Non
     assert len([event for event in events if isinstance(event, SettingsChanged)]) == 1
 
 
-async def test_a_topic_that_may_not_be_described_is_a_fault_and_stays_unknown(broker: Broker) -> None:
+async def test_topic_whose_configs_are_denied_is_reported_and_stays_unknown(broker: Broker) -> None:
     room, events = state()
     question = SettingsPoller(room)
     broker.refuses["secret"] = AuthorizationError(
@@ -194,7 +194,7 @@ async def test_a_topic_that_may_not_be_described_is_a_fault_and_stays_unknown(br
     assert events.reasons("min.insync.replicas") == ["1 or more topics: needs DescribeConfigs on Topic"]
 
 
-async def test_a_broker_that_has_not_heard_of_a_topic_yet_is_asked_again(broker: Broker) -> None:
+async def test_config_request_is_repeated_if_the_broker_does_not_know_the_topic_yet(broker: Broker) -> None:
     room, events = state()
     question = SettingsPoller(room)
     for name in ("new", "gone"):

@@ -92,7 +92,7 @@ async def test_reassignments_that_cannot_be_listed_may_be_running(monkeypatch: p
     assert room.is_moving
 
 
-async def test_a_broker_that_is_busy_is_soon_asked_again(cluster: Cluster) -> None:
+async def test_throttle_poll_soon_retries_a_busy_broker(cluster: Cluster) -> None:
     rates, _, room, events, question = cluster
     await question.poll()
     usual_s, rates[2] = question.period_s(), ""

@@ -49,7 +49,7 @@ async def details(cluster: FakeCluster) -> TopicDetails:
     return await fetch_topic_details(cluster, TOPIC, timeout_s=1)
 
 
-async def test_offsets_are_requested_from_the_leaders(cluster: FakeCluster) -> None:
+async def test_topic_details_request_offsets_from_the_partition_leaders(cluster: FakeCluster) -> None:
     result = await details(cluster)
     assert sorted(cluster.receivers(ApiKey.LIST_OFFSETS)) == [1, 1, 2, 2]
     assert result.earliest == {0: 0, 1: 1, 2: 2}
@@ -60,7 +60,9 @@ async def test_offsets_are_requested_from_the_leaders(cluster: FakeCluster) -> N
     assert result.faults == ()
 
 
-async def test_an_unresponsive_broker_affects_only_its_own_partitions(cluster: FakeCluster) -> None:
+async def test_topic_details_of_an_unresponsive_broker_are_missing_only_for_its_partitions(
+    cluster: FakeCluster,
+) -> None:
     cluster.failing = {2: NoResponseError("no answer in 1 s")}
     result = await details(cluster)
     assert result.latest == {0: 100, 2: 102}
@@ -69,20 +71,20 @@ async def test_an_unresponsive_broker_affects_only_its_own_partitions(cluster: F
     ]
 
 
-async def test_a_leader_that_moved_since_the_snapshot_is_followed(cluster: FakeCluster) -> None:
+async def test_topic_details_follow_a_leader_that_moved_since_the_snapshot(cluster: FakeCluster) -> None:
     cluster.leaders["orders"][2] = 3
     details_now = await details(cluster)
     assert (details_now.latest, details_now.faults) == ({0: 100, 1: 101, 2: 102}, ())
 
 
-async def test_offsets_that_are_denied_are_a_fault(cluster: FakeCluster) -> None:
+async def test_topic_details_report_denied_offsets_as_a_read_failure(cluster: FakeCluster) -> None:
     cluster.denied = {"orders"}
     assert [(fault.where, fault.reason) for fault in (await details(cluster)).faults] == [
         (f"orders, broker {broker}", "needs Describe on topic orders") for broker in (1, 2)
     ]
 
 
-async def test_an_unsupported_api_is_not_a_fault_but_a_denial_is(
+async def test_topic_details_report_a_denial_but_not_an_unsupported_api_as_a_read_failure(
     cluster: FakeCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def unknown(link: Any, names: object) -> object:

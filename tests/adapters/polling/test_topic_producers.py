@@ -87,7 +87,7 @@ async def test_producers_are_listed_with_partitions_and_open_transactions() -> N
     assert result.faults == ()
 
 
-async def test_one_silent_leader_costs_only_its_partitions() -> None:
+async def test_producer_listing_omits_only_the_partitions_of_an_unresponsive_leader() -> None:
     result = await fetch_topic_producers(
         Pool({1: leader({0: [wrote(7, 10)], 2: []}), 2: Silent()}), TOPIC, [1, 2], timeout_s=1
     )

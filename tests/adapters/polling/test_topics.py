@@ -18,7 +18,7 @@ TOPICS = 200
 
 
 @pytest.mark.parametrize("names_come_first", [True, False])
-async def test_topic_names_are_passed_on_early_when_requested(names_come_first: bool) -> None:
+async def test_topic_poller_publishes_topic_names_early_on_request(names_come_first: bool) -> None:
     room, events = state()
     heard: list[Collection[str]] = []
 

@@ -12,7 +12,9 @@ from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 
-async def test_cached_releases_do_not_count_as_a_response(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_cached_broker_releases_do_not_count_as_a_broker_response(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     is_up = True
 
     async def respond(_: object) -> ApiVersions:
@@ -31,7 +33,7 @@ async def test_cached_releases_do_not_count_as_a_response(monkeypatch: pytest.Mo
     assert room.heard_at == heard_at
 
 
-async def test_only_silent_brokers_are_retried_soon(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_version_poll_retries_only_unresponsive_brokers_soon(monkeypatch: pytest.MonkeyPatch) -> None:
     queried: list[object] = []
     silent = {2}
 
@@ -57,7 +59,7 @@ async def test_only_silent_brokers_are_retried_soon(monkeypatch: pytest.MonkeyPa
     assert events.reasons("broker versions") == ["h:1: connect: refused", None]
 
 
-async def test_a_slow_broker_has_a_fault_until_it_responds(
+async def test_version_poll_reports_a_slow_broker_until_it_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     answers = asyncio.Event()

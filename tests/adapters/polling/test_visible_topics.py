@@ -117,7 +117,9 @@ async def test_visible_topic_state_is_replaced_once_the_topic_leaves_the_screen(
     assert topics_in(harness.told) == 0
 
 
-async def test_a_broker_that_is_only_starting_deletes_no_topic(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_metadata_from_a_starting_broker_does_not_mark_topics_as_deleted(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     harness = Harness(monkeypatch)
     await harness.ask_whole(*ALL)
     with pytest.raises(NoResponseError, match="still starting"):

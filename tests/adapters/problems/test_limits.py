@@ -35,7 +35,7 @@ def test_a_group_may_lag_up_to_its_configured_threshold(
     assert LIMITS.filter_problems([late], NOW) == ([late] if is_told else [])
 
 
-def test_ignoring_a_kind_ignores_all_of_its_problems() -> None:
+def test_ignoring_a_problem_kind_ignores_all_of_its_problems() -> None:
     alone, late = (
         Problem(kind, ProblemSubject(topic="audit"), Severity.NOTE)
         for kind in (ProblemKind.ONE_COPY, ProblemKind.UNDER_REPLICATED)

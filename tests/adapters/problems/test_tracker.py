@@ -24,7 +24,7 @@ def test_a_problem_key_names_the_kind_and_subject():
     )
 
 
-def test_an_explained_problem_is_not_counted_and_raises_the_severity_of_its_cause():
+def test_problem_explained_by_another_is_not_counted_and_raises_the_severity_of_its_cause():
     view = ProblemTracker().take([STUCK, BROKER], (), now=100.0)
     cause, effect = view.problems
     assert (cause.kind, cause.severity, cause.explained_by) == (
@@ -91,7 +91,7 @@ def test_a_cluster_is_healthy_only_if_everything_was_checked():
     assert book.take([], (), now=2.0).is_healthy
 
 
-def test_group_since_ignores_first_seen_times():
+def test_start_time_of_grouped_problems_ignores_first_seen_times():
     book = ProblemTracker()
     unseen = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
     assert book.take([unseen], (), now=100.0).group_since("reports") is None

@@ -17,7 +17,7 @@ class Script:
         return self.changes
 
 
-def test_a_steady_topic_that_goes_idle_has_stopped() -> None:
+def test_steady_topic_that_goes_idle_is_reported_as_stopped() -> None:
     script = Script()
     assert script.play(*[10] * 5, 3, 0, 0).stopped() == ()
     assert script.play(0).stopped() == (ActivityChange("t", 1e9 + 6, 10),)
@@ -25,11 +25,11 @@ def test_a_steady_topic_that_goes_idle_has_stopped() -> None:
     assert script.play(4).stopped() == ()
 
 
-def test_a_sporadic_topic_has_not_stopped() -> None:
+def test_sporadic_topic_is_not_reported_as_stopped() -> None:
     assert Script().play(*[1, 0, 0, 0, 0] * 9).stopped() == ()
 
 
-def test_a_topic_that_often_pauses_has_stopped_after_many_of_its_pauses() -> None:
+def test_topic_that_often_pauses_is_reported_as_stopped_only_after_many_pause_lengths() -> None:
     script = Script()
     every_other_second = [1, 0, 1, 0, 0, 1, 0, 1, 0, 0, 0] * 4
     assert script.play(*every_other_second).stopped() == ()
@@ -43,17 +43,17 @@ def test_a_sporadic_topic_is_reported_as_started_only_once() -> None:
     assert script.play(*([0] * 12 + [1]) * 5).began() == first
 
 
-def test_a_topic_has_begun_when_it_was_idle_before() -> None:
+def test_previously_idle_topic_is_reported_as_started() -> None:
     script = Script()
     assert script.play(*[0] * 11, 5, 5).began() == (ActivityChange("t", 1e9 + 12, 0.0),)
     assert script.play(*[5] * 20, 0, 0, 0).began() == ()
 
 
-def test_a_topic_that_was_active_at_first_sight_has_not_started() -> None:
+def test_topic_that_was_active_at_the_first_poll_is_not_reported_as_started() -> None:
     assert Script().play(5, 5, 0, 0, 5).began() == ()
 
 
-def test_the_newest_hundred_activity_changes_are_kept() -> None:
+def test_newest_hundred_topic_activity_changes_are_kept() -> None:
     changes = ActivityTracker()
     for number in range(130):
         Script(f"t{number}", changes).play(*[0] * 11, 5)

@@ -25,7 +25,7 @@ def take(cluster: Cluster, *brokers: int) -> None:
             cluster.store.exact.update(broker, counters, cluster.clock - 2 + at)
 
 
-def test_broker_counters_replace_estimates_and_set_the_method() -> None:
+def test_broker_counters_replace_estimated_rates_and_set_the_measurement_method() -> None:
     cluster = moving()
     take(cluster, 1, 2)
     view = cluster.tick({"t": [60, 60]})
@@ -68,7 +68,7 @@ def test_counters_of_some_brokers_give_no_cluster_totals() -> None:
     assert view.bytes_out_per_s(CLUSTER) is view.handler_idle(2) is None
 
 
-def test_reset_or_stale_counters_are_not_used() -> None:
+def test_reset_or_stale_broker_counters_are_not_used() -> None:
     cluster = moving()
     take(cluster, 1)
     cluster.store.exact.update(1, BrokerCounters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)
@@ -78,7 +78,7 @@ def test_reset_or_stale_counters_are_not_used() -> None:
     assert cluster.store.exact.snapshot(cluster.clock + MAX_AGE_S + 1) == {}
 
 
-def test_own_traffic_is_a_mean_of_five_seconds() -> None:
+def test_traffic_of_ktui_itself_is_a_five_second_mean() -> None:
     meter = TrafficMeter()
     assert meter.update(0, 0, 100.0) is None
     for second in range(1, 20):

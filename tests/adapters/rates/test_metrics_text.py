@@ -46,7 +46,7 @@ def test_controller_handler_pools_are_ignored_for_broker_idle_time(line: str, is
     assert parse_prometheus(text).handler_idle == 0.11
 
 
-def test_handler_idle_mean_and_counter_are_both_parsed() -> None:
+def test_handler_idle_mean_and_counter_metrics_are_both_parsed() -> None:
     text = """\
 kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent 0.97
 kafka_server_kafkarequesthandlerpool_requesthandleravgidle_total 4e15
@@ -55,7 +55,7 @@ kafka_server_kafkarequesthandlerpool_requesthandleravgidle_total 4e15
     assert (found.handler_idle, found.handler_idle_ns) == (0.97, 4e15)
 
 
-def test_unrelated_text_gives_no_counters() -> None:
+def test_metrics_parser_finds_no_counters_in_unrelated_text() -> None:
     for text in (
         "",
         "<html>bytesin</html>",

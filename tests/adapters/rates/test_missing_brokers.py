@@ -9,7 +9,9 @@ from ktui.adapters.rates.store import RateStore, Tick
 
 
 @pytest.mark.parametrize(("brokers", "rate"), [({1: True, 2: None}, 0), ({1: None, 2: None}, None)])
-def test_zero_needs_a_broker_that_responds(brokers: dict[int, bool | None], rate: float | None) -> None:
+def test_rate_is_reported_as_zero_only_if_a_broker_responds(
+    brokers: dict[int, bool | None], rate: float | None
+) -> None:
     store = RateStore()
     for now in (1.0, 2.0, 3.0):
         list(store.record_tick(Tick(now, now, now - 1, 1.0, lambda _: 0.0, brokers), {}))

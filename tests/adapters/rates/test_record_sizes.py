@@ -38,7 +38,7 @@ def test_record_size_is_log_growth_divided_by_new_records() -> None:
     assert script.sizes.snapshot() == {"t": 100}
 
 
-def test_no_growth_keeps_the_previous_record_size() -> None:
+def test_record_size_estimate_is_kept_when_the_log_does_not_grow() -> None:
     script = Script()
     script.sample((1000, 10))
     script.sample((2000, 20))
@@ -52,7 +52,7 @@ def test_a_shrunken_log_is_ignored_for_record_size() -> None:
     assert script.sample((6_000, 40)) == 100
 
 
-def test_a_single_sample_with_implausibly_low_growth_is_ignored() -> None:
+def test_record_size_estimate_ignores_a_single_sample_with_implausibly_low_growth() -> None:
     script = Script()
     script.sample((10_000, 100))
     script.sample((20_000, 200))
@@ -60,7 +60,7 @@ def test_a_single_sample_with_implausibly_low_growth_is_ignored() -> None:
     assert script.sample((30_100, 400)) == 100
 
 
-def test_smaller_records_are_accepted_on_the_second_sample() -> None:
+def test_record_size_estimate_accepts_smaller_records_on_the_second_sample() -> None:
     script = Script()
     script.sample((10_000, 100))
     script.sample((20_000, 200))
@@ -68,13 +68,13 @@ def test_smaller_records_are_accepted_on_the_second_sample() -> None:
     assert script.sample((22_000, 400)) == 10
 
 
-def test_only_partitions_that_grew_count() -> None:
+def test_record_size_estimate_counts_only_partitions_that_grew() -> None:
     script = Script(2)
     script.sample((10_000, 100), (10_000, 100))
     assert script.sample((20_000, 200), (1_000, 900)) == 100
 
 
-def test_only_the_leaders_log_counts() -> None:
+def test_record_size_estimate_counts_only_the_leader_log() -> None:
     script = Script()
     script.sample((1000, 10))
     script.sample((2000, 20))
@@ -82,7 +82,7 @@ def test_only_the_leaders_log_counts() -> None:
     assert script.sizes.mean("t") == 100
 
 
-def test_a_recreated_topic_is_measured_from_scratch() -> None:
+def test_record_size_of_a_recreated_topic_is_measured_from_scratch() -> None:
     script = Script()
     script.sample((1000, 10))
     script.sample((2000, 20))

@@ -21,28 +21,28 @@ def test_the_smoothed_rate_is_the_mean_of_the_last_five_seconds() -> None:
     ("before", "after"),
     [(10, 0), (1000, 0), (1000, 2000), (1000, 400), (0, 10), (0, 20_000), (20_000, 9_000)],
 )
-def test_a_step_is_shown_with_the_first_whole_sample(before: float, after: float) -> None:
+def test_smoothed_rate_shows_a_step_change_with_the_first_whole_sample(before: float, after: float) -> None:
     assert shown(*[before] * 9, after).value == after
     between = before + 0.6 * (after - before)
     assert shown(*[before] * 9, between, after).value == pytest.approx(after, rel=0.35, abs=0.1)
 
 
-def test_a_small_change_moves_the_mean() -> None:
+def test_small_rate_change_moves_the_smoothed_mean() -> None:
     assert shown(*[1000] * 9, 1400).value == 1080
 
 
-def test_single_records_are_no_steps() -> None:
+def test_smoothed_rate_does_not_treat_single_records_as_step_changes() -> None:
     value = shown(*[1, 1, 1, 0, 2, 1, 0, 2, 1, 1, 1]).value
     assert value is not None
     assert 0.5 < value < 1.5
 
 
 @pytest.mark.parametrize("last", [0.5, 1, 3, 5, 8])
-def test_a_partial_last_second_does_not_delay_the_drop_to_zero(last: float) -> None:
+def test_partial_last_second_does_not_delay_the_smoothed_rate_dropping_to_zero(last: float) -> None:
     assert shown(*[10] * 9, last, 0).value == 0
 
 
-def test_samples_are_weighted_by_duration() -> None:
+def test_smoothed_rate_weights_samples_by_duration() -> None:
     made = SmoothedRate()
     made.add(100, 4.0)
     assert made.add(60, 1.0) == 92

@@ -10,7 +10,7 @@ from tests.adapters.rates import samples
 
 
 @pytest.mark.parametrize("span_s", [300, 3_600])
-def test_the_history_continues_after_the_clock_was_set_back(
+def test_rate_history_continues_after_the_clock_was_set_back(
     monkeypatch: pytest.MonkeyPatch, span_s: int
 ) -> None:
     cluster = samples.Cluster(samples.topic())

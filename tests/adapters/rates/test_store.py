@@ -9,7 +9,7 @@ from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, EPOCH, Cluster, topic
 
 
-def test_the_first_sample_is_no_rate() -> None:
+def test_first_offset_sample_gives_no_rate() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 500)
     assert view.per_s("t") is None
@@ -25,7 +25,7 @@ def test_steady_traffic_gives_a_steady_rate() -> None:
     assert view.busiest(3) == ("t",)
 
 
-def test_idle_is_zero_and_not_unknown_without_costing_history() -> None:
+def test_idle_topic_has_a_zero_rate_without_storing_history() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 5, 5, 5, 5)
     assert view.per_s("t") == 0
@@ -34,12 +34,12 @@ def test_idle_is_zero_and_not_unknown_without_costing_history() -> None:
     assert view.busiest(3) == ()
 
 
-def test_a_newly_active_topic_has_a_zero_history() -> None:
+def test_newly_active_topic_has_a_zero_rate_history() -> None:
     view = Cluster(topic()).ticks("t", 5, 5, 5, 25)
     assert view.spark("t", 4) == (None, 0, 0, 20)
 
 
-def test_steps_up_down_and_to_zero_are_shown_within_two_seconds() -> None:
+def test_rate_steps_up_down_and_to_zero_are_shown_within_two_seconds() -> None:
     cluster, offset = Cluster(topic()), 0
     for rate, seconds in ((10, 6), (1000, 6), (20_000, 6), (10, 6), (0, 6)):
         for second in range(seconds):
@@ -50,7 +50,7 @@ def test_steps_up_down_and_to_zero_are_shown_within_two_seconds() -> None:
                 assert view.spark("t", 1) == (rate,)
 
 
-def test_an_unresponsive_broker_leaves_a_gap_only_on_its_topics() -> None:
+def test_unresponsive_broker_causes_missing_rate_history_only_on_its_topics() -> None:
     cluster = Cluster(topic("a", (1,)), topic("b", (2,)))
     for n in range(5):
         cluster.tick({"a": [n * 10], "b": [n * 10]})
@@ -68,7 +68,7 @@ def test_an_unresponsive_broker_leaves_a_gap_only_on_its_topics() -> None:
     assert view.per_s(CLUSTER) == 20
 
 
-def test_one_missing_sample_leaves_a_gap_but_keeps_the_rate() -> None:
+def test_one_missing_sample_leaves_a_hole_in_the_history_but_keeps_the_current_rate() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 0, 10, 20, None)
     assert view.spark("t", 2) == (10, None)
@@ -77,12 +77,12 @@ def test_one_missing_sample_leaves_a_gap_but_keeps_the_rate() -> None:
     assert view.per_s("t") is None
 
 
-def test_a_late_sample_fills_the_hole_that_it_covers() -> None:
+def test_late_sample_fills_the_rate_history_interval_that_it_covers() -> None:
     view = Cluster(topic()).ticks("t", 0, 10, 20, None, None, 50)
     assert view.spark("t", 6) == (None, 10, 10, 10, 10, 10)
 
 
-def test_a_failed_sample_is_not_filled_in() -> None:
+def test_failed_sample_is_not_backfilled_in_the_rate_history() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20)
     cluster.tick({}, failed={"t": [0]})
@@ -90,7 +90,7 @@ def test_a_failed_sample_is_not_filled_in() -> None:
     assert view.spark("t", 5) == (10, 10, None, None, 10)
 
 
-def test_one_partition_without_a_sample_makes_the_sum_unknown() -> None:
+def test_one_partition_without_a_sample_makes_the_total_rate_unknown() -> None:
     cluster = Cluster(topic("t", (1, 2)))
     for n in range(4):
         cluster.tick({"t": [n * 10, n * 10]})
@@ -101,7 +101,7 @@ def test_one_partition_without_a_sample_makes_the_sum_unknown() -> None:
     assert view.spark(2, 1) == (None,)
 
 
-def test_truncation_recreation_and_added_partitions_make_no_negative_and_no_spike() -> None:
+def test_truncation_recreation_and_added_partitions_cause_no_negative_rate_or_spike() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 1000, 1010, 1020, 300, 310, 320)
     assert cluster.view.spark("t", 6) == (None, 10, 10, None, 10, 10)
@@ -116,7 +116,7 @@ def test_truncation_recreation_and_added_partitions_make_no_negative_and_no_spik
     assert max(known) == 20
 
 
-def test_new_topics_do_not_make_the_cluster_unknown() -> None:
+def test_new_topics_do_not_make_the_cluster_rate_unknown() -> None:
     cluster = Cluster(topic("a"))
     cluster.ticks("a", 0, 10)
     cluster.tracks["b"] = type(cluster.tracks["a"])(topic("b"))
@@ -125,7 +125,7 @@ def test_new_topics_do_not_make_the_cluster_unknown() -> None:
     assert view.per_s("b") is None
 
 
-def test_a_broker_that_is_gone_does_not_make_the_cluster_unknown() -> None:
+def test_broker_that_is_gone_does_not_make_the_cluster_rate_unknown() -> None:
     cluster = Cluster(topic())
     cluster.brokers[3] = None
     view = cluster.ticks("t", 0, 10)
@@ -133,7 +133,7 @@ def test_a_broker_that_is_gone_does_not_make_the_cluster_unknown() -> None:
     assert view.per_s(3) is None
 
 
-def test_topics_sampled_in_turns_are_backfilled() -> None:
+def test_rate_history_is_backfilled_for_topics_sampled_round_robin() -> None:
     cluster = Cluster(topic(), patience_s=4.0)
     view = cluster.ticks("t", 0, None, None, 30, None, None, 60)
     assert view.spark("t", 6) == (10, 10, 10, 10, 10, 10)
@@ -141,7 +141,7 @@ def test_topics_sampled_in_turns_are_backfilled() -> None:
     assert view.per_s("t") == view.per_s(CLUSTER) == 10
 
 
-def test_idle_topics_are_zero_until_marked_unknown() -> None:
+def test_idle_topics_have_a_zero_rate_until_marked_unknown() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20, 20)
     track = cluster.tracks.pop("t")
@@ -170,7 +170,7 @@ def test_traffic_on_an_idle_topic_is_spread_since_its_last_sample() -> None:
     assert view.spark("t", 13) == (10, 0, *(pytest.approx(10.0),) * 11)
 
 
-def test_a_reused_slot_has_no_history_of_the_deleted_topic() -> None:
+def test_reused_slot_has_no_rate_history_of_the_deleted_topic() -> None:
     cluster = Cluster(topic("a"))
     cluster.ticks("a", 0, 10, 20)
     del cluster.tracks["a"]
@@ -181,7 +181,7 @@ def test_a_reused_slot_has_no_history_of_the_deleted_topic() -> None:
     assert view.spark("b", 5) == (None, None, None, None, 5)
 
 
-def test_partition_history_is_kept_only_for_selected_topics() -> None:
+def test_partition_rate_history_is_kept_only_for_selected_topics() -> None:
     cluster = Cluster(topic("t", (1, 2)), topic("u"))
     cluster.store.partitions.select_topics([("t", 2)])
     for n in range(7):
@@ -194,7 +194,7 @@ def test_partition_history_is_kept_only_for_selected_topics() -> None:
     assert cluster.tick({"t": [80, 240]}).per_s(("t", 0)) is None
 
 
-def test_at_most_5000_partitions_have_a_history() -> None:
+def test_at_most_5000_partitions_have_a_rate_history() -> None:
     cluster = Cluster(topic("a", (1,) * 3000), topic("b", (1,) * 3000))
     cluster.store.partitions.select_topics([("a", 3000), ("b", 3000)], [("on screen", 10)])
     assert cluster.store.partitions.left_out == 1000
@@ -204,7 +204,7 @@ def test_at_most_5000_partitions_have_a_history() -> None:
     assert view.per_s(("b", 2000)) is None
 
 
-def test_history_is_shortened_to_fit_memory_and_reports_it() -> None:
+def test_rate_history_is_shortened_to_fit_memory_and_reports_it() -> None:
     names = [f"t{n}" for n in range(200)]
     room = 200 * 4 * 50 + 100_000
     cluster = Cluster(*(topic(name) for name in names), memory_bytes=room)
@@ -217,7 +217,7 @@ def test_history_is_shortened_to_fit_memory_and_reports_it() -> None:
     assert Cluster(topic()).ticks("t", 0, 1).shortened is None
 
 
-def test_histories_have_the_step_of_their_span_and_a_fine_end() -> None:
+def test_rate_histories_use_the_resolution_of_their_span_and_a_finer_one_at_the_end() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", *range(0, 4000, 10))
     minute = view.history("t", 60)
@@ -247,7 +247,7 @@ def test_byte_rates_are_estimated_from_the_mean_record_size() -> None:
     assert view.bytes_per_s("nobody") is None
 
 
-def test_an_unreadable_partition_leaves_lower_bounds_of_the_rest() -> None:
+def test_unreadable_partition_makes_rates_lower_bounds_from_the_other_partitions() -> None:
     cluster = Cluster(topic("payments", (1, 1, 2)), topic("orders", (1,)))
     for second in range(1, 40):
         unreadable = second > 3
@@ -269,13 +269,13 @@ def test_an_unreadable_partition_leaves_lower_bounds_of_the_rest() -> None:
     assert (view.with_lower_bounds.per_s(CLUSTER), view.unmeasured) == (15, None)
 
 
-def test_a_rate_without_any_measured_partition_is_unknown() -> None:
+def test_rate_is_unknown_without_any_measured_partition() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 0, 10, 20, None, None)
     assert [view.with_lower_bounds.per_s(key) for key in (CLUSTER, 1, "t")] == [None] * 3
 
 
-def test_a_stop_is_not_dated_before_a_gap_in_the_samples() -> None:
+def test_topic_stop_time_is_not_placed_before_a_period_of_missing_samples() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", *range(0, 100, 10))
     for _ in range(120):
@@ -284,7 +284,7 @@ def test_a_stop_is_not_dated_before_a_gap_in_the_samples() -> None:
     assert stop.at >= gap_end
 
 
-def test_snapshots_differ_until_the_last_traffic_has_left_the_chart() -> None:
+def test_rate_snapshots_differ_until_the_last_traffic_has_left_the_chart() -> None:
     cluster = Cluster(topic())
     before = cluster.ticks("t", 0, *[10] * 100)
     assert not cluster.ticks("t", 10).is_like(before)

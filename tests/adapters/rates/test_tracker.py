@@ -71,7 +71,7 @@ def test_a_higher_leader_epoch_keeps_the_rate() -> None:
     assert made.rate() == 20
 
 
-def test_added_partitions_are_waited_for_without_a_spike() -> None:
+def test_rate_tracker_waits_for_added_partitions_without_a_spike() -> None:
     made = track(1)
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -83,7 +83,7 @@ def test_added_partitions_are_waited_for_without_a_spike() -> None:
     assert made.rate() == 15
 
 
-def test_records_written_during_a_failure_give_no_spike() -> None:
+def test_records_written_during_a_failure_give_no_rate_spike() -> None:
     made = track()
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -95,14 +95,14 @@ def test_records_written_during_a_failure_give_no_spike() -> None:
     assert made.rate() == 10
 
 
-def test_a_late_sample_spreads_over_the_time_it_covers() -> None:
+def test_late_rate_sample_is_spread_over_the_time_it_covers() -> None:
     made = track()
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (40,), 4)
     assert made.rate() == 10
 
 
-def test_a_partition_without_a_leader_is_not_waited_for() -> None:
+def test_rate_tracker_does_not_wait_for_a_leaderless_partition() -> None:
     made = track(1, -1)
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -119,7 +119,7 @@ def test_a_topic_without_leaders_has_no_rate() -> None:
     assert made.sampled_at() == inf
 
 
-def test_a_moved_leader_keeps_the_offsets() -> None:
+def test_rate_tracker_keeps_its_offsets_when_a_leader_moves() -> None:
     made = track(1)
     made.record_offsets((0,), (10,), 1)
     assert made.update_metadata(topic(leaders=(2,)))
@@ -127,14 +127,14 @@ def test_a_moved_leader_keeps_the_offsets() -> None:
     assert made.rate() == 20
 
 
-def test_unchanged_leaders_need_no_new_requests() -> None:
+def test_rate_tracker_builds_no_new_requests_for_unchanged_leaders() -> None:
     made = track(1, 2)
     same = topic(leaders=(1, 2))
     assert not made.update_metadata(same)
     assert made.table is same.table
 
 
-def test_offsets_are_extrapolated_from_the_last_sample() -> None:
+def test_rate_tracker_extrapolates_offsets_from_the_last_sample() -> None:
     made = track()
     assert made.offset_at(0, 1) is None
     made.record_offsets((0,), (10,), 1)
@@ -143,7 +143,7 @@ def test_offsets_are_extrapolated_from_the_last_sample() -> None:
     assert made.offset_at(1, 2.5) is None
 
 
-def test_the_last_end_offset_is_kept_until_a_new_sample_replaces_it() -> None:
+def test_rate_tracker_keeps_the_last_end_offset_until_a_new_sample_replaces_it() -> None:
     one = track(1, 2)
     one.record_epochs((0, 1), (7, 7))
     one.record_offsets((0, 1), (40, 0), 1.0)

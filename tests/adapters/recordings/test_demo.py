@@ -23,14 +23,14 @@ def player() -> Player:
     return Player(Recording(DEMO))
 
 
-def test_the_demo_is_small_and_intact(player: Player) -> None:
+def test_demo_recording_is_small_and_intact(player: Player) -> None:
     player.seek(player.tape.ends_at)
     assert DEMO.stat().st_size < 200_000
     assert (player.tape.damage, player.unknown, player.tape.name) == (None, 0, "demo")
     assert 100 < player.tape.ends_at - player.tape.begins_at < 240
 
 
-def test_the_demo_starts_and_ends_healthy_with_problems_in_between(player: Player) -> None:
+def test_demo_recording_starts_and_ends_healthy_with_problems_in_between(player: Player) -> None:
     assert problem_keys(player.snapshot) == frozenset()
     seen: set[str] = set()
     controllers: set[int] = set()
@@ -60,7 +60,7 @@ def test_the_demo_timeline_shows_failures_and_recoveries(player: Player) -> None
     assert {story.broker for story in healed} == {2, 3}
 
 
-def test_the_demo_has_traffic(player: Player) -> None:
+def test_demo_recording_has_traffic(player: Player) -> None:
     player.seek(player.tape.ends_at)
     rates = player.rates()
     assert (rates.per_s(CLUSTER) or 0) > 100
@@ -70,7 +70,7 @@ def test_the_demo_has_traffic(player: Player) -> None:
     assert rates.per_s(("payments", 0)) is not None
 
 
-def test_a_group_gets_stuck_and_a_connector_fails_and_both_recover(player: Player) -> None:
+def test_demo_recording_shows_a_stuck_group_and_a_failed_connector_that_both_recover(player: Player) -> None:
     seen: set[str] = set()
     while not player.is_at_end:
         player.play_until(player.at + 1)
@@ -82,7 +82,7 @@ def test_a_group_gets_stuck_and_a_connector_fails_and_both_recover(player: Playe
     assert problems.is_healthy
 
 
-def test_the_demo_contains_no_path_or_host_of_the_recording_machine() -> None:
+def test_demo_recording_contains_no_path_or_host_of_the_recording_machine() -> None:
     content = b"".join(payload for _, payload in payloads(DEMO))
     assert set(re.findall(rb'"(/[a-z]+/[a-z]+)', content)) == {b"/var/lib"}
     assert set(re.findall(rb'"host":"/?([^"]*)"', content)) == {b"127.0.0.1"}

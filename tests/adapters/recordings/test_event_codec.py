@@ -29,12 +29,14 @@ def through_a_file(event: ClusterEvent) -> ClusterEvent | None:
 
 @pytest.mark.parametrize("make", [filled, bare])
 @pytest.mark.parametrize("kind", get_args(ClusterEvent), ids=lambda kind: kind.__name__)
-def test_every_event_type_round_trips(kind: type[ClusterEvent], make: object) -> None:
+def test_every_event_type_round_trips_through_the_recording_codec(
+    kind: type[ClusterEvent], make: object
+) -> None:
     event = filled(kind) if make is filled else bare(kind)
     assert through_a_file(event) == event
 
 
-def test_a_type_without_an_encoding_is_refused() -> None:
+def test_recording_codec_refuses_a_type_without_an_encoding() -> None:
     @dataclasses.dataclass(frozen=True)
     class Odd:
         what: complex
@@ -49,7 +51,7 @@ def test_a_type_without_an_encoding_is_refused() -> None:
         to_plain(Sly(b""))
 
 
-def test_replica_sets_are_written_as_values() -> None:
+def test_recording_codec_writes_replica_sets_as_values() -> None:
     tables = [table(2, isr=(3, 1)), b"", table(1, isr=()), table(70, isr=(9, 8, 7))]
     written = to_portable(tables)
     assert sorted(written.sets) == sorted([[1, 2, 3], [3, 1], [9, 8, 7], []])
@@ -60,7 +62,7 @@ def test_replica_sets_are_written_as_values() -> None:
     assert next(partitions(renamed[0])).isr == (30, 10)
 
 
-def test_topics_without_an_id_or_partitions_round_trip() -> None:
+def test_topics_without_an_id_or_partitions_round_trip_through_the_recording_codec() -> None:
     topics = (
         TopicState("a", None, True, b""),
         state("b"),
@@ -70,14 +72,14 @@ def test_topics_without_an_id_or_partitions_round_trip() -> None:
     assert through_a_file(event) == event
 
 
-def test_unknown_events_and_fields_are_ignored() -> None:
+def test_recording_codec_ignores_unknown_events_and_fields() -> None:
     written = encode_event(ConfigsChanged(stamp(), "topic", "t", {"a": "b"}), [])
     assert decode_event(["SomethingNew", {"x": 1}], []) is None
     written[1]["new_field"] = {"anything": 1}
     assert decode_event(written, []) == ConfigsChanged(stamp(), "topic", "t", {"a": "b"})
 
 
-def test_a_value_with_a_secret_name_is_not_written() -> None:
+def test_recording_codec_omits_a_value_with_a_secret_name() -> None:
     configs = {
         "sasl.jaas.config": "planted",
         "ssl.keystore.password": None,
@@ -94,7 +96,7 @@ def test_a_value_with_a_secret_name_is_not_written() -> None:
     }  # fmt: skip
 
 
-def test_corrupt_events_raise_only_protocol_errors() -> None:
+def test_corrupt_recorded_events_raise_only_protocol_errors() -> None:
     rng = random.Random(7)
     events = [filled(kind) for kind in KIND_OF_EVENT]
     refused = 0
@@ -113,7 +115,7 @@ def test_corrupt_events_raise_only_protocol_errors() -> None:
     assert 0 < refused < 2_000
 
 
-def test_only_non_default_fields_are_written() -> None:
+def test_recording_codec_writes_only_non_default_fields() -> None:
     assert json.dumps(to_plain(partition(3))) == json.dumps(
         {
             "index": 3, "leader": 1, "leader_epoch": 0, "replicas": [1, 2, 3], "isr": [1, 2, 3], "offline": [],

@@ -12,7 +12,7 @@ from tests.adapters.recordings.described import described
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 
 
-def test_every_event_of_the_first_release_is_decoded() -> None:
+def test_every_event_recorded_by_the_first_release_is_decoded() -> None:
     player = Player(Recording(FIRST_RELEASE))
     player.play_until(player.tape.ends_at)
     assert (player.tape.damage, player.unknown, player.tape.name) == (None, 0, "demo")

@@ -112,7 +112,7 @@ def test_a_metadata_log_is_replayed_at_any_time(folder: LogDirectory, place: str
     assert player.tape.damage is None
 
 
-def test_replay_starts_at_the_first_broker_registration(folder: LogDirectory) -> None:
+def test_metadata_log_replay_starts_at_the_first_broker_registration(folder: LogDirectory) -> None:
     player = Player(MetadataLogTape(folder.path))
     assert not player.snapshot.brokers
     player.go_to_first_broker()
@@ -122,7 +122,7 @@ def test_replay_starts_at_the_first_broker_registration(folder: LogDirectory) ->
     assert player.at == BEGAN + 40
 
 
-def test_a_log_without_brokers_is_replayed_from_its_start(tmp_path: Path) -> None:
+def test_metadata_log_without_brokers_is_replayed_from_its_start(tmp_path: Path) -> None:
     empty = LogDirectory(tmp_path)
     empty.elect(101)
     empty.append(topic())
@@ -141,7 +141,9 @@ def test_the_timeline_shows_events_from_the_metadata_log(folder: LogDirectory) -
     assert (story.broker, story.started_at, story.counts[EventKind.ISR_SHRANK]) == (2, BEGAN + 40, 1)
 
 
-def test_replay_starts_at_the_oldest_checkpoint_if_the_log_start_is_gone(folder: LogDirectory) -> None:
+def test_replay_starts_at_the_oldest_checkpoint_if_the_metadata_log_start_is_gone(
+    folder: LogDirectory,
+) -> None:
     (folder.path / f"{0:020}.log").unlink()
     player = Player(MetadataLogTape(folder.path))
     assert isr(player.snapshot) == (1, 3)
@@ -150,7 +152,7 @@ def test_replay_starts_at_the_oldest_checkpoint_if_the_log_start_is_gone(folder:
     assert len(player.snapshot.topics) == 2
 
 
-def test_checkpoints_are_chapters_with_the_same_state_as_the_log(folder: LogDirectory) -> None:
+def test_checkpoints_are_chapters_with_the_same_state_as_the_metadata_log(folder: LogDirectory) -> None:
     tape = MetadataLogTape(folder.path)
     assert tape.chapter_at(folder.at) == BEGAN + 40
     from_there = next(iter(tape.steps(BEGAN + 40)))
@@ -162,14 +164,14 @@ def test_checkpoints_are_chapters_with_the_same_state_as_the_log(folder: LogDire
     assert states(whole.snapshot) == states(part.snapshot)
 
 
-def test_a_checkpoint_without_segments_can_be_replayed(folder: LogDirectory) -> None:
+def test_metadata_checkpoint_without_segments_can_be_replayed(folder: LogDirectory) -> None:
     for path in folder.path.glob("*.log"):
         path.unlink()
     player = Player(MetadataLogTape(folder.path))
     assert (isr(player.snapshot), player.is_at_end) == ((1, 3), True)
 
 
-def test_a_partial_last_batch_is_not_corruption(folder: LogDirectory) -> None:
+def test_partial_last_metadata_log_batch_is_not_corruption(folder: LogDirectory) -> None:
     data = folder.segment.read_bytes()
     for left in (data[:-1], data + b"\0" * 5, data + bytes(1_000)):
         folder.segment.write_bytes(left)
@@ -180,7 +182,7 @@ def test_a_partial_last_batch_is_not_corruption(folder: LogDirectory) -> None:
         assert not player.tape.is_damaged
 
 
-def test_replay_resumes_at_the_next_checkpoint_after_corruption(folder: LogDirectory) -> None:
+def test_metadata_log_replay_resumes_at_the_next_checkpoint_after_corruption(folder: LogDirectory) -> None:
     first = folder.path / f"{0:020}.log"
     data = bytearray(first.read_bytes())
     data[len(data) // 2] ^= 0xFF
@@ -197,7 +199,7 @@ def test_replay_resumes_at_the_next_checkpoint_after_corruption(folder: LogDirec
     assert any(EventKind.GAP in story.counts for story in player.timeline())
 
 
-def test_a_missing_segment_is_reported(folder: LogDirectory) -> None:
+def test_missing_metadata_log_segment_is_reported(folder: LogDirectory) -> None:
     folder.roll()
     folder.append(Record(20, {}))
     folder.roll()
@@ -209,7 +211,7 @@ def test_a_missing_segment_is_reported(folder: LogDirectory) -> None:
     assert "are missing" in (player.tape.damage or "")
 
 
-def test_a_truncated_checkpoint_is_skipped(folder: LogDirectory) -> None:
+def test_truncated_metadata_checkpoint_is_skipped(folder: LogDirectory) -> None:
     folder.checkpoint(*BROKERS, end=False)
     tape = MetadataLogTape(folder.path)
     player = Player(tape)
@@ -230,7 +232,7 @@ def test_a_directory_without_a_metadata_log_is_rejected(tmp_path: Path, names: l
         MetadataLogTape(tmp_path / "none")
 
 
-def test_a_log_without_its_start_or_a_checkpoint_is_rejected(folder: LogDirectory) -> None:
+def test_metadata_log_without_its_start_or_a_checkpoint_is_rejected(folder: LogDirectory) -> None:
     (folder.path / f"{0:020}.log").unlink()
     for path in folder.path.glob("*.checkpoint"):
         path.unlink()
@@ -249,7 +251,7 @@ def test_replay_does_not_modify_the_metadata_log(folder: LogDirectory) -> None:
     assert seen() == before
 
 
-def test_random_corruption_raises_only_adapter_errors(folder: LogDirectory) -> None:
+def test_random_metadata_log_corruption_raises_only_adapter_errors(folder: LogDirectory) -> None:
     rng = random.Random(11)
     whole: dict[Path, bytes] = {path: path.read_bytes() for path in folder.path.iterdir()}
     for _ in range(150):

@@ -44,7 +44,7 @@ def player(studio: Studio, path: Path) -> Player:
     return Player(Recording(path))
 
 
-def test_seek_restores_the_snapshot_of_any_time(studio: Studio, player: Player) -> None:
+def test_replay_seek_restores_the_snapshot_of_any_time(studio: Studio, player: Player) -> None:
     for second in (5, 100, 30, 31, 119, 0, 64):
         at, lived = studio.lived[second]
         player.seek(at)
@@ -52,13 +52,13 @@ def test_seek_restores_the_snapshot_of_any_time(studio: Studio, player: Player) 
         assert picture(player.snapshot) == lived
 
 
-def test_seek_restores_the_recorded_rates(studio: Studio, player: Player) -> None:
+def test_replay_seek_restores_the_recorded_rates(studio: Studio, player: Player) -> None:
     player.seek(studio.now)
     assert everything(player.rates()) == everything(studio.views[-1])
     assert player.rates() is player.rates()
 
 
-def test_seek_is_clamped_to_the_recording(studio: Studio, player: Player) -> None:
+def test_replay_seek_is_clamped_to_the_recording(studio: Studio, player: Player) -> None:
     player.seek(0)
     assert player.at == player.tape.begins_at == studio.lived[0][0]
     player.seek(2 * BEGAN)
@@ -66,7 +66,7 @@ def test_seek_is_clamped_to_the_recording(studio: Studio, player: Player) -> Non
     assert not player.step()
 
 
-def test_play_until_stops_at_the_given_time(studio: Studio, player: Player) -> None:
+def test_replay_play_until_stops_at_the_given_time(studio: Studio, player: Player) -> None:
     at, lived = studio.lived[10]
     player.play_until(at + 0.1)
     assert (player.at, picture(player.snapshot)) == (at + 0.1, lived)
@@ -113,7 +113,7 @@ def story(path: Path) -> Iterator[QuietCluster]:
     made.studio.file.close()
 
 
-def test_steps_go_from_change_to_change(story: QuietCluster, path: Path) -> None:
+def test_replay_steps_from_one_change_to_the_next(story: QuietCluster, path: Path) -> None:
     story.brokers(1, 2, 3)
     story.wait(30)
     left = story.brokers(1, 3)
@@ -136,7 +136,7 @@ def test_steps_go_from_change_to_change(story: QuietCluster, path: Path) -> None
     assert "broker 2 missing" not in problem_keys(player.snapshot)
 
 
-def test_a_step_back_restores_the_rates_of_that_time(story: QuietCluster, path: Path) -> None:
+def test_replay_step_back_restores_the_rates_of_that_time(story: QuietCluster, path: Path) -> None:
     left = story.brokers(1, 3)
     story.wait(5)
     story.studio.recorder.rates(story.studio.rates.tick({"topic-1": [7]}))
@@ -150,7 +150,7 @@ def test_a_step_back_restores_the_rates_of_that_time(story: QuietCluster, path: 
     assert (player.at, player.rates().at) == (left, then)
 
 
-def test_a_step_back_skips_long_idle_periods(
+def test_replay_step_back_skips_long_idle_periods(
     story: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 20.0)
@@ -165,7 +165,7 @@ def test_a_step_back_skips_long_idle_periods(
     assert player.at == left
 
 
-def test_next_problem_stops_only_at_new_problems(story: QuietCluster, path: Path) -> None:
+def test_replay_jump_to_the_next_problem_stops_only_at_new_problems(story: QuietCluster, path: Path) -> None:
     story.brokers(1, 2, 3)
     story.isr(1, 2, 3, epoch=20)
     story.wait(100)
@@ -190,7 +190,7 @@ def test_next_problem_stops_only_at_new_problems(story: QuietCluster, path: Path
     assert player.is_at_end
 
 
-def test_gaps_between_recordings_are_skipped(path: Path) -> None:
+def test_replay_skips_the_time_between_recordings(path: Path) -> None:
     first = Studio(path)
     first.seconds(10)
     first.recorder.close()
@@ -208,7 +208,7 @@ def test_gaps_between_recordings_are_skipped(path: Path) -> None:
     assert len(openings) == 2
 
 
-def test_the_snapshot_ages_during_a_recording_gap(path: Path) -> None:
+def test_replayed_snapshot_ages_during_an_unrecorded_period(path: Path) -> None:
     for begins_s in (0, 5_000):
         studio = Studio(path)
         studio.now += begins_s
@@ -222,7 +222,7 @@ def test_the_snapshot_ages_during_a_recording_gap(path: Path) -> None:
     assert ages == pytest.approx([0.2, 3_000.2, 0.2])
 
 
-def test_a_recording_gap_emits_a_gap_event(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unrecorded_period_emits_a_gap_event_in_replay(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     gaps: list[Gap] = []
     from ktui.adapters.live.reducer import TimelineReducer
 
@@ -233,13 +233,13 @@ def test_a_recording_gap_emits_a_gap_event(path: Path, monkeypatch: pytest.Monke
         return apply(self, events)  # type: ignore[arg-type]
 
     monkeypatch.setattr(TimelineReducer, "apply", listening)
-    test_gaps_between_recordings_are_skipped(path)
+    test_replay_skips_the_time_between_recordings(path)
     assert [gap.reason for gap in gaps] == [
         "nothing was recorded between 2023-11-14T22:13:30Z and 2023-11-14T23:36:51Z"
     ]
 
 
-def test_a_distant_seek_does_not_replay_the_whole_recording(
+def test_distant_seek_does_not_replay_the_whole_recording(
     story: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     warm_s = 120.0

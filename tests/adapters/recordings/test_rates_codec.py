@@ -79,7 +79,7 @@ def test_replayed_rates_match_the_live_rates(seed: int) -> None:
         assert everything(recorded.take()) == everything(cluster.view)
 
 
-def test_rates_are_the_same_after_beginning_in_the_middle() -> None:
+def test_replayed_rates_are_the_same_when_replay_starts_in_the_middle() -> None:
     cluster = Cluster(topic("a", (1, 2)), topic("b", (3,)))
     recorded = Recorded(cluster)
     cluster.store.partitions.select_topics([("a", 2)])
@@ -98,7 +98,7 @@ def test_rates_are_the_same_after_beginning_in_the_middle() -> None:
     assert other.view().per_s(CLUSTER) == cluster.view.per_s(CLUSTER)
 
 
-def test_idle_topics_take_almost_no_space() -> None:
+def test_idle_topics_take_almost_no_space_in_a_recording() -> None:
     cluster = Cluster(*(topic(f"t{number}") for number in range(200)))
     recorded = Recorded(cluster)
     for second in range(5):
@@ -112,7 +112,7 @@ def test_idle_topics_take_almost_no_space() -> None:
     assert busy < 10_000
 
 
-def test_own_traffic_and_sampling_period_round_trip() -> None:
+def test_ktui_traffic_and_sampling_period_round_trip_through_a_recording() -> None:
     cluster = Cluster(topic("a"))
     cluster.tick({"a": [1]})
     view = cluster.store.snapshot(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
@@ -122,7 +122,7 @@ def test_own_traffic_and_sampling_period_round_trip() -> None:
     assert (state.view().own, state.view().active_period_s) == (OwnTraffic(1.5, 2.5), 3.0)
 
 
-def test_corrupt_rates_raise_only_protocol_errors() -> None:
+def test_corrupt_recorded_rates_raise_only_protocol_errors() -> None:
     rng = random.Random(3)
     cluster = Cluster(topic("a", (1, 2)), topic("b", (3,)))
     before = cluster.view
@@ -151,7 +151,7 @@ def test_corrupt_rates_raise_only_protocol_errors() -> None:
             continue
 
 
-def test_lower_bounds_are_replayed_and_are_unknown_to_a_reader_without_them() -> None:
+def test_rate_lower_bounds_are_replayed_and_are_unknown_to_an_older_reader() -> None:
     cluster = Cluster(topic("t", (1, 2)))
     recorded = Recorded(cluster)
     for second in range(15):

@@ -80,7 +80,7 @@ def test_a_replay_matches_the_live_session(path: Path, studio_of: Callable[..., 
 
 
 @pytest.mark.thorough
-def test_playing_can_begin_with_any_chapter(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_replay_can_start_at_any_recording_chapter(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(400)
     studio.recorder.close()
@@ -112,7 +112,7 @@ def test_playing_can_begin_with_any_chapter(path: Path, studio_of: Callable[...,
         ),
     ],
 )
-def test_the_length_of_a_chapter_depends_on_its_state_and_changes(
+def test_length_of_a_recording_chapter_depends_on_its_state_and_changes(
     path, studio_of, monkeypatch, limits, length_s
 ):
     for name, value in limits.items():
@@ -171,7 +171,7 @@ def test_replay_resumes_at_the_next_chapter_after_corruption(
 
 
 @pytest.mark.thorough
-def test_corruption_is_reported_and_never_replays_wrong_data(
+def test_recording_corruption_is_reported_and_never_replays_wrong_data(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
     studio = studio_of(path)
@@ -220,7 +220,9 @@ def make(path: Path, seconds: int = 5) -> bytes:
     return path.read_bytes()
 
 
-def test_a_newer_format_version_is_rejected(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_recording_with_a_newer_format_version_is_rejected(
+    path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.frames.VERSION", VERSION + 1)
     make(path)
     monkeypatch.undo()
@@ -274,7 +276,9 @@ def test_a_clock_that_is_set_back_breaks_no_recording(path: Path, studio_of: Cal
     assert moments == sorted(moments)
 
 
-def test_another_cluster_is_refused(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_recorder_refuses_to_append_to_a_recording_of_another_cluster(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     before = make(path)
     studio = studio_of(path)
     studio.reducer.apply(studio.batches[0])
@@ -320,7 +324,7 @@ def test_a_disk_too_full_to_drop_old_chapters_pauses_recording(
     assert path.stat().st_size < size
 
 
-def test_a_full_disk_is_survived(
+def test_recorder_survives_a_full_disk(
     path: Path, studio_of: Callable[..., Studio], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     studio = studio_of(path)
@@ -341,7 +345,7 @@ def test_a_full_disk_is_survived(
     assert not recording.is_damaged
 
 
-def test_nothing_recorded_leaves_no_file(path: Path) -> None:
+def test_recorder_leaves_no_file_if_nothing_was_recorded(path: Path) -> None:
     file = RecordingFile(path, limit_bytes=PLENTY)
     file.close()
     assert (path.exists(), file.size) == (False, 0)

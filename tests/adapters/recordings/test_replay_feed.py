@@ -106,7 +106,7 @@ def test_a_paused_replay_can_seek_and_step(watch: Callable[..., Watched], studio
     assert watched.said == ["There are no later changes."]
 
 
-def test_quick_relative_seeks_add_up(watch: Callable[..., Watched], studio: Studio) -> None:
+def test_quick_relative_seeks_in_a_replay_add_up(watch: Callable[..., Watched], studio: Studio) -> None:
     watched = watch(is_running=False)
     begins_at = studio.lived[0][0]
     for seconds in (3.0, 3.0, -2.0):
@@ -114,7 +114,7 @@ def test_quick_relative_seeks_add_up(watch: Callable[..., Watched], studio: Stud
     watched.until(lambda: watched.feed.playing.at == begins_at + 4.0)
 
 
-def test_problem_search_stops_at_a_problem_or_reports_none(
+def test_replay_problem_search_stops_at_a_problem_or_reports_none(
     watch: Callable[..., Watched], studio: Studio
 ) -> None:
     watched = watch(is_running=False)
@@ -129,7 +129,7 @@ def test_problem_search_stops_at_a_problem_or_reports_none(
     assert watched.feed.playing.is_at_end
 
 
-def test_a_failed_seek_is_reported_and_keeps_the_position(
+def test_failed_replay_seek_is_reported_and_keeps_the_position(
     watch: Callable[..., Watched], studio: Studio, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def seek(_: Player, at: float, *, with_past: bool) -> None:
@@ -160,7 +160,7 @@ def test_a_looping_replay_restarts_at_its_start_position(
     assert watched.feed.playing.is_running
 
 
-def test_speed_is_bounded(watch: Callable[..., Watched]) -> None:
+def test_replay_speed_is_bounded(watch: Callable[..., Watched]) -> None:
     watched = watch(is_running=False)
     assert watched.feed.scale_speed(1e9) == MAX_SPEED
     watched.until(lambda: watched.feed.playing.speed == MAX_SPEED)

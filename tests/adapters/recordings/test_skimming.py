@@ -77,7 +77,7 @@ def test_seek_matches_full_replay_for_every_event_kind(tmp_path: Path) -> None:
     assert_jumps_arrive(Recording(tmp_path / "r"))
 
 
-def test_skimming_skips_repeated_events() -> None:
+def test_fast_replay_seek_skips_repeated_events() -> None:
     tape = Recording(FIRST_RELEASE)
     end = tape.index.chapters[-1].at
     whole, skimmed = ([step for step in tape.steps(0, at) if step.at <= end] for at in (0.0, end))
@@ -86,7 +86,7 @@ def test_skimming_skips_repeated_events() -> None:
     assert 3 * events_in(skimmed) < events_in(whole)
 
 
-def test_seek_publishes_the_snapshot_before_the_timeline() -> None:
+def test_replay_seek_publishes_the_snapshot_before_the_timeline() -> None:
     tape, states = Recording(FIRST_RELEASE), SimpleQueue[ClusterState]()
     played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
     played.play_until(tape.ends_at)
@@ -100,7 +100,7 @@ def test_seek_publishes_the_snapshot_before_the_timeline() -> None:
     assert len(first.timeline.stories) < len(second.timeline.stories) == len(played.timeline().stories)
 
 
-def test_a_quick_seek_into_a_corrupt_chapter_uses_the_earlier_state(tmp_path: Path) -> None:
+def test_quick_seek_into_a_corrupt_recording_chapter_uses_the_earlier_state(tmp_path: Path) -> None:
     data, chapter = bytearray(FIRST_RELEASE.read_bytes()), Recording(FIRST_RELEASE).index.chapters[1]
     data[chapter.offset + 100] ^= 0xFF
     (tmp_path / "r").write_bytes(data)

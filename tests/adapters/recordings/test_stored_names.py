@@ -60,11 +60,11 @@ def current_schema():
     return schema
 
 
-def test_every_event_has_a_stored_name():
+def test_every_event_type_has_a_stored_name_for_recordings():
     assert set(STORED_NAMES) == set(get_args(ClusterEvent))
 
 
-def test_every_pinned_class_field_and_enum_value_still_exists():
+def test_every_class_field_and_enum_value_stored_in_recordings_still_exists():
     current = current_schema()
     pinned = json.loads(PINNED.read_text(encoding="utf-8"))
 
@@ -73,12 +73,12 @@ def test_every_pinned_class_field_and_enum_value_still_exists():
     assert {path: names for path, names in missing.items() if names} == {}
 
 
-def test_connector_configs_are_never_stored():
+def test_connector_configs_are_never_recorded():
     assert "config" in {field.name for field in fields(Connector)}
     assert "config" not in current_schema()["connector"]
 
 
-def test_failure_kinds_are_stored_as_values_that_the_released_version_reads():
+def test_failure_kinds_are_recorded_as_values_that_the_released_version_reads():
     released = (
         "other refused timeout denied unsupported sasl ticket keytab service-principal kerberos token token-file "
         "token-endpoint token-scope client-certificate server-certificate login-timeout"
@@ -88,5 +88,5 @@ def test_failure_kinds_are_stored_as_values_that_the_released_version_reads():
         assert from_plain(to_plain(kind), FailureKind).is_authentication == kind.is_authentication
 
 
-def test_an_unknown_failure_kind_is_read_as_other():
+def test_unknown_recorded_failure_kind_is_read_as_other():
     assert from_plain("from-a-later-release", FailureKind) is FailureKind.OTHER

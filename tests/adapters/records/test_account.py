@@ -88,7 +88,7 @@ def summary(view: TailSnapshot) -> tuple[bool, list[tuple[str, list[int]]]]:
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("query", [RecordQuery(), COUNT], ids=["search", "count"])
 @pytest.mark.parametrize("topics", ["t", "t*"])
-def test_a_fault_makes_the_result_incomplete_and_names_the_partition(
+def test_read_failure_makes_the_record_result_incomplete_and_reports_the_partition(
     kind: str, query: RecordQuery, topics: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     view = read(cluster_with(FAULTS[kind]), replace(SEARCH, topic=topics, query=query), monkeypatch)
@@ -100,12 +100,14 @@ def test_a_fault_makes_the_result_incomplete_and_names_the_partition(
 
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("text", ["", "key=k"])
-def test_the_empty_list_shows_the_fault(kind: str, text: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_empty_record_list_shows_the_read_failure(
+    kind: str, text: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     view = follow(cluster_with(FAULTS[kind]), replace(SEARCH, filter=parse_filter(text, 0)), monkeypatch)
     assert "partition 1" in empty_list_message(view, "b").lower()
 
 
-def test_a_healthy_topic_is_complete(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reading_a_healthy_topic_gives_a_complete_result(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = cluster_with(lambda _: None)
     for view in (read(cluster, SEARCH, monkeypatch), follow(cluster, SEARCH, monkeypatch)):
         assert (summary(view), view.is_read_through) == ((True, []), True)
@@ -116,7 +118,7 @@ def test_an_offline_partition_is_not_listed_as_read(monkeypatch: pytest.MonkeyPa
     assert summary_document(view, StopReason.FAILED)["partitions_read"] == [0]
 
 
-def test_the_text_of_a_search_omits_an_offline_partition(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_summary_omits_an_offline_partition(monkeypatch: pytest.MonkeyPatch) -> None:
     view = read(cluster_with(take_offline), replace(SEARCH, topic="t*"), monkeypatch)
     assert "1 of 2 partitions" in tail_summary(view, StopReason.FAILED)
 
@@ -128,13 +130,17 @@ def test_a_search_is_incomplete_until_every_topic_is_found(monkeypatch: pytest.M
     assert summary(view) == (False, [("unread", [])])
 
 
-def test_a_failure_is_named_beside_an_unavailable_partition(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_record_result_reports_a_failure_beside_an_unavailable_partition(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster = cluster_with(take_offline)
     cluster.denied.add("t")
     assert summary(follow(cluster, SEARCH, monkeypatch)) == (False, [("unavailable", [1]), ("failed", [])])
 
 
-def test_undecodable_data_is_no_gap_after_the_filter_is_removed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_undecodable_records_do_not_make_the_result_incomplete_after_the_filter_is_removed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def run() -> list[bool]:
         cluster = cluster_with(lambda log: log.append([(b"k", b"\0\0\0\0\7avro")]))
         tail, results = await start_tail(cluster, TailSpec("t", EARLIEST, parse_filter(".a=1", 0))), []
@@ -147,7 +153,9 @@ def test_undecodable_data_is_no_gap_after_the_filter_is_removed(monkeypatch: pyt
     assert run_virtual(run(), monkeypatch) == [False, True]
 
 
-def test_a_limit_leaves_a_search_complete_but_not_a_count(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_record_limit_leaves_a_search_complete_but_makes_a_count_incomplete(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster = cluster_with(lambda log: log.append([(b"k", b"value")] * 5))
     assert read(cluster, replace(SEARCH, max_records=1), monkeypatch).is_complete
     assert not read(cluster, replace(SEARCH, max_records=1, query=COUNT), monkeypatch).is_complete
@@ -162,7 +170,7 @@ def test_a_limit_leaves_a_search_complete_but_not_a_count(monkeypatch: pytest.Mo
         (500, 0, True, ["start-past-end"]),
     ],
 )
-def test_a_start_offset_outside_the_log_is_named(
+def test_start_offset_outside_the_log_is_reported(
     offset: int, matched: int, is_complete: bool, kinds: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = LogCluster()

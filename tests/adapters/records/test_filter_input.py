@@ -99,12 +99,12 @@ def test_alternative_filter_syntax_is_accepted(typed: str, means: str) -> None:
         ('time >= "2023-11-14 13:00"', 1_699_966_800_000),
     ],
 )
-def test_a_date_and_time_may_be_separated_by_a_space(typed: str, at: int) -> None:
+def test_filter_date_and_time_may_be_separated_by_a_space(typed: str, at: int) -> None:
     assert parse_filter(typed, NOW).conditions == (InTimeRange(since=at),)
     assert parse_filter(f"{typed} key=c42 and failed", NOW).since == at
 
 
-def test_a_time_without_a_zone_uses_the_display_zone() -> None:
+def test_filter_time_without_a_zone_uses_the_display_zone() -> None:
     berlin = timezone(timedelta(hours=1))
     assert parse_filter("time>=2023-11-14 14:00", NOW, berlin).since == 1_699_966_800_000
 
@@ -191,7 +191,7 @@ def texts_of(condition: Condition) -> list[bytes]:
     return []
 
 
-def test_random_input_is_parsed_or_rejected_and_operators_never_become_text() -> None:
+def test_random_filter_input_is_parsed_or_rejected_and_operators_never_become_text() -> None:
     chance, understood = random.Random(11), 0
     for _ in range(1_500):
         typed = "".join(chance.choices(PIECES, k=chance.randint(1, 8)))
@@ -232,7 +232,7 @@ def made(chance: random.Random, depth: int) -> tuple[str, bool]:
     return f"({left}{chance.choice([' ', ' and ', ' AND ', '&&'])}{right})", holds and holds_too
 
 
-def test_random_boolean_expressions_evaluate_correctly() -> None:
+def test_random_boolean_filter_expressions_evaluate_correctly() -> None:
     chance = random.Random(5)
     one = record(key=b"k", value=b'{"n": 5, "s": "x y"}')
     answers = set()
@@ -243,7 +243,7 @@ def test_random_boolean_expressions_evaluate_correctly() -> None:
     assert answers == {True, False}
 
 
-def test_precedence_is_and_then_or_then_space() -> None:
+def test_filter_operator_precedence_is_and_then_or_then_space() -> None:
     one = record(value=VALUE)
     assert parse_filter("amount=294 or amount=1 and amount=2", NOW).matches(one)
     assert not parse_filter("amount=294 or amount=1 amount=2", NOW).matches(one)

@@ -27,12 +27,12 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         ("2025-11-23T14:00:00.5+01:00", Since(NOW + 500, "2025-11-23 13:00:00.500 UTC")),
     ],
 )
-def test_start_positions_are_parsed(text: str, start: Start) -> None:
+def test_tail_start_positions_are_parsed(text: str, start: Start) -> None:
     assert parse_start(text, NOW) == start
 
 
 @pytest.mark.parametrize("text", ["", "soon", "-", "+", "-5x", "12", "+-3", "2025-13-01"])
-def test_invalid_start_positions_are_rejected(text: str) -> None:
+def test_invalid_tail_start_positions_are_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="not a valid start position"):
         parse_start(text, NOW)
 
@@ -48,7 +48,7 @@ def test_an_invalid_start_time_suggests_the_valid_format() -> None:
         parse_start("soon", NOW)
 
 
-def test_a_time_without_a_zone_uses_utc_or_the_display_zone() -> None:
+def test_tail_time_without_a_zone_uses_utc_or_the_display_zone() -> None:
     assert parse_record_time_ms("2025-11-23T13:00:00", NOW) == NOW
     assert parse_record_time_ms("2025-11-23T14:00:00", NOW, AN_HOUR_AHEAD) == NOW
     assert str(parse_start("14:00", NOW, AN_HOUR_AHEAD)) == "2025-11-23 14:00:00 UTC+01:00"

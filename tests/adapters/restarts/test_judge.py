@@ -38,7 +38,7 @@ from tests.tui.builders import broker, kraft, partition, topic, zookeeper
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],
 )
-def test_the_stop_verdict_follows_from_replicas_isr_and_min_isr(
+def test_safe_to_stop_verdict_follows_from_replicas_isr_and_min_isr(
     replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
 ) -> None:
     brokers = tuple(map(broker, range(1, 6)))
@@ -57,7 +57,7 @@ def test_the_stop_verdict_follows_from_replicas_isr_and_min_isr(
         ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
     ],
 )
-def test_a_margin_is_required_only_where_the_replication_factor_allows_it(
+def test_safe_to_stop_requires_a_replica_margin_only_where_the_replication_factor_allows_it(
     replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
 ) -> None:
     assert said(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
@@ -78,7 +78,7 @@ def test_several_brokers_are_assessed_as_stopping_together() -> None:
     assert assess_stop(snapshot).may_stop
 
 
-def test_a_replica_counts_only_if_its_broker_responds() -> None:
+def test_safe_to_stop_counts_a_replica_only_if_its_broker_responds() -> None:
     """Broker 3 has crashed, and the metadata still shows it in sync."""
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
     found = verdict(snapshot, answering=(1, 2))
@@ -88,7 +88,7 @@ def test_a_replica_counts_only_if_its_broker_responds() -> None:
     assert said(verdict(gone)) == ("block refuses-writes 3",)
 
 
-def test_an_unrelated_missing_broker_does_not_block_a_stop() -> None:
+def test_unrelated_missing_broker_does_not_block_stopping_a_broker() -> None:
     brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
     assert said(verdict(kraft([orders((1, 2, 3), (1, 2, 3), 2)], brokers=brokers))) == YES
 
@@ -105,7 +105,7 @@ def test_an_unresponsive_broker_may_still_hold_the_last_in_sync_replica() -> Non
     assert said(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
 
 
-def test_reasons_name_all_their_partitions() -> None:
+def test_safe_to_stop_reasons_list_all_their_partitions() -> None:
     lacking = [partition(index, (1, 2, 3), (1, 2) if index % 2 else (1, 2, 3)) for index in range(6)]
     snapshot = kraft([topic("a", lacking), topic("b", lacking[:2]), topic("c", 3)])
     (block,) = verdict(snapshot).blocks
@@ -113,7 +113,7 @@ def test_reasons_name_all_their_partitions() -> None:
     assert list(block.partitions) == [("a", 1), ("a", 3), ("a", 5), ("b", 1)]
 
 
-def test_a_verdict_counts_partitions_left_at_min_isr_or_with_one_replica() -> None:
+def test_safe_to_stop_verdict_counts_partitions_left_at_min_isr_or_with_one_replica() -> None:
     two = TopicSettings(min_isr=1)
     snapshot = kraft([topic("a", 6), topic("b", [partition(0, (1, 2))], settings=two)])
     found = verdict(snapshot)
@@ -126,11 +126,11 @@ def test_a_broker_receiving_a_reassigned_replica_is_not_safe_to_stop() -> None:
     assert said(verdict(kraft([moving]), 2)) == YES
 
 
-def test_topics_that_are_being_deleted_do_not_matter() -> None:
+def test_safe_to_stop_ignores_topics_that_are_being_deleted() -> None:
     assert said(verdict(zookeeper([orders((1, 2), (1,), 1, is_deleting=True)]))) == YES
 
 
-def test_topics_that_are_not_loaded_block_a_stop() -> None:
+def test_topics_that_are_not_loaded_block_stopping_a_broker() -> None:
     assert said(verdict(kraft([], is_loaded=False))) == ("block unknown",)
 
 
@@ -146,7 +146,7 @@ def test_topics_that_are_not_loaded_block_a_stop() -> None:
         ((0,), 101, ("warning no-majority",)),
     ],
 )
-def test_controllers_keep_their_majority(
+def test_safe_to_stop_requires_the_controllers_to_keep_their_majority(
     ages: tuple[float, ...], stopped: int, expected: tuple[str, ...]
 ) -> None:
     assert said(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
@@ -159,7 +159,7 @@ def test_two_of_three_controllers_are_never_safe_to_stop_together() -> None:
 
 
 @pytest.mark.parametrize(("margin", "minimum", "kind"), [(0, 2, "refuses-writes"), (1, 1, "no-margin")])
-def test_a_replica_is_awaited_only_if_its_return_would_allow_the_stop(
+def test_safe_to_stop_waits_for_a_replica_only_if_its_return_would_allow_the_stop(
     margin: int, minimum: int, kind: str
 ) -> None:
     """Of four replicas, two are stopped and one is out of sync."""
@@ -173,14 +173,14 @@ def test_unresponsive_brokers_do_not_block_stopping_a_controller() -> None:
     assert said(verdict(kraft([]), 102, answering=(1, 2))) == YES
 
 
-def test_brokers_come_first_and_the_active_controller_is_marked() -> None:
+def test_safe_to_stop_lists_brokers_first_and_marks_the_active_controller() -> None:
     verdicts = assess_stop(kraft([])).verdicts
     assert [each.id for each in verdicts] == [1, 2, 3, 101, 102, 103]
     assert [each.id for each in verdicts if each.is_active] == [101]
     assert {each.role for each in verdicts[3:]} == {NodeRole.CONTROLLER}
 
 
-def test_a_combined_node_gets_both_broker_and_controller_checks() -> None:
+def test_safe_to_stop_applies_both_broker_and_controller_checks_to_a_combined_node() -> None:
     quorum = Quorum(1, 7, 500, tuple(QuorumReplica(i, 500, 0, 9 * (i == 3)) for i in (1, 2, 3)), ())
     found = verdict(kraft([orders((1, 2), (1,), 1)], quorum=quorum))
     assert (found.role, said(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
@@ -219,21 +219,21 @@ def test_controllers_behind_a_firewall_are_not_treated_as_stopped() -> None:
     assert (found.is_away, found.may_stop) == (False, False)
 
 
-def test_a_verdict_counts_the_controllers_that_stay() -> None:
+def test_safe_to_stop_verdict_counts_the_controllers_that_stay() -> None:
     assert verdict(kraft([], quorum=voters(0, 0.1, 9, 0.1, 0.1)), 102).controllers_left == (3, 5)
 
 
-def test_with_zookeeper_the_broker_that_is_controller_is_marked() -> None:
+def test_safe_to_stop_marks_the_broker_that_is_the_controller_in_zookeeper_mode() -> None:
     assert [each.id for each in assess_stop(zookeeper([])).verdicts if each.is_active] == [2]
 
 
-def test_a_broker_is_not_awaited_if_its_return_would_help_only_some_partitions() -> None:
+def test_safe_to_stop_does_not_wait_for_a_broker_whose_return_would_help_only_some_partitions() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     assert said(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
 
 
-def test_a_combined_verdict_names_each_partition_once() -> None:
+def test_combined_safe_to_stop_verdict_mentions_each_partition_once() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3)), partition(2, (2, 3, 4), (2, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     (block,) = combine_verdicts(assess_stop(snapshot, (1, 2))).blocks

@@ -24,7 +24,7 @@ from tests.tui.builders import (
 )
 
 
-def test_displaced_leaders_count_only_in_sync_preferred_replicas() -> None:
+def test_displaced_leader_count_includes_only_in_sync_preferred_replicas() -> None:
     rows = [
         partition(0, (1, 2, 3)),
         partition(1, (1, 2, 3), leader=2),
@@ -48,7 +48,7 @@ def test_a_broker_status_counts_its_out_of_sync_replicas() -> None:
     assert one.leaders_away is None
 
 
-def test_node_statuses_take_verdicts_and_responsiveness_from_the_assessment() -> None:
+def test_rolling_restart_node_statuses_come_from_the_safe_to_stop_assessment() -> None:
     snapshot = kraft([topic("a", [partition(0, (1, 2, 3), (1, 2, 3))])])
     nodes = {node.id: node for node in node_statuses(snapshot, assess_stop(snapshot, answering=(1, 2)), {})}
     assert [id for id, node in nodes.items() if not node.is_up] == [3]
@@ -73,7 +73,7 @@ def test_controller_status_comes_from_the_quorum_or_else_from_probes() -> None:
     assert controllers(quorum=None, controller=None, controllers=behind_a_firewall) == []
 
 
-def test_with_zookeeper_the_controller_is_a_broker() -> None:
+def test_rolling_restart_treats_the_zookeeper_mode_controller_as_a_broker() -> None:
     assert [node.id for node in node_statuses(zookeeper([])) if node.is_active] == [2]
 
 
@@ -91,7 +91,7 @@ def test_with_zookeeper_the_controller_is_a_broker() -> None:
         (ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK, (1,), True),
     ],
 )
-def test_unexplained_problems_exclude_those_caused_by_the_restart(
+def test_unexplained_problems_exclude_those_caused_by_the_rolling_restart(
     about: ProblemSubject, kind: ProblemKind, restarting: Collection[int], is_told: bool
 ) -> None:
     snapshot = kraft(

@@ -39,7 +39,7 @@ def combined(*, missing: Collection[int], dead: Collection[int] = ()) -> Cluster
     )
 
 
-def test_each_role_has_its_own_preconditions() -> None:
+def test_each_node_role_has_its_own_safe_to_stop_preconditions() -> None:
     of_a_broker = {
         "metadata",
         "controller",
@@ -59,7 +59,7 @@ def test_each_role_has_its_own_preconditions() -> None:
 
 
 @pytest.mark.parametrize("snapshot", [zookeeper(HEALTHY), kraft(HEALTHY, mode=Mode.MIGRATING)])
-def test_no_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
+def test_broker_is_not_safe_to_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
     down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
     found = verdict(replace(snapshot, faults=(down,)))
     assert said(found) == ("block no-zookeeper",)
@@ -67,18 +67,18 @@ def test_no_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
 
 
 @pytest.mark.parametrize("mode", list(Mode))
-def test_no_stop_without_a_known_controller(mode: Mode) -> None:
+def test_broker_is_not_safe_to_stop_without_a_known_controller(mode: Mode) -> None:
     found = verdict(kraft(HEALTHY, mode=mode, quorum=None, controller=None))
     assert not found.may_stop
     assert found.unverified == ("controller",)
 
 
-def test_no_stop_while_brokers_name_a_dead_controller() -> None:
+def test_broker_is_not_safe_to_stop_while_brokers_report_a_dead_controller() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
     assert not verdict(zookeeper([orders((1, 3), (1, 3), 1)], brokers=brokers)).may_stop
 
 
-def test_no_stop_while_the_quorum_leader_has_lost_its_followers() -> None:
+def test_node_is_not_safe_to_stop_while_the_quorum_leader_has_lost_its_followers() -> None:
     assert said(verdict(kraft(HEALTHY, quorum=voters(0, 9, 9)))) == ("block no-majority 102 103",)
 
 
@@ -88,7 +88,7 @@ def test_a_combined_node_that_recovers_its_logs_still_votes() -> None:
     assert not assess_stop(combined(missing={2}), (2, 3)).may_stop
 
 
-def test_a_combined_node_is_away_when_both_roles_are_down() -> None:
+def test_combined_node_is_treated_as_down_when_both_roles_are_down() -> None:
     assert verdict(combined(missing={3}, dead={3}), 3).is_away
 
 
@@ -101,13 +101,13 @@ def test_the_only_controller_is_not_stopped_together_with_a_broker() -> None:
     assert said(found) == ("block no-majority",)
 
 
-def test_no_stop_without_replica_lists() -> None:
+def test_broker_is_not_safe_to_stop_without_replica_lists() -> None:
     found = verdict(kraft([topic("orders", [partition(index, (), leader=1) for index in range(3)])]))
     assert (found.may_stop, found.leaders) == (False, 3)
     assert (found.answer, found.unverified) == ("unknown", ("replica-lists", "partitions"))
 
 
-def test_reassignments_must_be_known_only_for_a_broker_with_an_out_of_sync_replica() -> None:
+def test_safe_to_stop_needs_known_reassignments_only_for_a_broker_with_an_out_of_sync_replica() -> None:
     unread = ReadFailure("reassignments", "cluster", "timed out", NOW)
     snapshot = kraft([orders((2, 3, 1), (2, 3), 1)], faults=(unread,))
     assert not verdict(snapshot).may_stop
@@ -117,7 +117,9 @@ def test_reassignments_must_be_known_only_for_a_broker_with_an_out_of_sync_repli
 
 @pytest.mark.parametrize("nodes", [(1,), (1, 2)])
 @pytest.mark.parametrize("factor", [1, 2, 3, 4])
-def test_a_yes_without_min_isr_holds_for_every_min_isr(factor: int, nodes: tuple[int, ...]) -> None:
+def test_safe_to_stop_verdict_without_a_known_min_isr_holds_for_every_min_isr(
+    factor: int, nodes: tuple[int, ...]
+) -> None:
     """Any partition that the real value would put in a warning must be in a warning too."""
     replicas, brokers = range(1, factor + 1), tuple(map(broker, range(1, 5)))
     isrs = [isr for size in replicas for isr in combinations(replicas, size)]

@@ -75,7 +75,7 @@ async def verdict_of(checking: StopCheck) -> StopVerdict:
 
 
 @pytest.mark.parametrize(("error", "is_permanent"), [(NoResponseError("timed out"), False), (DENIED, True)])
-async def test_every_live_broker_must_list_its_replicas(
+async def test_safe_to_stop_requires_every_live_broker_to_list_its_replicas(
     brokers: FakeBrokers, error: AdapterError, is_permanent: bool
 ) -> None:
     brokers.errors[3, ApiKey.DESCRIBE_LOG_DIRS] = error
@@ -88,7 +88,7 @@ async def test_every_live_broker_must_list_its_replicas(
     )
 
 
-async def test_a_topic_that_only_a_log_directory_names_blocks_the_stop(
+async def test_topic_seen_only_in_a_log_directory_blocks_stopping_the_broker(
     brokers: FakeBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def all_hidden(_: object, names: Sequence[str]) -> MissingNames:
@@ -100,7 +100,7 @@ async def test_a_topic_that_only_a_log_directory_names_blocks_the_stop(
     assert block.detail == "needs Describe on Topic for 1 more topic"
 
 
-async def test_listings_are_reused_until_they_expire(
+async def test_safe_to_stop_reuses_replica_listings_until_they_expire(
     brokers: FakeBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     checking = check(brokers, 1)
@@ -111,7 +111,7 @@ async def test_listings_are_reused_until_they_expire(
     assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
 
 
-async def test_without_z_every_check_needs_fresh_topic_configs(
+async def test_safe_to_stop_needs_fresh_topic_configs_each_time_without_the_zookeeper_option(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     checking = check(brokers, 1, known=on_zookeeper())
@@ -122,7 +122,9 @@ async def test_without_z_every_check_needs_fresh_topic_configs(
     assert (found.answer, found.unverified) == ("unknown", ("zookeeper",))
 
 
-async def test_a_refusal_does_not_prove_that_zookeeper_is_up(brokers: FakeBrokers, configs: Configs) -> None:
+async def test_refused_request_does_not_prove_that_zookeeper_is_up(
+    brokers: FakeBrokers, configs: Configs
+) -> None:
     configs.is_denied = True
     assert (await verdict_of(check(brokers, 1, known=on_zookeeper()))).unverified == ("zookeeper",)
 
@@ -136,7 +138,7 @@ async def test_a_zookeeper_cluster_without_topics_needs_the_zookeeper_option() -
 @pytest.mark.parametrize(
     ("responds", "error", "answer"), [(True, None, "yes"), (False, None, "no"), (True, "stale", "unknown")]
 )
-async def test_with_z_zookeeper_itself_is_read(
+async def test_safe_to_stop_reads_zookeeper_directly_with_the_zookeeper_option(
     brokers: FakeBrokers, configs: Configs, responds: bool, error: str | None, answer: str
 ) -> None:
     async def read() -> None:
@@ -149,13 +151,17 @@ async def test_with_z_zookeeper_itself_is_read(
     assert (found.answer, configs.asked) == (answer, [])
 
 
-async def test_a_migration_is_noticed_without_z(brokers: FakeBrokers, configs: Configs) -> None:
+async def test_safe_to_stop_detects_a_kraft_migration_without_the_zookeeper_option(
+    brokers: FakeBrokers, configs: Configs
+) -> None:
     configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")
     (block,) = (await verdict_of(check(brokers, 1, known=on_zookeeper()))).blocks
     assert "--bootstrap-controller" in str(block.detail)
 
 
-async def test_a_migrated_broker_cannot_vouch_for_zookeeper(brokers: FakeBrokers, configs: Configs) -> None:
+async def test_response_from_a_migrated_broker_does_not_prove_that_zookeeper_is_up(
+    brokers: FakeBrokers, configs: Configs
+) -> None:
     configs.migrated = (1, 2)
     assert (await verdict_of(check(brokers, 1, known=replace(snapshot(), mode=Mode.MIGRATING)))).may_stop
     assert set(configs.asked) == {3}

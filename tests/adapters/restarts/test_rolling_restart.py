@@ -48,7 +48,7 @@ class PolledRestart:
         return None if self.round.next is None else self.round.next.node.id
 
 
-def test_brokers_go_first_and_the_active_controller_last() -> None:
+def test_rolling_restart_orders_brokers_first_and_the_active_controller_last() -> None:
     polls = PolledRestart(*VOTERS, THREE, ONE, TWO)
     went = []
     while polls.round.advice is RestartAdvice.STOP:
@@ -59,7 +59,7 @@ def test_brokers_go_first_and_the_active_controller_last() -> None:
     assert polls.round.advice is RestartAdvice.DONE
 
 
-def test_an_active_controller_that_is_a_broker_goes_last() -> None:
+def test_active_controller_that_is_a_broker_restarts_last() -> None:
     polls = PolledRestart(replace(ONE, is_active=True), TWO, THREE)
     assert [turn.node.id for turn in polls.round.in_order] == [2, 3, 1]
 
@@ -107,7 +107,7 @@ def test_an_earlier_start_time_from_another_source_is_not_a_restart() -> None:
     assert polls.look(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
 
-def test_an_active_controller_that_loses_leadership_at_its_turn_has_restarted() -> None:
+def test_active_controller_that_loses_leadership_when_due_to_restart_counts_as_restarted() -> None:
     polls = PolledRestart(*VOTERS)
     polls.restart(VOTERS[0])
     polls.restart(VOTERS[2])
@@ -115,13 +115,13 @@ def test_an_active_controller_that_loses_leadership_at_its_turn_has_restarted() 
     assert round.turns[102].stage is RestartStage.CATCHING_UP
 
 
-def test_a_controller_election_before_its_turn_is_not_a_restart() -> None:
+def test_election_before_a_controller_is_due_to_restart_does_not_count_as_its_restart() -> None:
     polls = PolledRestart(*VOTERS)
     round = polls.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert [turn.node.id for turn in round.in_stages(RestartStage.TO_GO)] == [102, 103, 101]
 
 
-def test_a_broker_that_was_only_silent_has_not_been_restarted() -> None:
+def test_broker_that_was_only_unresponsive_does_not_count_as_restarted() -> None:
     polls, silent = PolledRestart(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
     assert [polls.look(silent).advice for _ in range(2)] == [RestartAdvice.WAIT] * 2
     assert polls.look(ONE).turns[1].stage is RestartStage.TO_GO
@@ -146,14 +146,14 @@ def test_a_problem_hidden_during_a_restart_is_not_new_afterwards() -> None:
     assert polls.look(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
 
 
-def test_a_broker_that_is_down_at_the_start_is_awaited() -> None:
+def test_rolling_restart_waits_for_a_broker_that_is_down_at_the_start() -> None:
     polls = PolledRestart(ONE, replace(TWO, is_up=False), THREE)
     assert polls.round.advice is RestartAdvice.WAIT
     assert polls.restart(TWO).turns[2].stage is RestartStage.DONE
     assert polls.next == 1
 
 
-def test_a_restarted_broker_that_goes_down_again_blocks_the_others() -> None:
+def test_restarted_broker_that_goes_down_again_blocks_the_rolling_restart() -> None:
     polls = PolledRestart(ONE, TWO)
     polls.restart(ONE)
     assert polls.next == 2
@@ -183,12 +183,12 @@ def test_the_active_controller_does_not_restart_before_a_blocked_controller() ->
     assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 101)
 
 
-def test_no_restart_is_advised_without_a_verdict() -> None:
+def test_no_restart_is_advised_without_a_safe_to_stop_verdict() -> None:
     assert PolledRestart(replace(ONE, may_stop=None)).round.advice is RestartAdvice.LOOKING
     assert RollingRestart().advice is RestartAdvice.LOOKING
 
 
-def test_an_excluded_node_is_not_awaited_and_can_be_included_again() -> None:
+def test_rolling_restart_does_not_wait_for_an_excluded_node_and_can_include_it_again() -> None:
     polls = PolledRestart(replace(ONE, is_up=False), TWO)
     polls.round = polls.round.toggle_excluded(1, polls.now)
     assert polls.look().advice is RestartAdvice.STOP
@@ -217,7 +217,7 @@ def test_the_requested_node_restarts_first_unless_it_is_the_active_controller(
     assert polls.next == first
 
 
-def test_nodes_wait_for_other_restarts_but_not_for_their_own_batch() -> None:
+def test_rolling_restart_nodes_wait_for_other_restarts_but_not_for_their_own_batch() -> None:
     polls = PolledRestart(ONE, TWO, THREE)
     assert not polls.round.should_hold({1, 3})
     away = polls.look(replace(ONE, is_up=False))

@@ -34,7 +34,7 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
     return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
 
 
-async def test_a_stop_check_queries_every_broker_twice() -> None:
+async def test_safe_to_stop_check_queries_every_broker_twice() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).check()).may_stop
     queried = [node for node, key in brokers.asked if key == ApiKey.METADATA]
@@ -54,14 +54,14 @@ async def test_an_unresponsive_broker_does_not_count_as_in_sync() -> None:
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
 
 
-async def test_a_missing_broker_is_not_queried() -> None:
+async def test_safe_to_stop_check_does_not_query_a_missing_broker() -> None:
     known = replace(snapshot(), brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
     brokers = FakeBrokers(dict.fromkeys((1, 2), WELL))
     assert blocks(await check(brokers, known=known).check()) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert 3 not in {node for node, _ in brokers.asked}
 
 
-async def test_a_safe_verdict_must_hold_for_two_consecutive_checks() -> None:
+async def test_safe_to_stop_verdict_must_hold_for_two_consecutive_checks() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     checker = check(brokers, 1)
     assert (await checker.check()).may_stop
@@ -72,12 +72,12 @@ async def test_a_safe_verdict_must_hold_for_two_consecutive_checks() -> None:
     assert (await checker.check()).may_stop
 
 
-async def test_a_stop_check_raises_if_no_broker_responds() -> None:
+async def test_safe_to_stop_check_raises_if_no_broker_responds() -> None:
     with pytest.raises(NoResponseError):
         await check(FakeBrokers({})).check()
 
 
-async def test_a_stop_check_queries_the_quorum_directly() -> None:
+async def test_safe_to_stop_check_queries_the_quorum_directly() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
     found = await check(brokers).check()
     assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
@@ -89,7 +89,7 @@ async def test_a_responding_quorum_leader_overrides_a_stale_no_controller_state(
     assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
 
 
-async def test_an_unresponsive_quorum_is_missing_evidence() -> None:
+async def test_safe_to_stop_check_treats_an_unresponsive_quorum_as_missing_evidence() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
@@ -102,7 +102,7 @@ async def test_a_denied_quorum_request_falls_back_to_the_snapshot() -> None:
     assert (await check(brokers).check()).may_stop
 
 
-async def test_an_unsafe_verdict_includes_the_estimated_catch_up_time(
+async def test_not_safe_to_stop_verdict_includes_the_estimated_catch_up_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), SHORT))
@@ -123,7 +123,7 @@ async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() ->
     assert not (await check(brokers, 102).check()).may_stop
 
 
-async def test_newly_discovered_controllers_also_need_two_checks() -> None:
+async def test_newly_discovered_controllers_also_need_two_safe_to_stop_checks() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     checker = check(brokers)
     await checker.check()
@@ -146,7 +146,7 @@ async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
     return brokers.asked.count((1, ApiKey.METADATA))
 
 
-async def test_a_stale_or_pre_failure_verdict_does_not_count_as_confirmation(
+async def test_stale_or_pre_failure_safe_to_stop_verdict_does_not_count_as_confirmation(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))

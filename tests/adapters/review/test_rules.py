@@ -136,12 +136,12 @@ WASTEFUL: Final = {
 
 
 @pytest.mark.parametrize("case", HEALTHY)
-async def test_a_healthy_topic_has_no_finding(case: str) -> None:
+async def test_healthy_topic_has_no_review_finding(case: str) -> None:
     assert await HEALTHY[case].findings() == []
 
 
 @pytest.mark.parametrize("case", WASTEFUL)
-async def test_a_wasteful_topic_has_one_finding_and_its_command(case: str) -> None:
+async def test_wasteful_topic_has_one_review_finding_and_its_command(case: str) -> None:
     topic, kind, command = WASTEFUL[case]
     (finding,) = await topic.findings()
     explanation = explain(finding, review_of(finding))
@@ -159,7 +159,7 @@ async def test_a_wasteful_topic_has_one_finding_and_its_command(case: str) -> No
         ([*OLD, AHEAD, *OLD], True, "Expired records are being kept"),
     ],
 )
-async def test_a_future_record_counts_as_waste_only_if_it_keeps_expired_records(
+async def test_future_dated_record_counts_as_waste_only_if_it_keeps_expired_records(
     ages_ms: list[int], is_reclaimable: bool, advice: str
 ) -> None:
     (finding,) = await Simulated([Log(ages_ms)]).findings()
@@ -170,7 +170,7 @@ async def test_a_future_record_counts_as_waste_only_if_it_keeps_expired_records(
 
 
 @pytest.mark.parametrize("role", [Role.CONSUMER, Role.PRODUCER])
-async def test_a_mirrored_topic_or_its_copy_gets_no_delete_command(role: Role) -> None:
+async def test_topic_review_offers_no_delete_command_for_a_mirrored_topic_or_its_mirror(role: Role) -> None:
     others = TopicUsers((TopicUser(UserKind.MIRROR_MAKER, role, "b", "offset syncs"),))
     assert await Simulated([Log(FRESH)], groups=(), others=others).findings() == []
     (finding,) = await Simulated([Log(OLD)], groups=(), others=others).findings()
@@ -179,11 +179,11 @@ async def test_a_mirrored_topic_or_its_copy_gets_no_delete_command(role: Role) -
     assert "used by MirrorMaker" in explanation.evidence
 
 
-def test_every_kind_has_a_case() -> None:
+def test_every_topic_review_finding_kind_has_a_test_case() -> None:
     assert {kind for _, kind, _ in WASTEFUL.values()} == set(FindingKind) - {FindingKind.COMPACTION_BLOCKED}
 
 
-async def test_bytes_cover_all_replicas_and_count_once() -> None:
+async def test_topic_review_bytes_cover_all_replicas_and_are_counted_once() -> None:
     findings = await Simulated(
         [Log([MINUTE_MS, AHEAD], sizes=1_000), Log(FRESH, sizes=100)], groups=()
     ).findings()
@@ -194,12 +194,12 @@ async def test_bytes_cover_all_replicas_and_count_once() -> None:
     assert reclaimable_bytes(replace(finding, is_reclaimable=True) for finding in findings) == 3_300
 
 
-async def test_a_replica_without_a_size_makes_the_bytes_unknown() -> None:
+async def test_replica_without_a_size_makes_the_topic_review_bytes_unknown() -> None:
     (finding,) = await Simulated([Log(OLD, sizes=(5, 5))], groups=()).findings()
     assert (finding.footprint.bytes, reclaimable_bytes([finding])) == (None, None)
 
 
-async def test_a_visible_consumer_settles_a_topic_although_other_groups_are_hidden() -> None:
+async def test_visible_consumer_marks_a_topic_as_used_although_other_groups_are_hidden() -> None:
     assert await replace(HEALTHY["busy"], groups_gap="denied").findings() == []
 
 
@@ -214,11 +214,11 @@ async def test_an_empty_topic_that_is_written_during_the_review_is_not_unused(st
     assert await Simulated([WrittenLater(start=start)], groups=()).findings() == []
 
 
-def test_a_topic_without_loaded_partitions_has_no_size() -> None:
+def test_topic_without_loaded_partitions_has_no_size_in_the_review() -> None:
     assert TopicFacts(topic("orders", 0)).footprint(DiskSizes()).bytes is None
 
 
-async def test_an_inconclusive_search_is_unknown_but_hides_no_future_timestamp() -> None:
+async def test_inconclusive_topic_review_search_is_unknown_but_hides_no_future_timestamp() -> None:
     denied = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
     topic = Simulated([Log(OLD, 7, 2 * MIB, deleted_age_ms=AHEAD)], groups=(), fetch_error=denied)
     assert {finding.kind for finding in await topic.findings()} == {
@@ -241,7 +241,7 @@ async def test_an_idle_topic_on_an_old_broker_is_unverified_if_it_is_trimmed_and
     assert (finding.kind, finding.evidence.may_hide_records) == (FindingKind.IDLE, is_unverified)
 
 
-async def test_a_busy_topic_gets_no_search_for_old_records() -> None:
+async def test_topic_review_does_not_search_a_busy_topic_for_old_records() -> None:
     topic = Simulated([Log(FRESH)])
     await topic.findings()
     assert topic.searches == [
@@ -257,20 +257,20 @@ async def test_a_busy_topic_gets_no_search_for_old_records() -> None:
     ("ages_ms", "configs", "offsets"),
     [([DAY_MS, AHEAD, 0], {}, [1]), ([MINUTE_MS, AHEAD], ONE_HOUR, [1]), ([MINUTE_MS, AHEAD], {}, [])],
 )
-async def test_a_large_review_finds_every_future_record_that_can_delay_retention(
+async def test_large_topic_review_finds_every_future_dated_record_that_can_delay_retention(
     monkeypatch: pytest.MonkeyPatch, ages_ms: list[int], configs: dict[str, int], offsets: list[int]
 ) -> None:
     monkeypatch.setattr("ktui.adapters.review.offsets.MAX_FUTURE_SEARCHES", 0)
     assert [finding.offset for finding in await Simulated([Log(ages_ms)], configs).findings()] == offsets
 
 
-async def test_the_oldest_record_of_a_tiered_topic_is_not_read() -> None:
+async def test_topic_review_does_not_read_the_oldest_record_of_a_tiered_topic() -> None:
     topic = replace(HEALTHY["tiered"], searches=[])
     await topic.findings()
     assert 0 not in topic.searches
 
 
-async def test_a_failed_topic_is_not_searched_again() -> None:
+async def test_topic_review_does_not_search_a_failed_topic_again() -> None:
     topic = Simulated([Log(FRESH), Log(error=NoResponseError("timeout"))])
     await topic.findings()
     assert topic.searches == [OffsetSpec.LATEST]

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.model import LogDirUsage
 from ktui.adapters.review.storage import read_sizes
 
 
-async def test_a_failed_log_directory_is_a_fault() -> None:
+async def test_topic_review_reports_a_failed_log_directory_as_a_read_failure() -> None:
     healthy, failed = LogDirUsage("/a", None, 9, 5), LogDirUsage("/b", "storage error", None, None)
     client = AsyncMock()
     client.on_broker.side_effect = [LogDirs((healthy,), {}), LogDirs((healthy, failed), {"orders": {0: 4}})]

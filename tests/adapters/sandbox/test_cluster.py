@@ -45,7 +45,9 @@ def put_file(path: Path) -> Path:
 
 
 @pytest.mark.parametrize("name", ["data", "logs", "config", "tmp", "security"])
-def test_a_foreign_directory_is_neither_used_nor_deleted(name: str, sandbox: Sandbox, tmp_path: Path) -> None:
+def test_sandbox_neither_uses_nor_deletes_a_directory_that_it_did_not_create(
+    name: str, sandbox: Sandbox, tmp_path: Path
+) -> None:
     file = put_file(tmp_path / name / "customers.csv")
     with pytest.raises(SandboxError, match=f"/{name} does not belong to a sandbox"):
         sandbox.up()
@@ -61,7 +63,7 @@ def test_an_interrupted_sandbox_creation_can_be_repeated(sandbox: Sandbox, tmp_p
         (tmp_path / "data").mkdir(exist_ok=True)
 
 
-def test_only_what_a_sandbox_made_is_deleted_with_it(sandbox: Sandbox, tmp_path: Path) -> None:
+def test_deleting_a_sandbox_removes_only_the_files_that_it_created(sandbox: Sandbox, tmp_path: Path) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
     save_state(tmp_path, new_state(spec, range(20_000, 20_000 + ports_needed(spec))))
     put_file(tmp_path / "data" / "log")
@@ -71,7 +73,9 @@ def test_only_what_a_sandbox_made_is_deleted_with_it(sandbox: Sandbox, tmp_path:
     assert file.exists()
 
 
-def test_replace_disk_deletes_the_data_and_changes_the_directory_id(sandbox: Sandbox, tmp_path: Path) -> None:
+def test_sandbox_replace_disk_deletes_the_data_and_changes_the_directory_id(
+    sandbox: Sandbox, tmp_path: Path
+) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
     before = new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
     save_state(tmp_path, before)

@@ -18,7 +18,7 @@ from ktui.tui.cli.sandboxes.commands import sandbox
 from tests.adapters.sandbox.properties_helpers import FOLDER, read, state_of
 
 
-def test_the_first_three_brokers_are_also_the_controllers() -> None:
+def test_first_three_brokers_of_a_combined_sandbox_are_also_the_controllers() -> None:
     state = state_of(SandboxMode.KRAFT, brokers=4, is_combined=True)
     settings = [read(server_properties(FOLDER, state, node)) for node in state.nodes]
     assert [each["process.roles"] for each in settings] == [*["broker,controller"] * 3, "broker"]
@@ -28,7 +28,7 @@ def test_the_first_three_brokers_are_also_the_controllers() -> None:
     assert inspect_sandbox(FOLDER, SandboxMode.KRAFT, state).bootstrap_controllers == controllers
 
 
-def test_a_static_quorum_lists_the_controller_listeners() -> None:
+def test_sandbox_static_quorum_lists_the_controller_listeners() -> None:
     state = state_of(SandboxMode.KRAFT, brokers=1, is_combined=True, kafka_version="3.6")
     settings = read(server_properties(FOLDER, state, state.nodes[0]))
     assert settings["controller.quorum.voters"] == "1@127.0.0.1:20001"
@@ -42,7 +42,7 @@ def test_a_combined_sandbox_is_resumed_without_the_option(tmp_path: Path) -> Non
     assert (spec.is_combined, spec.brokers, spec.coordinators) == (True, 4, 3)
 
 
-def test_a_state_file_without_controller_ports_opens(tmp_path: Path) -> None:
+def test_sandbox_state_file_without_controller_ports_opens(tmp_path: Path) -> None:
     state = state_of(SandboxMode.KRAFT)
     save_state(tmp_path, state)
     raw = json.loads((tmp_path / STATE_FILE).read_text())
@@ -61,7 +61,7 @@ def test_a_state_file_without_controller_ports_opens(tmp_path: Path) -> None:
     ],
 )
 @pytest.mark.parametrize("command", [("up",), ()])
-def test_impossible_combinations_are_refused(
+def test_impossible_combined_sandbox_options_are_refused(
     tmp_path: Path, command: tuple[str, ...], options: tuple[str, ...], message: str
 ) -> None:
     ran = CliRunner().invoke(sandbox, [*command, "--combined", *options, "--data-dir", str(tmp_path / "box")])
@@ -69,7 +69,7 @@ def test_impossible_combinations_are_refused(
     assert message in str(ran.exception)
 
 
-def test_an_existing_sandbox_is_not_converted(tmp_path: Path) -> None:
+def test_existing_sandbox_is_not_converted_to_combined_mode(tmp_path: Path) -> None:
     save_state(tmp_path, state_of(SandboxMode.KRAFT))
     ran = CliRunner().invoke(sandbox, ["up", "--combined", "--data-dir", str(tmp_path)])
     assert ", 3 brokers, 3 controllers, " in str(ran.exception)

@@ -22,7 +22,7 @@ def runtime(version: int = 17, mode: SandboxMode = SandboxMode.KRAFT) -> Runtime
     return Runtime(Java("/java", version, f"java {version}"), mode, (Path("/a.jar"), Path("/b.jar")))
 
 
-def test_a_command_names_its_folder_right_before_the_class_path(tmp_path: Path) -> None:
+def test_sandbox_java_command_has_its_directory_right_before_the_class_path(tmp_path: Path) -> None:
     words = server_command(runtime(), tmp_path, BROKER)
     assert words[0] == "/java"
     assert words[-5:] == [
@@ -35,7 +35,7 @@ def test_a_command_names_its_folder_right_before_the_class_path(tmp_path: Path) 
     assert "-Xmx160m" in words
 
 
-def test_zookeeper_runs_its_own_main_class(tmp_path: Path) -> None:
+def test_sandbox_zookeeper_runs_its_own_main_class(tmp_path: Path) -> None:
     words = server_command(runtime(mode=SandboxMode.ZOOKEEPER), tmp_path, ZOOKEEPER)
     assert "org.apache.zookeeper.server.quorum.QuorumPeerMain" in words
     assert "-Dzookeeper.forceSync=no" in words
@@ -48,20 +48,24 @@ def test_zookeeper_runs_its_own_main_class(tmp_path: Path) -> None:
         ("slf4j-reload4j-1.7.36.jar", "-Dlog4j.configuration="),
     ],
 )
-def test_each_logging_binding_gets_its_own_output_flag(binding: str, flag: str, tmp_path: Path) -> None:
+def test_each_sandbox_logging_binding_gets_its_own_output_flag(
+    binding: str, flag: str, tmp_path: Path
+) -> None:
     words = server_command(replace(runtime(), class_path=(Path("/a.jar"), Path(binding))), tmp_path, BROKER)
     loggers = ("-Dorg.slf4j.simpleLogger.logFile", "-Dlog4j.configuration")
     (found,) = (word for word in words if word.startswith(loggers))
     assert found.startswith(flag)
 
 
-def test_inherited_jvm_options_are_removed_from_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_inherited_jvm_options_are_removed_from_the_sandbox_environment(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", "-Xmx9g")
     monkeypatch.setenv("KAFKA_OPTS", "-agentlib:jdwp")
     assert not {"JAVA_TOOL_OPTIONS", "KAFKA_OPTS"} & server_environment().keys()
 
 
-def test_a_recorded_class_archive_is_used_by_the_next_server(tmp_path: Path) -> None:
+def test_recorded_jvm_class_archive_is_used_by_the_next_server(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     assert not archives.is_recording(temporary)
@@ -79,7 +83,7 @@ def value_of(flag: str, words: list[str]) -> str:
     return next(word for word in words if word.startswith(flag)).removeprefix(flag)
 
 
-def test_a_java_without_a_base_class_archive_gets_one(tmp_path: Path) -> None:
+def test_sandbox_creates_a_base_class_archive_for_a_java_that_lacks_one(tmp_path: Path) -> None:
     program = tmp_path / "java" / "bin" / "java"
     program.parent.mkdir(parents=True)
     program.write_text(
@@ -94,7 +98,7 @@ def test_a_java_without_a_base_class_archive_gets_one(tmp_path: Path) -> None:
     assert not [word for word in server_command(bare, tmp_path, BROKER) if "Archive" in word]
 
 
-def test_a_server_that_was_killed_leaves_no_archive(tmp_path: Path) -> None:
+def test_killed_sandbox_server_leaves_no_jvm_class_archive(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     server_command(runtime(), tmp_path, BROKER, may_record=True)
@@ -103,7 +107,7 @@ def test_a_server_that_was_killed_leaves_no_archive(tmp_path: Path) -> None:
     assert not [word for word in again if "Archive" in word]
 
 
-def test_a_class_archive_is_not_used_by_another_java_version(tmp_path: Path) -> None:
+def test_jvm_class_archive_is_not_used_by_another_java_version(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     server_command(runtime(), tmp_path, BROKER, may_record=True)

@@ -23,7 +23,7 @@ def named(state: SandboxState, name: str) -> Node:
     return next(node for node in state.nodes if node.name == name)
 
 
-def test_a_kraft_broker_knows_every_controller_and_itself() -> None:
+def test_sandbox_kraft_broker_knows_every_controller_and_itself() -> None:
     state = state_of(SandboxMode.KRAFT)
     settings = read(server_properties(FOLDER, state, named(state, "broker-2")))
     assert settings["process.roles"] == "broker"
@@ -37,7 +37,7 @@ def test_a_kraft_broker_knows_every_controller_and_itself() -> None:
     assert settings["auto.create.topics.enable"] == "false"
 
 
-def test_migration_configures_brokers_and_controller_consistently() -> None:
+def test_sandbox_migration_configures_brokers_and_controller_consistently() -> None:
     state = with_controller(state_of(SandboxMode.ZOOKEEPER), "id", 20_900)
     assert state.spec(FOLDER).controllers == 1
     both = {
@@ -58,7 +58,7 @@ def test_migration_configures_brokers_and_controller_consistently() -> None:
     assert "broker.id" not in controller
 
 
-def test_a_kraft_controller_listens_for_controllers_only() -> None:
+def test_sandbox_kraft_controller_listens_for_controllers_only() -> None:
     state = state_of(SandboxMode.KRAFT)
     settings = read(server_properties(FOLDER, state, named(state, "controller-102")))
     assert settings["process.roles"] == "controller"
@@ -66,7 +66,7 @@ def test_a_kraft_controller_listens_for_controllers_only() -> None:
     assert "broker.rack" not in settings
 
 
-def test_a_zookeeper_mode_broker_has_no_quorum_settings() -> None:
+def test_sandbox_zookeeper_mode_broker_has_no_quorum_settings() -> None:
     state = state_of(SandboxMode.ZOOKEEPER)
     settings = read(server_properties(FOLDER, state, named(state, "broker-1")))
     assert settings["zookeeper.connect"] == "127.0.0.1:20003"
@@ -74,7 +74,7 @@ def test_a_zookeeper_mode_broker_has_no_quorum_settings() -> None:
     assert not [name for name in settings if name.startswith("controller.quorum") or name == "process.roles"]
 
 
-def test_user_properties_override_the_defaults() -> None:
+def test_sandbox_user_properties_override_the_defaults() -> None:
     state = state_of(
         SandboxMode.KRAFT, properties={"auto.create.topics.enable": "true", "delete.topic.enable": "false"}
     )
@@ -83,7 +83,7 @@ def test_user_properties_override_the_defaults() -> None:
     assert settings["delete.topic.enable"] == "false"
 
 
-def test_internal_topics_never_want_more_replicas_than_there_are_brokers() -> None:
+def test_sandbox_internal_topics_never_want_more_replicas_than_there_are_brokers() -> None:
     for brokers, replicas in ((1, "1"), (2, "2"), (5, "3")):
         state = state_of(SandboxMode.KRAFT, brokers=brokers)
         settings = read(server_properties(FOLDER, state, state.nodes[0]))
@@ -101,11 +101,11 @@ def test_only_a_zookeeper_ensemble_lists_its_servers() -> None:
     assert len({port for node in ensemble.nodes for port in (node.port, *node.peer_ports)}) == 12
 
 
-def test_properties_text_is_escaped_for_java() -> None:
+def test_sandbox_properties_text_is_escaped_for_java() -> None:
     assert properties_text({"a": "C:\\x=ü\n😀"}) == "a=C:\\\\x\\=\\u00fc\\n\\ud83d\\ude00\n"
 
 
-def test_managed_properties_cannot_be_overridden() -> None:
+def test_sandbox_managed_properties_cannot_be_overridden() -> None:
     with pytest.raises(SandboxError, match=r"node\.id is managed by the sandbox"):
         check_properties({"node.id": "7"})
 
@@ -123,14 +123,14 @@ def test_an_invalid_sandbox_spec_is_rejected(spec: SandboxSpec, said: str) -> No
         check_spec(spec)
 
 
-def test_generated_ids_are_unique_and_never_start_with_a_dash() -> None:
+def test_generated_sandbox_ids_are_unique_and_never_start_with_a_dash() -> None:
     ids = {new_id() for _ in range(500)}
     assert len(ids) == 500
     assert {len(text) for text in ids} == {22}
     assert not any(text.startswith("-") for text in ids)
 
 
-def test_nodes_are_named_as_documented() -> None:
+def test_sandbox_nodes_are_named_as_documented() -> None:
     names = [node.name for node in state_of(SandboxMode.KRAFT).nodes]
     assert names == ["broker-1", "broker-2", "broker-3", "controller-101", "controller-102", "controller-103"]
     assert [node.name for node in state_of(SandboxMode.ZOOKEEPER).nodes_with_role(Role.ZOOKEEPER)] == [

@@ -22,12 +22,12 @@ def spec(
 
 
 @pytest.mark.parametrize(("asked", "meant"), [("2.4", "2.4.1"), ("2.4.1", "2.4.1"), ("3.9", "3.9.2")])
-def test_a_version_without_a_patch_level_resolves_to_the_available_one(asked: str, meant: str) -> None:
+def test_sandbox_version_without_a_patch_level_resolves_to_the_available_one(asked: str, meant: str) -> None:
     assert exact_version(asked) == meant
 
 
 @pytest.mark.parametrize("asked", ["2.4.0", "2.5", "5.0", "3", "", "4.4.0.1", "four"])
-def test_an_unknown_version_is_rejected_with_the_available_ones(asked: str) -> None:
+def test_unknown_sandbox_version_is_rejected_with_the_available_ones(asked: str) -> None:
     with pytest.raises(
         SandboxError,
         match=rf"Kafka {asked} is not available in the sandbox; choose one of 2\.4\.1, .*, 4\.4\.0$",
@@ -35,7 +35,7 @@ def test_an_unknown_version_is_rejected_with_the_available_ones(asked: str) -> N
         exact_version(asked)
 
 
-def test_the_default_version_is_the_newest_for_the_mode() -> None:
+def test_default_sandbox_version_is_the_newest_for_the_mode() -> None:
     assert {mode: resolve_version(spec(mode, None)) for mode in SandboxMode} == dict(NEWEST)
     assert {
         mode: [version for version, modes in VERSIONS.items() if mode in modes][-1] for mode in SandboxMode
@@ -58,7 +58,9 @@ def test_the_default_version_is_the_newest_for_the_mode() -> None:
         ),
     ],
 )
-def test_a_mode_that_a_version_does_not_have_is_refused(mode: SandboxMode, version: str, said: str) -> None:
+def test_sandbox_refuses_a_mode_that_its_kafka_version_lacks(
+    mode: SandboxMode, version: str, said: str
+) -> None:
     with pytest.raises(SandboxError, match=said):
         resolve_version(spec(mode, version))
 
@@ -67,14 +69,14 @@ def test_a_mode_that_a_version_does_not_have_is_refused(mode: SandboxMode, versi
     ("mode", "version", "oldest"),
     [(SandboxMode.ZOOKEEPER, "2.8", r"3\.3"), (SandboxMode.KRAFT, "3.3", r"3\.5")],
 )
-def test_a_version_without_what_security_needs_is_refused(
+def test_sandbox_refuses_security_on_a_kafka_version_that_lacks_the_required_features(
     mode: SandboxMode, version: str, oldest: str
 ) -> None:
     with pytest.raises(SandboxError, match=f"--security requires Kafka {oldest} or newer"):
         resolve_version(spec(mode, version, SandboxSecurity.ALL))
 
 
-def test_nodes_before_3_9_name_every_controller() -> None:
+def test_sandbox_nodes_before_kafka_3_9_list_every_controller() -> None:
     by_version = {}
     for version in ("3.6", "3.9"):
         state = new_state(spec(SandboxMode.KRAFT, version), range(20_000, 20_003))
@@ -86,5 +88,5 @@ def test_nodes_before_3_9_name_every_controller() -> None:
     assert not [line for line in by_version["3.9"] if "voters" in line]
 
 
-def test_migration_is_supported_from_kafka_3_6() -> None:
+def test_sandbox_migration_is_supported_from_kafka_3_6() -> None:
     assert next(version for version in VERSIONS if can_migrate(version)) == "3.6.2"

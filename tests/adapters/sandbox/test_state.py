@@ -35,7 +35,7 @@ def test_sandbox_state_round_trips(tmp_path: Path, state: SandboxState) -> None:
     assert list(tmp_path.iterdir()) == [tmp_path / STATE_FILE]
 
 
-def test_the_spec_is_remembered(tmp_path: Path, state: SandboxState) -> None:
+def test_sandbox_state_stores_the_sandbox_spec(tmp_path: Path, state: SandboxState) -> None:
     spec = state.spec(tmp_path)
     assert (spec.mode, spec.brokers, spec.controllers, dict(spec.properties)) == (
         SandboxMode.KRAFT,
@@ -45,7 +45,7 @@ def test_the_spec_is_remembered(tmp_path: Path, state: SandboxState) -> None:
     )
 
 
-def test_a_state_file_without_a_kafka_version_opens(tmp_path: Path, state: SandboxState) -> None:
+def test_sandbox_state_file_without_a_kafka_version_opens(tmp_path: Path, state: SandboxState) -> None:
     save_state(tmp_path, state)
     path = tmp_path / STATE_FILE
     raw = json.loads(path.read_text())
@@ -56,19 +56,19 @@ def test_a_state_file_without_a_kafka_version_opens(tmp_path: Path, state: Sandb
         assert loaded == replace(state, mode=SandboxMode(mode), kafka_version=version)
 
 
-def test_an_empty_folder_has_no_sandbox(tmp_path: Path) -> None:
+def test_empty_directory_has_no_sandbox(tmp_path: Path) -> None:
     assert load_state(tmp_path) is None
     assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, None).nodes == ()
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", "{}", '{"format": 99}', '{"format": 1, "mode": "paper"}'])
-def test_an_invalid_state_file_is_named_in_the_error(tmp_path: Path, text: str) -> None:
+def test_invalid_sandbox_state_file_is_named_in_the_error(tmp_path: Path, text: str) -> None:
     (tmp_path / STATE_FILE).write_text(text)
     with pytest.raises(SandboxError, match=STATE_FILE):
         load_state(tmp_path)
 
 
-def test_states_of_nodes_come_from_their_processes(tmp_path: Path, state: SandboxState) -> None:
+def test_sandbox_node_states_come_from_their_processes(tmp_path: Path, state: SandboxState) -> None:
     running = replace(state.nodes[0], process=identify(os.getpid()), is_wanted=True)
     killed = replace(state.nodes[1], process=GONE, is_wanted=True)
     status = inspect_sandbox(tmp_path, SandboxMode.KRAFT, state.with_node(running).with_node(killed))

@@ -14,7 +14,7 @@ from ktui.adapters.sandbox import traffic
 from tests.support.patience import PATIENCE_S
 
 
-def test_one_topic_that_cannot_be_written_holds_up_no_other(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sandbox_traffic_continues_when_one_topic_cannot_be_written(monkeypatch: pytest.MonkeyPatch) -> None:
     tries: Counter[str] = Counter()
     went_on = threading.Event()
     held_up = traffic.ACTIVE_TOPICS[0].topic
@@ -48,7 +48,7 @@ def test_one_topic_that_cannot_be_written_holds_up_no_other(monkeypatch: pytest.
         flow.stop()
 
 
-def test_stopping_ends_clients_that_cannot_close(monkeypatch):
+def test_stopping_sandbox_traffic_ends_clients_that_cannot_close(monkeypatch):
     """A producer flushes before it closes, which never ends while its brokers are down."""
     tasks, started = [], threading.Event()
 

@@ -22,7 +22,7 @@ def values(state: SandboxState, key: str) -> list[str | None]:
     return [read(server_properties(FOLDER, state, node)).get(key) for node in nodes]
 
 
-def test_each_role_has_its_own_properties_and_keeps_them(tmp_path: Path) -> None:
+def test_each_sandbox_node_role_has_its_own_properties_and_keeps_them(tmp_path: Path) -> None:
     roles = {
         "properties": {"a": "all"},
         "broker_properties": {"a": "broker"},
@@ -35,7 +35,7 @@ def test_each_role_has_its_own_properties_and_keeps_them(tmp_path: Path) -> None
     assert build_sandbox_spec(SandboxOptions(data_dir=tmp_path)).broker_properties == {"a": "broker"}
 
 
-def test_a_state_file_without_the_upgrade_fields_still_opens(tmp_path: Path) -> None:
+def test_sandbox_state_file_without_the_upgrade_fields_still_opens(tmp_path: Path) -> None:
     state = state_of(SandboxMode.KRAFT, brokers=1, controllers=1)
     save_state(tmp_path, state)
     raw = json.loads((tmp_path / STATE_FILE).read_text())
@@ -56,12 +56,12 @@ def test_a_state_file_without_the_upgrade_fields_still_opens(tmp_path: Path) -> 
         (SandboxMode.ZOOKEEPER, "3.6"),
     ],
 )
-def test_an_impossible_release_version_is_refused(mode: SandboxMode, release: str) -> None:
+def test_sandbox_refuses_an_impossible_release_version(mode: SandboxMode, release: str) -> None:
     with pytest.raises(SandboxError, match="--release-version"):
         state_of(mode, release_version=release)
 
 
-def test_the_version_changes_with_the_last_node_and_the_quorum_stays_static() -> None:
+def test_sandbox_version_changes_with_the_last_upgraded_node_and_the_quorum_stays_static() -> None:
     state = state_of(SandboxMode.KRAFT, brokers=1, controllers=1, kafka_version="3.6")
     state = with_node_version(state, state.nodes[0], "4.4.0")
     assert state.kafka_version == "3.6.2"
@@ -70,7 +70,7 @@ def test_the_version_changes_with_the_last_node_and_the_quorum_stays_static() ->
     assert all(values(state, "controller.quorum.voters"))
 
 
-def test_zookeeper_goes_away_with_the_migration() -> None:
+def test_sandbox_migration_to_kraft_removes_zookeeper() -> None:
     state = with_controller(state_of(SandboxMode.ZOOKEEPER, brokers=1), "id", 1)
     state = state.with_node(replace(state.nodes[0], is_migrated=True))
     assert values(state, "zookeeper.metadata.migration.enable") == [None, "true"]

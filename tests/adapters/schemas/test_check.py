@@ -55,7 +55,7 @@ def check_schema(stub: StubRegistry, schema: object) -> SchemaCheck:
     ],
     ids=lambda value: value.name if isinstance(value, Generation) else "",
 )
-def test_a_new_field_without_a_default_is_named_as_the_incompatibility(
+def test_new_schema_field_without_a_default_is_reported_as_the_incompatibility(
     generation: Generation, answer: object
 ) -> None:
     with StubRegistry(generation) as stub:
@@ -66,7 +66,7 @@ def test_a_new_field_without_a_default_is_named_as_the_incompatibility(
         assert [sent.keys() for sent in stub.sent] == [{"schema"}]
 
 
-def test_the_latest_metadata_and_rule_set_are_sent_with_the_check() -> None:
+def test_latest_metadata_and_rule_set_are_sent_with_the_schema_compatibility_check() -> None:
     """Registries compare only versions of one compatibility group, and a text without one with nothing."""
     beside = {"metadata": {"properties": {"major": "1"}}, "ruleSet": {"domainRules": []}}
     with StubRegistry() as stub:
@@ -97,7 +97,7 @@ def test_the_incompatible_version_is_found_when_karapace_rejects_every_version()
         assert (found.broken_with, found.reason) == (1, "shop is new and has no default")
 
 
-def test_the_global_level_applies_when_apicurio_reports_none() -> None:
+def test_global_compatibility_level_applies_when_apicurio_reports_none() -> None:
     with StubRegistry(APICURIO) as stub:
         stub.add_subject("orders-value", record(), rule="NONE")
         stub.answers["/config"] = {"compatibilityLevel": "FORWARD"}
@@ -131,7 +131,7 @@ def test_invalid_avro_is_rejected_even_if_the_registry_accepts_it() -> None:
                 )
 
 
-def test_an_incompatibility_in_a_referenced_schema_is_named() -> None:
+def test_incompatibility_in_a_referenced_schema_is_reported() -> None:
     item = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}
     sized = {**item, "fields": [*item["fields"], {"name": "size", "type": "long"}]}
     order = record({"name": "first", "type": "shop.Item"})

@@ -97,7 +97,7 @@ def test_a_protobuf_diff_lists_added_changed_and_removed_fields() -> None:
     ) == ["+ O.c: string = 1, default EUR"]
 
 
-def test_a_diff_includes_changed_references() -> None:
+def test_schema_diff_includes_changed_references() -> None:
     old, new = (
         SchemaVersion("order", number, None, "AVRO", '"Item"', (SchemaReference("Item", "item", number),))
         for number in (1, 2)

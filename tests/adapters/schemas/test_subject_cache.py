@@ -30,7 +30,7 @@ class Reader:
             await self._told.wait()
 
 
-async def test_a_failed_refresh_keeps_the_cached_subjects() -> None:
+async def test_failed_schema_registry_refresh_keeps_the_cached_subjects() -> None:
     now = [0.0]
     with StubRegistry() as stub:
         stub.add_subject("a", ORDER)
@@ -47,7 +47,7 @@ async def test_a_failed_refresh_keeps_the_cached_subjects() -> None:
         assert book.problems == {"a": "the registry returned HTTP 500"}
 
 
-async def test_only_visible_subjects_are_requested() -> None:
+async def test_only_visible_subjects_are_requested_from_the_schema_registry() -> None:
     with StubRegistry() as stub:
         for name in ("a", "b", "c"):
             stub.add_subject(name, ORDER, rule="FULL")
@@ -59,7 +59,7 @@ async def test_only_visible_subjects_are_requested() -> None:
         ]  # fmt: skip
 
 
-async def test_a_version_lists_the_versions_that_reference_it() -> None:
+async def test_schema_version_lists_the_versions_that_reference_it() -> None:
     with StatefulRegistry() as server:
         server.add("item", ORDER)
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
@@ -101,7 +101,7 @@ async def test_an_ambiguous_schema_id_resolves_to_the_subject_of_the_topic(subje
         }
 
 
-async def test_an_older_registry_is_asked_for_the_subjects_of_the_topic() -> None:
+async def test_older_registry_is_queried_for_the_subjects_of_the_topic() -> None:
     with StatefulRegistry(CONFLUENT_5_4) as server:
         server.add("orders-value", '"int"')
         met = (server.add("orders-value", ORDER), "orders")

@@ -27,7 +27,7 @@ AWAY = {
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
-def test_a_broker_failure_is_the_cause_of_the_changes_that_follow(source: SourceName) -> None:
+def test_timeline_attributes_following_changes_to_a_broker_failure(source: SourceName) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3))
@@ -39,7 +39,7 @@ def test_a_broker_failure_is_the_cause_of_the_changes_that_follow(source: Source
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
-def test_a_cause_is_reported_first_even_if_observed_last(source: SourceName) -> None:
+def test_timeline_reports_a_cause_first_even_if_it_was_observed_last(source: SourceName) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
     scripted.tell(scripted.topics(without(A, 2)))
@@ -51,7 +51,7 @@ def test_a_cause_is_reported_first_even_if_observed_last(source: SourceName) -> 
     assert [story.head is not None for story in scripted.stories] == [True]
 
 
-def test_a_fence_logged_long_after_its_effects_is_still_reported_first() -> None:
+def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() -> None:
     """With a million partitions, the log reports a dead broker's changes seconds before its fence."""
     scripted = ScriptedCluster(LOG)
     topics = [topic(f"t{number:02}") for number in range(12)]
@@ -68,7 +68,7 @@ def test_a_fence_logged_long_after_its_effects_is_still_reported_first() -> None
     assert [story.head is not None for story in scripted.stories] == [True]
 
 
-def test_a_burst_from_another_broker_does_not_delay_an_isr_shrink() -> None:
+def test_timeline_does_not_delay_an_isr_shrink_for_a_burst_from_another_broker() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))))
@@ -80,7 +80,7 @@ def test_a_burst_from_another_broker_does_not_delay_an_isr_shrink() -> None:
     assert len(scripted.lines()) == 5
 
 
-def test_a_fence_is_reported_before_its_effects_in_the_same_batch() -> None:
+def test_broker_fencing_is_reported_before_its_effects_in_the_same_batch() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     fenced = scripted.brokers(1, up(2, state=BrokerState.FENCED), 3)
@@ -89,7 +89,7 @@ def test_a_fence_is_reported_before_its_effects_in_the_same_batch() -> None:
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
 
 
-def test_an_event_without_a_cause_is_shown_at_once_and_emitted_later() -> None:
+def test_timeline_event_without_a_cause_is_shown_at_once_and_emitted_later() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
@@ -99,7 +99,7 @@ def test_an_event_without_a_cause_is_shown_at_once_and_emitted_later() -> None:
     assert scripted.lines() == ["isr-shrank a-0 (1, 2, 3) → (1, 3)"]
 
 
-def test_an_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> None:
+def test_broker_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -120,7 +120,7 @@ def test_an_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> None:
     assert {line.split(" ← ")[1] for line in scripted.lines() if "expanded" in line} == {"broker-joined 2"}
 
 
-def test_replicas_that_come_back_before_their_broker_wait_for_it() -> None:
+def test_timeline_holds_replica_recoveries_until_their_broker_returns() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -146,7 +146,7 @@ def test_a_later_preferred_leader_election_is_attributed_to_the_broker_return() 
     assert len(scripted.stories) == 1
 
 
-def test_an_earlier_isr_shrink_joins_the_event_group_of_the_broker_outage() -> None:
+def test_earlier_isr_shrink_joins_the_timeline_event_group_of_the_broker_outage() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
@@ -157,7 +157,7 @@ def test_an_earlier_isr_shrink_joins_the_event_group_of_the_broker_outage() -> N
     assert counts(story) == {"broker-left": 1, "isr-shrank": 4, "leader-moved": 1}
 
 
-def test_changes_of_another_broker_form_a_separate_event_group() -> None:
+def test_changes_of_another_broker_form_a_separate_timeline_event_group() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
     lagging = topic("b", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))
@@ -170,7 +170,7 @@ def test_changes_of_another_broker_form_a_separate_event_group() -> None:
     assert scripted.lines()[-1] == "isr-shrank b-0 (1, 2, 3) → (1, 2)"
 
 
-def test_a_controlled_shutdown_and_restart_are_one_event_group() -> None:
+def test_controlled_shutdown_and_restart_are_one_timeline_event_group() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
     scripted.tell(scripted.brokers(up(1, 10), up(2, 11), up(3, 12)))
@@ -195,7 +195,7 @@ def test_a_controlled_shutdown_and_restart_are_one_event_group() -> None:
     assert story.healed_at is not None
 
 
-def test_a_second_failure_before_recovery_starts_a_new_event_group() -> None:
+def test_second_failure_before_recovery_starts_a_new_timeline_event_group() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -209,7 +209,7 @@ def test_a_second_failure_before_recovery_starts_a_new_event_group() -> None:
     assert second.is_open
 
 
-def test_a_zookeeper_controller_that_dies_moves_the_controller() -> None:
+def test_timeline_attributes_a_controller_move_to_the_death_of_a_zookeeper_mode_controller() -> None:
     from ktui.adapters.cluster.events import ControllerChanged
     from ktui.adapters.cluster.model import Controller
 
@@ -237,7 +237,7 @@ def test_a_controller_move_is_attributed_to_a_broker_that_already_left() -> None
 
 
 @pytest.mark.parametrize("is_broker_first", [True, False])
-def test_leaders_lost_and_then_elected_belong_to_one_event_group(*, is_broker_first: bool) -> None:
+def test_leaders_lost_and_then_elected_belong_to_one_timeline_event_group(*, is_broker_first: bool) -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A, B)
     lost = [topic(name, partition(0), partition(1, -1, epoch=1), partition(2, 3)) for name in "ab"]

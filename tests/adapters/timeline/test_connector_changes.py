@@ -11,7 +11,7 @@ from tests.adapters.timeline.watched_connectors import Watched, sink
 OTHER = "a.b.DataException: no such table"
 
 
-def test_a_task_failure_and_recovery_are_one_event_group() -> None:
+def test_connector_task_failure_and_recovery_are_one_timeline_event_group() -> None:
     scripted = Watched(sink("to-s3", "RUNNING", "RUNNING", "RUNNING"))
     assert scripted.see(sink("to-s3", "RUNNING", "RUNNING", "FAILED")) == [
         "task 2 of to-s3 failed: no bucket (LoginException), ongoing"
@@ -25,7 +25,7 @@ def test_a_task_failure_and_recovery_are_one_event_group() -> None:
     assert (scripted.told[0].connector, scripted.told[0].tasks) == ("to-s3", (2,))
 
 
-def test_tasks_that_fail_one_after_the_other_are_named_together() -> None:
+def test_connector_tasks_that_fail_one_after_another_are_reported_together() -> None:
     scripted = Watched(sink("to-s3", "RUNNING", "RUNNING"))
     scripted.see(sink("to-s3", "RUNNING", "FAILED"))
     assert scripted.see(sink("to-s3", "FAILED", "FAILED")) == [
@@ -33,13 +33,13 @@ def test_tasks_that_fail_one_after_the_other_are_named_together() -> None:
     ]
 
 
-def test_a_failure_present_at_the_first_poll_is_not_an_event() -> None:
+def test_connector_failure_present_at_the_first_poll_is_not_an_event() -> None:
     scripted = Watched(sink("to-s3", "FAILED", "FAILED"))
     assert scripted.see(sink("to-s3", "FAILED", "FAILED"), sink("new", "RUNNING")) == []
     assert scripted.see(sink("to-s3", "FAILED", "RUNNING")) == ["task 1 of to-s3  running again"]
 
 
-def test_failures_in_a_cluster_that_responds_later_are_not_new_events() -> None:
+def test_failures_in_a_connect_cluster_that_responds_later_are_not_new_timeline_events() -> None:
     here, there = sink("a", "RUNNING"), replace(sink("b", "FAILED"), connect="http://there")
     scripted = Watched(here)
     assert scripted.see(here, there) == []
@@ -48,7 +48,7 @@ def test_failures_in_a_cluster_that_responds_later_are_not_new_events() -> None:
     ) == ["task 1 of b failed: no such table (DataException), ongoing"]
 
 
-def test_simultaneous_failures_are_one_event_group_until_all_recover() -> None:
+def test_simultaneous_connector_failures_are_one_timeline_event_group_until_all_recover() -> None:
     names = [f"c{number}" for number in range(12)]
     scripted = Watched(*(sink(name, "RUNNING") for name in names))
     (event,) = scripted.see(*(sink(name, "FAILED") for name in names))
@@ -60,7 +60,7 @@ def test_simultaneous_failures_are_one_event_group_until_all_recover() -> None:
     assert len(scripted.stories) == 1
 
 
-def test_a_later_failure_is_a_new_event_group_and_a_new_cause_is_reported() -> None:
+def test_later_connector_failure_is_a_new_timeline_event_group_and_a_new_cause_is_reported() -> None:
     scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))

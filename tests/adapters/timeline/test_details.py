@@ -34,7 +34,7 @@ A = topic("a")
         (LOG, one(-1, (2,), 4, 8), one(1, (1,), 5, 9), False),
     ],
 )
-def test_an_election_is_unclean_only_if_no_other_explanation_exists(
+def test_leader_election_is_unclean_only_if_no_other_explanation_exists(
     source: SourceName, before: TopicState, after: TopicState, is_unclean: bool
 ) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
@@ -44,7 +44,7 @@ def test_an_election_is_unclean_only_if_no_other_explanation_exists(
     assert any(line.startswith("unclean-election a-0") for line in scripted.lines()) is is_unclean
 
 
-def test_an_election_flagged_by_the_metadata_log_is_unclean() -> None:
+def test_leader_election_flagged_by_the_metadata_log_is_unclean() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(one(2, (2,), 4, 8))
     scripted.tell(scripted.topics(one(1, (1,), 5, 9), unclean=[("a", 0)]))
@@ -52,7 +52,7 @@ def test_an_election_flagged_by_the_metadata_log_is_unclean() -> None:
     assert "unclean-election a-0 2 → 1" in scripted.lines()
 
 
-def test_topic_creation_deletion_recreation_and_growth_are_events() -> None:
+def test_topic_creation_deletion_recreation_and_growth_are_timeline_events() -> None:
     scripted = ScriptedCluster()
     scripted.load(A, topic("b"), topic("c"))
     grown = topic("c", *(partition(index) for index in range(5)))
@@ -67,7 +67,7 @@ def test_topic_creation_deletion_recreation_and_growth_are_events() -> None:
     ]
 
 
-def test_partition_changes_of_a_topic_being_deleted_are_not_events() -> None:
+def test_partition_changes_of_a_topic_being_deleted_are_not_timeline_events() -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
     marked = replace(A, is_deleting=True)
@@ -105,7 +105,7 @@ def test_a_reassignment_is_the_cause_of_its_isr_changes(source: SourceName) -> N
     assert story.healed_at is not None
 
 
-def test_polling_combines_metadata_and_the_reassignment_list() -> None:
+def test_timeline_combines_polled_metadata_and_the_reassignment_list() -> None:
     scripted = ScriptedCluster(POLL)
     unknown = replace(A, moving=None)
     scripted.load(unknown, brokers=(1, 2, 3, 4))
@@ -132,7 +132,7 @@ def test_a_reassignment_missed_by_polling_is_reported_as_finished() -> None:
     assert scripted.lines() == ["reassignment-finished a-0 (1, 2, 3) → (3, 2, 1)"]
 
 
-def test_controller_moves_and_quorum_loss_and_recovery_are_events() -> None:
+def test_controller_moves_and_quorum_loss_and_recovery_are_timeline_events() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
 
@@ -159,7 +159,7 @@ def test_controller_moves_and_quorum_loss_and_recovery_are_events() -> None:
     ]  # fmt: skip
 
 
-def test_acl_and_feature_changes_are_events() -> None:
+def test_acl_and_feature_changes_are_timeline_events() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     scripted.tell(AclsChanged(scripted.stamp(), added=["User:a ALLOW READ on TOPIC LITERAL orders from *"]))
@@ -170,7 +170,7 @@ def test_acl_and_feature_changes_are_events() -> None:
     ]
 
 
-def test_a_new_broker_joins_when_it_registers() -> None:
+def test_timeline_reports_a_new_broker_as_joined_when_it_registers() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=(1,))
     scripted.tell(scripted.brokers(1, up(2, 9, BrokerState.FENCED)))

@@ -87,7 +87,7 @@ def elect_uncleanly(cluster: ScriptedCluster, before: int, after: int, epoch: in
         pytest.param(1, None, 2, 6, CLEAN, id="min ISR 1 and the last leader"),
     ],
 )
-def test_an_election_from_an_empty_isr_is_unclean_only_if_provably_ineligible(
+def test_leader_election_from_an_empty_isr_is_unclean_only_if_provably_ineligible(
     min_isr: int, candidates: LeaderCandidates | None, leader: int, epoch: int, expected: str
 ) -> None:
     cluster = led_by_2(min_isr=min_isr)
@@ -108,7 +108,7 @@ def test_an_election_from_an_empty_isr_is_unclean_only_if_provably_ineligible(
         (True, (3,), (3,), CLEAN),
     ],
 )
-def test_polling_may_have_missed_an_isr_expansion(
+def test_unclean_election_detection_allows_for_an_isr_expansion_missed_by_polling(
     allows_unclean: bool, eligible: tuple[int, ...], isr: tuple[int, ...], expected: str
 ) -> None:
     cluster = led_by_2(allows_unclean=allows_unclean)
@@ -126,7 +126,7 @@ def test_polling_may_have_missed_an_isr_expansion(
         pytest.param((2,), 2, [], id="only replica, after a crash"),
     ],
 )
-def test_the_severity_of_a_flagged_election_depends_on_the_elected_replica(
+def test_severity_of_a_flagged_leader_election_depends_on_the_elected_replica(
     replicas: tuple[int, ...], leader: int, severities: list[str]
 ) -> None:
     def state(leader: int, epoch: int) -> TopicState:
@@ -142,7 +142,7 @@ def test_the_severity_of_a_flagged_election_depends_on_the_elected_replica(
     assert [problem.severity for problem in unclean(problems(cluster))] == severities
 
 
-def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_the_next_election() -> None:
+def test_unclean_election_problem_outlasts_recovery_until_dismissed_and_returns_with_the_next() -> None:
     cluster, watch, dismissed = led_by_2(), ProblemDetector(), SnoozedProblems()
     watch.unclean.keep_s = inf
     elect_uncleanly(cluster, 2, 3, 6)
@@ -156,7 +156,7 @@ def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_th
     assert unclean(dismissed.apply_to(problems(cluster, watch), "id"))
 
 
-def test_the_alert_fires_at_once_and_resolves_by_itself() -> None:
+def test_unclean_election_alert_fires_at_once_and_resolves_by_itself() -> None:
     cluster, watch, book = led_by_2(), ProblemDetector(), AlertTracker("c")
 
     def news_after(seconds: float) -> list[tuple[str, bool]]:
@@ -175,7 +175,7 @@ def test_the_alert_fires_at_once_and_resolves_by_itself() -> None:
 
 
 @pytest.mark.parametrize("how", ["deleted", "recreated", "another cluster"])
-def test_the_problem_ends_with_its_topic(how: str) -> None:
+def test_unclean_election_problem_ends_with_its_topic(how: str) -> None:
     cluster = led_by_2()
     elect_uncleanly(cluster, 2, 3, 6)
     events = {
@@ -187,7 +187,7 @@ def test_the_problem_ends_with_its_topic(how: str) -> None:
     assert not unclean(problems(cluster))
 
 
-def test_many_topics_share_one_problem_without_the_ignored_ones() -> None:
+def test_unclean_elections_on_many_topics_are_one_problem_that_excludes_ignored_topics() -> None:
     names = [f"t{number}" for number in range(MAX_LISTED_TOPICS + 3)]
     cluster, watch = ScriptedCluster(), ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"unclean-election:{names[-1]}",))
@@ -197,7 +197,7 @@ def test_many_topics_share_one_problem_without_the_ignored_ones() -> None:
     assert (len(found), found["unclean-election:*"]) == (MAX_LISTED_TOPICS + 1, 2)
 
 
-def test_a_replay_can_start_before_or_after_the_election() -> None:
+def test_replay_can_start_before_or_after_an_unclean_election() -> None:
     def resume(cluster: ScriptedCluster) -> None:
         memory, blobs = cluster.reducer.checkpoint(), list[bytes]()
         events = [decode_event(encode_event(event, blobs), blobs) for event in memory.events]
@@ -221,7 +221,7 @@ def test_a_replay_can_start_before_or_after_the_election() -> None:
         pytest.param((2, 3), (3,), id="last step"),
     ],
 )
-def test_a_reassignment_that_completes_between_two_polls_is_clean(
+def test_reassignment_that_completes_between_two_polls_is_not_an_unclean_election(
     before: tuple[int, ...], after: tuple[int, ...]
 ) -> None:
     cluster = led_by_2(allows_unclean=True)
@@ -236,7 +236,7 @@ def test_a_reassignment_that_completes_between_two_polls_is_clean(
     assert not unclean(problems(cluster))
 
 
-def test_the_last_isr_of_an_earlier_outage_is_not_used() -> None:
+def test_unclean_election_detection_ignores_the_last_isr_of_an_earlier_outage() -> None:
     cluster = led_by_2(min_isr=1)
     change(cluster, -1, (), 5)
     change(cluster, -1, (), 8)  # meanwhile, 2 returned, 3 caught up and took over, and both stopped
@@ -244,7 +244,7 @@ def test_the_last_isr_of_an_earlier_outage_is_not_used() -> None:
     assert elections(cluster) == [CLEAN]
 
 
-def test_a_leader_that_was_replaced_unseen_is_not_taken_for_the_last_leader() -> None:
+def test_leader_replaced_between_polls_is_not_mistaken_for_the_last_known_leader() -> None:
     cluster = ScriptedCluster(LOG)
     cluster.load(one(2, (2, 3), 4, 8))
     cluster.tell(cluster.topics(one(-1, (), 6, 10)))  # one batch: 3 took over from 2, then stopped too

@@ -16,7 +16,7 @@ A, B = replace(topic("a"), moving=()), replace(topic("b"), moving=())
 
 
 @pytest.mark.parametrize("is_made_anew", [False, True])
-def test_a_reassignment_ends_with_its_topic(is_made_anew: bool) -> None:
+def test_reassignment_event_group_ends_when_its_topic_is_deleted(is_made_anew: bool) -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
     scripted.tell(scripted.topics(replace(A, moving=(0,)), replace(B, moving=(1,))))
@@ -28,7 +28,7 @@ def test_a_reassignment_ends_with_its_topic(is_made_anew: bool) -> None:
     assert not any(story.is_open for story in scripted.stories)
 
 
-def test_distant_changes_are_separate_event_groups_after_the_clock_is_set_back() -> None:
+def test_distant_changes_are_separate_timeline_event_groups_after_the_clock_is_set_back() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     scripted.tell(scripted.topics(topic("first")))
@@ -39,7 +39,7 @@ def test_distant_changes_are_separate_event_groups_after_the_clock_is_set_back()
     assert len(scripted.stories) == 5
 
 
-def test_config_changes_around_a_clock_step_are_separate_event_groups() -> None:
+def test_config_changes_around_a_clock_step_are_separate_timeline_event_groups() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     for _ in range(2):
@@ -48,7 +48,7 @@ def test_config_changes_around_a_clock_step_are_separate_event_groups() -> None:
     assert len(scripted.stories) == 2
 
 
-def test_a_controllers_move_waits_for_its_cause_also_when_its_broker_lagged_long_before() -> None:
+def test_controller_move_waits_for_its_cause_even_if_its_broker_lagged_long_before() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0)), brokers=(1, 2, 3))
     scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 5, "quorum")))
@@ -76,7 +76,7 @@ def test_a_recreated_quorum_is_regained_although_its_epochs_restart_at_1() -> No
     assert not any(story.is_open for story in scripted.stories)
 
 
-def test_a_replaced_cluster_is_a_gap_and_its_old_brokers_are_not_missing() -> None:
+def test_replaced_cluster_is_a_timeline_discontinuity_and_its_old_brokers_are_not_missing() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0, replicas=(1, 2, 3))))
     scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 9, "quorum")))
@@ -104,7 +104,7 @@ def test_the_controller_of_a_new_cluster_survives_a_later_report_of_its_id() -> 
     assert scripted.reducer.snapshot.controller.id == 2
 
 
-def test_an_outage_ends_when_only_partitions_that_wait_for_another_broker_remain() -> None:
+def test_broker_outage_ends_when_only_partitions_that_wait_for_another_broker_remain() -> None:
     scripted, pair = ScriptedCluster(), topic("a", partition(0, 1, replicas=(1, 2), isr=(1, 2)))
     scripted.load(pair)
     scripted.tell(scripted.brokers(2, 3), scripted.topics(without(pair, 1)))
@@ -115,7 +115,7 @@ def test_an_outage_ends_when_only_partitions_that_wait_for_another_broker_remain
     assert {group.broker: group.is_open for group in scripted.stories} == {1: False, 2: True}
 
 
-def test_an_outage_has_the_time_at_which_the_broker_left() -> None:
+def test_broker_outage_has_the_time_at_which_the_broker_left() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
     scripted.tell(scripted.topics(without(A, 2)))
@@ -125,7 +125,7 @@ def test_an_outage_has_the_time_at_which_the_broker_left() -> None:
     assert group.started_at == scripted.reducer.snapshot.broker(2).since
 
 
-def test_a_return_after_the_clock_was_set_back_is_listed_last() -> None:
+def test_broker_return_after_the_clock_was_set_back_is_listed_last() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))

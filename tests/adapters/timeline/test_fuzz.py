@@ -26,7 +26,7 @@ def row(entry: TimelineEntry) -> Row:
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
 @pytest.mark.parametrize("seed", range(12))
-def test_every_change_is_reported_once_with_its_old_and_new_value(source: SourceName, seed: int) -> None:
+def test_timeline_reports_every_change_once_with_its_old_and_new_value(source: SourceName, seed: int) -> None:
     random = Random(f"{source} {seed}")
     cluster, scripted = MadeUp(random), ScriptedCluster(source)
     for number in range(6):

@@ -5,7 +5,7 @@ from tests.adapters.timeline.scripted_cluster import ScriptedCluster, counts, to
 from tests.adapters.timeline.small_store import small_memory
 
 
-def test_the_oldest_event_groups_are_evicted_first_and_counted() -> None:
+def test_oldest_timeline_event_groups_are_evicted_first_and_counted() -> None:
     scripted = small_memory()
     scripted.load(topic("a"))
     for number in range(200):
@@ -22,7 +22,7 @@ def test_the_oldest_event_groups_are_evicted_first_and_counted() -> None:
     assert view.since <= view.stories[0].started_at
 
 
-def test_an_oversized_open_event_group_drops_details_but_keeps_counts() -> None:
+def test_oversized_open_timeline_event_group_drops_details_but_keeps_counts() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
@@ -34,7 +34,7 @@ def test_an_oversized_open_event_group_drops_details_but_keeps_counts() -> None:
     assert len(scripted.told) == 8_001
 
 
-def test_while_nothing_happens_the_view_is_the_same_object() -> None:
+def test_timeline_view_is_reused_while_nothing_happens() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a"))
     before = scripted.reducer.timeline.view
@@ -44,7 +44,7 @@ def test_while_nothing_happens_the_view_is_the_same_object() -> None:
     assert scripted.reducer.timeline.due is None
 
 
-def test_an_oversized_event_group_without_a_cause_is_dropped_entirely() -> None:
+def test_oversized_timeline_event_group_without_a_cause_is_dropped_entirely() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)

@@ -35,14 +35,14 @@ def lost(scripted: ScriptedCluster, reason: str | None, source: SourceName = ZK)
     return SourceState(scripted.stamp(source), "connection", "zookeeper", reason, blocks=True)
 
 
-def test_the_initial_load_produces_no_events() -> None:
+def test_initial_load_produces_no_timeline_events() -> None:
     scripted = both()
     scripted.wait(10)
     assert scripted.told == []
     assert scripted.reducer.timeline.view.since is not None
 
 
-def test_a_change_seen_by_two_sources_is_reported_once() -> None:
+def test_timeline_reports_a_change_seen_by_two_metadata_sources_once() -> None:
     scripted = both()
     for source in (POLL, ZK, POLL):
         scripted.tell(scripted.brokers(1, 3, source=source), scripted.topics(without(A, 2), source=source))
@@ -56,7 +56,7 @@ def test_a_change_seen_by_two_sources_is_reported_once() -> None:
     ]
 
 
-def test_a_source_outage_produces_no_duplicate_or_false_events() -> None:
+def test_metadata_source_outage_produces_no_duplicate_or_false_events() -> None:
     scripted = both()
     scripted.tell(scripted.topics(without(A, 2), source=ZK), scripted.brokers(1, 3, source=ZK))
     event_count = len(scripted.told)
@@ -81,7 +81,7 @@ def test_a_source_outage_produces_no_duplicate_or_false_events() -> None:
     ]
 
 
-def test_changes_missed_while_a_source_was_stale_are_reported_when_it_resumes() -> None:
+def test_changes_missed_while_a_metadata_source_was_stale_are_reported_when_it_resumes() -> None:
     scripted = both(LOG)
     scripted.tell(SourceState(scripted.stamp(LOG), "topics", "log", "unreachable"))
     # Brokers are polled in full again, because their responses from before the log are not kept.
@@ -94,7 +94,7 @@ def test_changes_missed_while_a_source_was_stale_are_reported_when_it_resumes() 
     assert len([line for line in scripted.lines() if " b-" in line]) == 4
 
 
-def test_a_source_that_never_delivered_data_is_not_reported_as_stale() -> None:
+def test_metadata_source_that_never_delivered_data_is_not_reported_as_stale() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(lost(scripted, "no server answers"))
@@ -102,7 +102,7 @@ def test_a_source_that_never_delivered_data_is_not_reported_as_stale() -> None:
     assert scripted.told == []
 
 
-def test_epochs_of_brokers_are_compared_within_one_source_only() -> None:
+def test_epochs_of_brokers_are_compared_within_one_metadata_source_only() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
     scripted.tell(scripted.brokers(up(1, 70), up(2, 71), source=LOG))
@@ -114,7 +114,7 @@ def test_epochs_of_brokers_are_compared_within_one_source_only() -> None:
     assert scripted.lines()[event_count:] == ["source-stale", "source-resumed"]
 
 
-def test_config_changes_are_reported_by_the_owning_source() -> None:
+def test_config_changes_are_reported_by_the_owning_metadata_source() -> None:
     scripted = both(LOG)
     before, after = TopicSettings(min_isr=1), TopicSettings(min_isr=2)
     scripted.tell(SettingsChanged(scripted.stamp(POLL), {"a": before}))
@@ -126,7 +126,7 @@ def test_config_changes_are_reported_by_the_owning_source() -> None:
     assert scripted.told[1].detail == "min.insync.replicas"
 
 
-def test_the_first_configuration_of_a_new_topic_is_no_change() -> None:
+def test_initial_config_of_a_new_topic_is_not_a_timeline_change() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
@@ -145,7 +145,7 @@ def test_a_config_change_is_reported_after_an_identical_topic_is_recreated() -> 
     assert scripted.lines()[1:] == ["config-changed a 2 → 1"]
 
 
-def test_configuration_that_becomes_known_is_no_change() -> None:
+def test_config_that_becomes_known_is_not_a_timeline_change() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
@@ -155,13 +155,13 @@ def test_configuration_that_becomes_known_is_no_change() -> None:
     assert scripted.lines() == ["config-changed a 5 → 6"]
 
 
-def test_a_gap_is_reported_with_its_reason() -> None:
+def test_timeline_reports_missing_history_with_its_reason() -> None:
     scripted = both()
     scripted.tell(Gap(scripted.stamp(ZK), "everything was read again"))
     assert (scripted.lines(), scripted.told[0].detail) == (["gap"], "everything was read again")
 
 
-def test_partitions_whose_state_was_not_known_are_no_change() -> None:
+def test_partitions_whose_state_was_unknown_cause_no_timeline_change() -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
     scripted.tell(
@@ -174,7 +174,9 @@ def test_partitions_whose_state_was_not_known_are_no_change() -> None:
 
 
 @pytest.mark.parametrize(("removed", "events"), [([], []), (["b"], ["topic-deleted"])])
-def test_a_queued_deletion_is_no_event_when_zookeeper_restarts(removed: list[str], events: list[str]) -> None:
+def test_queued_topic_deletion_is_not_a_timeline_event_when_zookeeper_restarts(
+    removed: list[str], events: list[str]
+) -> None:
     scripted = both()
     scripted.tell(scripted.topics(replace(B, is_deleting=True), source=ZK))
     scripted.tell(lost(scripted, "ZooKeeper does not answer"))
@@ -185,7 +187,9 @@ def test_a_queued_deletion_is_no_event_when_zookeeper_restarts(removed: list[str
 
 
 @pytest.mark.parametrize("is_queued_at_start", [True, False])
-def test_a_queued_deletion_has_no_replicas_out_of_sync_and_gets_no_advice(is_queued_at_start: bool) -> None:
+def test_queued_topic_deletion_has_no_replicas_out_of_sync_and_gets_no_advice(
+    is_queued_at_start: bool,
+) -> None:
     doomed = topic("doomed", partition(0, 1), replace(partition(1, 2), replicas=(2,), isr=(2,)))
     stopped = replace(without(doomed, 3), is_deleting=True)
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)

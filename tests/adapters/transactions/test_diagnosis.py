@@ -117,7 +117,7 @@ async def verdict(*brokers: Broker) -> TransactionVerdict | None:
     return (await diagnose(dict(enumerate(brokers, 1)), [producer])).verdicts.get(producer.key)
 
 
-async def test_a_producer_that_no_coordinator_knows_is_hanging() -> None:
+async def test_transaction_whose_producer_no_coordinator_knows_is_hanging() -> None:
     hanging = TransactionVerdict(TransactionStatus.HANGING)
     assert await verdict(Broker(), Broker()) == hanging
     assert await verdict(Broker(), Broker(), Broker(is_silent=True)) == hanging, (
@@ -125,18 +125,18 @@ async def test_a_producer_that_no_coordinator_knows_is_hanging() -> None:
     )
 
 
-async def test_a_transaction_that_ended_meanwhile_gets_no_verdict() -> None:
+async def test_transaction_that_ends_during_the_check_gets_no_hanging_diagnosis() -> None:
     assert await verdict(Broker(open_offset=40), Broker()) is None
 
 
-async def test_a_producer_that_wrote_after_the_coordinators_responded_is_unknown() -> None:
+async def test_transaction_state_is_unknown_if_the_producer_wrote_after_the_coordinators_responded() -> None:
     """It may have added the partition to a live transaction, which a marker would abort too."""
     found = await verdict(Broker(last_sequence=3), Broker())
     assert found is not None
     assert found.status is TransactionStatus.UNKNOWN
 
 
-async def test_a_transaction_that_becomes_visible_during_the_checks_is_live() -> None:
+async def test_transaction_that_becomes_visible_during_the_hanging_check_is_reported_as_live() -> None:
     """The coordinator took over, or an ACL was added, just after the first ListTransactions."""
     assert await verdict(Broker(), Broker(empty_lists=1)) == TransactionVerdict(TransactionStatus.LIVE)
 
@@ -167,7 +167,9 @@ async def test_a_transaction_that_becomes_visible_during_the_checks_is_live() ->
         ),
     ],
 )
-async def test_missing_evidence_is_unknown_with_the_reason(brokers: Sequence[Broker], reason: str) -> None:
+async def test_transaction_diagnosis_is_unknown_with_a_reason_when_evidence_is_missing(
+    brokers: Sequence[Broker], reason: str
+) -> None:
     found = await verdict(*deepcopy(brokers))
     assert found is not None
     assert found.status is TransactionStatus.UNKNOWN

@@ -75,7 +75,7 @@ class Scanner:
 
 
 @pytest.mark.parametrize("pace", [0.25, 1.0])
-def test_without_suspects_each_broker_gets_two_requests_a_minute(
+def test_transaction_poller_sends_each_broker_two_requests_a_minute_without_suspect_partitions(
     monkeypatch: pytest.MonkeyPatch, pace: float
 ) -> None:
     """A busy producer always has a transaction open, but never the same one twice."""
@@ -97,7 +97,7 @@ def test_without_suspects_each_broker_gets_two_requests_a_minute(
 
 
 @pytest.mark.parametrize("denied", [None, ApiKey.DESCRIBE_PRODUCERS, ApiKey.LIST_TRANSACTIONS])
-async def test_a_busy_cluster_is_examined_only_once_even_without_verdicts(
+async def test_transaction_poller_examines_a_busy_cluster_only_once_even_without_a_diagnosis(
     monkeypatch: pytest.MonkeyPatch, denied: ApiKey | None
 ) -> None:
     monkeypatch.setattr(poller, "MAX_SUSPECTS", 2)
@@ -112,7 +112,7 @@ async def test_a_busy_cluster_is_examined_only_once_even_without_verdicts(
     assert (scanner.requests, scanner.latest.transactions) == ({ApiKey.LIST_OFFSETS: 2}, ())
 
 
-async def test_the_transaction_behind_an_aborted_one_is_examined_at_once() -> None:
+async def test_transaction_behind_an_aborted_transaction_is_examined_at_once() -> None:
     scanner = Scanner()
     scanner.fake.open = {("orders", 0, 7): 12, ("orders", 0, 9): 25}
     await scanner.background()
@@ -120,7 +120,7 @@ async def test_the_transaction_behind_an_aborted_one_is_examined_at_once() -> No
     assert await scanner.background() == [("orders-0", "hanging")]
 
 
-async def test_topics_that_the_principal_may_not_describe_raise_no_alert() -> None:
+async def test_topics_that_the_principal_may_not_describe_raise_no_transaction_alert() -> None:
     """ZooKeeper and the metadata log list topics whatever the ACLs allow."""
     scanner = Scanner()
     scanner.fake.errors[ApiKey.LIST_OFFSETS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
@@ -131,7 +131,7 @@ async def test_topics_that_the_principal_may_not_describe_raise_no_alert() -> No
     assert not scanner.has_recovered("orders")
 
 
-async def test_a_leader_gets_two_requests_however_many_partitions_it_leads() -> None:
+async def test_transaction_poller_sends_a_leader_two_requests_however_many_partitions_it_leads() -> None:
     scanner = Scanner(cluster(5_001))
     scanner.fake.open.clear()
     assert await scanner.background() == []
@@ -139,7 +139,9 @@ async def test_a_leader_gets_two_requests_however_many_partitions_it_leads() -> 
 
 
 @pytest.mark.parametrize("reorders", [False, True])
-async def test_the_first_scan_examines_everything_and_later_ones_what_has_not_moved(reorders: bool) -> None:
+async def test_first_transaction_scan_examines_all_partitions_and_later_scans_only_stalled_ones(
+    reorders: bool,
+) -> None:
     scanner = Scanner()
     scanner.fake.reorders = reorders
     assert await scanner.background() == [
@@ -155,7 +157,7 @@ async def test_the_first_scan_examines_everything_and_later_ones_what_has_not_mo
     assert (problem.about.start_offset, problem.effect.held_back, problem.is_at_least) == (35, 5, False)
 
 
-async def test_an_alert_resolves_only_after_a_scan_has_shown_the_topic_clear() -> None:
+async def test_hanging_transaction_alert_resolves_only_after_a_scan_has_shown_the_topic_clear() -> None:
     scanner = Scanner()
     assert not scanner.has_recovered("orders")
     await scanner.background()
@@ -183,7 +185,7 @@ async def test_an_alert_resolves_only_after_a_scan_has_shown_the_topic_clear() -
     assert (scanner.has_recovered("orders"), scanner.has_recovered(OFFSETS)) == (True, False)
 
 
-async def test_without_read_a_transaction_is_late_after_twenty_minutes(
+async def test_without_read_permission_a_transaction_is_overdue_after_twenty_minutes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     scanner, began = Scanner(), time.time()
@@ -200,7 +202,7 @@ async def test_without_read_a_transaction_is_late_after_twenty_minutes(
     assert "needs Read on topic orders" in (scanner.state.problems.of(*TRANSACTION_KINDS)[0].reason or "")
 
 
-async def test_many_hanging_transactions_share_one_last_problem() -> None:
+async def test_hanging_transactions_beyond_the_limit_are_reported_as_one_problem() -> None:
     scanner = Scanner(cluster(150))
     scanner.fake.open = {("orders", index, 7): 12 for index in range(150)}
     await scanner.background()
@@ -217,7 +219,7 @@ def groups(**committed: int | None) -> GroupsSnapshot:
     return GroupsSnapshot(1, True, tuple(listed.values()), listed, details)
 
 
-async def test_the_groups_that_have_not_passed_a_transaction_wait_for_it() -> None:
+async def test_groups_that_have_not_passed_a_hanging_transaction_are_listed_as_waiting() -> None:
     scanner, waiting = Scanner(), WaitingGroups()
     scan, known = await scanner.poller.scan(), groups(at=12, before=11, new=None, past=13)
 
@@ -234,7 +236,9 @@ async def test_the_groups_that_have_not_passed_a_transaction_wait_for_it() -> No
     assert names(replace(known, details={}))["orders-0"] is None
 
 
-async def test_a_blocked_group_keeps_its_own_alert(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_blocked_by_a_hanging_transaction_keeps_its_own_alert(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Alert routes and rules match the kind `open-transaction`."""
     scanner, known = Scanner(), groups(billing=12)
     scan = WaitingGroups().attach(await scanner.poller.scan(), known, scanner.snapshot)

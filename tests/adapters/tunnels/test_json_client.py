@@ -23,7 +23,7 @@ from tests.support.network.proxies import Socks
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
 
 
-def test_one_connection_serves_many_requests() -> None:
+def test_http_client_reuses_one_connection_for_many_requests() -> None:
     with serving() as server:
         json_client = JsonHttpClient(server.address, 20, None, None)
         for _ in range(3):
@@ -34,7 +34,7 @@ def test_one_connection_serves_many_requests() -> None:
         assert len(server.connections) == 1
 
 
-def test_a_connection_that_the_server_closed_is_not_used() -> None:
+def test_http_client_does_not_reuse_a_connection_that_the_server_closed() -> None:
     with serving() as server:
         json_client = JsonHttpClient(server.address, 20, None, None)
         for count in (1, 2):
@@ -43,14 +43,14 @@ def test_a_connection_that_the_server_closed_is_not_used() -> None:
             server.shutdown_request(server.connections[-1])
 
 
-def test_a_connection_through_a_proxy_is_reused() -> None:
+def test_http_connection_through_a_proxy_is_reused() -> None:
     with serving() as server, Socks() as proxy:
         json_client = JsonHttpClient(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
         assert [json_client.request("/a") for _ in range(3)] == [b"[1]"] * 3
         assert len(proxy.asked) == 1
 
 
-def test_a_truncated_response_fails_and_the_next_request_succeeds() -> None:
+def test_truncated_http_response_fails_and_the_next_request_succeeds() -> None:
     with serving() as server:
 
         class Half(bytes):

@@ -73,7 +73,7 @@ async def test_a_broker_name_is_resolved_at_the_far_end_of_the_tunnel(via: str) 
         connection.abort()
 
 
-async def test_tls_checks_the_name_of_the_broker(via: str) -> None:
+async def test_tls_through_a_tunnel_verifies_the_broker_hostname(via: str) -> None:
     stub = Stub(tls=server(), answers={METADATA: b"\0answer"})
     security = Security(via=parse_via(via))
     tls = parse_security(f"security.protocol=SSL\n{TRUST}", "client.properties")
@@ -220,7 +220,9 @@ async def test_http_requests_use_the_tunnel(via: str, monkeypatch: pytest.Monkey
         web.server_close()
 
 
-async def test_https_checks_the_name_of_the_server(via: str, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_https_through_a_tunnel_verifies_the_server_hostname(
+    via: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
     web.socket = server().wrap_socket(web.socket, server_side=True)
     threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()

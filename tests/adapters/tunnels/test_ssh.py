@@ -90,7 +90,7 @@ async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path:
     assert len(children(f"{tmp_path}/ssh_config")) == 2
 
 
-async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
+async def test_ssh_tunnel_detects_a_closed_broker_connection_at_once(server: Sshd) -> None:
     """The close is detected even while a response is pending."""
     request_seen = asyncio.Event()
     stub, there = Stub(answers={METADATA: lambda request: request_seen.set()}), connector(server)

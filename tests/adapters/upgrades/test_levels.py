@@ -16,14 +16,14 @@ from ktui.adapters.upgrades.levels import (
 )
 
 
-def test_each_release_ends_at_its_own_last_level() -> None:
+def test_each_kafka_release_maps_to_its_own_last_metadata_version_level() -> None:
     for release, level in LEVELS.items():
         assert metadata_version_text(level).startswith(f"{release}-")
         assert not metadata_version_text(level + 1).startswith(f"{release}-")
 
 
 @pytest.mark.parametrize("text", ["", "4", "3.10", "2.8", "4.x", "4.4-IV2", "4.4 ", "9" * 5_000 + ".0"])
-def test_other_text_is_not_a_release(text: str) -> None:
+def test_release_parser_rejects_text_that_is_not_a_kafka_release(text: str) -> None:
     with pytest.raises(ConfigError, match="not a Kafka release"):
         parse_release(text)
 
@@ -46,10 +46,12 @@ def test_protocol_level_maps_a_version_to_its_feature_level(text: str, level: in
         (30, "4.4", False),
     ],
 )
-def test_a_format_change_is_permanent(level: int, release: str, expected: bool) -> None:
+def test_upgrade_is_reversible_only_without_a_metadata_format_change(
+    level: int, release: str, expected: bool
+) -> None:
     assert is_reversible(pending_updates({"metadata.version": level}, parse_release(release))) is expected
 
 
-def test_no_level_is_lowered() -> None:
+def test_upgrade_never_lowers_a_feature_level() -> None:
     finalized = {update.feature: update.after for update in pending_updates({}, NEWEST)}
     assert pending_updates(finalized, parse_release("4.2")) == ()

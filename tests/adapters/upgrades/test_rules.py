@@ -113,19 +113,19 @@ def ids(given: UpgradeFacts, target: str = "4.4") -> set[str]:
     return {finding.id for finding in report(given, target).findings}
 
 
-def test_every_rule_has_a_source_and_a_case() -> None:
+def test_every_upgrade_check_has_a_source_and_a_test_case() -> None:
     assert all(rule.source and rule.effect and rule.fix for rule in RULES)
     assert sorted(rule.id for rule in RULES) == sorted({*BREACHES, *UNCONDITIONAL, "avoid-4.2.0"})
     assert "avoid-4.2.0" in ids(kraft(), "4.2") - ids(kraft(), "4.3")
 
 
-def test_a_sound_cluster_has_only_the_unconditional_findings() -> None:
+def test_healthy_cluster_has_only_the_unconditional_upgrade_findings() -> None:
     assert ids(zookeeper(snapshot=ClusterSnapshot(topics=TopicMap.of([ORDERS])))) == UNCONDITIONAL
     assert report(zookeeper()).is_ready is report(kraft()).is_ready is True
 
 
 @pytest.mark.parametrize("rule", BREACHES)
-def test_each_breach_is_found(rule: str) -> None:
+def test_upgrade_check_detects_each_violated_requirement(rule: str) -> None:
     assert rule in ids(BREACHES[rule])
     assert "secret" not in "".join(finding.summary for finding in report(BREACHES[rule]).findings)
 
@@ -144,7 +144,7 @@ def test_each_breach_is_found(rule: str) -> None:
         (kraft(), "3.9", None),
     ],
 )
-def test_the_first_step_follows_from_the_cluster_state(
+def test_first_upgrade_step_follows_from_the_cluster_state(
     given: UpgradeFacts, target: str, step: str | None
 ) -> None:
     assert next(iter(report(given, target).steps), None) == step
@@ -188,7 +188,9 @@ def test_the_first_step_follows_from_the_cluster_state(
         ("min-isr-lowered", facts(node(1, "3.9", MIN_ISR_2, source=ConfigSource.BROKER_DEFAULT)), "4.4"),
     ],
 )
-def test_near_misses_are_not_found(rule: str, given: UpgradeFacts, target: str) -> None:
+def test_upgrade_check_does_not_flag_configs_that_narrowly_meet_the_requirements(
+    rule: str, given: UpgradeFacts, target: str
+) -> None:
     assert rule not in ids(given, target)
 
 
@@ -200,18 +202,18 @@ def test_near_misses_are_not_found(rule: str, given: UpgradeFacts, target: str) 
     ],
     ids=["unreachable", "different"],
 )
-def test_any_controller_may_be_the_one_that_lowers_min_isr(given: UpgradeFacts) -> None:
+def test_upgrade_check_considers_every_controller_that_may_lower_min_isr(given: UpgradeFacts) -> None:
     finding = report(given).findings[0]
     assert finding.detail == "broker 1 has min.insync.replicas=2, and finalizing may lower it to 1"
     assert finding.fix == "ktui config set --broker-defaults min.insync.replicas=2"
 
 
-def test_no_min_isr_command_is_offered_if_it_would_change_a_broker() -> None:
+def test_upgrade_check_offers_no_min_isr_command_that_would_change_a_broker() -> None:
     given = facts(node(1, "3.9", {"min.insync.replicas": "3"}), node(2, "3.9", MIN_ISR_2), node(101))
     assert report(given).findings[0].fix.startswith("Choose one value")
 
 
-def test_the_claims_of_another_listener_do_not_count() -> None:
+def test_upgrade_check_does_not_accept_the_oauth_claims_settings_of_another_listener() -> None:
     assert "oauth-claims" in ids(kraft(JWKS | claims("listener.name.b.")))
 
 
@@ -248,7 +250,7 @@ def test_only_the_controllers_can_confirm_that_a_migration_is_over() -> None:
         (True, 3, -1, False),
     ],
 )
-def test_a_leftover_znode_is_no_proof_of_the_copy(
+def test_leftover_znode_does_not_prove_that_metadata_was_migrated(
     is_claimed: bool, epoch: int, offset: int, is_leftover: bool
 ) -> None:
     quorum = Quorum(101, epoch, offset, (), ())
@@ -259,11 +261,11 @@ def test_a_leftover_znode_is_no_proof_of_the_copy(
     assert report(given).steps[0] == ("copy-metadata" if is_leftover else "migrate-brokers")
 
 
-def test_a_leftover_znode_still_blocks_once_every_broker_has_the_flag() -> None:
+def test_leftover_znode_still_blocks_migration_once_every_broker_has_the_migration_flag() -> None:
     assert "migration-znode" in ids(facts(MIGRATING, migration_znode=ZNODE))
 
 
-def test_a_dynamic_value_does_not_hide_the_value_in_the_file() -> None:
+def test_upgrade_check_sees_a_static_config_value_beneath_a_dynamic_value() -> None:
     key = "log.segment.bytes"
     dynamic = configs({key: "67108864"}, ConfigSource.BROKER_DEFAULT)[key]
     config = replace(dynamic, synonyms=(ConfigSynonym(key, "524288 ", ConfigSource.STATIC),))
@@ -272,15 +274,15 @@ def test_a_dynamic_value_does_not_hide_the_value_in_the_file() -> None:
 
 
 @pytest.mark.parametrize("evidence", Evidence)
-def test_a_check_that_could_not_run_has_not_passed(evidence: Evidence) -> None:
+def test_upgrade_check_that_could_not_run_is_not_reported_as_passed(evidence: Evidence) -> None:
     assert report(zookeeper(gaps={evidence: "denied"})).is_ready is None
 
 
-def test_a_release_that_ktui_does_not_know_is_never_ready() -> None:
+def test_upgrade_to_a_release_that_ktui_does_not_know_is_never_reported_as_ready() -> None:
     assert report(kraft(), "4.5").is_ready is None
     assert report(kraft(MIN_ISR_2), "4.5").is_ready is False
 
 
-def test_a_zookeeper_cluster_has_no_route_to_an_earlier_release() -> None:
+def test_zookeeper_cluster_has_no_upgrade_path_to_an_earlier_release() -> None:
     with pytest.raises(ConfigError, match=r"3\.9 or later"):
         report(zookeeper(), "3.6")

@@ -58,7 +58,9 @@ def test_three_authentication_attempts_are_shared_across_processes(memory: Watch
     assert AuthFailureStore(memory).failures_for(WRONG) is None
 
 
-def test_an_attempt_counts_if_the_watcher_is_killed_before_the_response(memory: WatchStateStore) -> None:
+def test_authentication_attempt_counts_if_the_watcher_is_killed_before_the_response(
+    memory: WatchStateStore,
+) -> None:
     AuthFailureStore(memory).record_failure(WRONG, "no", 30, 0)
     for is_answered in (False, True):
         login = AuthFailureStore(memory)
@@ -69,7 +71,7 @@ def test_an_attempt_counts_if_the_watcher_is_killed_before_the_response(memory: 
         assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
 
 
-def test_an_attempt_that_reaches_no_broker_does_not_count(memory: WatchStateStore) -> None:
+def test_authentication_attempt_that_reaches_no_broker_does_not_count(memory: WatchStateStore) -> None:
     login = AuthFailureStore(memory)
     login.record_failure(WRONG, "no", 30, 0)
     login.record_attempt(WRONG, 100)
@@ -79,7 +81,7 @@ def test_an_attempt_that_reaches_no_broker_does_not_count(memory: WatchStateStor
 
 
 @pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.PROTOCOL, ConnectStep.SASL])
-def test_an_attempt_counts_if_any_broker_may_have_received_it(step: ConnectStep) -> None:
+def test_authentication_attempt_counts_if_any_broker_may_have_received_it(step: ConnectStep) -> None:
     failures = [ConnectError("a:1", ConnectStep.CONNECT, "refused"), ConnectError("b:1", step, "no answer")]
     assert failed_before_authentication(AllAddressesFailedError(failures)) is (step is ConnectStep.TLS)
 

@@ -33,7 +33,7 @@ def test_health_periods_are_contiguous_except_while_no_watcher_runs() -> None:
     assert day.current(1_001 + MAX_GAP_S) is None
 
 
-def test_periods_expire_after_a_day_and_an_ongoing_period_keeps_its_start() -> None:
+def test_health_periods_expire_after_a_day_and_an_ongoing_period_keeps_its_start() -> None:
     day = HealthHistory().with_observation(0, HealthState.BLIND)
     for now in range(60, 2 * int(DAY_S), 60):
         day = day.with_observation(now, HealthState.WELL)
@@ -53,7 +53,7 @@ def test_health_history_round_trips_in_a_directory_per_profile(name: str, tmp_pa
 
 
 @pytest.mark.parametrize("text", ["", "[]", '{"stretches": [{"since": "x"}]}', '{"stretches": 3}'])
-def test_an_invalid_history_file_is_read_as_empty(text: str, tmp_path: Path) -> None:
+def test_invalid_health_history_file_is_read_as_empty(text: str, tmp_path: Path) -> None:
     memory = WatchStateStore("prod", tmp_path)
     os.close(memory.claim())
     (memory.folder / "day.json").write_text(text)
@@ -68,7 +68,7 @@ def test_a_second_watcher_of_the_same_cluster_is_refused(tmp_path: Path) -> None
     os.close(WatchStateStore("prod", tmp_path).claim())
 
 
-def test_a_write_failure_is_reported_until_a_write_succeeds(tmp_path: Path) -> None:
+def test_health_history_write_failure_is_reported_until_a_write_succeeds(tmp_path: Path) -> None:
     memory = WatchStateStore("prod", tmp_path)
     assert not memory.write(FILE, {})
     assert "day.json cannot be written" in str(memory.failure)
@@ -77,7 +77,7 @@ def test_a_write_failure_is_reported_until_a_write_succeeds(tmp_path: Path) -> N
     assert memory.failure is None
 
 
-def test_a_partly_known_period_is_kept_unless_shorter_than_a_gap() -> None:
+def test_partly_known_health_period_is_kept_unless_shorter_than_a_gap() -> None:
     day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.PARTLY_KNOWN)
     assert day.with_observation(40, HealthState.WELL).stretches == (HealthPeriod(0, 40, HealthState.WELL),)
     day = day.with_observation(100, HealthState.PARTLY_KNOWN).with_observation(130, HealthState.WELL)

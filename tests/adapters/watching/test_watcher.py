@@ -51,7 +51,7 @@ def rows(alerts: Iterable[Alert]) -> list[str]:
     return [f"{'resolved' if one.ends_at else 'firing'} {one.severity} {one.key}" for one in alerts]
 
 
-def test_a_second_outage_fires_while_a_broker_is_still_missing() -> None:
+def test_second_outage_fires_an_alert_while_a_broker_is_still_missing() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(without_broker_3(1, 2), 120)
         watcher.show(without_broker_3(1), 40)
@@ -70,7 +70,7 @@ def test_a_critical_alert_is_not_downgraded_without_evidence() -> None:
 
 
 @pytest.mark.parametrize("pattern", ["under-min-isr:test-*", "under-min-isr"])
-def test_ignoring_a_problem_resolves_its_alert_and_clears_the_day(pattern: str) -> None:
+def test_ignoring_a_problem_resolves_its_alert_and_clears_the_daily_health_history(pattern: str) -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(UNDER_MIN_ISR, 60)
     with ScriptedWatcher(ignore=["under-min-isr:other"], now=watcher.now) as watcher:
@@ -141,7 +141,7 @@ def test_a_connector_alert_is_not_downgraded_until_its_group_has_been_judged() -
     assert rows(news) == ["resolved red task-failed:s3", "firing amber task-failed:s3"]
 
 
-async def test_deliveries_do_not_rewrite_the_alert_state_and_survive_a_crash(
+async def test_alert_deliveries_do_not_rewrite_the_alert_state_and_survive_a_crash(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     pager, writes, write = Pager(), list[str](), WatchStateStore.write
@@ -161,7 +161,7 @@ async def test_deliveries_do_not_rewrite_the_alert_state_and_survive_a_crash(
         assert watcher.dispatch.waiting == [("pager", 1)]
 
 
-async def test_deliveries_are_saved_with_the_alert_state_if_the_journal_is_unwritable() -> None:
+async def test_alert_deliveries_are_saved_with_the_alert_state_if_the_journal_is_unwritable() -> None:
     pager = Pager()
     with ScriptedWatcher(pager) as watcher:
         watcher.show(UNDER_MIN_ISR, 60)
@@ -193,7 +193,7 @@ async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> 
     assert rows(pager.alerts) == ["firing red under-min-isr:test-1", "resolved red under-min-isr:test-1"]
 
 
-async def test_the_state_of_the_first_release_is_read_completely() -> None:
+async def test_watcher_state_of_the_first_release_is_read_completely() -> None:
     folder, pager = WatchStateStore("prod").folder, Pager()
     shutil.copytree(RELEASED_STATE, folder)
     assert [one.key for one in read_health_history("prod").stretches] == [
@@ -239,7 +239,7 @@ def test_a_changed_cluster_id_can_be_ignored() -> None:
         assert watcher.show(replace(small(), cluster_id="new-id"), 60) == []
 
 
-def test_a_step_of_the_wall_clock_does_not_shorten_a_pending_period(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_wall_clock_jump_does_not_shorten_an_alert_pending_period(monkeypatch: pytest.MonkeyPatch) -> None:
     async def alert_times() -> list[float]:
         began, steps, times = time.monotonic(), [0.0], []
         monkeypatch.setattr(time, "time", lambda: NOW + time.monotonic() - began + steps[-1])

@@ -61,7 +61,7 @@ async def settled(tree: Tree, start: Callable[..., Watched]) -> Watched:
     return watched
 
 
-async def test_set_and_removed_configs_are_reported(settled: Watched) -> None:
+async def test_set_and_removed_configs_are_reported_from_zookeeper(settled: Watched) -> None:
     config(settled.tree, "topics/orders", {"retention.ms": "6", "cleanup.policy": "compact"}, 9_006)
     await settled.until(lambda: settled.of(ConfigsChanged))
     (event,) = settled.of(ConfigsChanged)
@@ -79,7 +79,7 @@ async def test_user_with_only_client_quotas_is_not_a_read_failure(settled: Watch
     assert settled.faults == {}
 
 
-async def test_changed_secrets_are_reported_without_their_values(settled: Watched) -> None:
+async def test_secrets_changed_in_zookeeper_are_reported_without_their_values(settled: Watched) -> None:
     scram = {"SCRAM-SHA-256": "salt=b3RoZXI=,stored_key=c,server_key=d,iterations=4096"}
     config(settled.tree, "users/ann", scram, 9_007)
     keys = {
@@ -98,7 +98,7 @@ async def test_changed_secrets_are_reported_without_their_values(settled: Watche
     assert "hunter2" not in str(settled.events)
 
 
-async def test_added_and_removed_acls_are_reported(settled: Watched) -> None:
+async def test_added_and_removed_acls_are_reported_from_zookeeper(settled: Watched) -> None:
     write_acls(settled.tree, "/kafka-acl/Topic/orders", "User:bob", number=9_009)
     write_acls(settled.tree, "/kafka-acl-extended/prefixed/Group/g-", "User:ann", "User:eve", number=9_010)
     await settled.until(lambda: len(settled.of(AclsChanged)) == 2)
@@ -113,7 +113,9 @@ async def test_added_and_removed_acls_are_reported(settled: Watched) -> None:
     assert list(settled.of(AclsChanged)[-1].removed) == list(literal.added)
 
 
-async def test_config_changes_while_disconnected_are_reported_after_reconnecting(settled: Watched) -> None:
+async def test_config_changes_while_disconnected_from_zookeeper_are_reported_after_reconnecting(
+    settled: Watched,
+) -> None:
     settled.session.become(SessionState.SUSPENDED)
     config(settled.tree, "topics/orders", {"retention.ms": "7", "min.insync.replicas": "2"}, 9_012)
     settled.tree.delete("/config/users/ann")
@@ -141,7 +143,9 @@ async def test_hidden_and_unreadable_znodes_are_reported_with_their_path(
     await watched.until(lambda: "/config/topics/orders" in watched.faults.get("configuration", ""))
 
 
-async def test_broker_changes_are_reported_before_the_resulting_leader_changes(settled: Watched) -> None:
+async def test_zookeeper_broker_changes_are_reported_before_the_resulting_leader_changes(
+    settled: Watched,
+) -> None:
     settled.tree.delay_s = 0.02
     settled.tree.delete("/brokers/ids/1")
     settled.tree.state("orders", 0, 2, [2, 3], epoch=1)
@@ -162,7 +166,7 @@ async def test_broker_changes_are_reported_before_the_resulting_leader_changes(s
         ("/config/ips/10.0.0.1", ("ip", "10.0.0.1")),
     ],
 )
-def test_config_path_maps_to_a_resource_type_and_name(path: str, resource: tuple[str, str]) -> None:
+def test_config_znode_path_maps_to_a_resource_type_and_name(path: str, resource: tuple[str, str]) -> None:
     (event,) = ConfigBranch().update(path, ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
     assert isinstance(event, ConfigsChanged)
     assert (event.resource_type, event.resource_name) == resource
@@ -171,7 +175,7 @@ def test_config_path_maps_to_a_resource_type_and_name(path: str, resource: tuple
 @pytest.mark.parametrize(
     "path", ["/config", "/config/topics", "/config/changes/x", "/config/other/x", "/configx/a/b"]
 )
-def test_non_config_paths_are_ignored(path: str) -> None:
+def test_non_config_znode_paths_are_ignored(path: str) -> None:
     assert not ConfigBranch().covers(path)
     assert ConfigBranch().update(path, ZNode(b"{}")) == []
 

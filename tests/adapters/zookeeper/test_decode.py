@@ -50,7 +50,7 @@ def test_feature_and_migration_znodes_are_parsed() -> None:
     assert parse_migration_node(copied) == MigrationNode(3000, 812)
 
 
-def test_topic_ids_are_sixteen_bytes() -> None:
+def test_topic_ids_in_znodes_are_decoded_as_sixteen_bytes() -> None:
     assert parse_topic_id("jSuOy-zLvEZ0bhX6BSJRZA") == bytes.fromhex("8d2b8ecbeccbbc46746e15fa05225164")
     assert parse_topic_id("short") is None
     assert parse_topic_id("é" * 22) is None
@@ -58,7 +58,7 @@ def test_topic_ids_are_sixteen_bytes() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"{", b"[]", b"\xff", b'"text"', b"[" * 100_000])
-def test_broken_json_is_an_unreadable_node(data: bytes) -> None:
+def test_znode_with_invalid_json_is_unreadable(data: bytes) -> None:
     for decode in (parse_cluster_id, parse_controller, parse_feature_node, parse_migration_node):
         with pytest.raises(UnreadableNodeError):
             decode(data)
@@ -67,7 +67,7 @@ def test_broken_json_is_an_unreadable_node(data: bytes) -> None:
 
 
 @pytest.mark.parametrize("data", [b"x", b"", b"\xff\xfe"])
-def test_non_numeric_controller_epoch_is_unreadable(data: bytes) -> None:
+def test_non_numeric_controller_epoch_znode_is_unreadable(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError):
         parse_controller_epoch(data)
 

@@ -53,14 +53,14 @@ V5 = (
         (V5, (AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 27882),), "r1"),
     ],
 )
-def test_broker_registration_is_parsed_in_every_version(
+def test_broker_registration_znode_is_parsed_in_every_version(
     data: bytes, endpoints: tuple[AdvertisedEndpoint, ...], rack: str | None
 ) -> None:
     node = parse_broker_registration(1, data, 33)
     assert (node.endpoints, node.rack, node.epoch) == (endpoints, rack, 33)
 
 
-def test_the_listener_of_the_clients_protocol_is_shown() -> None:
+def test_registered_broker_is_shown_with_the_listener_of_the_client_protocol() -> None:
     node = parse_broker_registration(7, V4, 1)
     assert node.address("SASL_SSL") == Address("host1", 9092)
     assert node.address("PLAINTEXT") == Address("2001:db8::1", 9093)
@@ -75,7 +75,7 @@ def test_broker_without_a_matching_listener_is_shown_but_has_no_address() -> Non
     assert node.as_broker("SASL_SSL").port == 9092
 
 
-def test_listener_named_after_the_protocol_is_preferred() -> None:
+def test_broker_listener_named_after_the_protocol_is_preferred() -> None:
     inner = AdvertisedEndpoint("INTERNAL", "PLAINTEXT", "inner", 1)
     plain = AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", "plain", 2)
     assert BrokerNode(1, (inner, plain), None, None, 1).endpoint("PLAINTEXT") == plain
@@ -83,7 +83,7 @@ def test_listener_named_after_the_protocol_is_preferred() -> None:
     assert BrokerNode(1, (), None, None, 1).endpoint("PLAINTEXT") is None
 
 
-def test_endpoints_that_cannot_be_connected_to_are_left_out() -> None:
+def test_broker_endpoints_that_cannot_be_connected_to_are_omitted() -> None:
     node = parse_broker_registration(
         1, b'{"endpoints":["PLAINTEXT://:9092","X://h:0","rubbish",5,"SSL://h:99999","SSL://h:1"]}', 1
     )

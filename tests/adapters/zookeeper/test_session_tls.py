@@ -58,7 +58,7 @@ async def failure(server: FakeServer, config: ZkConfig, timeout_s: float = 5) ->
 
 
 @pytest.mark.parametrize("wants_client", [False, True])
-async def test_tls_connects_to_a_trusted_server_with_or_without_a_client_certificate(
+async def test_zookeeper_tls_connects_to_a_trusted_server_with_or_without_a_client_certificate(
     wants_client: bool,
 ) -> None:
     async with serving(wants_client=wants_client) as server:
@@ -68,7 +68,7 @@ async def test_tls_connects_to_a_trusted_server_with_or_without_a_client_certifi
     assert len(found.brokers) == 3
 
 
-async def test_responses_in_one_tls_record_are_delivered_without_delay() -> None:
+async def test_zookeeper_responses_in_one_tls_record_are_delivered_without_delay() -> None:
     async with serving() as server:
         session = KazooSession(server.ensemble, replace(config(), session_timeout_s=300))
         session.start()
@@ -79,28 +79,28 @@ async def test_responses_in_one_tls_record_are_delivered_without_delay() -> None
         await session.close()
 
 
-async def test_untrusted_server_certificate_is_rejected() -> None:
+async def test_untrusted_zookeeper_server_certificate_is_rejected() -> None:
     async with serving() as server:
         error = await failure(server, config(trusts=False))
     assert error.step is ConnectStep.TLS
     assert error.reason.startswith("the server's certificate was rejected: ")
 
 
-async def test_hostname_mismatch_is_rejected() -> None:
+async def test_zookeeper_hostname_mismatch_is_rejected() -> None:
     async with serving("elsewhere.pem") as server:
         error = await failure(server, config())
     assert error.step is ConnectStep.TLS
     assert "certificate was rejected" in error.reason
 
 
-async def test_tls_to_a_plaintext_port_fails_at_the_tls_step() -> None:
+async def test_zookeeper_tls_to_a_plaintext_port_fails_at_the_tls_step() -> None:
     async with serving(None) as server:
         error = await failure(server, config(), timeout_s=1)
     assert error.step is ConnectStep.TLS
     assert "does not use TLS" in error.reason
 
 
-async def test_plaintext_to_a_tls_port_suggests_tls() -> None:
+async def test_plaintext_connection_to_a_zookeeper_tls_port_suggests_tls() -> None:
     async with serving() as server:
         error = await failure(server, NO_ZK_CONFIG)
     assert error.step is ConnectStep.PROTOCOL

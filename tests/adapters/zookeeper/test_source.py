@@ -36,7 +36,7 @@ def controllers(watched: Watched) -> list[tuple[int, int | None, str | None] | N
     return [named and (named.id, named.epoch, named.endpoint) for named in reported]
 
 
-async def test_initial_read_reports_the_whole_cluster_once(watched: Watched) -> None:
+async def test_initial_zookeeper_read_reports_the_whole_cluster_once(watched: Watched) -> None:
     assert [(event.cluster_id, event.mode) for event in watched.of(ClusterIdentified)] == [
         ("st1C5ysiS-iZI1dMWpEtBg", Mode.ZOOKEEPER)
     ]
@@ -61,13 +61,13 @@ async def test_initial_read_reports_the_whole_cluster_once(watched: Watched) -> 
     assert {event.stamp.source for event in watched.events} == {SourceName.ZOOKEEPER}
 
 
-async def test_polls_without_changes_emit_no_events(watched: Watched) -> None:
+async def test_zookeeper_polls_without_changes_emit_no_events(watched: Watched) -> None:
     before = len(watched.events)
     await watched.rounds(5)
     assert len(watched.events) == before
 
 
-async def test_partition_state_change_reports_only_its_topic(watched: Watched) -> None:
+async def test_partition_state_znode_change_reports_only_its_topic(watched: Watched) -> None:
     before = len(watched.events)
     watched.tree.state("orders", 1, 3, [3, 1], epoch=1)
     await watched.until(lambda: len(watched.events) > before)
@@ -90,7 +90,9 @@ async def test_new_topic_is_reported_before_and_after_its_partition_states_exist
     await watched.until(lambda: [row.leader for row in watched.rows("fresh")] == [2])
 
 
-async def test_a_topic_is_marked_and_removed(watched: Watched) -> None:
+async def test_zookeeper_source_reports_a_topic_as_marked_for_deletion_and_then_removed(
+    watched: Watched,
+) -> None:
     watched.tree.put("/admin/delete_topics/orders")
     await watched.until(lambda: watched.topics["orders"].is_deleting)
     watched.tree.delete("/brokers/topics/orders")
@@ -101,7 +103,7 @@ async def test_a_topic_is_marked_and_removed(watched: Watched) -> None:
     assert not watched.topics["orders"].is_deleting
 
 
-async def test_pending_deletions_are_known_exactly_or_not_at_all(watched: Watched) -> None:
+async def test_pending_topic_deletions_in_zookeeper_are_known_exactly_or_not_at_all(watched: Watched) -> None:
     assert await watched.source.pending_deletions() == []
     watched.tree.put("/admin/delete_topics/orders")
     assert await watched.source.pending_deletions() == ["orders"]
@@ -112,7 +114,7 @@ async def test_pending_deletions_are_known_exactly_or_not_at_all(watched: Watche
     assert await watched.source.pending_deletions() is None
 
 
-async def test_added_and_reassigning_partitions_are_reported(watched: Watched) -> None:
+async def test_zookeeper_source_reports_added_and_reassigning_partitions(watched: Watched) -> None:
     partitions = {"0": [1, 2, 3], "1": [2, 3, 1], "2": [3]}
     watched.tree.put("/brokers/topics/orders", {"partitions": partitions, "adding_replicas": {"1": [1]}})
     watched.tree.state("orders", 2, 3, [3])
@@ -120,7 +122,7 @@ async def test_added_and_reassigning_partitions_are_reported(watched: Watched) -
     assert watched.topics["orders"].moving == (1,)
 
 
-async def test_unreadable_topic_keeps_its_last_state_until_it_is_readable(watched: Watched) -> None:
+async def test_unreadable_topic_znode_keeps_its_last_state_until_it_is_readable(watched: Watched) -> None:
     good = watched.tree.nodes["/brokers/topics/orders"].data
     watched.tree.put("/brokers/topics/orders", b"rubbish")
     await watched.until(lambda: "orders" in watched.faults.get("topic nodes", ""))
@@ -129,7 +131,7 @@ async def test_unreadable_topic_keeps_its_last_state_until_it_is_readable(watche
     await watched.until(lambda: not watched.faults)
 
 
-async def test_initially_unreadable_topic_is_a_read_failure_rather_than_absent(
+async def test_initially_unreadable_topic_znode_is_a_read_failure_rather_than_absent(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.put("/brokers/topics/broken", b"\xff")
@@ -155,7 +157,7 @@ async def test_each_hidden_znode_is_a_separate_read_failure(
     await watched.until(lambda: "controller" not in watched.faults and watched.of(ControllerChanged))
 
 
-async def test_root_without_a_cluster_suggests_the_right_chroot(
+async def test_zookeeper_root_without_a_cluster_suggests_the_right_chroot(
     start: Callable[..., Watched], tree: Tree
 ) -> None:
     tree.nodes.clear()
@@ -167,7 +169,7 @@ async def test_root_without_a_cluster_suggests_the_right_chroot(
     await watched.until(lambda: not watched.faults and watched.of(BrokersChanged))
 
 
-async def test_brokers_leave_join_and_register_again(watched: Watched) -> None:
+async def test_zookeeper_source_reports_brokers_that_leave_join_and_register_again(watched: Watched) -> None:
     watched.tree.delete("/brokers/ids/2")
     await watched.until(lambda: [broker.id for broker in watched.of(BrokersChanged)[-1].brokers] == [1, 3])
     watched.tree.broker(2, timestamp="1800000000000")
@@ -178,14 +180,14 @@ async def test_brokers_leave_join_and_register_again(watched: Watched) -> None:
     assert watched.of(BrokersChanged)[-2].stamp.happened_at is None
 
 
-async def test_a_broker_that_bounced_unseen_is_noticed_by_its_new_epoch(watched: Watched) -> None:
+async def test_broker_restart_between_reads_is_detected_by_its_new_epoch(watched: Watched) -> None:
     event_count = len(watched.of(BrokersChanged))
     node = watched.tree.nodes["/brokers/ids/2"]
     watched.tree.nodes["/brokers/ids/2"] = node._replace(czxid=node.czxid + 1_000)
     await watched.until(lambda: len(watched.of(BrokersChanged)) > event_count)
 
 
-async def test_unreadable_broker_keeps_its_last_registration(watched: Watched) -> None:
+async def test_broker_with_an_unreadable_znode_keeps_its_last_registration(watched: Watched) -> None:
     watched.tree.put("/brokers/ids/2", b"{")
     watched.tree.broker(4)
     await watched.until(
@@ -207,7 +209,7 @@ async def test_broker_endpoint_matches_the_client_security_protocol(
     assert controllers(watched)[0] == (1, 7, "outer:2")
 
 
-async def test_absent_and_newly_elected_controllers_are_reported(watched: Watched) -> None:
+async def test_zookeeper_source_reports_absent_and_newly_elected_controllers(watched: Watched) -> None:
     watched.tree.delete("/controller")
     await watched.until(lambda: watched.of(ControllerChanged)[-1].controller is None)
     assert "/controller" in (watched.of(ControllerChanged)[-1].reason or "")
@@ -215,7 +217,7 @@ async def test_absent_and_newly_elected_controllers_are_reported(watched: Watche
     await watched.until(lambda: controllers(watched)[-1] == (3, 8, "b3:9092"))
 
 
-async def test_a_kraft_controller_means_migrating(watched: Watched) -> None:
+async def test_kraft_controller_in_zookeeper_means_the_cluster_is_migrating(watched: Watched) -> None:
     watched.tree.controller(3000, 9, kraft_epoch=5)
     await watched.until(lambda: watched.of(ClusterIdentified)[-1].mode is Mode.MIGRATING)
     assert controllers(watched)[-1] == (3000, 9, None)
@@ -233,7 +235,7 @@ async def test_a_kraft_controller_means_migrating(watched: Watched) -> None:
     assert next(event.blocks for event in watched.of(SourceState) if event.what == "authority")
 
 
-async def test_an_advancing_migration_means_migrating(watched: Watched) -> None:
+async def test_advancing_migration_znode_means_the_cluster_is_migrating(watched: Watched) -> None:
     request_count = watched.session.asked["/migration"]
     watched.tree.put("/migration", {"kraft_metadata_offset": 5, "kraft_controller_id": 3000})
     async with asyncio.timeout(PATIENCE_S):
@@ -244,7 +246,9 @@ async def test_an_advancing_migration_means_migrating(watched: Watched) -> None:
     await watched.until(lambda: watched.of(ClusterIdentified)[-1].mode is Mode.MIGRATING)
 
 
-async def test_a_broken_connection_makes_the_values_stale_and_not_empty(watched: Watched) -> None:
+async def test_broken_zookeeper_connection_makes_cluster_data_stale_rather_than_empty(
+    watched: Watched,
+) -> None:
     topics = watched.topics
     watched.session.become(SessionState.SUSPENDED)
     await watched.until(lambda: "connection" in watched.faults)
@@ -262,7 +266,9 @@ async def test_a_broken_connection_makes_the_values_stale_and_not_empty(watched:
     assert watched.of(Gap) == []
 
 
-async def test_lost_session_triggers_a_full_reload_and_reports_a_gap(watched: Watched) -> None:
+async def test_lost_zookeeper_session_triggers_a_full_reload_and_reports_missing_history(
+    watched: Watched,
+) -> None:
     watched.session.become(SessionState.SUSPENDED)
     watched.session.become(SessionState.LOST)
     watched.tree.delete("/brokers/topics/orders")
@@ -282,7 +288,7 @@ async def test_lost_session_triggers_a_full_reload_and_reports_a_gap(watched: Wa
     ("states", "words"),
     [((), "ZooKeeper is responding again"), ((SessionState.LOST,), "the ZooKeeper session expired")],
 )
-async def test_stale_state_after_reconnecting_is_reported_with_its_reason(
+async def test_stale_zookeeper_state_after_reconnecting_is_reported_with_its_reason(
     watched: Watched, states: Sequence[SessionState], words: str
 ) -> None:
     for state in (SessionState.SUSPENDED, *states, SessionState.CONNECTED):
@@ -292,7 +298,7 @@ async def test_stale_state_after_reconnecting_is_reported_with_its_reason(
     assert f"{words}; the cluster metadata is stale until it has been reloaded" in reasons
 
 
-async def test_watches_are_restored_after_even_a_brief_disconnect(watched: Watched) -> None:
+async def test_zookeeper_watches_are_restored_after_even_a_brief_disconnect(watched: Watched) -> None:
     watched.source.pace(NEVER)
     await watched.rounds(1)
     watched.session.become(SessionState.SUSPENDED)
@@ -302,14 +308,14 @@ async def test_watches_are_restored_after_even_a_brief_disconnect(watched: Watch
     await watched.until(lambda: "other" in watched.topics)
 
 
-async def test_hung_server_makes_the_values_stale_until_it_responds(watched: Watched) -> None:
+async def test_hung_zookeeper_server_makes_cluster_data_stale_until_it_responds(watched: Watched) -> None:
     watched.tree.flows.clear()
     await watched.until(lambda: "stale" in watched.faults.get("connection", ""))
     watched.tree.flows.set()
     await watched.until(lambda: not watched.faults)
 
 
-async def test_errors_before_the_first_connection_are_reported(
+async def test_errors_before_the_first_zookeeper_connection_are_reported(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.is_up = False
@@ -322,7 +328,7 @@ async def test_errors_before_the_first_connection_are_reported(
     await watched.until(lambda: not watched.faults and watched.is_complete)
 
 
-async def test_a_session_that_ended_is_replaced(watched: Watched) -> None:
+async def test_zookeeper_session_that_ended_is_replaced(watched: Watched) -> None:
     refused = ConnectError("zk:2181", ConnectStep.SASL, "refused")
     watched.session.become(SessionState.ENDED, refused)
     await watched.until(lambda: "connection" in watched.faults)
@@ -330,7 +336,7 @@ async def test_a_session_that_ended_is_replaced(watched: Watched) -> None:
 
 
 @pytest.mark.thorough_except("polled")
-async def test_visible_topics_are_refreshed_during_a_long_full_read(
+async def test_visible_topics_are_refreshed_during_a_long_full_zookeeper_read(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     for number in range(40):
@@ -347,7 +353,7 @@ async def test_visible_topics_are_refreshed_during_a_long_full_read(
     assert watched.session.asked["many"] - request_count < whole_round / 2
 
 
-async def test_refresh_reads_everything_now(watched: Watched) -> None:
+async def test_refresh_rereads_all_zookeeper_data_at_once(watched: Watched) -> None:
     watched.source.pace(NEVER)
     await watched.rounds(1)
     watched.tree.state("orders", 0, 2, [2], epoch=1)
@@ -355,7 +361,7 @@ async def test_refresh_reads_everything_now(watched: Watched) -> None:
     await watched.until(lambda: watched.rows("orders")[0].leader == 2)
 
 
-async def test_partitions_added_while_disconnected_are_reported(watched: Watched) -> None:
+async def test_partitions_added_while_disconnected_from_zookeeper_are_reported(watched: Watched) -> None:
     """The watch is restored before the full reload, and may report the new partitions during it."""
     watched.session.become(SessionState.SUSPENDED)
     assignment = {"0": [1, 2, 3], "1": [2, 3, 1], "2": [3, 1, 2]}
@@ -368,7 +374,7 @@ async def test_partitions_added_while_disconnected_are_reported(watched: Watched
 
 
 @pytest.mark.thorough_except("told")
-async def test_a_change_while_everything_is_read_again_is_read_afterwards(
+async def test_znode_change_during_a_full_reload_is_read_afterwards(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     for number in range(8):

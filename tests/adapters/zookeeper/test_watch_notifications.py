@@ -53,7 +53,9 @@ def leaders(watched: Watched) -> Collection[int]:
     return [row.leader for topic in watched.topics.values() for row in partitions(topic.table)]
 
 
-async def test_each_tree_has_one_watch_and_an_idle_source_sends_no_requests(big: Watched) -> None:
+async def test_each_znode_tree_has_one_watch_and_an_idle_zookeeper_source_sends_no_requests(
+    big: Watched,
+) -> None:
     request_counts = big.session.asked
     assert {request_counts[f"tree {path}"] for path in TREES} == {1}
     before = request_counts.total()
@@ -61,7 +63,7 @@ async def test_each_tree_has_one_watch_and_an_idle_source_sends_no_requests(big:
     assert request_counts.total() == before
 
 
-async def test_one_change_causes_one_request_and_one_event(big: Watched) -> None:
+async def test_one_znode_change_causes_one_request_and_one_event(big: Watched) -> None:
     request_count, event_count = big.session.asked["many"], len(big.events)
     big.tree.state("t007", 3, 2, [2, 3], epoch=1)
     await big.until(lambda: len(big.events) > event_count)
@@ -73,7 +75,7 @@ async def test_one_change_causes_one_request_and_one_event(big: Watched) -> None
     assert event.stamp.happened_at == (WRITTEN_AT_MS + big.tree.zxid) / 1000
 
 
-async def test_burst_of_changes_is_read_in_bulk_without_loss_or_duplicates(big: Watched) -> None:
+async def test_burst_of_znode_changes_is_read_in_bulk_without_loss_or_duplicates(big: Watched) -> None:
     request_count, event_count = big.session.asked["many"], len(big.events)
     big.session.most_open = 0
     for row in range(ROWS):
@@ -91,7 +93,7 @@ async def test_burst_of_changes_is_read_in_bulk_without_loss_or_duplicates(big: 
     assert all(row.version == 1 for topic in big.topics.values() for row in partitions(topic.table))
 
 
-async def test_topics_in_one_response_are_reported_in_write_order(big: Watched) -> None:
+async def test_topics_in_one_zookeeper_response_are_reported_in_write_order(big: Watched) -> None:
     event_count = len(big.events)
     for name in ("t050", "t001", "t099"):
         big.tree.state(name, 0, 3, [3], epoch=1)
@@ -103,7 +105,7 @@ async def test_topics_in_one_response_are_reported_in_write_order(big: Watched) 
     assert len(set(positions)) == 3
 
 
-async def test_created_expanded_and_deleted_topics_are_tracked(big: Watched) -> None:
+async def test_zookeeper_watches_track_created_expanded_and_deleted_topics(big: Watched) -> None:
     big.tree.topic("fresh", [(1,), (2,)])
     await big.until(lambda: [row.leader for row in big.rows("fresh")] == [1, 2])
     big.tree.put("/brokers/topics/fresh", {"partitions": {"0": [1], "1": [2], "2": [3]}})
@@ -116,7 +118,7 @@ async def test_created_expanded_and_deleted_topics_are_tracked(big: Watched) -> 
     assert big.session.asked["/brokers/topics"] == request_count
 
 
-async def test_quickly_recreated_topic_replaces_the_old_topic(big: Watched) -> None:
+async def test_quickly_recreated_topic_replaces_the_old_topic_in_the_zookeeper_source(big: Watched) -> None:
     big.tree.state("t000", 0, 2, [2], epoch=9)
     await big.until(lambda: big.rows("t000")[0].leader_epoch == 9)
     big.tree.delete("/brokers/topics/t000")
@@ -126,7 +128,7 @@ async def test_quickly_recreated_topic_replaces_the_old_topic(big: Watched) -> N
     assert big.topics["t000"].id is not None
 
 
-async def test_burst_of_changes_across_a_reconnect_converges(big: Watched) -> None:
+async def test_burst_of_znode_changes_across_a_reconnect_converges(big: Watched) -> None:
     session = big.session
     for number in range(TOPICS):
         big.tree.state(f"t{number:03}", 5, 2, [2, 3], epoch=1)
@@ -141,7 +143,7 @@ async def test_burst_of_changes_across_a_reconnect_converges(big: Watched) -> No
     assert session.asked["tree /brokers/topics"] == 2
 
 
-async def test_partition_states_are_polled_without_tree_watches(
+async def test_partition_states_are_polled_without_zookeeper_tree_watches(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.has_tree_watches = False
@@ -158,7 +160,7 @@ def offline_reports(watched: Watched, name: str) -> list[bool]:
     return [state.is_deleting for state in states if next(iter(partitions(state.table))).leader == -1]
 
 
-async def test_a_deletion_during_a_pending_read_is_not_an_outage(big: Watched) -> None:
+async def test_topic_deletion_during_a_pending_zookeeper_read_is_not_an_outage(big: Watched) -> None:
     big.tree.state("t001", 0, 2, [2, 3], epoch=1)
     await asyncio.sleep(0.002)  # The follower now waits for more changes before it reads.
     big.tree.put("/admin/delete_topics/t000")

@@ -7,7 +7,7 @@ from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 
 
-async def test_cluster_id_mismatch_is_reported_as_a_failure_of_all_values(
+async def test_zookeeper_cluster_id_mismatch_is_reported_as_a_failure_of_all_cluster_data(
     start: Callable[..., Watched],
 ) -> None:
     watched = start(expected_cluster_id="another")
@@ -18,7 +18,7 @@ async def test_cluster_id_mismatch_is_reported_as_a_failure_of_all_values(
     assert watched.source.last_error() == watched.source.wrong_cluster()
 
 
-async def test_nothing_is_read_from_another_cluster(start: Callable[..., Watched]) -> None:
+async def test_nothing_is_read_from_the_zookeeper_of_another_cluster(start: Callable[..., Watched]) -> None:
     watched = start(expected_cluster_id="another")
     await watched.until(lambda: "values" in watched.faults)
     assert not watched.of(BrokersChanged)

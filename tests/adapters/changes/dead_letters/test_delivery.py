@@ -33,7 +33,7 @@ def reject(stage: Stage, value: bytes, code: int) -> None:
 
 @both_modes
 @pytest.mark.parametrize("names_records", [True, False])
-def test_a_rejected_record_is_named_and_blocks_no_other(
+def test_dlq_send_back_reports_a_rejected_record_and_sends_the_others(
     stage: Stage, plain: bool, names_records: bool
 ) -> None:
     reject(stage, b"v3", ErrorCode.INVALID_TIMESTAMP)
@@ -53,7 +53,9 @@ def test_a_rejected_record_is_named_and_blocks_no_other(
 
 
 @both_modes
-def test_a_partition_that_refuses_writes_causes_no_duplicates(stage: Stage, plain: bool) -> None:
+def test_dlq_send_back_creates_no_duplicates_when_a_partition_refuses_writes(
+    stage: Stage, plain: bool
+) -> None:
     reject(stage, b"v1", ErrorCode.NOT_ENOUGH_REPLICAS)
     if plain:
         outcome = stage.send(without_transactions=True)
@@ -67,7 +69,7 @@ def test_a_partition_that_refuses_writes_causes_no_duplicates(stage: Stage, plai
     assert stage.seen == ALL
 
 
-def test_only_the_unacknowledged_partition_has_an_unknown_outcome(stage: Stage) -> None:
+def test_dlq_send_back_outcome_is_unknown_only_for_the_unacknowledged_partition(stage: Stage) -> None:
     reject(stage, b"v1", ErrorCode.REQUEST_TIMED_OUT)
     with pytest.raises(UnknownOutcomeError, match=r"Sent 1 of 6 .* \(1 record\)"):
         stage.send(without_transactions=True)
@@ -76,14 +78,14 @@ def test_only_the_unacknowledged_partition_has_an_unknown_outcome(stage: Stage) 
     assert stage.seen == ALL
 
 
-def test_next_record_is_the_trial_record_if_the_first_is_rejected(stage: Stage) -> None:
+def test_dlq_send_back_uses_the_next_dead_letter_as_its_trial_if_the_first_is_rejected(stage: Stage) -> None:
     reject(stage, b"v0", ErrorCode.INVALID_RECORD)
     progress: list[str] = []
     stage.apply(stage.plan(wait_s=5), lambda report: progress.append(report.sentence))
     assert "Waiting 5s" in progress[progress.index("Sent back 1 of 6.") + 1]
 
 
-def test_the_plan_checks_kept_timestamps(stage: Stage) -> None:
+def test_dlq_send_back_plan_validates_preserved_timestamps(stage: Stage) -> None:
     configure(stage, {"message.timestamp.before.max.ms": "1000"})
     stage.patch.setattr(time, "time_ns", lambda: (NOW_MS + 1_002) * 1_000_000)
     reason = "the timestamp is too old for orders (message.timestamp.before.max.ms=1000)"
@@ -95,7 +97,9 @@ def test_the_plan_checks_kept_timestamps(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("is_limit_readable", [True, False])
-def test_a_record_that_fits_only_compressed_is_sent(stage: Stage, is_limit_readable: bool) -> None:
+def test_dlq_send_back_sends_a_dead_letter_that_fits_only_when_compressed(
+    stage: Stage, is_limit_readable: bool
+) -> None:
     stage.little.max_bytes = 20_000
     if is_limit_readable:
         configure(stage, {"max.message.bytes": "20000"})
@@ -105,7 +109,7 @@ def test_a_record_that_fits_only_compressed_is_sent(stage: Stage, is_limit_reada
     assert stage.seen == [value, *ALL]
 
 
-def test_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage: Stage) -> None:
+def test_dlq_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage: Stage) -> None:
     configure(stage, {"max.message.bytes": "2000"})
     stage.little.put((DLQ, 0), b"k", os.urandom(2_000), connect_headers("orders", 0, 9, "X", "no"))
     assert stage.send(first=2).is_done
@@ -114,13 +118,13 @@ def test_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage: Sta
     assert outcome.sentence.endswith("1 other dead letter could not be sent.")
 
 
-def test_no_transactions_is_suggested_only_with_its_consequence(stage: Stage) -> None:
+def test_dlq_send_back_suggests_disabling_transactions_only_with_the_consequence(stage: Stage) -> None:
     stage.little.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
     with pytest.raises(RequestError, match=r"Try again .* --no-transactions\. .* may send records twice"):
         stage.send()
 
 
-def test_an_abort_fences_a_batch_that_may_still_arrive(stage: Stage) -> None:
+def test_aborted_dlq_send_back_fences_a_batch_that_may_still_arrive(stage: Stage) -> None:
     """With the same epoch, a batch that arrives after the abort marker would start a hanging transaction."""
     stage.little.admin.link.breaks.add(ApiKey.PRODUCE)
     with pytest.raises(NoResponseError):

@@ -87,7 +87,9 @@ def sent_partitions(stage: Stage) -> dict[bytes, int]:
 @pytest.mark.parametrize(
     "inherited", [spring("orders", prefix="kafka_"), spring("orders"), spring("orders")[4:5]]
 )
-def test_inherited_header_does_not_choose_the_target_topic(stage: Stage, inherited: Headers) -> None:
+def test_dlq_send_back_does_not_choose_the_target_topic_from_an_inherited_header(
+    stage: Stage, inherited: Headers
+) -> None:
     stage.little.put(("orders", 0), b"k", b"the order")
     stage.little.put((DLQ, 0), b"k", b"the payment", (*inherited, *spring("payments")))
     with pytest.raises(RequestError, match=r"several source topics \(orders, payments\).*--to"):
@@ -96,14 +98,18 @@ def test_inherited_header_does_not_choose_the_target_topic(stage: Stage, inherit
     assert (stage.seen, len(stage.little.read("payments"))) == ([b"the order"], 1)
 
 
-def test_a_record_that_failed_twice_returns_to_the_topic_that_has_its_original(stage: Stage) -> None:
+def test_dlq_send_back_returns_a_record_that_failed_twice_to_the_topic_that_has_its_original(
+    stage: Stage,
+) -> None:
     stage.little.put(("orders", 0), b"k", b"v")
     stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
     assert stage.send().is_done
     assert stage.seen == [b"v", b"v"]
 
 
-def test_explicit_target_takes_its_partition_from_the_headers_that_name_it(stage: Stage) -> None:
+def test_explicit_dlq_send_back_target_topic_takes_its_partition_from_the_headers_that_mention_it(
+    stage: Stage,
+) -> None:
     for number, key in enumerate(KEYS[:8]):
         stage.little.put((DLQ, 0), key, b"again", (*spring("payments"), *spring("orders", 1, number)))
     stage.send(to="orders")
@@ -111,7 +117,9 @@ def test_explicit_target_takes_its_partition_from_the_headers_that_name_it(stage
 
 
 @pytest.mark.parametrize("to", [None, "orders"])
-def test_the_masks_of_every_named_source_topic_are_checked(stage: Stage, to: str | None) -> None:
+def test_dlq_send_back_checks_the_masks_of_every_source_topic_in_the_headers(
+    stage: Stage, to: str | None
+) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
     stage.little.put(("orders", 0), b"k", b"v")
     stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
@@ -119,7 +127,9 @@ def test_the_masks_of_every_named_source_topic_are_checked(stage: Stage, to: str
         stage.plan(to=to)
 
 
-def test_the_only_header_of_a_spring_retry_topic_needs_confirmation(stage: Stage) -> None:
+def test_dlq_send_back_needs_confirmation_if_the_only_header_points_to_a_spring_retry_topic(
+    stage: Stage,
+) -> None:
     """Spring does not add a second source header there, so an inherited one looks like its own."""
     stage.little.put(("payments", 0), b"k", b"the original")
     stage.little.put((DLQ, 0), b"k", b"another record", spring("payments", prefix="kafka_"))
@@ -131,7 +141,7 @@ def test_the_only_header_of_a_spring_retry_topic_needs_confirmation(stage: Stage
 
 
 @pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_"])
-def test_a_record_from_the_sources_retry_topics_returns_after_its_original_expired(
+def test_dlq_send_back_returns_a_record_from_the_source_retry_topics_after_its_original_expired(
     stage: Stage, prefix: str
 ) -> None:
     topics = ("orders", "orders-retry", "orders-retry-1000")
@@ -141,13 +151,17 @@ def test_a_record_from_the_sources_retry_topics_returns_after_its_original_expir
 
 
 @pytest.mark.parametrize("second", ["payments-retry", "orders-retrying", "orders-retry-billing"])
-def test_other_topics_do_not_count_as_the_sources_retry_topics(stage: Stage, second: str) -> None:
+def test_dlq_send_back_does_not_mistake_other_topics_for_retry_topics_of_the_source(
+    stage: Stage, second: str
+) -> None:
     stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring(second)))
     with pytest.raises(RequestError, match="several source topics"):
         stage.plan()
 
 
-def test_explicit_target_cannot_lift_the_dead_letter_mask_via_an_inherited_header(stage: Stage) -> None:
+def test_explicit_dlq_send_back_target_cannot_lift_the_dead_letter_mask_via_an_inherited_header(
+    stage: Stage,
+) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
     stage.little.put((DLQ, 0), b"k", b"v", spring("payments", prefix="kafka_"))
     with pytest.raises(RequestError, match=f"{DLQ} has a mask that payments lacks"):
@@ -157,7 +171,9 @@ def test_explicit_target_cannot_lift_the_dead_letter_mask_via_an_inherited_heade
 
 
 @pytest.mark.parametrize("to", [None, "orders"])
-def test_a_copied_payload_keeps_the_mask_that_its_own_headers_give_it(stage: Stage, to: str | None) -> None:
+def test_dlq_send_back_keeps_the_mask_that_the_headers_of_a_copied_payload_give_it(
+    stage: Stage, to: str | None
+) -> None:
     """The original is itself a dead letter, and sending it removes the header that masks it."""
     stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
     stage.little.make("failures")
@@ -167,7 +183,7 @@ def test_a_copied_payload_keeps_the_mask_that_its_own_headers_give_it(stage: Sta
         stage.plan(to=to)
 
 
-def test_internal_looking_target_topic_must_be_named_explicitly(stage: Stage) -> None:
+def test_dlq_send_back_to_an_internal_looking_topic_requires_an_explicit_target_topic(stage: Stage) -> None:
     stage.little.make("_schemas")
     stage.little.put((DLQ, 0), b"k", b"v", spring("_schemas"))
     with pytest.raises(RequestError, match="_schemas looks like an internal topic"):
@@ -175,7 +191,9 @@ def test_internal_looking_target_topic_must_be_named_explicitly(stage: Stage) ->
     assert stage.send(to="_schemas").is_done
 
 
-def test_a_target_without_describe_does_not_block_the_others(stage: Stage) -> None:
+def test_dlq_send_back_target_topic_without_describe_permission_does_not_block_other_topics(
+    stage: Stage,
+) -> None:
     admin = stage.little.admin
     describe = admin.topic
 
@@ -192,7 +210,9 @@ def test_a_target_without_describe_does_not_block_the_others(stage: Stage) -> No
     assert stage.seen == ALL
 
 
-def test_a_target_without_write_does_not_block_the_others(stage: Stage) -> None:
+def test_dlq_send_back_target_topic_without_write_permission_does_not_block_other_topics(
+    stage: Stage,
+) -> None:
     stage.little.admin.granted[SubjectKind.TOPIC, "payments"] = frozenset({AclOperation.DESCRIBE})
     stage.little.put((DLQ, 0), b"k", b"v", spring("payments"))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PERMISSION]
@@ -202,7 +222,7 @@ def test_a_target_without_write_does_not_block_the_others(stage: Stage) -> None:
     assert stage.seen == ALL
 
 
-def test_an_overlong_topic_name_is_shortened(stage: Stage) -> None:
+def test_dlq_send_back_shortens_an_overlong_topic_name(stage: Stage) -> None:
     fail(stage, 1)
     stage.little.put((DLQ, 0), b"k", b"v", spring("x" * 40_000))
     assert len(plan_text(stage)) < 2_000
@@ -211,7 +231,9 @@ def test_an_overlong_topic_name_is_shortened(stage: Stage) -> None:
 # The payload
 
 
-def test_a_record_written_seconds_after_the_dead_letter_is_not_its_original(stage: Stage) -> None:
+def test_dlq_send_back_does_not_take_record_written_seconds_after_dead_letter_for_its_original(
+    stage: Stage,
+) -> None:
     stage.little.put((DLQ, 0), None, None, pointer("orders"))
     stage.patch.setattr(in_memory_dead_letters, "NOW_MS", NOW_MS + 3_000)
     stage.little.put(("orders", 0), b"k", b"written after the topic was recreated")
@@ -219,7 +241,7 @@ def test_a_record_written_seconds_after_the_dead_letter_is_not_its_original(stag
         stage.plan()
 
 
-def test_plan_and_audit_name_the_topic_that_payloads_are_copied_from(stage: Stage) -> None:
+def test_dlq_send_back_plan_and_audit_mention_the_topic_that_payloads_are_copied_from(stage: Stage) -> None:
     stage.little.put(("payments", 0), b"k", b"confidential")
     stage.little.put((DLQ, 0), None, None, pointer("payments"))
     assert "1 dead letter will be copied from payments" in plan_text(stage, to="orders")
@@ -228,14 +250,14 @@ def test_plan_and_audit_name_the_topic_that_payloads_are_copied_from(stage: Stag
     assert intent["parameters"]["payloads_from"] == {"payments": 1}
 
 
-def test_an_inherited_header_does_not_choose_the_payload(stage: Stage) -> None:
+def test_inherited_header_does_not_choose_the_dlq_send_back_payload(stage: Stage) -> None:
     stage.little.put(("payments", 0), b"k", b"confidential")
     stage.little.put((DLQ, 0), None, None, (*spring("payments"), *pointer("orders")))
     with pytest.raises(RequestError, match="several source topics"):
         stage.plan(to="orders")
 
 
-def test_the_plan_reports_differences_and_the_dead_letter_is_sent_unchanged(stage: Stage) -> None:
+def test_dlq_send_back_plan_reports_differences_and_the_dead_letter_is_sent_unchanged(stage: Stage) -> None:
     order = b'{"id":7}'
     for offset, (value, kind) in enumerate(((order, b"Order"), (b'"eyJpZCI6N30="', b"[B"), (order, b"[B"))):
         stage.little.put(("orders", 0), b"k", order, [("__TypeId__", b"Order")])
@@ -249,7 +271,7 @@ def test_the_plan_reports_differences_and_the_dead_letter_is_sent_unchanged(stag
     assert stage.little.read("orders")[-1].value == b'"eyJpZCI6N30="'
 
 
-def test_an_unreadable_original_does_not_fail_the_plan(stage: Stage) -> None:
+def test_dlq_send_back_plan_does_not_fail_on_an_unreadable_original_record(stage: Stage) -> None:
     fail(stage, 6)
     stage.little.admin.put("orders", ((1,), (2,)), topic_id=stage.little.admin.topics["orders"].id)
     stage.little.admin.dead.add(2)
@@ -257,7 +279,9 @@ def test_an_unreadable_original_does_not_fail_the_plan(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_", "x-"])
-def test_keep_timestamp_uses_the_timestamp_in_springs_header(stage: Stage, prefix: str) -> None:
+def test_dlq_send_back_keep_timestamp_option_uses_the_timestamp_in_springs_header(
+    stage: Stage, prefix: str
+) -> None:
     earlier, name = NOW_MS - 5 * 3_600_000, f"{prefix}original-timestamp"
     headers = dict(spring("orders", prefix=prefix)) | {name: struct.pack(">q", earlier)}
     stage.little.put((DLQ, 0), b"k", b"v", list(headers.items()))
@@ -265,7 +289,9 @@ def test_keep_timestamp_uses_the_timestamp_in_springs_header(stage: Stage, prefi
     assert [record.timestamp for record in stage.little.read("orders")] == [earlier]
 
 
-def test_keep_timestamp_uses_an_identical_original_where_no_header_has_it(stage: Stage) -> None:
+def test_dlq_send_back_keep_timestamp_option_uses_an_identical_original_where_no_header_has_it(
+    stage: Stage,
+) -> None:
     stage.little.put(("orders", 0), b"k", b"v")
     stage.patch.setattr(in_memory_dead_letters, "NOW_MS", NOW_MS + 60_000)
     stage.little.put((DLQ, 0), b"k", b"v", quarkus_headers("orders", 0, 0, "X", "no"))
@@ -295,7 +321,9 @@ def test_dead_letters_are_repartitioned_if_an_earlier_partition_count_explains_t
     assert sent_partitions(stage) == {key: crc32(key) % 12 for key in KEYS}
 
 
-def test_a_few_keys_rule_out_murmur2_and_the_plan_reports_a_guess(stage: Stage) -> None:
+def test_dlq_send_back_plan_reports_a_guessed_partitioner_when_a_few_keys_rule_out_murmur2(
+    stage: Stage,
+) -> None:
     keys = [b"tenant-%d" % number for number in range(12)]
     fill(stage, 3, keys[:8], lambda key: crc32(key) % 3)
     for key in keys:
@@ -305,7 +333,7 @@ def test_a_few_keys_rule_out_murmur2_and_the_plan_reports_a_guess(stage: Stage) 
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
 
 
-def test_partitioner_that_contradicts_the_samples_is_used_only_on_request(stage: Stage) -> None:
+def test_dlq_send_back_uses_a_partitioner_that_contradicts_the_samples_only_on_request(stage: Stage) -> None:
     fill(stage, 12, KEYS, lambda key: KEYS.index(key) % 12)
     for key in (KEYS[7], b"new"):
         stage.little.put((DLQ, 0), key, b"again")
@@ -316,7 +344,7 @@ def test_partitioner_that_contradicts_the_samples_is_used_only_on_request(stage:
     assert sent_partitions(stage) == {KEYS[7]: 7, b"new": crc32(b"new") % 12}
 
 
-def test_a_resumed_run_keeps_the_partitioner_of_the_records_already_sent(stage: Stage) -> None:
+def test_resumed_dlq_send_back_keeps_the_partitioner_of_the_records_already_sent(stage: Stage) -> None:
     stage.little.make("orders", 3)
     for key in KEYS:
         stage.little.put((DLQ, 0), key, b"again")
@@ -352,7 +380,7 @@ def test_selected_dead_letter_can_be_resent_to_the_same_topic(stage: Stage) -> N
     assert stage.seen == [b"v0", b"v1", b"v1"]
 
 
-def test_a_format_1_journal_still_prevents_duplicates(stage: Stage) -> None:
+def test_format_1_dlq_send_back_journal_still_prevents_duplicates(stage: Stage) -> None:
     fail(stage, 6)
     admin = stage.little.admin
     path = journal_path(stage.folder, admin.cluster_id, DLQ, admin.topics[DLQ].id)

@@ -39,7 +39,7 @@ from tests.tui.builders import topic
 __all__ = ["stage"]
 
 
-def test_repeated_send_back_skips_dead_letters_that_were_already_sent(stage: Stage) -> None:
+def test_repeated_dlq_send_back_skips_dead_letters_that_were_already_sent(stage: Stage) -> None:
     assert stage.send(first=1).sentence == f"Sent 1 dead letter from {DLQ} back to orders."
     assert stage.seen == ALL[:1]
     assert "Not included: 1 dead letter was already sent to orders." in stage.plan().facts
@@ -50,7 +50,7 @@ def test_repeated_send_back_skips_dead_letters_that_were_already_sent(stage: Sta
 
 
 @pytest.mark.parametrize("readable", [(), ("audit",)])
-def test_unreadable_group_is_not_treated_as_absent(stage, readable):
+def test_dlq_send_back_does_not_treat_an_unreadable_group_as_absent(stage, readable):
     admin = stage.little.admin
     offsets = {name: {("orders", 0): 0} for name in ("billing", *readable)}
     InMemoryGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
@@ -60,20 +60,20 @@ def test_unreadable_group_is_not_treated_as_absent(stage, readable):
     assert ("audit" in warnings) == bool(readable)
 
 
-def test_dead_letters_that_arrive_after_planning_are_not_sent(stage: Stage) -> None:
+def test_dlq_send_back_skips_dead_letters_that_arrive_after_planning(stage: Stage) -> None:
     plan = stage.plan()
     stage.little.fail(6)
     stage.apply(plan)
     assert stage.seen == ALL
 
 
-def test_overlapping_plans_send_each_dead_letter_once(stage: Stage) -> None:
+def test_overlapping_dlq_send_back_plans_send_each_dead_letter_once(stage: Stage) -> None:
     for plan in (stage.plan(first=4), stage.plan()):
         assert stage.apply(plan).is_done
     assert stage.seen == ALL
 
 
-def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Stage) -> None:
+def test_dlq_send_back_plan_warns_of_a_compacted_target_and_mentions_a_retry_topic(stage: Stage) -> None:
     InMemoryCluster(stage.little.admin, topics={"orders": {"cleanup.policy": "compact"}})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     operator = stage.operator
@@ -86,7 +86,7 @@ def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Sta
     assert plan.facts[-1].startswith("The retry topic orders-retry-0 exists.")
 
 
-def test_plan_warns_about_a_dead_letter_that_exceeds_max_message_bytes(stage: Stage) -> None:
+def test_dlq_send_back_plan_warns_about_a_dead_letter_that_exceeds_max_message_bytes(stage: Stage) -> None:
     InMemoryCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     stage.little.fail(6, besides=[("long", os.urandom(200))])
@@ -133,7 +133,7 @@ OF_KARAFKA = (
     ],
     ids=["Streams", "Quarkus, value", "Quarkus, key", "Karafka"],
 )
-def test_original_record_is_sent_if_the_dead_letter_lacks_its_key_or_value(
+def test_dlq_send_back_sends_the_original_record_if_the_dead_letter_lacks_its_key_or_value(
     stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
 ) -> None:
     stage.little.put((DLQ, 0), key, value, headers)
@@ -151,14 +151,14 @@ def test_original_record_is_sent_if_the_dead_letter_lacks_its_key_or_value(
     )
 
 
-def test_the_plan_warns_when_the_headers_of_the_application_are_lost(stage: Stage) -> None:
+def test_dlq_send_back_plan_warns_when_the_headers_of_the_application_are_lost(stage: Stage) -> None:
     stage.little.put((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
     assert "1 dead letter will be sent without the application's headers" in " ".join(stage.plan().warnings)
     stage.little.put(("orders", 1), b"key", b"value")
     assert "headers" not in " ".join(stage.plan().warnings)
 
 
-def test_original_deleted_after_planning_is_reported_as_unsendable(stage: Stage) -> None:
+def test_dlq_send_back_reports_an_original_deleted_after_planning_as_unsendable(stage: Stage) -> None:
     stage.little.put((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
     stage.little.put(("orders", 1), b"key", b"value")
     plan = stage.plan(only=(0, 6))
@@ -166,7 +166,7 @@ def test_original_deleted_after_planning_is_reported_as_unsendable(stage: Stage)
     assert stage.apply(plan).sentence.endswith("The rest could not be sent.")
 
 
-def test_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> None:
+def test_dlq_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> None:
     admin = stage.little.admin
     admin.put(DLQ, ((1,), (2,)), topic_id=admin.topics[DLQ].id, leaderless=(1,))
     assert stage.send(first=1).is_done
@@ -176,7 +176,7 @@ def test_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> N
     assert stage.seen == ALL
 
 
-def test_send_back_respects_the_rate_limit(stage: Stage) -> None:
+def test_dlq_send_back_respects_the_rate_limit(stage: Stage) -> None:
     times: list[float] = []
     stage.apply(
         stage.plan(rate=2),
@@ -186,7 +186,7 @@ def test_send_back_respects_the_rate_limit(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("has_effect", [True, False])
-def test_lost_commit_response_is_resolved_by_reading_the_target_topic(
+def test_lost_dlq_send_back_commit_response_is_resolved_by_reading_the_target_topic(
     stage: Stage, *, has_effect: bool
 ) -> None:
     stage.break_off(ApiKey.END_TXN, has_effect=has_effect)
@@ -195,14 +195,14 @@ def test_lost_commit_response_is_resolved_by_reading_the_target_topic(
     assert stage.seen == ALL
 
 
-def test_plan_warns_of_duplicates_if_the_last_batch_cannot_be_verified(stage: Stage) -> None:
+def test_dlq_send_back_plan_warns_of_duplicates_if_the_last_batch_cannot_be_verified(stage: Stage) -> None:
     stage.break_off(ApiKey.END_TXN, has_effect=True)
     stage.little.logs["orders", 0][0].data = stage.little.logs[DLQ, 0][0].data
     assert "The outcome of that batch is unknown, so it may be duplicated." in " ".join(stage.plan().warnings)
     assert stage.send().sentence.startswith("Sent 6 dead letters")
 
 
-def test_only_the_last_batch_is_duplicated_without_transactions(stage: Stage) -> None:
+def test_dlq_send_back_without_transactions_duplicates_only_the_last_batch(stage: Stage) -> None:
     stage.little.allows_transactions = False
     assert "After an interruption, the last batch (up to 2 records) may be duplicated." in " ".join(
         stage.plan().warnings
@@ -213,14 +213,14 @@ def test_only_the_last_batch_is_duplicated_without_transactions(stage: Stage) ->
     assert stage.seen == sorted([*ALL[:2], *ALL])
 
 
-def test_plan_does_not_promise_exactly_once_without_read_on_the_target(stage: Stage) -> None:
+def test_dlq_send_back_plan_does_not_promise_exactly_once_without_read_on_the_target(stage: Stage) -> None:
     stage.little.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
     plan = stage.plan()
     assert "each record once" not in " ".join(plan.facts)
     assert "the last batch cannot be checked and may be duplicated." in " ".join(plan.warnings)
 
 
-def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stage) -> None:
+def test_batch_that_is_refused_is_aborted_and_sent_by_the_next_dlq_send_back(stage: Stage) -> None:
     def refuse(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 2 of 6.":
             stage.little.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
@@ -238,7 +238,7 @@ def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stag
     assert stage.seen == ALL
 
 
-def test_interrupt_lets_the_in_flight_batch_finish(stage: Stage) -> None:
+def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) -> None:
     plan = stage.plan()
 
     async def interrupted() -> None:
@@ -253,7 +253,9 @@ def test_interrupt_lets_the_in_flight_batch_finish(stage: Stage) -> None:
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
-def test_cause_whose_trial_record_fails_again_is_skipped_and_others_are_sent(stage: Stage) -> None:
+def test_dlq_send_back_skips_a_failure_cause_whose_trial_record_fails_again_and_sends_the_others(
+    stage: Stage,
+) -> None:
     for number in (6, 7):
         stage.little.fail(number, "too late")
 
@@ -275,13 +277,13 @@ def open_transaction(stage: Stage) -> Stored:
     return stored
 
 
-def test_records_behind_an_open_transaction_are_not_reported_as_absent(stage: Stage) -> None:
+def test_dlq_send_back_does_not_report_records_behind_an_open_transaction_as_absent(stage: Stage) -> None:
     stage.little.logs[DLQ, 0][0].state = "open"
     with pytest.raises(NoResponseError, match="an open transaction holds back 6 offsets"):
         stage.plan()
 
 
-def test_a_run_that_ends_at_an_open_transaction_is_incomplete(stage: Stage) -> None:
+def test_dlq_send_back_that_ends_at_an_open_transaction_is_incomplete(stage: Stage) -> None:
     stage.little.logs[DLQ, 0][4].state = "open"
     outcome = stage.send(without_transactions=True)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, ALL[:4])
@@ -292,7 +294,9 @@ def test_a_run_that_ends_at_an_open_transaction_is_incomplete(stage: Stage) -> N
     ("lasts_s", "reason"),
     [(600, "Cannot tell if the first record failed again: an open transaction"), (6, "failed again, so")],
 )
-def test_a_trial_behind_an_open_transaction_does_not_pass(stage: Stage, lasts_s: int, reason: str) -> None:
+def test_dlq_send_back_trial_behind_an_open_transaction_does_not_pass(
+    stage: Stage, lasts_s: int, reason: str
+) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 6.":
             stored = open_transaction(stage)
@@ -311,7 +315,7 @@ def test_a_trial_behind_an_open_transaction_does_not_pass(stage: Stage, lasts_s:
         (0, "failed again, so"),
     ],
 )
-def test_a_trial_does_not_pass_if_a_partition_was_unreadable_at_its_start(
+def test_dlq_send_back_trial_does_not_pass_if_a_partition_was_unreadable_at_its_start(
     stage: Stage, returns_to: int, reason: str
 ) -> None:
     little = stage.little
@@ -329,7 +333,7 @@ def test_a_trial_does_not_pass_if_a_partition_was_unreadable_at_its_start(
     assert reason in outcome.sentence
 
 
-def test_a_trial_does_not_pass_if_a_new_batch_is_corrupt(stage: Stage) -> None:
+def test_dlq_send_back_trial_does_not_pass_if_a_new_batch_is_corrupt(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 6.":
             stage.little.fail(0)
@@ -344,7 +348,7 @@ def test_a_trial_does_not_pass_if_a_new_batch_is_corrupt(stage: Stage) -> None:
     )
 
 
-def test_unsendable_dead_letters_are_skipped_and_the_plan_explains_why(stage: Stage) -> None:
+def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains_why(stage: Stage) -> None:
     little = stage.little
     little.fail(6, besides=[("ktui-sent-back", b"1")])
     little.fail(7, besides=[("ktui-sent-back", b"2")])
@@ -378,7 +382,7 @@ def test_unsendable_dead_letters_are_skipped_and_the_plan_explains_why(stage: St
         stage.plan()
 
 
-def test_guards_check_the_target_topics_named_in_headers(stage: Stage) -> None:
+def test_dlq_send_back_applies_topic_protection_to_the_target_topics_in_headers(stage: Stage) -> None:
     stage.target = ConnectionConfig(protected_topics=("orders",))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
     stage.target = ConnectionConfig()
@@ -387,7 +391,7 @@ def test_guards_check_the_target_topics_named_in_headers(stage: Stage) -> None:
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
 
 
-def test_truncated_journal_line_is_ignored_but_a_corrupt_line_is_an_error(stage: Stage) -> None:
+def test_dlq_send_back_journal_ignores_a_truncated_line_but_rejects_a_corrupt_line(stage: Stage) -> None:
     stage.send(first=2)
     stage.journal.write_text(stage.journal.read_text() + '{"letters":[[0,')
     stage.send(first=2)
@@ -397,7 +401,7 @@ def test_truncated_journal_line_is_ignored_but_a_corrupt_line_is_an_error(stage:
         stage.plan()
 
 
-def test_concurrent_send_back_is_refused(stage: Stage) -> None:
+def test_concurrent_dlq_send_back_is_refused(stage: Stage) -> None:
     stage.send(first=1)
     with (
         Journal.lock(stage.journal),
@@ -413,7 +417,9 @@ def test_concurrent_send_back_is_refused(stage: Stage) -> None:
      ({"only": (0, 6)}, "no matching dead letter at 0:6"),
      ({"to": "nowhere"}, "Topic nowhere does not exist"), ({"topic": "nowhere"}, "Topic nowhere does not exist")],
 )  # fmt: skip
-def test_unknown_cause_offset_or_topic_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
+def test_dlq_send_back_refuses_an_unknown_failure_cause_offset_or_topic(
+    stage: Stage, given: dict[str, Any], said: str
+) -> None:
     with pytest.raises(RequestError, match=said) as caught:
         stage.plan(**given)
     assert not isinstance(caught.value, NothingToDoError)
@@ -423,19 +429,19 @@ def test_unknown_cause_offset_or_topic_is_refused(stage: Stage, given: dict[str,
     "given",
     [{"causes": ("x",)}, {"first": 0}, {"rate": 0}, {"wait_s": 3_601}, {"to": DLQ}, {"partitioner": "x"}],
 )
-def test_invalid_send_back_options_are_rejected(given: dict[str, Any]) -> None:
+def test_invalid_dlq_send_back_options_are_rejected(given: dict[str, Any]) -> None:
     change = SendBack(DLQ, **given)
     with pytest.raises(ConfigError):
         operation_for(change).check(change)
 
 
-def test_planning_does_not_fence_another_run(stage: Stage) -> None:
+def test_planning_a_dlq_send_back_does_not_fence_another_dlq_send_back(stage: Stage) -> None:
     """Like Redpanda, the fake raises the epoch for every InitProducerId, even with an invalid timeout."""
     assert "may be duplicated" not in " ".join(stage.plan().warnings)
     assert stage.little.epoch == 0
 
 
-def test_a_server_without_transactions_gets_plain_writes(stage: Stage) -> None:
+def test_dlq_send_back_uses_plain_writes_on_a_server_without_transactions(stage: Stage) -> None:
     del stage.little.admin.link.answers[ApiKey.END_TXN]
     stage.send()
     assert stage.seen == ALL

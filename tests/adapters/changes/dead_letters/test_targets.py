@@ -40,21 +40,21 @@ def partitions(
 
 @pytest.mark.parametrize("hashed", [java, crc32])
 @pytest.mark.parametrize("written_with", [3, 8], ids=["before it grew", "since it grew"])
-def test_key_hash_chooses_the_partition_after_the_topic_has_grown(
+def test_key_hash_chooses_the_dlq_send_back_partition_after_the_topic_has_grown(
     hashed: Callable[[bytes], int], written_with: int
 ) -> None:
     grown = target(8, lambda key: hashed(key) % written_with)
     assert partitions(grown, lambda key: hashed(key) % 3) == [hashed(key) % 8 for key in KEYS]
 
 
-def test_partitions_that_an_application_chooses_itself_are_kept() -> None:
+def test_dlq_send_back_keeps_partitions_that_the_application_chose_itself() -> None:
     for seed in range(30):
         chance = random.Random(seed)
         own = target(8, lambda key, chance=chance: chance.randrange(8))
         assert set(partitions(own, lambda key: 2)) == {2}
 
 
-def test_key_or_round_robin_chooses_the_partition_if_the_original_is_missing() -> None:
+def test_dlq_send_back_partitions_by_key_or_round_robin_if_the_original_record_is_missing() -> None:
     small = target(2, lambda key: 0)
     assert {small.partition_for(key, 5, 0) for key in KEYS} == {0}
     unseen = [b"new-" + key for key in KEYS]
@@ -63,12 +63,12 @@ def test_key_or_round_robin_chooses_the_partition_if_the_original_is_missing() -
     assert [small.partition_for(None, None, turn) for turn in range(3)] == [0, 1, 0]
 
 
-def test_mixed_partitioners_are_not_mistaken_for_topic_growth() -> None:
+def test_dlq_send_back_does_not_mistake_mixed_partitioners_for_topic_growth() -> None:
     mixed = target(12, lambda key: (java if key in KEYS[:10] else crc32)(key) % 12)
     assert partitions(mixed, lambda key: crc32(key) % 12) == [crc32(key) % 12 for key in KEYS]
 
 
-def test_single_dead_letter_is_no_evidence_of_topic_growth() -> None:
+def test_single_dead_letter_is_not_evidence_of_added_partitions() -> None:
     steady = target(12, lambda key: java(key) % 12)
     for came_from in range(12):
         for key in KEYS:
@@ -81,7 +81,7 @@ def test_single_dead_letter_is_repartitioned_if_the_samples_show_growth() -> Non
         assert partitions(grown, lambda key: java(key) % 3, [key]) == [java(key) % 8]
 
 
-def test_growth_from_one_partition_is_detected() -> None:
+def test_dlq_send_back_detects_topic_growth_from_one_partition() -> None:
     grown = target(6, lambda key: crc32(key) % 6)
     assert partitions(grown, lambda key: 0) == [crc32(key) % 6 for key in KEYS]
     assert set(partitions(target(6, lambda key: 0), lambda key: 0)) == {0}

@@ -25,7 +25,7 @@ RESET, TIMEOUT = "share.auto.offset.reset", "consumer.session.timeout.ms"
         ("biling", "share", RESET, "does not exist"),
     ],
 )
-async def test_the_plan_warns_about_a_config_that_has_no_effect(
+async def test_plan_warns_about_a_group_config_that_has_no_effect(
     admin: FakeAdmin, operator_of: Make, group: str, kind: str, key: str, expected: str | None
 ) -> None:
     with_groups(admin).types["billing"] = kind

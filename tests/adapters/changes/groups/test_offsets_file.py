@@ -27,7 +27,7 @@ def test_offsets_csv_round_trips(tmp_path: Path, groups: tuple[str, ...]) -> Non
     assert read_offsets(file, groups) == offsets
 
 
-def test_offsets_of_other_groups_are_ignored_with_a_note(tmp_path: Path) -> None:
+def test_offsets_file_import_ignores_other_groups_with_a_notice(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("billing,orders,0,5\nother,orders,0,6\n")
     notes: list[str] = []

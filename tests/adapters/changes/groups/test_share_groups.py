@@ -57,7 +57,7 @@ async def test_share_partition_without_lag_is_treated_as_at_the_log_end(operator
     ],
     ids=["time", "time after the last record", "file beyond the end", "file with one partition"],
 )
-async def test_a_reset_by_time_or_from_a_file_sets_start_offsets_within_the_log(
+async def test_share_group_reset_by_time_or_from_a_file_sets_start_offsets_within_the_log(
     groups: InMemoryGroups, operator_of: Make, change: ResetOffsets, offsets: Mapping[tuple[str, int], int]
 ) -> None:
     operator = operator_of()
@@ -69,13 +69,13 @@ async def test_a_reset_by_time_or_from_a_file_sets_start_offsets_within_the_log(
 
 
 @pytest.mark.usefixtures("groups")
-async def test_a_deletion_lists_the_offsets_that_restore_the_groups_position(operator_of: Make) -> None:
+async def test_share_group_deletion_lists_the_offsets_that_restore_its_position(operator_of: Make) -> None:
     planned = (await operator_of().plan(DeleteGroupOffsets("billing", ("orders",)))).change
     assert isinstance(planned, DeleteGroupOffsets)
     assert planned.offsets == ((*FIRST, 10), (*SECOND, 4))
 
 
-async def test_a_partition_at_the_target_is_reset_to_discard_later_acknowledgements(
+async def test_share_group_reset_also_resets_a_partition_at_the_target_to_discard_later_acknowledgements(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.share_lags[FIRST] = 3
@@ -84,7 +84,7 @@ async def test_a_partition_at_the_target_is_reset_to_discard_later_acknowledgeme
 
 
 @pytest.mark.parametrize("lag", [2, -1], ids=["acknowledged out of order", "unknown lag"])
-async def test_a_skip_is_refused_if_the_next_record_is_unknown(
+async def test_skipping_a_record_in_a_share_group_is_refused_if_the_next_record_is_unknown(
     groups: InMemoryGroups, operator_of: Make, lag: int
 ) -> None:
     groups.share_lags[SECOND] = lag
@@ -104,7 +104,7 @@ async def test_nothing_is_sent_if_the_share_group_is_gone_after_the_plan(
     assert (caught.value.code, groups.admin.link.changes) == (ErrorCode.GROUP_ID_NOT_FOUND, [])
 
 
-async def test_member_that_joins_just_before_the_request_fails_the_reset(
+async def test_member_that_joins_just_before_the_request_fails_the_share_group_reset(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.errors[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = [ErrorCode.NON_EMPTY_GROUP]
@@ -113,7 +113,7 @@ async def test_member_that_joins_just_before_the_request_fails_the_reset(
         await operator.apply(await operator.plan(TO_EARLIEST), typed="yes")
 
 
-async def test_after_a_lost_response_a_trailing_start_offset_is_no_evidence(
+async def test_trailing_share_group_start_offset_does_not_confirm_a_reset_after_a_lost_response(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.breaks[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = ConnectionLostError("closed")

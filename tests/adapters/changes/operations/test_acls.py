@@ -227,7 +227,7 @@ def test_each_resource_and_operation_pair_becomes_one_acl() -> None:
     assert text == " ".join(of_each)
 
 
-async def test_deleting_a_role_tolerates_a_shared_acl_that_is_already_gone(stage: Stage) -> None:
+async def test_deleting_a_client_role_tolerates_a_shared_acl_that_is_already_gone(stage: Stage) -> None:
     """Removing the producer role leaves a consumer without Describe, which Read implies."""
     words = "--allow-principal User:alice --consumer --topic orders --group billing"
     stage.groups.rules = [READ, replace(READ, kind="Group", name="billing")]

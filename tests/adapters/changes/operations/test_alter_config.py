@@ -59,7 +59,7 @@ async def test_retention_warning_states_the_new_limit_with_its_unit(
     assert limit in warning
 
 
-async def test_a_default_that_reaches_protected_topics_names_them(
+async def test_default_config_change_lists_the_protected_topics_that_it_affects(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     InMemoryCluster(admin)
@@ -115,7 +115,7 @@ async def test_cluster_wide_configs_are_read_from_any_responsive_broker(admin: F
         await read_configs(admin, ConfigOwner.all_brokers())
 
 
-async def test_undo_is_unknown_if_the_current_configs_are_unreadable(
+async def test_config_undo_command_is_unknown_if_the_current_configs_are_unreadable(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_orders(admin)
@@ -141,7 +141,7 @@ async def test_config_value_is_verified_regardless_of_its_formatting(
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
-async def test_previously_unknown_value_is_no_evidence_of_a_change(
+async def test_previously_unknown_config_value_is_no_evidence_of_a_change(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     """The first reads fail, the change is lost, and then the broker reports its unchanged value."""

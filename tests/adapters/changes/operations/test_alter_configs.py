@@ -130,7 +130,7 @@ async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
     assert retentions(cluster) == ["1000", "1000", None]
 
 
-def test_single_owner_builds_a_single_alter_config() -> None:
+def test_bulk_config_change_for_one_resource_becomes_a_single_alter_config() -> None:
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 

@@ -28,7 +28,7 @@ from tests.support.patience import patient
 MANY = PlacementPlan(tuple(Move((f"topic-{number}", 0), (1,), (2,), 10) for number in range(2_000)), ())
 
 
-async def test_balance_skips_protected_topics_and_moves_the_others() -> None:
+async def test_partition_rebalance_skips_protected_topics_and_moves_the_others() -> None:
     cluster = UnevenCluster()
     executor = cluster.executor(ConnectionConfig(protected_topics=("ORD*",)))
     plan = await executor.plan(BalanceDisks())
@@ -40,7 +40,7 @@ async def test_balance_skips_protected_topics_and_moves_the_others() -> None:
     assert sorted(cluster.replica_counts()) == [2, 3, 3, 4]
 
 
-async def test_the_guard_still_checks_each_moved_topic() -> None:
+async def test_partition_rebalance_checks_topic_protection_for_each_moved_topic() -> None:
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks())
     with pytest.raises(GuardError, match="is protected"):
@@ -55,7 +55,9 @@ async def test_the_guard_still_checks_each_moved_topic() -> None:
         (ConnectionConfig(environment="production"), GuardName.LOCKED),
     ],
 )
-async def test_the_guards_of_the_resuming_profile_apply(target: ConnectionConfig, guard: GuardName) -> None:
+async def test_resumed_partition_rebalance_applies_the_restrictions_of_the_current_profile(
+    target: ConnectionConfig, guard: GuardName
+) -> None:
     cluster = UnevenCluster()
     change = (await cluster.executor().plan(BalanceDisks())).change
     assert isinstance(change, BalanceDisks)
@@ -68,7 +70,7 @@ async def test_the_guards_of_the_resuming_profile_apply(target: ConnectionConfig
     assert (refused.value.guard, cluster.started, cluster.audit()[-1]["phase"]) == (guard, [], "refused")
 
 
-async def test_a_partition_that_moved_since_planning_stops_the_balance() -> None:
+async def test_partition_that_moved_since_planning_stops_the_partition_rebalance() -> None:
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks())
     assert isinstance(plan.change, BalanceDisks)
@@ -78,7 +80,7 @@ async def test_a_partition_that_moved_since_planning_stops_the_balance() -> None
     assert (cluster.started, cluster.journal()) == ([], None)
 
 
-async def test_a_run_that_was_saved_since_planning_stops_the_balance() -> None:
+async def test_partition_rebalance_stops_if_another_batched_reassignment_was_saved_after_planning() -> None:
     cluster = UnevenCluster()
     plan, other = [await cluster.executor().plan(BalanceDisks()) for _ in range(2)]
     assert isinstance(other.change, BalanceDisks)
@@ -90,7 +92,7 @@ async def test_a_run_that_was_saved_since_planning_stops_the_balance() -> None:
     assert refused.value.guard is GuardName.UNFINISHED_BALANCE
 
 
-async def test_a_plan_without_moves_cannot_be_applied() -> None:
+async def test_rebalance_plan_without_reassignments_cannot_be_applied() -> None:
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks(below=0.9))
     with pytest.raises(NothingToDoError):
@@ -98,7 +100,7 @@ async def test_a_plan_without_moves_cannot_be_applied() -> None:
     assert cluster.audit() == []
 
 
-async def test_many_topics_cost_one_permission_request_one_refusal_and_a_short_audit_entry(
+async def test_rebalancing_many_topics_costs_one_permission_request_one_refusal_and_a_short_audit_entry(
     admin: FakeAdmin, operator_of: Callable[..., Any]
 ) -> None:
     def metadata(request: Any) -> Mapping[str, Any]:
@@ -119,7 +121,7 @@ async def test_many_topics_cost_one_permission_request_one_refusal_and_a_short_a
     assert len(json.dumps(parameters)) < 1_000
 
 
-async def test_cancelling_the_plan_stops_the_planner(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_cancelling_a_rebalance_plan_stops_the_planner(monkeypatch: pytest.MonkeyPatch) -> None:
     has_begun, has_ended = threading.Event(), threading.Event()
 
     def plan_forever(_layout: object, _goal: object, progress: Callable[[float], None]) -> None:
@@ -149,7 +151,7 @@ async def test_cancelling_the_plan_stops_the_planner(monkeypatch: pytest.MonkeyP
     ],
     ids=["one receiver", "one sender", "in parallel"],
 )
-def test_the_busiest_broker_decides_the_estimate(
+def test_busiest_broker_determines_the_rebalance_time_estimate(
     pairs: list[tuple[tuple[int], tuple[int]]], seconds: int
 ) -> None:
     moves = [Move(("orders", index), before, after, 1_000) for index, (before, after) in enumerate(pairs)]

@@ -160,7 +160,7 @@ async def test_create_connector_sends_its_config_and_rejects_duplicates_and_mask
     }
 
 
-async def test_source_offsets_are_compared_regardless_of_field_order(
+async def test_connector_source_offsets_are_compared_regardless_of_field_order(
     stub: StubWorker, operator: ChangeExecutor, tmp_path: Path
 ) -> None:
     """Connect workers return the fields of a partition in arbitrary order."""
@@ -180,7 +180,7 @@ async def test_source_offsets_are_compared_regardless_of_field_order(
         await operator.plan(change)
 
 
-async def test_offset_reset_mentions_externally_stored_offsets(
+async def test_connector_offset_reset_mentions_externally_stored_offsets(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED", kind="source")
@@ -211,7 +211,7 @@ async def test_connector_offsets_can_be_changed_only_while_stopped(stub: StubWor
     assert stub.offsets == []
 
 
-async def test_the_undo_of_the_first_offsets_names_the_connector(
+async def test_undo_for_the_first_offsets_of_a_connector_mentions_the_connector(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED")

@@ -49,7 +49,7 @@ def make(stub: StubWorker, tmp_path: Path) -> Make:
     return change
 
 
-async def test_restart_affects_only_failed_instances(stub: StubWorker, make: Make) -> None:
+async def test_connector_restart_affects_only_failed_instances(stub: StubWorker, make: Make) -> None:
     outcome = await make(RestartConnector)
     assert outcome == ChangeOutcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
@@ -66,7 +66,9 @@ async def test_connector_that_fails_again_after_a_restart_is_reported_with_its_c
     assert outcome == ChangeOutcome(OutcomeState.INCOMPLETE, text)
 
 
-async def test_tasks_are_restarted_individually_before_kafka_3(stub: StubWorker, make: Make) -> None:
+async def test_connector_tasks_are_restarted_individually_before_kafka_3(
+    stub: StubWorker, make: Make
+) -> None:
     stub.restarts_alone = True
     assert await make(RestartConnector) == ChangeOutcome(
         OutcomeState.DONE, "to-s3 was restarted and is running."
@@ -87,7 +89,9 @@ async def test_connector_without_tasks_is_resumed(stub: StubWorker, make: Make) 
     assert await make(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
 
 
-async def test_resume_reports_tasks_that_had_failed_before_the_pause(stub: StubWorker, make: Make) -> None:
+async def test_connector_resume_reports_tasks_that_had_failed_before_the_pause(
+    stub: StubWorker, make: Make
+) -> None:
     stub.put("to-s3", "PAUSED", "FAILED", state="PAUSED")
     stub.takes_effect = False
     making = asyncio.create_task(make(ResumeConnector))
@@ -121,7 +125,7 @@ async def test_accepted_connector_change_without_effect_is_incomplete(
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_nothing_is_sent_to_a_worker_of_another_cluster(
+async def test_nothing_is_sent_to_a_connect_worker_of_another_cluster(
     stub: StubWorker, make: Make, kind: type[ConnectorChange]
 ) -> None:
     stub.refuses["GET /"] = (200, {"kafka_cluster_id": "other"})

@@ -24,7 +24,7 @@ from tests.adapters.changes.in_memory_groups import with_groups
         (DeleteRecords("orders", 4, partitions=(1,)), []),
     ],
 )
-async def test_groups_that_lose_unread_records_are_named(
+async def test_delete_records_plan_lists_the_groups_that_lose_unread_records(
     admin: FakeAdmin, operator_of: Make, change: DeleteRecords, losses: list[tuple[str, str]]
 ) -> None:
     with_groups(admin).offsets["audit"] = {("orders", 0): 0, ("orders", 1): 9}
@@ -33,14 +33,18 @@ async def test_groups_that_lose_unread_records_are_named(
     assert re.findall(r"(\w+) \(up to (\d+)", " ".join(plan.warnings)) == losses
 
 
-async def test_groups_that_cannot_be_listed_are_unknown(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_delete_records_plan_reports_affected_groups_as_unknown_if_they_cannot_be_listed(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     with_groups(admin)
     del admin.link.answers[ApiKey.LIST_GROUPS]
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "Cannot determine which groups" in plan.warnings[-1]
 
 
-async def test_a_coordinator_that_moves_during_the_search_is_reported(admin, operator_of):
+async def test_delete_records_plan_reports_a_coordinator_that_moves_during_the_group_search(
+    admin, operator_of
+):
     groups = with_groups(admin)
     admin.brokers = {1: "one:9092"}
     fetch = admin.link.answers[ApiKey.OFFSET_FETCH]
@@ -55,7 +59,7 @@ async def test_a_coordinator_that_moves_during_the_search_is_reported(admin, ope
     assert "groups could not be checked" in " ".join(plan.warnings)
 
 
-async def test_a_deletion_by_time_is_refused_if_the_log_was_truncated_after_planning(
+async def test_record_deletion_by_time_is_refused_if_the_log_was_truncated_after_planning(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)
@@ -67,7 +71,7 @@ async def test_a_deletion_by_time_is_refused_if_the_log_was_truncated_after_plan
     assert not cluster.cut
 
 
-async def test_a_deletion_by_time_does_not_claim_that_no_older_records_remain(
+async def test_record_deletion_by_time_does_not_claim_that_no_older_records_remain(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)

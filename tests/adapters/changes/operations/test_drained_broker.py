@@ -26,7 +26,7 @@ def cluster(admin: FakeAdmin) -> InMemoryCluster:
     return InMemoryCluster(admin, hidden={"secret": 3})
 
 
-async def test_hidden_replicas_are_reported_in_the_plan_and_the_outcome(
+async def test_broker_drain_reports_hidden_replicas_in_the_plan_and_the_outcome(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
@@ -37,7 +37,7 @@ async def test_hidden_replicas_are_reported_in_the_plan_and_the_outcome(
     assert outcome.notes == (REMAIN,)
 
 
-async def test_drain_with_only_hidden_replicas_is_an_authorization_error(
+async def test_broker_drain_with_only_hidden_replicas_is_an_authorization_error(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     operator, nothing = operator_of(), Reassign({}, drained=2)
@@ -48,7 +48,7 @@ async def test_drain_with_only_hidden_replicas_is_an_authorization_error(
         await operator.plan(nothing)
 
 
-async def test_drain_warns_if_the_broker_cannot_be_checked(
+async def test_broker_drain_warns_if_the_broker_cannot_be_checked(
     cluster: InMemoryCluster, admin: FakeAdmin, operator_of: Make
 ) -> None:
     """A drained broker is often down and cannot be inspected. That is a warning, not a failure."""
@@ -66,7 +66,7 @@ async def test_drain_warns_if_the_broker_cannot_be_checked(
     assert plan.warnings[0] == outcome.notes[0]
 
 
-async def test_finished_reassignments_are_reported_if_the_final_check_fails(
+async def test_broker_drain_reports_finished_reassignments_if_its_final_check_fails(
     cluster: InMemoryCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def silence() -> ClusterInfo:
@@ -79,7 +79,7 @@ async def test_finished_reassignments_are_reported_if_the_final_check_fails(
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
 
 
-async def test_drain_is_done_if_the_broker_has_no_hidden_replicas(
+async def test_broker_drain_is_done_if_the_broker_has_no_hidden_replicas(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     cluster.hidden, cluster.gone = {}, {"deleted": 2}
@@ -89,7 +89,7 @@ async def test_drain_is_done_if_the_broker_has_no_hidden_replicas(
 
 
 @pytest.mark.parametrize("waits", [True, False])
-async def test_a_repeated_drain_fails_only_if_it_was_to_leave_the_broker_empty(
+async def test_repeated_broker_drain_fails_only_if_it_was_to_leave_the_broker_empty(
     cluster: InMemoryCluster, operator_of: Make, waits: bool
 ) -> None:
     operator, cluster.hidden = operator_of(), {}

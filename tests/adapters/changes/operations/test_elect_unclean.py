@@ -30,7 +30,7 @@ THREE = OfflinePartition(0, 5, (Candidate(3, 10), Candidate(1, 15), Candidate(2,
     ("in_sync", "last_leader", "winner"),
     [((DOWN,), None, 3), ((1, 2), None, 1), ((), 2, 2), ((DOWN,), 2, 3), ((), DOWN, 3)],
 )
-def test_the_winner_follows_the_controllers_order(
+def test_unclean_election_predicts_the_new_leader_in_the_order_that_the_controller_uses(
     in_sync: tuple[int, ...], last_leader: int | None, winner: int
 ) -> None:
     candidate = replace(THREE, in_sync=in_sync, last_leader=last_leader).winner
@@ -54,7 +54,7 @@ def test_the_winner_follows_the_controllers_order(
         (None, 40, {"ahead": 25}, None),
     ],
 )
-def test_the_loss_is_a_lower_bound_or_unknown(
+def test_unclean_election_data_loss_is_a_lower_bound_or_unknown(
     end: int | None, observed: int | None, commits: dict[str, int], lost: int | None
 ) -> None:
     forecast = ElectionForecast(THREE, Candidate(3, end), observed, commits)
@@ -66,7 +66,7 @@ def test_the_loss_is_a_lower_bound_or_unknown(
     ("end", "observed", "commits", "lost"),
     [(40, 40, {}, 0), (40, None, {}, 0), (0, 40, {}, 40), (0, None, {"ahead": 25}, 25), (None, 40, {}, None)],
 )
-def test_an_in_sync_leader_loses_nothing_only_if_its_log_is_long_enough(
+def test_unclean_election_of_an_in_sync_replica_is_lossless_only_if_its_log_is_long_enough(
     end: int | None, observed: int | None, commits: dict[str, int], lost: int | None
 ) -> None:
     forecast = ElectionForecast(THREE, Candidate(DOWN, end), observed, commits)
@@ -74,7 +74,7 @@ def test_an_in_sync_leader_loses_nothing_only_if_its_log_is_long_enough(
     assert (plan_text.total_loss([forecast]) == "No committed records are lost.") == (lost == 0)
 
 
-def test_a_plan_for_several_partitions_starts_with_the_total_loss() -> None:
+def test_unclean_election_plan_for_several_partitions_starts_with_the_total_loss() -> None:
     forecasts = [
         ElectionForecast(replace(THREE, index=i), THREE.winner, seen) for i, seen in enumerate((40, None))
     ]
@@ -83,7 +83,7 @@ def test_a_plan_for_several_partitions_starts_with_the_total_loss() -> None:
     )
 
 
-def test_a_loss_that_depends_on_a_commit_says_so() -> None:
+def test_unclean_election_plan_says_when_data_loss_depends_on_a_commit() -> None:
     forecast = ElectionForecast(THREE, THREE.winner, None, {"ahead": 25})
     assert (
         plan_text.describe_loss(forecast) == "at least 15 offsets, if the commit of group ahead (25) is valid"
@@ -91,7 +91,7 @@ def test_a_loss_that_depends_on_a_commit_says_so() -> None:
     assert plan_text.total_loss([forecast]).startswith("If the committed offsets are valid, the loss is")
 
 
-async def test_no_plan_is_made_while_the_in_sync_broker_is_shutting_down(
+async def test_unclean_election_is_not_planned_while_the_in_sync_broker_is_shutting_down(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)
@@ -100,7 +100,7 @@ async def test_no_plan_is_made_while_the_in_sync_broker_is_shutting_down(
         await operator_of().plan(SEEN)
 
 
-def test_the_plan_names_the_longer_log_and_the_groups_past_the_end() -> None:
+def test_unclean_election_plan_mentions_the_longer_log_and_the_groups_past_the_end() -> None:
     partition = replace(THREE, candidates=tuple(replace(one, last_epoch=4) for one in THREE.candidates))
     forecast = ElectionForecast(partition, partition.winner, None, {"ahead": 25, "caught-up": 10})
     text = " ".join(plan_text.plan_warnings("orders", [forecast], knows_all_groups=True))
@@ -121,7 +121,7 @@ def test_the_plan_names_the_longer_log_and_the_groups_past_the_end() -> None:
         ((150, 1), (150, 1), False, False),
     ],
 )
-def test_logs_rank_by_epoch_before_length(
+def test_unclean_election_ranks_replica_logs_by_epoch_before_length(
     first: tuple[int, int | None],
     second: tuple[int, int | None],
     advises_a_stop: bool,
@@ -140,7 +140,7 @@ def test_logs_rank_by_epoch_before_length(
     ("in_sync", "is_elr", "needs_both"),
     [((1, 2), True, True), ((2,), True, True), ((1,), True, False), ((1, 2), False, False)],
 )
-def test_a_crash_needs_the_whole_elr_and_the_last_leader(
+def test_crash_recovery_advice_requires_every_eligible_leader_replica_and_the_last_leader(
     in_sync: tuple[int, ...], is_elr: bool, needs_both: bool
 ) -> None:
     advice = plan_text.recovery_advice([replace(THREE, in_sync=in_sync, last_leader=1, is_elr=is_elr)])
@@ -165,7 +165,7 @@ async def test_unclean_election_outcome_reports_the_data_loss(
 @pytest.mark.parametrize(
     "observed", [LastEndOffsets(SECOND_ID, {0: (40, 0)}), LastEndOffsets(FIRST_ID, {0: (40, -3)})]
 )
-async def test_an_offset_from_an_earlier_log_is_ignored(
+async def test_unclean_election_ignores_an_offset_from_an_earlier_log(
     admin: FakeAdmin, operator_of: Executors, observed: LastEndOffsets
 ) -> None:
     with_offline_orders(admin)
@@ -173,7 +173,7 @@ async def test_an_offset_from_an_earlier_log_is_ignored(
     assert "loss: unknown" in plan.facts[2]
 
 
-async def test_an_unreadable_replica_still_wins_and_its_loss_is_unknown(
+async def test_unreadable_replica_still_wins_an_unclean_election_with_unknown_data_loss(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)
@@ -186,7 +186,7 @@ async def test_an_unreadable_replica_still_wins_and_its_loss_is_unknown(
     assert any("cannot read the end offset on broker 2" in warning for warning in plan.warnings)
 
 
-async def test_a_replica_in_a_failed_log_directory_is_no_candidate(
+async def test_replica_in_a_failed_log_directory_is_not_an_unclean_election_candidate(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)
@@ -206,7 +206,7 @@ async def test_a_replica_in_a_failed_log_directory_is_no_candidate(
     ],
     ids=["winner-stops", "in-sync-broker-returns", "winner-is-unreadable", "has-a-leader", "log-is-wiped"],
 )
-async def test_nothing_is_sent_once_the_plan_is_outdated(
+async def test_unclean_election_is_not_sent_once_its_plan_is_outdated(
     admin: FakeAdmin,
     operator_of: Executors,
     paths: ChangePaths,
@@ -224,7 +224,7 @@ async def test_nothing_is_sent_once_the_plan_is_outdated(
 @pytest.mark.parametrize(
     ("end", "loss"), [(40, "No committed records are lost."), (0, "The loss is at least 40 offsets.")]
 )
-async def test_a_broker_that_returns_during_the_election_is_reported(
+async def test_broker_that_returns_during_an_unclean_election_is_reported(
     admin: FakeAdmin, operator_of: Executors, end: int, loss: str
 ) -> None:
     cluster = with_offline_orders(admin)
@@ -239,7 +239,7 @@ async def test_a_broker_that_returns_during_the_election_is_reported(
     assert "not 2 as planned" in outcome.notes[0]
 
 
-async def test_a_dead_leader_in_stale_metadata_is_not_a_leader(
+async def test_unclean_election_ignores_a_dead_leader_in_stale_metadata(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)
@@ -248,7 +248,7 @@ async def test_a_dead_leader_in_stale_metadata_is_not_a_leader(
         await operator_of().plan(ElectUnclean("orders", (1,)))
 
 
-async def test_a_silent_leader_is_named_without_failing_the_command() -> None:
+async def test_unclean_election_reports_an_unresponsive_leader_without_failing() -> None:
     client = AsyncMock()
     client.on_broker.side_effect = NoResponseError("no response")
     with pytest.raises(NothingToDoError, match="broker 2 is not responding"):

@@ -62,7 +62,7 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         (ResetTarget.SHIFT, 3, (6, 7)),
     ],
 )
-async def test_each_reset_target_resolves_to_the_expected_offsets(
+async def test_each_offset_reset_option_resolves_to_the_expected_offsets(
     stage: Stage, aim: ResetTarget, value: int, after: tuple[int, int]
 ) -> None:
     plan = await stage.plan(ResetOffsets("billing", aim, value))
@@ -76,7 +76,7 @@ async def test_each_reset_target_resolves_to_the_expected_offsets(
     assert tuple(stage.offsets.values()) == after
 
 
-async def test_reset_to_time_shows_the_time_zone(stage: Stage) -> None:
+async def test_offset_reset_to_time_shows_the_time_zone(stage: Stage) -> None:
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, 6_000, zone=AN_HOUR_AHEAD))
     assert plan.warnings[0] == "Target: first record at or after 1970-01-01 01:00:06 UTC+01:00."
     assert plan.command.startswith("ktui group reset billing --to-time 1970-01-01T00:00:06.000Z")
@@ -84,13 +84,13 @@ async def test_reset_to_time_shows_the_time_zone(stage: Stage) -> None:
     assert outcome.sentence.endswith("in 2 partitions to 1970-01-01 01:00:06 UTC+01:00.")
 
 
-async def test_reset_to_a_future_time_gets_a_warning(stage: Stage) -> None:
+async def test_offset_reset_to_a_future_time_gets_a_warning(stage: Stage) -> None:
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, tomorrow))
     assert plan.warnings[0].endswith(" UTC. That time is in the future.")
 
 
-async def test_reset_can_select_partitions_and_topics_without_offsets(stage: Stage) -> None:
+async def test_offset_reset_can_select_partitions_and_topics_without_offsets(stage: Stage) -> None:
     plan = await stage.plan(
         ResetOffsets("billing", ResetTarget.LATEST, only=(("orders", (1,)), ("others", None)))
     )
@@ -102,7 +102,9 @@ async def test_reset_can_select_partitions_and_topics_without_offsets(stage: Sta
     assert "others 0   none → 10   new lag 0" in plan.facts
 
 
-async def test_reset_plan_previews_the_next_record(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_offset_reset_plan_previews_the_next_record(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async def first(stream: RecordStream, count: int, *, max_reads: int) -> list[Record]:
         offset = stream.position + 1
         return [Record("orders", 0, offset, 1_000 * offset, TimestampType.CREATE, b"c42", None)]
@@ -136,7 +138,7 @@ async def test_skip_record_requires_a_partition_with_a_next_record(stage: Stage)
     )
 
 
-async def test_reset_from_file_plans_only_the_offsets_that_differ(stage: Stage) -> None:
+async def test_offset_reset_from_file_plans_only_the_offsets_that_differ(stage: Stage) -> None:
     change = reset_from_file("billing", "a.csv", {("orders", 1): 4, ("orders", 0): 9})
     plan = await stage.plan(change)
     assert isinstance(plan.change, ResetOffsets)
@@ -148,13 +150,13 @@ async def test_reset_from_file_plans_only_the_offsets_that_differ(stage: Stage) 
     assert "--reset-offsets --from-file a.csv --execute" in plan.kafka_command
 
 
-async def test_reset_to_the_current_offsets_sends_nothing(stage: Stage) -> None:
+async def test_offset_reset_to_the_current_offsets_sends_no_request(stage: Stage) -> None:
     outcome = await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, 3, only=(("orders", (0,)),)))
     assert outcome.sentence == "billing is already at these offsets. Nothing was sent."
     assert stage.admin.link.changes == []
 
 
-async def test_reset_skips_leaderless_partitions_and_deleted_topics(stage: Stage) -> None:
+async def test_offset_reset_skips_leaderless_partitions_and_deleted_topics(stage: Stage) -> None:
     stage.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     stage.offsets["gone", 0] = 5
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.EARLIEST))
@@ -202,7 +204,7 @@ async def test_group_change_is_refused_for_an_unknown_group(stage: Stage, change
     assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
 
 
-async def test_reset_creates_a_group_that_does_not_exist_yet(
+async def test_offset_reset_creates_a_group_that_does_not_exist_yet(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the offsets topic is still being created
@@ -225,7 +227,7 @@ API = {
 
 
 @EACH
-async def test_a_coordinator_that_moves_is_found_again(
+async def test_group_change_finds_a_coordinator_again_after_it_moves(
     stage: Stage, change: Change, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     stage.groups.errors[API[type(change)]] = [16, 14]
@@ -234,7 +236,7 @@ async def test_a_coordinator_that_moves_is_found_again(
 
 @EACH
 @pytest.mark.parametrize("codes", [[15, 25], [16, 25]])
-async def test_a_change_that_the_coordinator_may_have_appended_is_not_called_refused(
+async def test_group_change_that_the_coordinator_may_have_appended_is_not_reported_as_refused(
     stage: Stage, change: Change, codes: list[int]
 ) -> None:
     stage.groups.errors[API[type(change)]] = list(codes)
@@ -243,7 +245,7 @@ async def test_a_change_that_the_coordinator_may_have_appended_is_not_called_ref
 
 
 @EACH
-async def test_a_coordinator_that_cannot_be_found_again_may_have_stored_the_change(
+async def test_group_change_may_have_been_stored_if_the_coordinator_cannot_be_found_again(
     stage: Stage, change: Change
 ) -> None:
     stage.groups.errors |= {API[type(change)]: [16], ApiKey.FIND_COORDINATOR: [30]}
@@ -252,7 +254,9 @@ async def test_a_coordinator_that_cannot_be_found_again_may_have_stored_the_chan
 
 
 @EACH
-async def test_refusal_is_definite_after_coordinator_load_in_progress(stage: Stage, change: Change) -> None:
+async def test_group_change_refusal_is_definite_after_coordinator_load_in_progress(
+    stage: Stage, change: Change
+) -> None:
     stage.groups.errors[API[type(change)]] = [14, 25]
     assert (await stage.refused(change)).startswith("billing was not")
 
@@ -344,7 +348,7 @@ async def test_delete_topic_plan_names_the_consuming_groups(stage: Stage) -> Non
     assert plan.warnings[0].endswith("unread records: billing (lag 13).")
 
 
-def test_stopped_groups_are_named_by_lag_and_unknown_lag_is_not_zero() -> None:
+def test_delete_topic_plan_lists_stopped_groups_by_lag_and_unknown_lag_is_not_zero() -> None:
     lags = {"a": 1, "b": 2, "c": 0, "d": None, "e": 3, "f": 9_000}
     behind, unknown = consumer_warnings([ReadingGroup(name, 0, lag) for name, lag in lags.items()])
     assert ": f (lag 9,000), e (lag 3), b (lag 2)" in behind
@@ -352,7 +356,9 @@ def test_stopped_groups_are_named_by_lag_and_unknown_lag_is_not_zero() -> None:
 
 
 @pytest.mark.parametrize("code", [0, ErrorCode.NOT_COORDINATOR, ErrorCode.GROUP_AUTHORIZATION_FAILED])
-async def test_an_unreadable_group_is_reported_beside_the_known_ones(stage: Stage, code: int) -> None:
+async def test_delete_topic_plan_reports_an_unreadable_group_beside_the_known_groups(
+    stage: Stage, code: int
+) -> None:
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.offsets["audit"] = {("orders", 0): 10}
     stage.groups.fetch_errors["audit"] = code
@@ -362,7 +368,7 @@ async def test_an_unreadable_group_is_reported_beside_the_known_ones(stage: Stag
 
 
 @pytest.mark.parametrize("count", [50, 51])
-async def test_groups_past_the_limit_are_reported(stage: Stage, count: int) -> None:
+async def test_delete_topic_plan_reports_groups_beyond_its_limit(stage: Stage, count: int) -> None:
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.offsets = {f"group-{index}": {("orders", 0): 10} for index in range(count)}
     warnings = " ".join((await stage.plan(DeleteTopic("orders"))).warnings)
@@ -375,13 +381,13 @@ async def test_a_topic_with_records_never_has_a_size_of_zero(stage):
     assert (impact.offsets, impact.size_bytes) == (20, None)
 
 
-async def test_consumers_are_unknown_if_groups_cannot_be_listed(stage: Stage) -> None:
+async def test_topic_consumers_are_unknown_if_groups_cannot_be_listed(stage: Stage) -> None:
     del stage.admin.link.answers[ApiKey.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].startswith("Cannot determine which groups are consuming this topic")
 
 
-async def test_consumers_are_unknown_while_an_offsets_partition_is_offline(stage: Stage) -> None:
+async def test_topic_consumers_are_unknown_while_an_offsets_partition_is_offline(stage: Stage) -> None:
     orders = stage.admin.topics["orders"]
     offline = (replace(orders.partitions[0], leader=-1),)
     stage.admin.topics["__consumer_offsets"] = replace(orders, name="__consumer_offsets", partitions=offline)

@@ -59,7 +59,7 @@ async def test_change_that_is_already_in_effect_exits_successfully(
     [DeleteAcls((READ,)), DeleteGroupOffsets("billing", ("others",)), AddPartitions("orders", 1)],
     ids=lambda change: type(change).__name__,
 )
-async def test_impossible_change_or_missing_resource_exits_as_refused(
+async def test_impossible_change_or_missing_resource_exits_with_the_refused_code(
     admin: FakeAdmin, operator_of: Make, change: Change
 ) -> None:
     with_groups(admin).rules = []

@@ -62,7 +62,7 @@ async def test_produce_writes_one_audit_result_regardless_of_record_count(state:
     assert state.writer.is_closed
 
 
-async def test_pause_in_the_input_flushes_the_producer(state: Producing) -> None:
+async def test_produce_flushes_when_its_input_pauses(state: Producing) -> None:
     first, second = numbered(2)
     await state.write(Given(None, first, None, second))
     assert state.writer.flushes == 3
@@ -78,7 +78,7 @@ async def test_produce_is_refused_for_a_missing_or_recreated_topic(state: Produc
     assert state.writer.stored == []
 
 
-async def test_records_before_an_invalid_record_are_written(state: Producing) -> None:
+async def test_produce_writes_the_records_before_an_invalid_record(state: Producing) -> None:
     records = [*numbered(2), NewRecord(b"v", partition=2, number=3), NewRecord(b"v", number=4)]
     change, outcome = await state.write(Given(*records))
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -99,7 +99,7 @@ async def test_max_record_size_applies_before_compression(state: Producing) -> N
     assert state.writer.stored == []
 
 
-async def test_without_any_known_limit_a_record_may_be_compressed_to_fit(state: Producing) -> None:
+async def test_produce_may_compress_a_record_to_fit_if_no_size_limit_is_known(state: Producing) -> None:
     state.writer.largest_batch = None
     _, outcome = await state.write(Given(NewRecord(b"v" * (2 << 20))))
     assert outcome.is_done
@@ -147,14 +147,14 @@ async def test_produce_is_incomplete_if_the_broker_is_lost_midway(state: Produci
     assert change.tally.stopped_by is state.writer.error
 
 
-async def test_failure_before_the_first_record_is_audited_as_not_sent(state: Producing) -> None:
+async def test_produce_failure_before_the_first_record_is_audited_as_not_sent(state: Producing) -> None:
     state.writer.fails_at, state.writer.error = 0, NoResponseError("broker 1: no answer")
     with pytest.raises(NoResponseError, match="broker 1: no answer"):
         await state.write(Given(*numbered(5)))
     assert state.results() == [("not sent", "broker 1: no answer")]
 
 
-async def test_a_plan_warns_of_partitions_without_a_leader(state: Producing) -> None:
+async def test_produce_plan_warns_of_partitions_without_a_leader(state: Producing) -> None:
     state.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     plan = await state.operator.plan(Produce("orders", Given()))
     assert plan.warnings == ("1 of 2 partitions is offline (no leader).",)
@@ -187,7 +187,7 @@ async def test_interrupted_produce_reports_how_many_records_were_written(state: 
     assert message.endswith("; line 2 is the first unacknowledged record.")
 
 
-async def test_interrupt_after_the_last_record_counts_all_records(
+async def test_produce_interrupted_after_the_last_record_counts_all_records(
     state: Producing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(state.writer, "close", AsyncMock(side_effect=asyncio.CancelledError))

@@ -143,7 +143,7 @@ async def test_unknown_outcome_of_an_unthrottled_reassignment_mentions_no_thrott
         await task
 
 
-async def test_plan_explains_the_effect_on_existing_throttles(
+async def test_reassignment_plan_explains_the_effect_on_existing_throttles(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
@@ -157,7 +157,7 @@ async def test_plan_explains_the_effect_on_existing_throttles(
     assert not any("already throttled" in warning for warning in warnings)
 
 
-async def test_plan_warns_about_replicas_that_stay_on_a_down_broker(
+async def test_reassignment_plan_warns_about_replicas_that_stay_on_a_down_broker(
     operator: ChangeExecutor, admin: FakeAdmin
 ) -> None:
     del admin.brokers[2]
@@ -170,7 +170,7 @@ def silent(_request: Any) -> Any:
     raise NoResponseError("broker 1: no answer")
 
 
-async def test_plan_warns_if_running_reassignments_cannot_be_listed(
+async def test_reassignment_plan_warns_if_running_reassignments_cannot_be_listed(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
@@ -201,7 +201,7 @@ async def test_throttle_is_kept_if_other_reassignments_cannot_be_ruled_out(
 
 
 @pytest.mark.parametrize(("throttle", "is_told"), [(20, True), (20_000_000, False)])
-async def test_plan_warns_about_a_throttle_that_probably_lacks_a_unit(
+async def test_reassignment_plan_warns_about_a_throttle_that_probably_lacks_a_unit(
     operator: ChangeExecutor, cluster: SlowCluster, throttle: int, is_told: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
@@ -214,7 +214,7 @@ async def test_plan_warns_about_a_throttle_that_probably_lacks_a_unit(
     ("refused", "sentence"),
     [({OTHERS}, "Cancelled the reassignment of 2 partitions."), ({ORDERS, OTHERS}, "1 part")],
 )
-async def test_partially_refused_cancellation_reports_both_parts(
+async def test_partially_refused_reassignment_cancellation_reports_both_parts(
     operator: ChangeExecutor,
     cluster: SlowCluster,
     paths: ChangePaths,
@@ -250,7 +250,7 @@ async def test_completed_reassignment_is_not_reported_as_cancelled(
     await asyncio.gather(*moving)
 
 
-async def test_cancellation_skips_partitions_that_are_not_being_reassigned(
+async def test_reassignment_cancellation_skips_partitions_that_are_not_being_reassigned(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     both = CancelReassignment({"orders": (0, 1), "others": (0,)})
@@ -264,7 +264,9 @@ async def test_cancellation_skips_partitions_that_are_not_being_reassigned(
     assert (await operator.apply(plan, typed="yes")).sentence == "Cancelled the reassignment of 1 partition."
 
 
-async def test_fully_refused_cancellation_is_an_error(operator: ChangeExecutor, cluster: SlowCluster) -> None:
+async def test_fully_refused_reassignment_cancellation_is_an_error(
+    operator: ChangeExecutor, cluster: SlowCluster
+) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
     cluster.kept = {OTHERS}
     with pytest.raises(RequestError, match="others-0 was not cancelled"):
@@ -272,7 +274,7 @@ async def test_fully_refused_cancellation_is_an_error(operator: ChangeExecutor, 
 
 
 @pytest.mark.parametrize(("rates", "count"), [({LEADER_RATE: "777"}, 1), ({}, 0)])
-async def test_cancellation_plan_mentions_a_throttle_only_if_one_is_set(
+async def test_reassignment_cancellation_plan_mentions_a_throttle_only_if_one_is_set(
     operator: ChangeExecutor, cluster: SlowCluster, rates: dict[str, str], count: int
 ) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
@@ -338,7 +340,7 @@ async def test_interrupted_reassignment_mentions_its_throttle_and_rollback_file(
     assert "The throttle stays in place until" in reports[-1].sentence
 
 
-async def test_the_plan_warns_that_a_running_reassignment_shares_the_new_rate(
+async def test_reassignment_plan_warns_that_a_running_reassignment_shares_the_new_rate(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     first = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))

@@ -52,7 +52,9 @@ async def test_schema_is_registered_as_the_next_version(stub: StubRegistry, oper
         await operator.plan(change(stub))
 
 
-async def test_plan_shows_that_the_subject_is_new(stub: StubRegistry, operator: ChangeExecutor) -> None:
+async def test_schema_registration_plan_shows_that_the_subject_is_new(
+    stub: StubRegistry, operator: ChangeExecutor
+) -> None:
     assert (await operator.plan(change(stub, "new-value"))).facts == ("new-value   new subject",)
 
 
@@ -75,7 +77,7 @@ async def test_registry_rejection_is_reported_with_its_http_status(
         await operator.apply(plan)
 
 
-async def test_registration_without_a_response_has_an_unknown_outcome(
+async def test_schema_registration_without_a_response_has_an_unknown_outcome(
     stub: StubRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(change(stub))

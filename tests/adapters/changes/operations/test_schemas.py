@@ -78,7 +78,7 @@ async def test_subject_is_soft_deleted_by_default(
 
 
 @EVERY
-async def test_permanent_deletion_soft_deletes_the_subject_first(
+async def test_permanent_subject_deletion_soft_deletes_the_subject_first(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
 ) -> None:
     change = DeleteSchema(registry, "orders-value", for_good=True)
@@ -93,7 +93,7 @@ async def test_permanent_deletion_soft_deletes_the_subject_first(
 
 
 @pytest.mark.parametrize("release", [APICURIO], ids=lambda release: release.name)
-async def test_soft_delete_is_refused_if_the_registry_only_deletes_permanently(
+async def test_subject_soft_delete_is_refused_if_the_registry_only_deletes_permanently(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     with pytest.raises(RequestError, match=r"only supports permanent deletion.*can no longer be decoded"):
@@ -101,7 +101,7 @@ async def test_soft_delete_is_refused_if_the_registry_only_deletes_permanently(
     assert server.changes == []
 
 
-async def test_soft_deleted_version_can_later_be_deleted_permanently(
+async def test_soft_deleted_schema_version_can_later_be_deleted_permanently(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = DeleteSchema(registry, "orders-value", 2)
@@ -139,7 +139,7 @@ async def test_subject_deletion_is_refused_if_a_version_was_added_after_planning
     assert server.changes == []
 
 
-async def test_permanent_deletion_continues_after_a_lost_soft_delete_response(
+async def test_permanent_subject_deletion_continues_after_a_lost_soft_delete_response(
     server: StatefulRegistry,
     registry: SubjectRegistry,
     operator: ChangeExecutor,
@@ -160,7 +160,7 @@ async def test_permanent_deletion_continues_after_a_lost_soft_delete_response(
     assert server.versions == []
 
 
-async def test_permanent_deletion_is_refused_if_references_are_unknown(
+async def test_permanent_subject_deletion_is_refused_if_references_are_unknown(
     registry: SubjectRegistry, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def is_silent(version: SubjectVersion) -> tuple[SubjectVersion, ...]:
@@ -245,7 +245,7 @@ async def test_concurrent_compatibility_change_is_not_overwritten(
 @pytest.mark.parametrize(
     "release", [CONFLUENT_7, Release("Confluent 7.4", looks_up_without_metadata=True)], ids=lambda r: r.name
 )
-async def test_registration_is_confirmed_despite_inherited_metadata(
+async def test_schema_registration_is_confirmed_despite_inherited_metadata(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.versions[-1].schema["metadata"] = {"properties": {"owner": "shop"}}

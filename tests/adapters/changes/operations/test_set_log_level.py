@@ -50,7 +50,7 @@ def fake(admin: FakeAdmin, paths: ChangePaths) -> Cluster:
 
 
 @pytest.mark.parametrize("logger", [REQUESTS, "kafka.log", "root"])
-async def test_own_and_inherited_levels_are_restored_when_due(
+async def test_own_and_inherited_log_levels_are_restored_when_due(
     fake: Cluster, paths: ChangePaths, logger: str
 ) -> None:
     before = dict(fake.loggers.levels)
@@ -61,7 +61,9 @@ async def test_own_and_inherited_levels_are_restored_when_due(
     assert phases(paths) == [("intent", None), ("result", "done")] * 2
 
 
-async def test_finishing_restores_early_even_if_the_lock_has_closed(fake: Cluster) -> None:
+async def test_log_level_is_restored_early_on_finish_even_if_the_production_lock_has_closed(
+    fake: Cluster,
+) -> None:
     await fake.set(FOR_AN_HOUR)
     assert fake.loggers.levels[REQUESTS] == "DEBUG"
     fake.lock.lock()
@@ -71,7 +73,7 @@ async def test_finishing_restores_early_even_if_the_lock_has_closed(fake: Cluste
 
 
 @pytest.mark.parametrize("environment", ["production", None])
-async def test_the_plan_says_that_the_restore_ignores_the_lock(
+async def test_log_level_plan_says_that_the_restore_ignores_the_production_lock(
     fake: Cluster, paths: ChangePaths, environment: str | None
 ) -> None:
     executor = ChangeExecutor(fake.admin, ConnectionConfig(environment=environment), paths=paths)
@@ -79,7 +81,7 @@ async def test_the_plan_says_that_the_restore_ignores_the_lock(
     assert ("even if changes are locked again" in plan.facts[-1]) == (environment is not None)
 
 
-async def test_a_level_that_someone_else_has_set_is_left_alone(fake: Cluster) -> None:
+async def test_log_level_that_someone_else_has_set_is_left_alone(fake: Cluster) -> None:
     await fake.set(FOR_AN_HOUR)
     fake.loggers.levels[REQUESTS] = "ERROR"
     await fake.timers.finish()
@@ -87,7 +89,7 @@ async def test_a_level_that_someone_else_has_set_is_left_alone(fake: Cluster) ->
     assert (await fake.reports.get())[0].startswith(f"Left {REQUESTS} on broker 1 at ERROR")
 
 
-async def test_another_cluster_at_the_same_address_is_not_changed(fake: Cluster) -> None:
+async def test_log_level_restore_does_not_change_another_cluster_at_the_same_address(fake: Cluster) -> None:
     await fake.set(FOR_AN_HOUR)
     fake.admin.cluster_id = "cluster-b"
     await fake.timers.finish()
@@ -95,7 +97,7 @@ async def test_another_cluster_at_the_same_address_is_not_changed(fake: Cluster)
     assert (await fake.reports.get())[1]
 
 
-async def test_a_failed_restore_names_the_command_and_is_retried(
+async def test_failed_log_level_restore_shows_the_command_and_is_retried(
     fake: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(timers_module, "RETRY_INTERVAL_S", 0.01)
@@ -114,7 +116,7 @@ async def test_a_failed_restore_names_the_command_and_is_retried(
     await fake.timers.finish()
 
 
-async def test_a_level_is_restored_if_its_response_was_lost(fake: Cluster) -> None:
+async def test_log_level_is_restored_if_its_response_was_lost(fake: Cluster) -> None:
     plan = await fake.executor.plan(FOR_AN_HOUR)
     fake.admin.link.breaks = {ALTER, ApiKey.DESCRIBE_CONFIGS}
     with pytest.raises(AdapterError, match="unknown"):
@@ -124,7 +126,9 @@ async def test_a_level_is_restored_if_its_response_was_lost(fake: Cluster) -> No
     assert fake.loggers.levels[REQUESTS] == "WARN"
 
 
-async def test_a_refused_change_keeps_the_earlier_timer_and_a_permanent_one_ends_it(fake: Cluster) -> None:
+async def test_refused_log_level_change_keeps_the_earlier_restore_timer_and_a_permanent_change_ends_it(
+    fake: Cluster,
+) -> None:
     await fake.set(FOR_AN_HOUR)
     fake.loggers.errors = {ALTER: (31, None)}
     with pytest.raises(RequestError):

@@ -54,7 +54,7 @@ def fake(admin: FakeAdmin) -> InMemoryTransactions:
 
 
 @pytest.mark.parametrize(("reported", "sent"), [(-1, 0), (5, 5)])
-async def test_the_marker_uses_the_epochs_that_the_leader_reported(
+async def test_transaction_abort_marker_uses_the_epochs_that_the_leader_reported(
     fake: InMemoryTransactions, operator_of: Make, reported: int, sent: int
 ) -> None:
     fake.coordinator_epoch = reported
@@ -70,7 +70,7 @@ async def test_the_marker_uses_the_epochs_that_the_leader_reported(
 
 
 @pytest.mark.parametrize("reason", NOT_HANGING)
-async def test_abort_checks_that_the_transaction_is_hanging_at_planning_and_before_sending(
+async def test_transaction_abort_checks_that_the_transaction_is_hanging_at_planning_and_before_sending(
     fake: InMemoryTransactions, operator_of: Make, paths: ChangePaths, reason: str
 ) -> None:
     executor = operator_of()
@@ -84,7 +84,7 @@ async def test_abort_checks_that_the_transaction_is_hanging_at_planning_and_befo
     assert [phase for phase, _ in phases(paths)] == ["refused"]
 
 
-async def test_a_new_coordinator_epoch_since_the_plan_stops_the_abort(
+async def test_new_coordinator_epoch_since_the_plan_stops_the_transaction_abort(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     executor = operator_of()
@@ -111,7 +111,7 @@ async def test_abort_outcome_names_the_next_transaction_that_blocks_the_partitio
         (ErrorCode.NOT_LEADER_OR_FOLLOWER, UnknownOutcomeError),
     ],
 )
-async def test_a_failed_marker_is_never_sent_again(
+async def test_failed_transaction_abort_marker_is_never_sent_again(
     fake: InMemoryTransactions, operator_of: Make, code: int, error: type[Exception]
 ) -> None:
     fake.errors[ApiKey.WRITE_TXN_MARKERS] = (code, None)
@@ -121,7 +121,7 @@ async def test_a_failed_marker_is_never_sent_again(
     assert len(fake.admin.link.changes) == 1
 
 
-async def test_alter_on_cluster_permits_an_abort_on_a_recent_broker(
+async def test_alter_on_cluster_permits_a_transaction_abort_on_a_recent_broker(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     assert "Cannot check your permissions" in (await operator_of().plan(ABORT)).warnings[-1]
@@ -132,14 +132,14 @@ async def test_alter_on_cluster_permits_an_abort_on_a_recent_broker(
     assert (await operator_of().plan(ABORT)).refusals == ()
 
 
-async def test_fencing_respects_the_protected_topics_of_the_transaction(
+async def test_producer_fencing_respects_the_protected_topics_of_the_transaction(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     plan = await operator_of(ConnectionConfig(protected_topics=("ord*",))).plan(FENCE)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
 
 
-async def test_the_plans_warn_of_markers_that_are_skipped(
+async def test_transaction_plans_warn_of_skipped_transaction_markers(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
@@ -150,7 +150,7 @@ async def test_the_plans_warn_of_markers_that_are_skipped(
 
 
 @pytest.mark.parametrize("is_allowed", [True, False])
-async def test_planning_checks_the_permission_without_a_request_that_can_fence(
+async def test_fencing_plan_checks_the_permission_without_a_request_that_can_fence_the_producer(
     fake: InMemoryTransactions, is_allowed: bool
 ) -> None:
     """Like Redpanda, the fake accepts InitProducerId with a timeout of 0."""
@@ -161,7 +161,7 @@ async def test_planning_checks_the_permission_without_a_request_that_can_fence(
     assert (granted, fake.states["payer"].state) == ({AclOperation.WRITE} if is_allowed else set(), "Ongoing")
 
 
-async def test_fencing_never_creates_a_transactional_id(
+async def test_producer_fencing_never_creates_a_transactional_id(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     with pytest.raises(RequestError, match="no such transactional ID exists"):
@@ -181,7 +181,7 @@ async def test_fencing_never_creates_a_transactional_id(
         (CoordinatorState(8, "PrepareCommit", (("orders", 1),)), "already completing"),
     ],
 )
-async def test_fencing_stops_if_the_transaction_has_changed_since_the_plan(
+async def test_producer_fencing_stops_if_the_transaction_has_changed_since_the_plan(
     fake: InMemoryTransactions, operator_of: Make, current: CoordinatorState, reason: str
 ) -> None:
     executor = operator_of()
@@ -192,7 +192,7 @@ async def test_fencing_stops_if_the_transaction_has_changed_since_the_plan(
     assert fake.admin.link.changes == []
 
 
-async def test_fencing_is_incomplete_while_the_markers_cannot_be_delivered(
+async def test_producer_fencing_is_incomplete_while_the_markers_cannot_be_delivered(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.delivers_markers = False
@@ -227,7 +227,7 @@ def fail_first_fence(fake: InMemoryTransactions, code: ErrorCode, *states: Coord
 @pytest.mark.parametrize(
     ("last", "requests"), [(ABORTED, 2), (RESTARTED, 1), (CoordinatorState(8, "Empty", epoch=4), 1)]
 )
-async def test_fencing_is_repeated_only_if_the_application_has_not_restarted(
+async def test_producer_fencing_is_repeated_only_if_the_application_has_not_restarted(
     fake: InMemoryTransactions, operator_of: Make, last: CoordinatorState, requests: int
 ) -> None:
     fail_first_fence(fake, ErrorCode.CONCURRENT_TRANSACTIONS, ABORTING, last)
@@ -252,7 +252,7 @@ async def test_fencing_is_repeated_only_if_the_application_has_not_restarted(
         ),
     ],
 )
-async def test_a_state_that_the_producer_can_reach_by_itself_is_no_proof_of_fencing(
+async def test_state_that_the_producer_can_reach_by_itself_does_not_prove_fencing(
     fake: InMemoryTransactions, operator_of: Make, code: ErrorCode, states: list[CoordinatorState]
 ) -> None:
     fail_first_fence(fake, code, *states)

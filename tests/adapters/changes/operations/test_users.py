@@ -48,7 +48,9 @@ async def plan_and_apply(operator: ChangeExecutor, change: Change) -> ChangeOutc
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_new_user_is_created_with_scram_sha_512(users: InMemoryUsers, operator: ChangeExecutor) -> None:
+async def test_new_scram_user_is_created_with_scram_sha_512(
+    users: InMemoryUsers, operator: ChangeExecutor
+) -> None:
     plan = await operator.plan(BOB)
     assert plan.facts == ("SCRAM-SHA-512   new, 4,096 iterations",)
     assert "bob has no access until an ACL grants it" in plan.warnings[0]
@@ -58,7 +60,7 @@ async def test_new_user_is_created_with_scram_sha_512(users: InMemoryUsers, oper
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
 
 
-async def test_new_password_applies_to_the_existing_mechanisms(
+async def test_new_scram_password_applies_to_the_existing_mechanisms(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(ANN)
@@ -96,7 +98,7 @@ async def test_plan_warns_if_ktui_is_authenticated_as_the_user(
         )
 
 
-async def test_password_appears_in_no_plan_command_or_audit_entry(
+async def test_scram_password_appears_in_no_plan_command_or_audit_entry(
     users: InMemoryUsers, operator: ChangeExecutor, paths: ChangePaths
 ) -> None:
     plan = await operator.plan(ANN)
@@ -120,7 +122,7 @@ async def test_each_scram_mechanism_is_sent_in_a_separate_request(
     assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
 
 
-async def test_set_user_is_incomplete_if_one_mechanism_is_refused(
+async def test_set_scram_user_is_incomplete_if_one_mechanism_is_refused(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     users.refused = "SCRAM-SHA-512"
@@ -131,7 +133,7 @@ async def test_set_user_is_incomplete_if_one_mechanism_is_refused(
         await plan_and_apply(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
-async def test_delete_user_removes_one_mechanism_or_all(
+async def test_delete_scram_user_removes_one_mechanism_or_all(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     await plan_and_apply(operator, replace(ANN, mechanisms=BOTH))
@@ -163,7 +165,7 @@ async def test_deleting_a_missing_user_or_mechanism_is_refused(
 
 
 @pytest.mark.parametrize("change", [BOB, ANN, DeleteUser("ann")], ids=["new", "password", "delete"])
-async def test_user_change_is_refused_if_credentials_changed_after_planning(
+async def test_scram_user_change_is_refused_if_credentials_changed_after_planning(
     users: InMemoryUsers, operator: ChangeExecutor, change: SetUser | DeleteUser
 ) -> None:
     plan = await operator.plan(change)
@@ -176,7 +178,7 @@ async def test_user_change_is_refused_if_credentials_changed_after_planning(
 @pytest.mark.parametrize(
     "change", [BOB, replace(ANN, iterations=4096), DeleteUser("ann")], ids=["new", "iterations", "delete"]
 )
-async def test_user_change_is_verified_after_a_lost_response(
+async def test_scram_user_change_is_verified_after_a_lost_response(
     users: InMemoryUsers, operator: ChangeExecutor, change: Change
 ) -> None:
     users.admin.link.breaks = {ALTER}
@@ -184,7 +186,7 @@ async def test_user_change_is_verified_after_a_lost_response(
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
-async def test_password_replacement_is_unknown_after_a_lost_response(
+async def test_scram_password_replacement_is_unknown_after_a_lost_response(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     """The described credentials look the same with either password."""
@@ -233,7 +235,7 @@ async def test_broker_without_the_scram_api_names_the_required_version(operator:
         await operator.plan(BOB)
 
 
-async def test_denied_user_change_names_the_required_permission(
+async def test_denied_scram_user_change_names_the_required_permission(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     users.errors[ALTER] = (31, None)
@@ -252,6 +254,6 @@ async def test_denied_user_change_names_the_required_permission(
         DeleteUser("ann", ("PLAIN",)),
     ],
 )
-async def test_invalid_user_changes_are_rejected(operator: ChangeExecutor, bad: Change) -> None:
+async def test_invalid_scram_user_changes_are_rejected(operator: ChangeExecutor, bad: Change) -> None:
     with pytest.raises(ConfigError):
         await operator.plan(bad)

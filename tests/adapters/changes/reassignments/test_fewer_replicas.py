@@ -49,7 +49,7 @@ async def test_lower_replication_factor_gets_a_min_isr_warning_without_a_refusal
     assert not plan.refusals
 
 
-async def test_stopping_all_writes_needs_the_override(
+async def test_lowering_the_replication_factor_needs_an_override_if_it_stops_all_writes(
     admin: FakeAdmin, operator_of: Callable[..., ChangeExecutor]
 ) -> None:
     prepare_orders(admin, "3.6", 2)

@@ -32,7 +32,7 @@ def cluster(admin: FakeAdmin) -> InMemoryCluster:
     return InMemoryCluster(admin)
 
 
-def test_a_partition_has_the_size_of_its_largest_in_sync_replica() -> None:
+def test_reassignment_planner_sizes_a_partition_by_its_largest_in_sync_replica() -> None:
     rows = [partition(0, (1, 2), (1, 2)), partition(1, (3, 2), (3,)), partition(2, (3,), (3,), leader=-1)]
     reports = {1: LogDirs(DISK, {"t": {0: 5}}), 2: LogDirs(DISK, {"t": {0: 7, 1: 1}, "secret": {0: 30}})}
     layout = build_layout(kraft([topic("t", rows)]), reports, {})
@@ -59,7 +59,9 @@ def test_running_reassignment_counts_as_finished_and_reserves_disk_space() -> No
     assert ReassignmentRequest(from_broker=1).plan_moves(snapshot, running) == {("t", 0): (2, 4)}
 
 
-async def test_future_replica_counts_in_both_log_directories(cluster: InMemoryCluster) -> None:
+async def test_reassignment_planner_counts_a_future_replica_in_both_log_directories(
+    cluster: InMemoryCluster,
+) -> None:
     def directory(path: str, **replica: Any) -> Mapping[str, Any]:
         return {
             "log_dir": path,
@@ -74,14 +76,18 @@ async def test_future_replica_counts_in_both_log_directories(cluster: InMemoryCl
     assert (layout.partitions[0].size, layout.partitions[0].state) == (50, PartitionState.CHANGING_DIRECTORY)
 
 
-async def test_a_broker_that_does_not_respond_is_unknown(cluster: InMemoryCluster) -> None:
+async def test_reassignment_planner_treats_an_unresponsive_broker_as_unknown(
+    cluster: InMemoryCluster,
+) -> None:
     cluster.admin.dead = {2}
     layout = await read_layout(cluster.admin, ORDERS, 5)
     assert [entry.stored_bytes for entry in layout.brokers] == [0, None, 0]
     assert layout.notes[0].startswith("Cannot read the sizes on broker 2: ")
 
 
-async def test_a_drain_is_planned_by_count_without_describe_on_cluster(cluster: InMemoryCluster) -> None:
+async def test_broker_drain_is_planned_by_replica_count_without_describe_on_the_cluster(
+    cluster: InMemoryCluster,
+) -> None:
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
         cluster.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
     plan = await ReassignmentRequest(from_broker=2).plan(cluster.admin, ORDERS, 5)
@@ -90,7 +96,7 @@ async def test_a_drain_is_planned_by_count_without_describe_on_cluster(cluster: 
     assert "Cannot read the sizes on brokers 1, 2 and 3: this requires Describe on Cluster." in plan.notes
 
 
-async def test_a_request_plans_only_the_selected_partitions(cluster: InMemoryCluster) -> None:
+async def test_reassignment_request_plans_only_the_selected_partitions(cluster: InMemoryCluster) -> None:
     plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(cluster.admin, ORDERS, 5)
     # Broker 1 leads the other partition too, so the new replica takes over this one.
     assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (3, 1, 2))]
@@ -98,7 +104,7 @@ async def test_a_request_plans_only_the_selected_partitions(cluster: InMemoryClu
         await ReassignmentRequest(("nobody",), factor=3).plan(cluster.admin, ORDERS, 5)
 
 
-async def test_a_plan_names_the_request_that_got_no_response(cluster: InMemoryCluster) -> None:
+async def test_reassignment_plan_reports_the_request_that_got_no_response(cluster: InMemoryCluster) -> None:
     def time_out(_: Any) -> Mapping[str, Any]:
         raise NoResponseError("no response within 5 s")
 
@@ -110,14 +116,14 @@ async def test_a_plan_names_the_request_that_got_no_response(cluster: InMemoryCl
 
 
 @pytest.mark.parametrize("how", [("from_broker", 1), ("moves", ("orders:0=1",))])
-def test_the_limit_is_accepted_whoever_chooses_the_brokers(how: tuple[str, object]) -> None:
+def test_reassignment_disk_limit_is_accepted_whoever_chooses_the_brokers(how: tuple[str, object]) -> None:
     wanted = (
         ReassignOperation().build_change({"topics": (), "throttle": None, "limit": 0.9, "how": how}).wanted
     )
     assert (wanted.limit, wanted.has_limit) == (0.9, True)
 
 
-async def test_the_planners_notes_are_shown_and_its_directories_named_first(
+async def test_reassignment_shows_planner_notices_and_sets_the_planned_log_directories_first(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     link, operator = cluster.admin.link, operator_of()

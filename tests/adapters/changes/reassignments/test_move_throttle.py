@@ -120,7 +120,7 @@ async def test_concurrent_reassignments_leave_no_throttle_whichever_ends_first(
     assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
 
 
-async def test_previous_rate_is_restored_if_other_reassignments_start_later(
+async def test_previous_throttle_rate_is_restored_if_other_reassignments_start_later(
     cluster: InMemoryCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(move_throttle, "CONCURRENT_START_S", 0.0)
@@ -154,7 +154,7 @@ async def test_throttle_that_cannot_be_removed_is_reported(
     assert "--clear-throttle" in note
 
 
-async def test_a_permanent_rate_outlives_another_reassignment(cluster: InMemoryCluster) -> None:
+async def test_permanent_throttle_rate_outlives_another_reassignment(cluster: InMemoryCluster) -> None:
     cluster.moving, cluster.brokers = {ORDERS: ((3,), (1,))}, {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "*"}
     throttle = throttle_for(cluster)
@@ -164,7 +164,9 @@ async def test_a_permanent_rate_outlives_another_reassignment(cluster: InMemoryC
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
-async def test_a_rate_that_someone_has_changed_stays(cluster: InMemoryCluster) -> None:
+async def test_throttle_rate_changed_by_someone_else_is_kept_after_a_reassignment(
+    cluster: InMemoryCluster,
+) -> None:
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.brokers["1"][LEADER_RATE] = "123"

@@ -28,7 +28,7 @@ def test_file_from_kafka_reassign_partitions_is_parsed(tmp_path: Path) -> None:
     assert moves == {("orders", 0): (1, 2), ("orders", 1): (2,)}
 
 
-def test_log_dirs_in_a_rollback_file_are_ignored_with_a_note(
+def test_log_dirs_in_a_rollback_file_are_ignored_with_a_notice(
     tmp_path: Path,
 ) -> None:
     messages: list[str] = []
@@ -44,7 +44,7 @@ def test_log_dirs_in_a_rollback_file_are_ignored_with_a_note(
     assert len(messages) == 1
 
 
-def test_raw_generate_output_is_rejected_with_advice(tmp_path: Path) -> None:
+def test_raw_output_of_kafka_reassign_partitions_generate_is_rejected_with_advice(tmp_path: Path) -> None:
     file = tmp_path / "moves.json"
     document = json.dumps({"version": 1, "partitions": [row()]})
     headings = ("Current partition replica assignment", "Proposed partition reassignment configuration")
@@ -86,7 +86,7 @@ def test_documents_that_are_not_reassignment_files_are_rejected(
         read_reassignment_file(written(tmp_path, document))
 
 
-def test_duplicate_json_key_in_an_entry_is_rejected(tmp_path: Path) -> None:
+def test_duplicate_json_key_in_a_reassignment_entry_is_rejected(tmp_path: Path) -> None:
     file = tmp_path / "moves.json"
     file.write_text(
         '{"partitions": [{"topic": "orders", "partition": 0, "replicas": [1],\n"replicas": [2]}]}'

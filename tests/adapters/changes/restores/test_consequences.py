@@ -17,7 +17,7 @@ from tests.support.backups import stored, write_backup
     ("start", "end", "target_end", "changes"),
     [(0, 1, 0, False), (30, 31, 0, True), (0, 2, 0, True), (0, 1, 50, True), (30, 31, 30, False)],
 )
-async def test_only_a_change_of_offsets_is_reported(
+async def test_restore_reports_consequences_only_if_offsets_change(
     tmp_path: Path, start: int, end: int, target_end: int, changes: bool
 ) -> None:
     partitions = [{"start": start, "end": end, "high_watermark": end}]
@@ -26,7 +26,7 @@ async def test_only_a_change_of_offsets_is_reported(
     assert "state directories" in list(offset_warnings(backup, "app-counts-changelog", [target_end]))[-1]
 
 
-async def test_each_skipped_group_is_named_with_the_consequence(tmp_path: Path) -> None:
+async def test_restore_lists_each_skipped_group_with_the_consequence(tmp_path: Path) -> None:
     groups = {name: {"0": 1} for name in ("restored", "at-end", "absent")}
     path = write_backup(tmp_path / "file", [stored(0)], groups=groups)
     change = RestoreTopic(path, groups=("restored",)).with_backup(await verify_backup(path))

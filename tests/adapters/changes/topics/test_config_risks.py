@@ -40,7 +40,7 @@ TIERED = "remote.storage.enable"
         (BROKER, "listener.name.client.scram-sha-256.sasl.jaas.config", "a", "b", "a"),
     ],
 )
-async def test_a_risky_value_and_a_deletion_get_a_warning(
+async def test_risky_topic_config_value_and_config_deletion_get_a_warning(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, old: str, risky: str, harmless: str
 ) -> None:
     with_orders(admin)
@@ -57,7 +57,7 @@ async def test_a_risky_value_and_a_deletion_get_a_warning(
 
 @pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
 @pytest.mark.parametrize(("is_terminal", "answer"), [(True, "n"), (True, None), (True, "Y"), (False, None)])
-async def test_only_a_terminal_is_asked_before_remote_records_are_deleted(
+async def test_deleting_remote_records_prompts_for_confirmation_only_in_a_terminal(
     admin: FakeAdmin,
     operator_of: Make,
     monkeypatch: pytest.MonkeyPatch,
@@ -79,7 +79,7 @@ async def test_only_a_terminal_is_asked_before_remote_records_are_deleted(
         assert cluster.topics["orders"] == {TIERED: "false"}
 
 
-async def test_deleting_the_index_of_tiered_storage_needs_the_override(
+async def test_deleting_the_tiered_storage_metadata_topic_needs_the_override(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     index, operator = "__remote_log_metadata", operator_of()
@@ -94,7 +94,7 @@ async def test_deleting_the_index_of_tiered_storage_needs_the_override(
 
 
 @pytest.mark.parametrize("is_tiered", [True, False])
-async def test_a_size_limit_on_a_broker_names_the_index_of_tiered_storage(
+async def test_size_limit_on_a_broker_mentions_the_tiered_storage_metadata_topic(
     admin: FakeAdmin, operator_of: Make, is_tiered: bool
 ) -> None:
     configs = {"remote.log.storage.system.enable": str(is_tiered).lower(), "log.retention.bytes": "-1"}
@@ -108,7 +108,7 @@ async def test_a_size_limit_on_a_broker_names_the_index_of_tiered_storage(
     ("key", "old", "new", "deletes"),
     [("retention.ms", "5", "6", True), ("retention.ms", "5", "4", False), (TIERED, "false", "true", True)],
 )
-async def test_an_undo_says_whether_it_can_delete_records(
+async def test_config_undo_says_whether_it_can_delete_records(
     admin: FakeAdmin, operator_of: Make, topics: list[str], key: str, old: str, new: str, deletes: bool
 ) -> None:
     with_orders(admin)
@@ -137,7 +137,7 @@ def test_a_new_cleanup_policy_names_the_limits_that_it_activates(
     assert ("inherited" in warning.text) == (new is None)
 
 
-def test_cordoning_gets_a_warning_and_uncordoning_does_not() -> None:
+def test_cordoning_a_log_directory_gets_a_warning_and_uncordoning_does_not() -> None:
     key = "cordoned.log.dirs"
     assert [warning.key for warning in config_warnings({key: ""}, {key: "*"})] == [key]
     assert config_warnings({key: "*"}, {key: None}) == config_warnings({key: "*"}, {key: ""}) == []

@@ -16,7 +16,7 @@ SAVED = '{"name": "orders", "partitions": 2, "replication_factor": 2, "configs":
 ORDERS = CreateTopic("orders", 2, 2)
 
 
-def test_definition_with_a_byte_order_mark_is_loaded(tmp_path: Path) -> None:
+def test_topic_definition_with_a_byte_order_mark_is_loaded(tmp_path: Path) -> None:
     file = tmp_path / "orders.json"
     file.write_text(SAVED, "utf-8-sig")
     assert load_definition(file) == ORDERS
@@ -26,7 +26,7 @@ def test_definition_with_a_byte_order_mark_is_loaded(tmp_path: Path) -> None:
     ("text", "why"),
     [("[]", "not a saved topic definition"), (SAVED[:-1], "line 1"), ("[" * 100_000, "deeply")],
 )
-def test_corrupt_definition_fails_to_load_and_is_skipped_in_a_search(
+def test_corrupt_topic_definition_fails_to_load_and_is_skipped_in_a_search(
     tmp_path: Path, text: str, why: str
 ) -> None:
     (tmp_path / "orders.json").write_text(SAVED)
@@ -37,7 +37,7 @@ def test_corrupt_definition_fails_to_load_and_is_skipped_in_a_search(
     assert newest_definition(tmp_path, None, "a") == ORDERS
 
 
-def test_older_definition_is_not_substituted_for_a_corrupt_newer_file(tmp_path: Path) -> None:
+def test_older_topic_definition_is_not_substituted_for_a_corrupt_newer_file(tmp_path: Path) -> None:
     older = tmp_path / "orders-20260101T000000000000Z-no-id.json"
     older.write_text(SAVED)
     os.utime(older, (0, 0))

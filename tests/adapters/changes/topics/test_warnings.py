@@ -43,7 +43,7 @@ NEEDS_ALL = {"min.insync.replicas": "3"}
         ("unclean.leader.election.enable", "true"),
     ],
 )
-def test_a_risky_config_gets_the_warning_of_a_change(key: str, value: str) -> None:
+def test_create_topic_gives_the_same_risky_config_warning_as_a_config_change(key: str, value: str) -> None:
     (risk,) = config_warnings({}, {key: value})
     spec = CreateTopic("a", configs={key: value})
     assert create_warnings(spec, DEFAULTS, (1, 2, 3)) == (f"{key}: {risk.text}",)
@@ -63,13 +63,15 @@ def test_a_risky_config_gets_the_warning_of_a_change(key: str, value: str) -> No
         {"retention.ms": "soon"},
     ],
 )
-def test_an_ordinary_topic_gets_no_warning(configs: dict[str, str]) -> None:
+def test_creating_an_ordinary_topic_gives_no_warning(configs: dict[str, str]) -> None:
     spec = CreateTopic("a", 100, 3, configs)
     assert create_warnings(spec, DEFAULTS, (1, 2, 3, 4), fenced=(5,), cordoned=(4,)) == ()
 
 
 @pytest.mark.parametrize(("brokers", "warns"), [(3, True), (9, False)])
-def test_very_many_partitions_are_judged_per_broker(brokers: int, warns: bool) -> None:
+def test_create_topic_warning_for_many_partitions_is_based_on_the_count_per_broker(
+    brokers: int, warns: bool
+) -> None:
     warnings = create_warnings(CreateTopic("a", 9_000), DEFAULTS, range(brokers))
     assert ["9,000 replicas" in warning for warning in warnings] == [True] * warns
 
@@ -84,7 +86,7 @@ def test_a_topic_that_starts_below_its_min_isr_rejects_writes_at_once() -> None:
     assert ("may be too high" in unsure, same) == (True, writes)
 
 
-def test_the_worst_partition_of_an_assignment_decides_about_writes() -> None:
+def test_create_topic_write_warning_is_based_on_the_worst_partition_of_the_assignment() -> None:
     spec = CreateTopic("a", configs=NEEDS_ALL, assignment=((1, 2, 4), (1, 2, 3)))
     assert "only 2 replicas in sync" in create_warnings(spec, DEFAULTS, (1, 2, 4), fenced=(3,))[-1]
 
@@ -95,6 +97,6 @@ def test_a_topic_that_cannot_be_placed_does_not_wait_for_brokers() -> None:
 
 
 @pytest.mark.parametrize("spec", [CreateTopic("a", 1, 3), CreateTopic("a", assignment=((1, 2, 3),))])
-def test_a_cordoned_broker_that_the_topic_needs_is_named(spec: CreateTopic) -> None:
+def test_create_topic_reports_a_cordoned_broker_that_the_topic_needs(spec: CreateTopic) -> None:
     (warning,) = create_warnings(spec, DEFAULTS, (1, 2, 3), cordoned=(3,))
     assert "broker 3 is cordoned" in warning

@@ -240,7 +240,9 @@ async def test_old_secret_is_not_sent_while_a_slow_reload_is_in_progress() -> No
 
 
 @pytest.mark.parametrize("is_shared", [False, True])
-async def test_a_password_that_is_revoked_just_after_a_login_stays_within_the_limit(is_shared: bool) -> None:
+async def test_password_that_is_revoked_just_after_a_login_stays_within_the_login_attempt_limit(
+    is_shared: bool,
+) -> None:
     cluster = Cluster("old", brokers=12)
     async with cluster.reached_by(login("old")):
         cluster.pool.shares_connections = is_shared

@@ -32,7 +32,7 @@ def waits(error: ConnectError, times: int, jitter: float = 0.5) -> list[float]:
     return found
 
 
-def test_backoff_doubles_up_to_five_seconds() -> None:
+def test_reconnect_backoff_doubles_up_to_five_seconds() -> None:
     assert waits(SILENT, 8) == pytest.approx([0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 5.0, 5.0], abs=0.02)
 
 
@@ -40,12 +40,12 @@ def test_refused_connections_are_tried_again_within_a_second() -> None:
     assert max(waits(REFUSED, 12)) == pytest.approx(1.0, abs=0.02)
 
 
-def test_backoff_has_twenty_percent_jitter() -> None:
+def test_reconnect_backoff_has_twenty_percent_jitter() -> None:
     assert waits(SILENT, 1, jitter=0.0) == pytest.approx([0.08], abs=0.011)
     assert waits(SILENT, 1, jitter=1.0) == pytest.approx([0.12], abs=0.011)
 
 
-def test_backoff_keeps_the_last_error_until_reset() -> None:
+def test_reconnect_backoff_keeps_the_last_error_until_reset() -> None:
     back_off = Backoff(Clock())
     assert back_off.active_error() is None
     back_off.record_failure(SILENT)

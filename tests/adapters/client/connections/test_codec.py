@@ -49,7 +49,7 @@ async def test_unsupported_api_or_version_is_detected() -> None:
     assert not await supports(link(0, 1), ApiKey.DESCRIBE_CLUSTER, 2)
 
 
-async def test_fields_that_a_version_lacks_are_left_out() -> None:
+async def test_request_encoder_omits_fields_that_the_api_version_lacks() -> None:
     peer = scripted(60, 0, {"cluster_id": "c"})
     answer = await exchange(
         peer, ApiKey.DESCRIBE_CLUSTER, {"include_fenced_brokers": True, **_WITHOUT_PERMISSIONS}
@@ -98,7 +98,7 @@ def test_valid_responses_decode_and_truncated_responses_are_rejected(
 
 
 @pytest.mark.parametrize("api", [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.DESCRIBE_ACLS])
-def test_a_null_array_followed_by_data_is_not_an_empty_result(api: ApiKey) -> None:
+def test_response_decoder_does_not_read_a_null_array_followed_by_data_as_empty(api: ApiKey) -> None:
     """The first API has a hand-written decoder, and kio reads the second."""
     codec = get_codec(api, 2 if api is ApiKey.DESCRIBE_ACLS else 0)
     with_null_array = bytes(9)
@@ -107,7 +107,7 @@ def test_a_null_array_followed_by_data_is_not_an_empty_result(api: ApiKey) -> No
         codec.decode(with_null_array + b"\x07orders")
 
 
-def test_a_nullable_array_may_be_followed_by_trailing_bytes() -> None:
+def test_response_decoder_accepts_trailing_bytes_after_a_nullable_array() -> None:
     codec, with_null_entries = get_codec(ApiKey.DESCRIBE_CLIENT_QUOTAS, 1), bytes(9)
     assert codec.decode(with_null_entries + b"\0").entries is None
 
@@ -143,7 +143,7 @@ def test_unknown_error_code_is_decoded_as_a_number(code: int) -> None:
     assert error_code_name(answer.responses[0].error_code) == f"ERROR_{code}"
 
 
-def test_lengths_are_checked_against_the_class() -> None:
+def test_response_length_check_rejects_data_too_short_for_the_message_class() -> None:
     from kio.schema.delete_topics.v1.response import DeleteTopicsResponse
 
     check_lengths(DeleteTopicsResponse, bytes(8))

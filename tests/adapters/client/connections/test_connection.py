@@ -73,7 +73,7 @@ def silent_name_server(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
 
 
 @pytest.mark.parametrize("name", ["no-such-name.invalid", "two..dots", "x" * 300])
-async def test_unresolvable_host_fails_at_the_name_step(name: str) -> None:
+async def test_connection_to_an_unresolvable_host_fails_at_the_name_resolution_step(name: str) -> None:
     error = await failure(Address(name, 9092))
     assert (error.step, error.reason.split(" (")[0]) == (ConnectStep.NAME, "does not resolve")
 
@@ -181,7 +181,7 @@ async def test_ipv4_error_is_reported_when_ipv6_is_unavailable(
     assert (error.step, error.reason) == (ConnectStep.CONNECT, reason)
 
 
-async def test_connect_timeout_fails_at_the_connect_step() -> None:
+async def test_connection_timeout_is_reported_at_the_connect_step() -> None:
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))
         server.listen(0)
@@ -228,20 +228,20 @@ async def test_http_server_is_identified_as_not_kafka() -> None:
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "this is an HTTP server, not Kafka")
 
 
-async def test_a_port_that_closes_names_the_likely_causes() -> None:
+async def test_error_for_a_port_that_closes_the_connection_lists_the_likely_causes() -> None:
     async with speaking(respond_with(b"")) as address:
         error = await failure(address)
     assert "not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
 
 
-async def test_silent_port_times_out_at_the_protocol_step() -> None:
+async def test_connection_to_a_silent_port_times_out_at_the_protocol_step() -> None:
     stub = Stub(is_hung=True)
     async with running(stub):
         error = await failure(stub.address, timeout_s=1)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "no response within 1 s")
 
 
-async def test_api_versions_error_fails_at_the_protocol_step() -> None:
+async def test_connection_fails_at_the_protocol_step_on_an_api_versions_error() -> None:
     stub = Stub(answers={18: versions_body({}, error=35)})
     async with running(stub):
         error = await failure(stub.address)
@@ -272,7 +272,7 @@ async def test_large_response_is_received_intact() -> None:
         connection.abort()
 
 
-async def test_close_before_the_first_response_suggests_authentication() -> None:
+async def test_connection_close_before_the_first_response_suggests_authentication() -> None:
     stub = Stub(closes_at=METADATA)
     async with running(stub):
         connection = await opened(stub)
@@ -336,7 +336,7 @@ async def test_opening_a_hung_broker_respects_the_timeout() -> None:
             await failure(stub.address, timeout_s=0.1)
 
 
-async def test_close_by_a_known_broker_does_not_suggest_wrong_settings() -> None:
+async def test_connection_close_by_a_known_broker_does_not_suggest_wrong_settings() -> None:
     """The broker is shutting down or restarting, and the connection settings were correct."""
     stub = Stub(answers={METADATA: b"\0answer"})
     async with running(stub):

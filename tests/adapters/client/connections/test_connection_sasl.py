@@ -55,7 +55,7 @@ async def test_sasl_plain_sends_the_handshake_and_the_credentials() -> None:
     assert connection.renew_at is None
 
 
-async def test_session_with_a_lifetime_is_scheduled_for_renewal() -> None:
+async def test_sasl_session_with_a_lifetime_is_scheduled_for_renewal() -> None:
     node = stub(verdict(lifetime_ms=60_000))
     async with running(node):
         connection = await login(node)
@@ -129,7 +129,7 @@ async def test_a_rejected_password_with_stray_whitespace_is_pointed_out() -> Non
             await opener.open(node.address, timeout_s=5)
 
 
-async def test_rejection_without_a_message_gets_a_default_reason() -> None:
+async def test_sasl_rejection_without_a_message_gets_a_default_reason() -> None:
     assert await refusal(stub(verdict(58))) == "authentication failed"
 
 
@@ -151,7 +151,7 @@ async def test_sasl_on_a_node_without_the_sasl_apis_names_security_protocol() ->
     assert await refusal(node) == "this node does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
-async def test_close_during_authentication_fails_at_the_sasl_step() -> None:
+async def test_connection_closed_during_authentication_fails_at_the_sasl_step() -> None:
     node = stub(verdict())
     node.closes_at = AUTHENTICATE
     assert await refusal(node) == "the connection was closed during authentication"
@@ -170,7 +170,7 @@ async def test_close_right_after_authentication_is_a_lost_connection(monkeypatch
             await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True))
 
 
-async def test_silence_during_authentication_times_out_at_the_sasl_step() -> None:
+async def test_connection_times_out_at_the_sasl_step_if_authentication_gets_no_response() -> None:
     node = stub(lambda request: None)
     async with running(node):
         with pytest.raises(ConnectError) as caught:

@@ -76,7 +76,9 @@ async def test_refusal_reported_by_the_proxy_is_attributed_to_the_broker() -> No
 
 
 @pytest.mark.parametrize(("port", "is_refused"), [("{port}", True), ("22", False)])
-async def test_a_commands_refusal_counts_only_for_the_brokers_port(port: str, is_refused: bool) -> None:
+async def test_refusal_from_a_tunnel_command_counts_only_for_the_broker_port(
+    port: str, is_refused: bool
+) -> None:
     script = f"raise SystemExit('connect to {{host}} port {port}: Connection refused')"
     via = CommandTunnel(f'{sys.executable} -S -c "{script}" {{port}}')
     assert (await failure(unused_address(), replace(PLAINTEXT, via=via))).is_refused is is_refused
@@ -94,7 +96,7 @@ async def test_the_advice_for_a_tunnel_does_not_depend_on_the_wording() -> None:
         assert is_node_responding(error) is None
 
 
-async def test_a_connection_that_a_limit_closes_is_retried() -> None:
+async def test_connection_closed_by_a_broker_connection_limit_is_retried() -> None:
     stub = LimitedStub()
     stub.rejections = 2
     async with running(stub):
@@ -103,7 +105,9 @@ async def test_a_connection_that_a_limit_closes_is_retried() -> None:
 
 
 @pytest.mark.parametrize("protocol", [SecurityProtocol.PLAINTEXT, SecurityProtocol.SSL])
-async def test_a_lasting_limit_is_named_after_three_attempts(protocol: SecurityProtocol) -> None:
+async def test_persistent_broker_connection_limit_is_reported_after_three_attempts(
+    protocol: SecurityProtocol,
+) -> None:
     stub = LimitedStub()
     stub.rejections = 99
     async with running(stub):
@@ -120,7 +124,7 @@ async def test_a_connection_closed_during_authentication_is_not_retried() -> Non
     assert (stub.connections, stub.keys()) == (1, [SASL_HANDSHAKE])
 
 
-async def test_only_changes_of_a_nodes_state_are_logged(caplog: pytest.LogCaptureFixture) -> None:
+async def test_only_changes_of_node_connection_state_are_logged(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO, "ktui.adapters.client.connections.attempt")
     stub, network, opener = Stub(), NetworkMeter(), ConnectionOpener(PLAINTEXT)
 

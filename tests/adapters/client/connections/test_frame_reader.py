@@ -36,7 +36,7 @@ def framed(*bodies: bytes) -> bytes:
 
 
 @pytest.mark.parametrize("piece", [1, 2, 3, 5, 64, 771, 5_000])
-async def test_frames_are_reassembled_from_pieces_of_any_size(piece: int) -> None:
+async def test_response_frames_are_reassembled_from_pieces_of_any_size(piece: int) -> None:
     reception = Reception()
     reception.receive(framed(*BODIES), piece)
     assert [frame.peek(4) for frame in reception.frames] == [body[:4] for body in BODIES]
@@ -48,7 +48,7 @@ async def test_frames_are_reassembled_from_pieces_of_any_size(piece: int) -> Non
 
 
 @pytest.mark.parametrize("piece", [1_000, 65_536, 1 << 20])
-async def test_large_frames_reuse_recycled_buffers(piece: int) -> None:
+async def test_large_response_frames_reuse_recycled_buffers(piece: int) -> None:
     bodies = [
         bytes([number]) * size for number, size in enumerate((300_000, 299_990, 300_005, 70_000, 400_000))
     ]
@@ -62,7 +62,7 @@ async def test_large_frames_reuse_recycled_buffers(piece: int) -> None:
     assert taken[0] == taken[1] == taken[2]
 
 
-async def test_frames_after_a_large_frame_are_intact() -> None:
+async def test_response_frames_after_a_large_frame_are_intact() -> None:
     bodies = [b"a" * 200_000, b"b" * 50, b"c" * 100_000, b"d" * 65_532, b"e" * 7]
     reception = Reception(most=1 << 20)
     reception.receive(framed(*bodies), 1 << 20)
@@ -70,7 +70,7 @@ async def test_frames_after_a_large_frame_are_intact() -> None:
 
 
 @pytest.mark.parametrize("piece", [1, 7, 100])
-async def test_bytes_that_begin_no_frame_go_to_the_reader(piece: int) -> None:
+async def test_bytes_that_begin_no_response_frame_are_passed_to_the_stream_reader(piece: int) -> None:
     reception = Reception()
     reception.receive(framed(BODIES[0]) + b"HTTP/1.1 400 Bad Request", piece)
     reception.reader.feed_eof()

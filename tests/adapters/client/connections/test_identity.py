@@ -66,7 +66,7 @@ async def send(link: Link) -> bytes:
 
 
 @pytest.mark.parametrize("lane", Lane)
-async def test_an_advertised_address_of_another_cluster_gets_only_the_id_request(lane: Lane) -> None:
+async def test_advertised_address_of_another_cluster_gets_only_the_cluster_id_request(lane: Lane) -> None:
     other = broker("B")
     async with pool_of(broker("A"), advertised=other) as pool:
         with pytest.raises(ClusterMismatchError) as raised:
@@ -76,7 +76,7 @@ async def test_an_advertised_address_of_another_cluster_gets_only_the_id_request
     assert other.asked[-1].tail.endswith(encode_metadata(4, []))
 
 
-async def test_the_id_request_is_sent_without_waiting_for_the_versions() -> None:
+async def test_cluster_id_request_is_sent_without_waiting_for_the_versions() -> None:
     stub = broker("A")
     stub.is_hung = True
     async with pool_of(stub) as pool:
@@ -104,7 +104,7 @@ async def test_a_broker_without_the_common_metadata_version_is_verified_on_a_sec
     assert sent == [(1, 4), (2, negotiated), (3, negotiated)]
 
 
-async def test_connections_of_the_producer_and_of_sibling_pools_are_verified() -> None:
+async def test_connections_of_the_producer_and_of_sibling_pools_are_checked_for_the_cluster_id() -> None:
     async with pool_of(broker("A"), advertised=broker("B")) as pool:
         with pytest.raises(ClusterMismatchError):
             await pool.open(1, timeout_s=PATIENCE_S)
@@ -112,7 +112,7 @@ async def test_connections_of_the_producer_and_of_sibling_pools_are_verified() -
             await send(pool.sibling().link(1, Lane.TAIL, timeout_s=PATIENCE_S))
 
 
-async def test_a_request_for_any_broker_skips_the_other_cluster() -> None:
+async def test_request_for_any_broker_skips_brokers_of_another_cluster() -> None:
     ours, other = broker("A"), broker("B")
     async with pool_of(ours, advertised=other) as pool:
         await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
@@ -120,7 +120,7 @@ async def test_a_request_for_any_broker_skips_the_other_cluster() -> None:
     assert other.keys().count(CREATE_TOPICS) == 0
 
 
-async def test_a_reconnection_is_verified_and_the_mismatch_ends_with_its_cause() -> None:
+async def test_cluster_id_is_verified_on_reconnection_and_a_mismatch_clears_with_its_cause() -> None:
     stub = broker("A")
     async with pool_of(stub) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S, is_urgent=True)
@@ -147,7 +147,7 @@ async def test_concurrent_first_connections_agree_on_one_cluster() -> None:
     assert sum(stub.keys().count(CREATE_TOPICS) for stub in stubs) == 1
 
 
-async def test_the_expected_id_applies_to_the_first_connection() -> None:
+async def test_expected_cluster_id_applies_to_the_first_connection() -> None:
     other, ours = broker("B"), broker("A")
     async with pool_of(other, ours, expected="A") as pool:
         await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
@@ -155,12 +155,12 @@ async def test_the_expected_id_applies_to_the_first_connection() -> None:
 
 
 @pytest.mark.parametrize(("first", "second"), [(None, None), ("A", None), ("A", ""), (None, "A")])
-async def test_a_broker_without_an_id_keeps_working(first: str | None, second: str | None) -> None:
+async def test_broker_without_a_cluster_id_keeps_working(first: str | None, second: str | None) -> None:
     async with pool_of(broker(first), advertised=broker(second)) as pool:
         assert await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
-async def test_a_lost_id_response_is_a_failed_connection_and_not_a_lost_change() -> None:
+async def test_lost_cluster_id_response_is_a_failed_connection_and_not_a_lost_change() -> None:
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(broker("A"), advertised=closing) as pool:
@@ -169,7 +169,7 @@ async def test_a_lost_id_response_is_a_failed_connection_and_not_a_lost_change()
     assert closing.keys() == [METADATA]
 
 
-async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() -> None:
+async def test_connection_to_a_listener_that_requires_authentication_fails_at_the_sasl_step() -> None:
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(closing) as pool:
@@ -189,7 +189,7 @@ async def test_a_controller_of_another_cluster_is_not_read() -> None:
 
 
 @pytest.mark.parametrize("error", [0, CLUSTER_AUTHORIZATION_FAILED], ids=["before 3.7", "denied"])
-async def test_a_controller_without_an_id_is_read_but_gets_no_change(error: int) -> None:
+async def test_controller_without_a_cluster_id_is_read_but_gets_no_change(error: int) -> None:
     unknown = controller(error=error)
     async with pool_of(broker("A"), advertised=unknown) as pool:
         with pytest.raises(ConnectError, match="does not send changes"):

@@ -20,7 +20,7 @@ from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA
 
 
 @pytest.mark.parametrize("is_shared", [False, True])
-async def test_a_long_throttle_refuses_the_next_change_but_no_read(is_shared: bool) -> None:
+async def test_long_quota_throttle_refuses_the_next_change_but_not_reads(is_shared: bool) -> None:
     stub = answering((600_000).to_bytes(4))
     async with pool_of(stub) as pool:
         pool.shares_connections = is_shared
@@ -33,7 +33,7 @@ async def test_a_long_throttle_refuses_the_next_change_but_no_read(is_shared: bo
         assert (stub.keys(), stub.connections) == ([CREATE_TOPICS, METADATA], 2)
 
 
-async def test_a_short_throttle_is_waited_out() -> None:
+async def test_client_waits_out_a_short_quota_throttle() -> None:
     stub = answering((200).to_bytes(4))
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
@@ -43,7 +43,7 @@ async def test_a_short_throttle_is_waited_out() -> None:
         assert await ask(link, CREATE_TOPICS) == b"yes"
 
 
-def test_the_throttle_time_of_every_change_is_where_its_schema_has_it() -> None:
+def test_throttle_time_is_read_at_the_schema_position_for_every_mutating_response() -> None:
     changes = {api for api in ApiKey if lane_for(api) is Lane.ADMIN and api in api_key_map}
     for api in changes - {ApiKey.FETCH_SNAPSHOT}:
         for version in schema_name_map[api_key_map[api]]:

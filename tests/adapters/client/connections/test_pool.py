@@ -49,7 +49,7 @@ async def quorum(pool: BrokerPool, stub: Stub, timeout_s: float = 5) -> bytes:
     return await link.request(DESCRIBE_QUORUM, 0, b"", is_flexible=True)
 
 
-async def test_links_by_address_and_by_broker_id_share_a_connection() -> None:
+async def test_requests_by_address_and_by_broker_id_share_a_connection() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
@@ -62,7 +62,7 @@ async def test_links_by_address_and_by_broker_id_share_a_connection() -> None:
         assert pool.known() == {1: stub.address}
 
 
-async def test_link_to_an_unknown_broker_fails_with_an_unknown_address() -> None:
+async def test_request_to_an_unknown_broker_fails_with_an_unknown_address() -> None:
     async with pool_of() as pool:
         with pytest.raises(ConnectError, match="broker 7: name: its address is unknown"):
             await ask(pool.link(7, Lane.READ, timeout_s=5))
@@ -82,7 +82,7 @@ async def test_unsupported_request_is_not_sent() -> None:
         assert stub.keys() == [METADATA]
 
 
-async def test_lanes_do_not_wait_for_each_other() -> None:
+async def test_connection_pool_channels_do_not_block_each_other() -> None:
     stub = answering()
     stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
@@ -93,7 +93,7 @@ async def test_lanes_do_not_wait_for_each_other() -> None:
         slow.cancel()
 
 
-async def test_timeout_closes_only_its_own_lane() -> None:
+async def test_request_timeout_closes_only_its_own_connection() -> None:
     stub = answering()
     stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
@@ -122,7 +122,7 @@ async def test_late_response_is_not_matched_to_the_next_request() -> None:
         assert [request.connection for request in stub.asked if request.api_key == METADATA] == [1, 2]
 
 
-async def test_busy_lane_is_reported_and_its_request_continues() -> None:
+async def test_busy_pool_connection_is_reported_and_its_request_continues() -> None:
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S)))
@@ -273,7 +273,7 @@ async def test_re_registered_broker_is_tried_without_backoff() -> None:
         assert await ask(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
 
 
-async def test_closing_the_pool_closes_a_connection_that_no_lane_holds_yet() -> None:
+async def test_closing_the_pool_closes_a_connection_that_is_not_yet_assigned() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
@@ -283,7 +283,7 @@ async def test_closing_the_pool_closes_a_connection_that_no_lane_holds_yet() -> 
         assert not connection.is_open
 
 
-async def test_link_follows_a_broker_to_its_new_address() -> None:
+async def test_connection_pool_follows_a_broker_to_its_new_address() -> None:
     old, new = answering(b"old"), answering(b"new")
     async with running(new), pool_of() as pool, running(old):
         pool.learn({1: old.address})
@@ -318,7 +318,9 @@ async def test_unresolvable_advertised_address_names_the_broker() -> None:
 
 
 @pytest.mark.parametrize("brokers", [1, 2])
-async def test_the_advice_maps_to_the_bootstrap_address_only_for_a_single_broker(brokers: int) -> None:
+async def test_connection_advice_suggests_mapping_to_the_bootstrap_address_only_for_a_single_broker(
+    brokers: int,
+) -> None:
     bootstrap, gone = answering(), answering()
     await gone.start()
     await gone.stop()
@@ -360,7 +362,7 @@ async def test_a_broker_that_was_reached_before_is_down_not_wrongly_advertised()
         assert caught.value.reason == "connection refused"
 
 
-async def test_idle_lanes_are_closed() -> None:
+async def test_connection_pool_closes_idle_connections() -> None:
     stub = answering()
     async with pool_of(stub, idle_s=0.05) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
@@ -372,7 +374,7 @@ async def test_idle_lanes_are_closed() -> None:
         assert stub.connections == 2
 
 
-async def test_lane_in_use_is_not_closed_as_idle() -> None:
+async def test_connection_pool_does_not_close_a_connection_in_use_as_idle() -> None:
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub, idle_s=0.02) as pool:
         with pytest.raises(ConnectionLostError, match="no response within"):
@@ -393,7 +395,7 @@ async def test_nothing_is_sent_on_a_connection_that_a_fetch_quota_has_muted() ->
         assert await ask(pool.link(stub.address, Lane.BULK, timeout_s=5)) == b"yes"
 
 
-async def test_traffic_is_counted_by_lane() -> None:
+async def test_traffic_is_counted_per_connection_pool_channel() -> None:
     stub = answering(b"12345")
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=5)
@@ -406,7 +408,7 @@ async def test_traffic_is_counted_by_lane() -> None:
         assert pool.traffic()[Lane.READ].requests == 0
 
 
-async def test_close_waits_for_no_hung_peer_and_ends_what_waits() -> None:
+async def test_closing_the_pool_does_not_wait_for_a_hung_peer_and_fails_waiting_requests() -> None:
     silent = Stub(answers={METADATA: lambda request: None})
     hung = Stub(is_hung=True)
     async with pool_of(silent, hung) as pool:

@@ -50,7 +50,7 @@ def learn(pool: BrokerPool, stubs: Sequence[Stub]) -> None:
     pool.learn({number: stub.address for number, stub in enumerate(stubs)})
 
 
-async def test_bootstrap_link_stays_with_the_broker_that_responds() -> None:
+async def test_bootstrap_connection_stays_with_the_broker_that_responds() -> None:
     stubs = brokers(5)
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -135,7 +135,7 @@ async def test_pool_falls_back_to_bootstrap_addresses_if_all_brokers_are_gone() 
         assert await send_request(link) == 0
 
 
-async def test_set_bootstrap_applies_to_existing_links() -> None:
+async def test_new_bootstrap_addresses_apply_to_existing_pool_clients() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of() as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -145,7 +145,7 @@ async def test_set_bootstrap_applies_to_existing_links() -> None:
         assert await send_request(link) == 0
 
 
-async def test_total_failure_names_each_address_and_step_in_one_line() -> None:
+async def test_bootstrap_failure_lists_each_address_and_failed_step_in_one_line() -> None:
     gone, hung = brokers(2)
     hung.is_hung = True
     await gone.start()
@@ -172,7 +172,7 @@ async def test_single_bootstrap_address_reports_its_own_error() -> None:
         assert str(caught.value) == "nobody.invalid:9092: name: does not resolve"
 
 
-async def test_many_addresses_are_not_all_listed() -> None:
+async def test_bootstrap_failure_does_not_list_all_of_many_addresses() -> None:
     addresses = [Address(f"n{number}.invalid", 9092) for number in range(9)]
     async with pool_of(*addresses) as pool:
         with pytest.raises(AllAddressesFailedError, match=r"; and 5 more$") as caught:
@@ -180,7 +180,7 @@ async def test_many_addresses_are_not_all_listed() -> None:
         assert len(caught.value.failures) == 9
 
 
-async def test_bootstrap_link_recovers_when_the_broker_restarts() -> None:
+async def test_bootstrap_connection_recovers_when_the_broker_restarts() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -208,7 +208,7 @@ async def test_change_with_a_lost_response_is_not_resent_to_another_broker() -> 
         assert sum(stub.keys().count(CREATE_TOPICS) for stub in stubs) == 1
 
 
-async def test_many_callers_make_one_connection() -> None:
+async def test_concurrent_callers_share_one_broker_connection() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -216,7 +216,7 @@ async def test_many_callers_make_one_connection() -> None:
         assert stubs[0].connections == 1
 
 
-async def test_bootstrap_link_reports_the_versions_of_the_responding_broker() -> None:
+async def test_bootstrap_connection_reports_the_versions_of_the_responding_broker() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         assert METADATA in await pool.bootstrap_link(Lane.READ, timeout_s=5).versions()

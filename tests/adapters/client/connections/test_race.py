@@ -28,30 +28,30 @@ async def broken() -> str:
     raise KeyError("broken")
 
 
-async def test_hung_attempt_is_overtaken_and_cancelled() -> None:
+async def test_hung_connection_attempt_is_overtaken_and_cancelled() -> None:
     started = time.monotonic()
     assert await first_success([never, good], OSError, stagger_s=0.05, discard=pytest.fail) == "good"
     assert time.monotonic() - started > 0.04
     assert len(asyncio.all_tasks()) == 1
 
 
-async def test_failed_attempt_starts_the_next_attempt_at_once() -> None:
+async def test_failed_connection_attempt_starts_the_next_attempt_at_once() -> None:
     async with asyncio.timeout(PATIENCE_S):
         assert await first_success([bad, good], OSError, stagger_s=60, discard=pytest.fail) == "good"
 
 
-async def test_race_raises_an_exception_group_if_all_attempts_fail() -> None:
+async def test_parallel_connect_raises_an_exception_group_if_all_attempts_fail() -> None:
     with pytest.raises(ExceptionGroup) as caught:
         await first_success([bad, bad], OSError, stagger_s=60, discard=pytest.fail)
     assert [str(error) for error in caught.value.exceptions] == ["bad", "bad"]
 
 
-async def test_an_unexpected_error_is_not_swallowed() -> None:
+async def test_parallel_connect_propagates_an_unexpected_error() -> None:
     with pytest.raises(KeyError):
         await first_success([never, broken], OSError, stagger_s=0.01, discard=pytest.fail)
 
 
-async def test_a_second_success_is_discarded() -> None:
+async def test_parallel_connect_discards_a_second_successful_connection() -> None:
     release = asyncio.Event()
 
     async def waits() -> str:
@@ -68,7 +68,7 @@ async def test_a_second_success_is_discarded() -> None:
     assert (won, discarded) == ("one", ["two"])
 
 
-async def test_cancelling_the_race_cancels_all_attempts() -> None:
+async def test_cancelling_the_parallel_connect_cancels_all_attempts() -> None:
     race = asyncio.ensure_future(first_success([never, never], OSError, stagger_s=0, discard=pytest.fail))
     while len(asyncio.all_tasks()) < 4:  # noqa: ASYNC110 - there is no event to wait for
         await asyncio.sleep(0)

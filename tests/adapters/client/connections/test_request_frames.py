@@ -60,5 +60,5 @@ def test_malformed_api_versions_response_is_a_protocol_error(body: bytes) -> Non
         decode_versions(body)
 
 
-def test_bytes_after_the_versions_are_ignored() -> None:
+def test_bytes_after_the_api_versions_response_are_ignored() -> None:
     assert decode_versions(versions_body({3: (0, 1)}) + b"x") == {3: (0, 1)}

@@ -11,12 +11,12 @@ from tests.adapters.client.connections.pool_helpers import answering, ask, pool_
 LATE_S = 0.05
 
 
-def test_timing_is_the_midpoint_with_half_the_round_trip_as_margin() -> None:
+def test_request_timing_is_the_midpoint_with_half_the_round_trip_as_margin() -> None:
     timing = Timing(10.0, 10.5)
     assert (timing.at, timing.margin_s) == (10.25, 0.25)
 
 
-def test_timing_outside_a_timed_block_is_not_recorded() -> None:
+def test_request_timing_outside_a_timed_block_is_not_recorded() -> None:
     record_timing(1.0, 2.0)
     with timed() as timing:
         pass
@@ -24,7 +24,7 @@ def test_timing_outside_a_timed_block_is_not_recorded() -> None:
 
 
 @pytest.mark.parametrize("lane", [Lane.OFFSETS, Lane.BULK])
-async def test_timing_excludes_connecting_and_a_busy_event_loop(lane: Lane) -> None:
+async def test_request_timing_excludes_connecting_and_a_busy_event_loop(lane: Lane) -> None:
     async with pool_of(answering()) as pool:
         link = pool.link(pool.choice._bootstrap()[0].address, lane, timeout_s=20)
         with timed() as timing:

@@ -99,7 +99,9 @@ async def test_only_a_brokers_rejection_discards_a_token(
     assert len(issuer.asked) == fetches
 
 
-async def test_a_silent_kdc_is_not_a_silent_broker(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unresponsive_kdc_is_not_reported_as_an_unresponsive_broker(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     is_over, node = threading.Event(), stub(verdict(), handshake=offers("GSSAPI"))
 
     def wait_for_kdc(*_: object) -> Iterator[tuple[bytes, bool]]:

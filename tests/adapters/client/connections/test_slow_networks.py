@@ -28,7 +28,7 @@ async def read(pool: BrokerPool, lane: Lane = Lane.READ, timeout_s: float = SHOR
     return await ask(pool.link(1, lane, timeout_s=timeout_s))
 
 
-async def test_short_deadlines_wait_for_one_slow_login() -> None:
+async def test_requests_with_short_deadlines_wait_for_one_slow_authentication() -> None:
     link = SlowLink(login_s=3 * SHORT_S)
     async with behind(link, with_sasl(), security=login("s3cret")) as pool:
         async with network_timeout(2 * SHORT_S):
@@ -36,7 +36,7 @@ async def test_short_deadlines_wait_for_one_slow_login() -> None:
         assert (link.counts()["SaslHandshake"], pool.silence_s(1)) == (1, 0)
 
 
-async def test_a_cancelled_caller_leaves_its_login_to_the_next() -> None:
+async def test_authentication_started_by_a_cancelled_caller_serves_the_next_caller() -> None:
     stub = with_sasl()
     async with behind(SlowLink(login_s=0.2), stub, security=login("s3cret")) as pool:
         first = asyncio.create_task(read(pool, timeout_s=PATIENCE_S))
@@ -58,7 +58,7 @@ async def test_a_slow_handshake_continues_and_its_timeout_is_not_replayed() -> N
         assert link.counts()["TCP"] == 1
 
 
-async def test_waiting_in_a_moving_queue_is_not_silence() -> None:
+async def test_waiting_in_a_moving_request_queue_does_not_count_as_broker_silence() -> None:
     link = SlowLink(rtt_s=0.03)
     async with behind(link, answering()) as pool:
         assert set(await asyncio.gather(*(read(pool) for _ in range(30)))) == {b"yes"}
@@ -73,7 +73,7 @@ async def test_a_response_that_is_still_arriving_is_kept(size: int) -> None:
         assert len(response) == size
 
 
-async def test_a_trickle_ends_at_the_overall_bound(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_trickling_response_fails_at_the_overall_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(timeouts, "_MAX_STRETCH", 2)
     monkeypatch.setattr(timeouts, "_MAX_TRANSFER_S", 0.1)
     async with behind(SlowLink(mbit=1), answering(bytes(3_000_000))) as pool:
@@ -81,7 +81,7 @@ async def test_a_trickle_ends_at_the_overall_bound(monkeypatch: pytest.MonkeyPat
             await read(pool)
 
 
-async def test_silence_grows_with_timeouts_and_ends_with_a_response() -> None:
+async def test_broker_silence_grows_with_timeouts_and_ends_with_a_response() -> None:
     link = SlowLink()
     async with behind(link, answering()) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -99,7 +99,7 @@ async def test_silence_grows_with_timeouts_and_ends_with_a_response() -> None:
         assert pool.silence_s(1) == 0
 
 
-async def test_a_pause_of_this_process_is_not_silence() -> None:
+async def test_pause_of_this_process_is_not_broker_silence() -> None:
     def after_a_pause(_: Asked) -> bytes:
         time.sleep(SHORT_S + 0.7)
         return b"yes"
@@ -108,7 +108,7 @@ async def test_a_pause_of_this_process_is_not_silence() -> None:
         assert await read(pool) == b"yes"
 
 
-async def test_the_next_session_is_opened_while_the_old_one_serves() -> None:
+async def test_next_sasl_session_is_opened_while_the_old_session_still_serves_requests() -> None:
     stub = with_sasl(lifetime_ms=1_500)
     async with behind(SlowLink(0.01, login_s=0.3), stub, security=login("s3cret")) as pool:
         async with asyncio.timeout(PATIENCE_S):
@@ -118,7 +118,7 @@ async def test_the_next_session_is_opened_while_the_old_one_serves() -> None:
         assert 1 in order[order.index(2) :]
 
 
-async def test_a_distant_broker_that_is_on_schedule_is_not_raced() -> None:
+async def test_slow_distant_broker_that_is_on_schedule_triggers_no_parallel_connection_attempt() -> None:
     link = SlowLink(rtt_s=0.1)
     async with behind(link, with_sasl(), with_sasl(), security=login("s3cret")) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -126,7 +126,7 @@ async def test_a_distant_broker_that_is_on_schedule_is_not_raced() -> None:
         assert link.counts()["TCP"] == 2
 
 
-async def test_shared_lanes_and_sibling_pools_use_one_connection() -> None:
+async def test_shared_pool_channels_and_sibling_pools_use_one_connection() -> None:
     link = SlowLink(rtt_s=0.1)
     async with behind(link, answering()) as pool:
         pool.shares_connections = True
@@ -138,7 +138,7 @@ async def test_shared_lanes_and_sibling_pools_use_one_connection() -> None:
         assert link.counts() == {"TCP": 1, "ApiVersions": 1, "Metadata": 4}
 
 
-async def test_a_held_request_does_not_block_the_lane_whose_connection_it_took() -> None:
+async def test_held_request_does_not_block_the_channel_whose_connection_it_took() -> None:
     stub = answering()
     async with behind(SlowLink(), stub) as pool:
         pool.shares_connections = True
@@ -165,7 +165,7 @@ async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -
         assert (link.round_trips(), link.counts()["Metadata"]) == (3, 8)
 
 
-async def test_the_reads_of_several_lanes_share_a_round_trip_to_a_distant_broker() -> None:
+async def test_reads_of_several_pool_channels_share_a_round_trip_to_a_distant_broker() -> None:
     link = SlowLink(rtt_s=0.3)
     async with behind(link, answering()) as pool:
         pool.shares_connections = True
@@ -193,7 +193,7 @@ async def test_a_distant_zookeeper_broker_gets_one_blocking_request_and_still_se
     assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.answers[METADATA], 1)
 
 
-async def test_other_lanes_do_not_wait_for_a_blocked_request_of_the_read_lane() -> None:
+async def test_other_pool_channels_do_not_wait_for_a_blocked_request_of_the_read_channel() -> None:
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
     async with behind(SlowLink(rtt_s=0.1), stub) as pool:
@@ -207,7 +207,7 @@ async def test_other_lanes_do_not_wait_for_a_blocked_request_of_the_read_lane() 
         blocked.cancel()
 
 
-async def test_a_held_up_read_leaves_the_guard_its_connection_for_a_late_response() -> None:
+async def test_blocked_read_leaves_the_zookeeper_outage_guard_its_connection_for_a_late_response() -> None:
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
     network = SlowLink(rtt_s=0.1)
@@ -233,7 +233,7 @@ async def test_changes_are_never_pipelined() -> None:
         assert link.round_trips() == 2 + 4
 
 
-async def test_a_queue_survives_a_slow_login_whose_connection_goes_to_another_lane() -> None:
+async def test_queue_survives_a_slow_login_whose_connection_goes_to_another_channel() -> None:
     async with behind(
         SlowLink(rtt_s=0.1, login_s=4 * SHORT_S), with_sasl(), security=login("s3cret")
     ) as pool:

@@ -29,7 +29,7 @@ async def connect(
     await cluster.pool.link(node.address, lane, timeout_s=timeout_s).versions()
 
 
-async def test_the_lanes_of_one_hung_broker_do_not_take_every_turn() -> None:
+async def test_connections_to_one_hung_broker_do_not_take_every_authentication_slot() -> None:
     cluster = Cluster("old", brokers=2)
     hung, healthy = cluster.nodes
     del hung.answers[AUTHENTICATE]
@@ -57,7 +57,7 @@ async def test_queued_logins_do_not_time_out_one_after_another(brokers: int, lan
         await connect(cluster, healthy, Lane.BULK)
 
 
-async def test_a_hung_login_does_not_keep_the_ramp_open_for_a_revoked_password() -> None:
+async def test_hung_login_does_not_allow_extra_concurrent_attempts_with_a_revoked_password() -> None:
     cluster = Cluster("old", brokers=12)
     hung, *healthy = cluster.nodes
     del hung.answers[AUTHENTICATE]
@@ -71,7 +71,7 @@ async def test_a_hung_login_does_not_keep_the_ramp_open_for_a_revoked_password()
         waiting.cancel()
 
 
-async def test_a_slow_rejection_is_not_reported_as_a_timeout() -> None:
+async def test_slow_authentication_rejection_is_not_reported_as_a_timeout() -> None:
     stub = with_sasl()
     stub.answers[AUTHENTICATE] = verdict(58, "wrong password")
     async with behind(SlowLink(login_s=2 * SHORT_S), stub, security=login("old")) as pool:
@@ -103,7 +103,7 @@ async def test_a_broker_that_completes_the_handshake_is_no_longer_silent() -> No
             assert bool(cluster.pool.silence_s(node.address)) is node.is_hung
 
 
-async def test_the_lane_of_the_broker_poll_logs_in_before_queued_lanes(
+async def test_channel_of_the_broker_poll_logs_in_before_queued_pool_channels(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", PATIENCE_S)

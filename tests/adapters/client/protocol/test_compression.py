@@ -53,7 +53,7 @@ def test_decompressed_size_bound_is_never_below_the_actual_size(codec: int) -> N
 
 
 @pytest.mark.parametrize("codec", COMPRESS)
-def test_damaged_bytes_stay_within_the_bound(codec: int) -> None:
+def test_decompression_of_corrupt_data_stays_within_the_size_bound(codec: int) -> None:
     chance = random.Random(100 + codec)
     for _ in range(300):
         packed = bytearray(COMPRESS[codec](random_data(chance, chance.choice(SIZES[:5]))))

@@ -74,7 +74,7 @@ async def test_unrecognized_config_source_and_type_are_unknown() -> None:
     assert (value.source, value.type) == (ConfigSource.UNKNOWN, None)
 
 
-async def test_a_refusal_of_one_topic_is_raised() -> None:
+async def test_describe_configs_raises_when_a_single_topic_is_refused() -> None:
     with pytest.raises(AuthorizationError):
         await describe_topic_configs_all(scripted(32, 4, {"results": [topic_result("a", error=29)]}), "a")
     with pytest.raises(ProtocolError):

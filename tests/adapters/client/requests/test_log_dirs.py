@@ -31,7 +31,7 @@ def decoded(data: bytes, version: int) -> LogDirs:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_replica_sizes_are_returned_by_topic_and_partition(version: int) -> None:
+async def test_describe_log_dirs_returns_replica_sizes_by_topic_and_partition(version: int) -> None:
     answer = {
         "results": [
             directory("/a", {"t": [replica(0, 10), replica(2, 2**40)], "u": [replica(0, 7)]}),

@@ -41,7 +41,7 @@ def log_response(**more: Any) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("version", FETCH.versions)
-async def test_fetch_log_returns_records_and_offsets(version: int) -> None:
+async def test_metadata_log_fetch_returns_records_and_offsets(version: int) -> None:
     link = scripted(ApiKey.FETCH, version, log_response())
     log = await fetched(link)
     assert (log.records, log.high_watermark, log.log_start) == (RECORDS, 80, 7)
@@ -61,7 +61,7 @@ async def test_fetch_log_returns_records_and_offsets(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", FETCH.versions)
-async def test_fetch_log_returns_the_snapshot_diverging_epoch_and_leader(version: int) -> None:
+async def test_metadata_log_fetch_returns_the_snapshot_diverging_epoch_and_leader(version: int) -> None:
     fields = {
         "current_leader": {"leader_id": 101, "leader_epoch": 5},
         "snapshot_id": {"end_offset": 500, "epoch": 4},
@@ -93,14 +93,14 @@ async def test_fetch_snapshot_returns_the_requested_slice(version: int) -> None:
     assert (partition.snapshot_id.end_offset, partition.snapshot_id.epoch) == (500, 4)
 
 
-async def test_fetch_log_from_a_former_leader_names_the_new_leader() -> None:
+async def test_metadata_log_fetch_from_a_former_leader_names_the_new_leader() -> None:
     moved = {"error_code": 74, "current_leader": {"leader_id": 102, "leader_epoch": 9}}
     with pytest.raises(LeaderMovedError) as raised:
         await fetched(scripted(ApiKey.FETCH, 17, log_response(**moved)))
     assert raised.value.leader == Leader(102, 9, {})
 
 
-async def test_fetch_log_rejects_old_controllers_and_truncated_responses() -> None:
+async def test_metadata_log_fetch_rejects_old_controllers_and_truncated_responses() -> None:
     with pytest.raises(NotSupportedError, match="Fetch"):
         await fetched(scripted(ApiKey.FETCH, 12, log_response()))
     link = scripted(ApiKey.FETCH, 17, log_response())

@@ -99,14 +99,14 @@ def test_truncated_describe_configs_response_is_a_protocol_error(version: int) -
     assert decode_response(version, data + b"\0") == decode_response(version, data)
 
 
-def test_identically_configured_topics_are_cheap_to_decode() -> None:
+def test_configs_of_identically_configured_topics_are_cheap_to_decode() -> None:
     topics = [topic_result(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
     data = response(32, LATEST, {"results": topics})
     assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_PER_TOPIC * len(topics)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_overrides_are_the_values_set_on_the_topic_itself(version: int) -> None:
+async def test_topic_config_overrides_are_the_values_set_on_the_topic_itself(version: int) -> None:
     topics = [topic_result("inherits", "2"), topic_result("sets", "2"), topic_result("denied", error=29)]
     topics[1]["configs"][0]["config_source"] = 1
     link = scripted(32, version, {"results": topics})

@@ -21,7 +21,7 @@ from tests.adapters.client.connections.scripted_link import scripted
 ID = uuid.UUID(int=5)
 
 
-async def test_each_topic_has_its_own_outcome() -> None:
+async def test_create_topics_returns_a_separate_outcome_per_topic() -> None:
     made = {
         "name": "a",
         "topic_id": ID,
@@ -63,7 +63,7 @@ async def test_each_topic_has_its_own_outcome() -> None:
     assert [(one.name, one.value) for one in sent.topics[0].configs] == [("k", "v")]
 
 
-async def test_a_dry_run_has_no_id() -> None:
+async def test_create_topics_dry_run_returns_no_topic_id() -> None:
     link = scripted(19, 7, {"topics": [{"name": "a", "topic_id": ID, "configs": []}]})
     results = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=True, timeout_s=1)
     assert results["a"].topic_id is None
@@ -97,7 +97,7 @@ async def test_topics_are_deleted_by_id_and_by_name() -> None:
     assert sent == [(None, ID), ("b", None), (None, other)]
 
 
-async def test_old_servers_delete_by_name_only() -> None:
+async def test_topics_are_deleted_by_name_only_on_old_brokers() -> None:
     link = scripted(20, 4, {"responses": [{"name": "a"}]})
     (result,) = (await delete_topics(link, [TopicToDelete("a")], timeout_s=1)).values()
     assert (result.code, result.message) == (0, None)

@@ -77,7 +77,7 @@ async def test_a_producer_that_has_not_begun_a_transaction_has_no_start_time() -
     assert (found.state, found.started_at) == ("Empty", None)
 
 
-async def test_errors_of_a_coordinator_are_raised() -> None:
+async def test_errors_of_a_transaction_coordinator_are_raised() -> None:
     loading = scripted(66, 1, {"error_code": 14})
     with pytest.raises(RequestError, match="the transaction coordinator is still loading"):
         await find_transactions([loading], {7})

@@ -80,7 +80,7 @@ def fill_randomly(log: FakePartition, rng: random.Random) -> None:
 
 
 @pytest.mark.parametrize("seed", range(4))
-async def test_results_equal_a_full_scan(cluster: LogCluster, seed: int) -> None:
+async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: LogCluster, seed: int) -> None:
     rng, logs = random.Random(seed), cluster.create("orders", 12)
     for log in logs:
         fill_randomly(log, rng)
@@ -98,17 +98,17 @@ async def test_results_equal_a_full_scan(cluster: LogCluster, seed: int) -> None
     assert false_misses
 
 
-async def test_a_deleted_segment_hides_no_records(cluster: LogCluster) -> None:
+async def test_deleted_segment_hides_no_records_from_a_lookup_by_time(cluster: LogCluster) -> None:
     purged(cluster)
     assert await find(new_lookup(cluster), 50) == (2, 300)
 
 
-async def test_a_negative_time_is_not_sent_as_a_special_timestamp(cluster: LogCluster) -> None:
+async def test_negative_time_is_not_sent_to_list_offsets_as_a_special_timestamp(cluster: LogCluster) -> None:
     purged(cluster)
     assert await find(new_lookup(cluster), -1) == (2, 300)
 
 
-async def test_probes_skip_a_large_log_up_to_an_emptied_batch(cluster: LogCluster) -> None:
+async def test_time_lookup_probes_skip_a_large_log_up_to_an_emptied_batch(cluster: LogCluster) -> None:
     (log,) = cluster.create("orders")
     for number in range(2 * MAX_READS):
         log.append_at(1_000 * number, size=LARGE)
@@ -122,7 +122,7 @@ async def test_probes_skip_a_large_log_up_to_an_emptied_batch(cluster: LogCluste
 @pytest.mark.parametrize(
     ("version", "evidence", "fetches"), [("2.8", NoRecord.SCANNED, 1), ("3.9", NoRecord.MAX_TIMESTAMP, 0)]
 )
-async def test_an_idle_log_is_checked_cheaply_and_once(
+async def test_time_lookup_checks_an_idle_log_cheaply_and_only_once(
     version: str, evidence: NoRecord, fetches: int
 ) -> None:
     cluster = cluster_of(version)
@@ -134,7 +134,7 @@ async def test_an_idle_log_is_checked_cheaply_and_once(
     assert (len(cluster.lookups), len(cluster.fetches)) == (3, fetches)
 
 
-async def test_an_idle_local_partition_costs_one_lookup() -> None:
+async def test_idle_local_partition_costs_one_time_lookup() -> None:
     cluster = cluster_of("3.9")
     purged(cluster)
     lookup = lookup_without_fetches(cluster)
@@ -142,7 +142,7 @@ async def test_an_idle_local_partition_costs_one_lookup() -> None:
     assert cluster.lookups == [MAX_TIMESTAMP]
 
 
-async def test_a_deleted_segment_is_unknown_without_fetches(cluster: LogCluster) -> None:
+async def test_time_lookup_in_a_deleted_segment_is_unknown_without_fetches(cluster: LogCluster) -> None:
     purged(cluster)
     lookup = lookup_without_fetches(cluster)
     assert isinstance(await find(lookup, 50), InconclusiveLookupError)
@@ -151,7 +151,7 @@ async def test_a_deleted_segment_is_unknown_without_fetches(cluster: LogCluster)
     assert not cluster.fetches
 
 
-async def test_only_an_inexact_lookup_accepts_an_older_record_without_read_permission() -> None:
+async def test_only_an_inexact_time_lookup_accepts_an_older_record_without_read_permission() -> None:
     cluster = cluster_of("2.8")
     cluster.create("orders")[0].append_at(100, 200)
     cluster.denied.add("orders")
@@ -161,7 +161,9 @@ async def test_only_an_inexact_lookup_accepts_an_older_record_without_read_permi
     assert "Read on topic orders" in str(result)
 
 
-async def test_an_inexact_lookup_limits_the_partitions_that_it_reads(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_inexact_time_lookup_limits_the_partitions_that_it_reads(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(lookup_module, "MAX_OPTIONAL_SCANS", 2)
     cluster = cluster_of("2.8")
     for log in cluster.create("orders", 3):
@@ -171,7 +173,9 @@ async def test_an_inexact_lookup_limits_the_partitions_that_it_reads(monkeypatch
     assert results["orders", 2] is NoRecord.OLDER_RECORD
 
 
-async def test_a_large_log_behind_a_deleted_future_timestamp_is_unknown(cluster: LogCluster) -> None:
+async def test_time_lookup_is_unknown_for_a_large_log_behind_a_deleted_future_timestamp(
+    cluster: LogCluster,
+) -> None:
     (log,) = cluster.create("orders")
     log.append_at(10**12)
     log.roll()
@@ -182,18 +186,18 @@ async def test_a_large_log_behind_a_deleted_future_timestamp_is_unknown(cluster:
     assert len(cluster.fetches) == MAX_READS
 
 
-async def test_records_without_timestamps_are_not_older(cluster: LogCluster) -> None:
+async def test_time_lookup_does_not_treat_records_without_timestamps_as_older(cluster: LogCluster) -> None:
     cluster.create("orders")[0].append_at(-1, -1)
     assert isinstance(await find(new_lookup(cluster), 900), UntimedRecordsError)
 
 
-async def test_an_empty_log_has_no_record(cluster: LogCluster) -> None:
+async def test_time_lookup_finds_no_record_in_an_empty_log(cluster: LogCluster) -> None:
     purged(cluster).log_start = 4
     assert await find(new_lookup(cluster), 50) is NoRecord.EMPTY_LOG
     assert not cluster.fetches
 
 
-async def test_an_idle_tiered_log_is_not_fetched() -> None:
+async def test_time_lookup_does_not_fetch_an_idle_tiered_log() -> None:
     cluster = cluster_of("3.9")
     (log,) = cluster.create("orders")
     log.append_at(100, 200)
@@ -202,7 +206,7 @@ async def test_an_idle_tiered_log_is_not_fetched() -> None:
     assert not cluster.fetches
 
 
-async def test_a_failed_leader_fails_only_its_partitions(cluster: LogCluster) -> None:
+async def test_time_lookup_fails_only_the_partitions_of_a_failed_leader(cluster: LogCluster) -> None:
     for leader, log in enumerate(cluster.create("orders", 2), 1):
         log.leader = leader
         log.append_at(100)
@@ -215,7 +219,9 @@ async def test_a_failed_leader_fails_only_its_partitions(cluster: LogCluster) ->
 @pytest.mark.parametrize(
     ("deleted_ms", "local"), [(600, []), (600, [50]), (600, [900]), (90, []), (90, [900])]
 )
-async def test_a_partly_deleted_remote_segment_hides_no_records(deleted_ms: int, local: list[int]) -> None:
+async def test_partly_deleted_remote_segment_hides_no_records_from_a_lookup_by_time(
+    deleted_ms: int, local: list[int]
+) -> None:
     cluster = cluster_of("3.9")
     (log,) = cluster.create("orders")
     for timestamps in (
@@ -231,7 +237,7 @@ async def test_a_partly_deleted_remote_segment_hides_no_records(deleted_ms: int,
     assert (None if isinstance(results[KEY], NoRecord) else results[KEY]) == expected
 
 
-async def test_a_scan_follows_a_log_start_that_moves(cluster: LogCluster) -> None:
+async def test_time_lookup_scan_follows_a_log_start_that_moves(cluster: LogCluster) -> None:
     log = purged(cluster)
     log.append_at(500)
     fetch = cluster.respond
@@ -244,7 +250,7 @@ async def test_a_scan_follows_a_log_start_that_moves(cluster: LogCluster) -> Non
     assert await find(new_lookup(cluster), 50) == (4, 500)
 
 
-async def test_a_throttled_scan_can_be_retried(cluster: LogCluster) -> None:
+async def test_throttled_time_lookup_scan_can_be_retried(cluster: LogCluster) -> None:
     purged(cluster)
     cluster.throttle(60)
     assert isinstance(await find(new_lookup(cluster), 50), ThrottledError)

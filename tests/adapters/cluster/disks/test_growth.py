@@ -44,11 +44,11 @@ def test_no_forecast_unless_steady_growth_fills_the_disk_within_a_day(
     assert full_in(free_at, HOUR) is None
 
 
-def test_ten_minutes_of_samples_give_no_forecast() -> None:
+def test_ten_minutes_of_disk_usage_samples_give_no_forecast() -> None:
     assert full_in(lambda at: 500 - 50 * at / HOUR, 600) is None
 
 
-def test_samples_are_bounded_and_reset_when_the_clock_goes_back() -> None:
+def test_disk_usage_samples_are_bounded_and_reset_when_the_clock_goes_back() -> None:
     growth = DiskGrowth()
     for at in range(0, 100_000, 30):
         growth.forecast(1, [LogDirUsage("/a", None, 100, 50)], at)

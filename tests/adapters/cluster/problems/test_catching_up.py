@@ -22,7 +22,7 @@ def check(snapshot: ClusterSnapshot, *ignore: str) -> ProblemsSnapshot:
     return detector.check(snapshot, now=NOW)
 
 
-def test_lagging_topics_are_one_problem_of_their_broker() -> None:
+def test_lagging_topics_are_reported_as_one_problem_of_their_broker() -> None:
     problems = check(cluster(*LAGGING, topic("healthy", 35)))
 
     assert counted(problems) == ["amber broker-catching-up:1"]
@@ -40,7 +40,7 @@ def test_a_topic_that_rejects_writes_makes_only_its_own_broker_critical() -> Non
     assert problems.by_key["broker-catching-up:3"].effect.topic == "strict"
 
 
-def test_topics_without_a_row_of_their_own_are_explained_too() -> None:
+def test_broker_catch_up_problem_covers_all_of_many_under_replicated_topics() -> None:
     problems = check(cluster(*(with_isr(f"app-{number}", (2, 3)) for number in range(80))))
 
     assert counted(problems) == ["amber broker-catching-up:1"]
@@ -57,7 +57,9 @@ def test_a_single_topic_stays_the_problem_and_names_the_broker() -> None:
 @pytest.mark.parametrize(
     ("lasted_s", "expected"), [(5, "under-replicated:app-0"), (60, "broker-catching-up:1")]
 )
-def test_a_long_catch_up_stays_one_problem_until_its_last_topic(lasted_s: int, expected: str) -> None:
+def test_long_broker_catch_up_stays_one_problem_until_its_last_topic_is_in_sync(
+    lasted_s: int, expected: str
+) -> None:
     detector = ProblemDetector()
     detector.check(cluster(*LAGGING), now=NOW)
 
@@ -73,7 +75,7 @@ def test_followers_are_not_blamed_for_a_leader_that_lost_them_all() -> None:
     assert "leader, broker 1" in (problems.by_key["under-min-isr:a"].reason or "")
 
 
-def test_a_reassignment_is_not_a_catch_up() -> None:
+def test_reassignment_is_not_reported_as_a_broker_catching_up() -> None:
     moving = [topic(name, [partition(0, (1, 2, 3), (1, 2))], moving=(0,)) for name in ("a", "b")]
 
     assert counted(check(cluster(*moving))) == []
@@ -94,5 +96,5 @@ def test_ignored_topics_raise_no_broker_problem(pattern: str) -> None:
     assert counted(check(cluster(*LAGGING), pattern)) == []
 
 
-def test_ignoring_the_kind_reports_each_topic_again() -> None:
+def test_ignoring_the_broker_catch_up_problem_reports_each_topic_again() -> None:
     assert len(counted(check(cluster(*LAGGING), "broker-catching-up"))) == 5

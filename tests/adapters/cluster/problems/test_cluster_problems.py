@@ -92,7 +92,7 @@ def test_problems_without_a_broker_cause_are_reported_per_topic():
     ]
 
 
-def test_topics_beyond_the_limit_share_one_problem():
+def test_unhealthy_topics_beyond_the_limit_are_reported_as_one_problem():
     seen = snapshot(*(topic(f"topic-{number:03}", 2, isr=(1, 2), min_isr=1) for number in range(70)))
     cause, *problems = detect(seen).problems
     assert (cause.key, len(problems)) == ("broker-catching-up:3", 51)

@@ -32,7 +32,7 @@ def after_cycles(count: int, *states: ClusterSnapshot, period_s: float = 90) -> 
     return detector
 
 
-def test_four_drops_are_a_warning_until_the_broker_is_stable() -> None:
+def test_four_broker_outages_are_a_flapping_warning_until_the_broker_is_stable() -> None:
     detector = after_cycles(4, DOWN)
 
     (problem,) = detector.check(HEALTHY, now=NOW + 10).counted_problems
@@ -42,14 +42,14 @@ def test_four_drops_are_a_warning_until_the_broker_is_stable() -> None:
     assert counted(detector.check(HEALTHY, now=NOW + 300)) == []
 
 
-def test_a_drop_is_part_of_the_problem_unless_it_lasts() -> None:
+def test_broker_outage_is_part_of_the_flapping_problem_unless_it_lasts() -> None:
     detector = after_cycles(4, DOWN)
 
     assert counted(detector.check(DOWN, now=NOW + 10)) == ["amber broker-flapping:2"]
     assert counted(detector.check(DOWN, now=NOW + 60)) == ["amber broker-missing:2"]
 
 
-def test_a_drop_that_blocks_writes_stays_critical() -> None:
+def test_outage_of_a_flapping_broker_stays_critical_if_it_blocks_writes() -> None:
     rejecting = cluster(with_isr("orders", (1, 3), min_isr=3), states={2: BrokerState.MISSING})
 
     assert counted(after_cycles(4, rejecting).check(rejecting, now=NOW + 1)) == ["red broker-missing:2"]
@@ -60,20 +60,20 @@ def test_a_drop_that_blocks_writes_stays_critical() -> None:
     [(3, (FENCED, DOWN, FENCED), 90), (6, (STOPPING, DOWN), 90), (6, (UNANSWERED,), 90), (6, (DOWN,), 250)],
     ids=["three-restarts", "announced-shutdowns", "own-network", "far-apart"],
 )
-def test_restarts_and_lost_connections_are_not_flapping(
+def test_restarts_and_lost_connections_are_not_broker_flapping(
     count: int, states: tuple[ClusterSnapshot, ...], period_s: float
 ) -> None:
     assert counted(after_cycles(count, *states, period_s=period_s).check(HEALTHY, now=NOW + 10)) == []
 
 
-def test_one_drop_after_a_long_sleep_does_not_continue_the_flapping() -> None:
+def test_one_broker_outage_after_a_long_sleep_does_not_continue_the_flapping() -> None:
     detector = after_cycles(4, DOWN)
     detector.check(HEALTHY, now=NOW + 10)
 
     assert counted(detector.check(DOWN, now=NOW + 7_200)) == ["amber broker-missing:2"]
 
 
-def test_a_flapping_broker_has_the_impact_of_its_catch_up() -> None:
+def test_flapping_broker_problem_includes_the_impact_of_its_catch_up() -> None:
     detector = after_cycles(4, DOWN)
     catching_up = cluster(with_isr("a", (1, 3)), with_isr("b", (1, 3)))
 
@@ -87,7 +87,9 @@ def test_a_flapping_broker_has_the_impact_of_its_catch_up() -> None:
 
 
 @pytest.mark.parametrize(("has_no_controller", "stale_s"), [(False, 1), (True, 20)])
-def test_the_stale_metadata_of_a_resumed_broker_is_no_return(has_no_controller: bool, stale_s: float) -> None:
+def test_stale_metadata_of_a_resumed_broker_does_not_count_as_its_return(
+    has_no_controller: bool, stale_s: float
+) -> None:
     detector = after_cycles(3, DOWN)
     detector.check(replace(HEALTHY, has_no_controller=has_no_controller), now=NOW + 10)
     detector.check(FENCED, now=NOW + 10 + stale_s)

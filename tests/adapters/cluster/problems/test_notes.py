@@ -20,11 +20,11 @@ def notes(snapshot: ClusterSnapshot) -> tuple[Problem, ...]:
     return found
 
 
-def test_healthy_cluster_has_no_notes() -> None:
+def test_healthy_cluster_has_no_informational_notices() -> None:
     assert notes(small()) == ()
 
 
-def test_single_replica_topic_is_a_note_only_in_a_multi_broker_cluster() -> None:
+def test_single_replica_topic_is_informational_only_in_a_multi_broker_cluster() -> None:
     alone = topic("audit", [partition(0, (2,))])
     (note,) = notes(kraft([alone, topic("orders")]))
     assert (note.key, problem_title(note), note.next) == (
@@ -41,7 +41,7 @@ def test_first_fifty_single_replica_topics_are_named_and_the_rest_are_grouped() 
     assert [problem_title(problem) for problem in reported[50:]] == ["550 more topics have only one replica"]
 
 
-def test_mixed_broker_versions_are_a_note() -> None:
+def test_mixed_broker_versions_are_informational() -> None:
     brokers = (broker(1), broker(2, version="4.3"), broker(3), broker(4, BrokerState.MISSING, version="3.9"))
     reported = notes(kraft([topic("a")], brokers=brokers))
     assert [problem.reason for problem in reported if problem.kind is ProblemKind.VERSIONS_DIFFER] == [
@@ -50,7 +50,7 @@ def test_mixed_broker_versions_are_a_note() -> None:
 
 
 @pytest.mark.parametrize("state", [BrokerState.MISSING, BrokerState.FENCED])
-def test_down_broker_without_replicas_is_only_a_note(state: BrokerState) -> None:
+def test_down_broker_without_replicas_is_merely_informational(state: BrokerState) -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, state))
     (note,) = notes(kraft([topic("a")], brokers=brokers))
     assert (note.about.broker, note.next, shell_step(note)) == (
@@ -95,7 +95,7 @@ def test_preferred_leader_election_is_suggested_only_if_all_brokers_are_up() -> 
         ("3.3-IV3", ("3.3-3.4", "3.3-3.4"), False),
     ],
 )
-def test_an_unfinalized_upgrade_is_a_note(
+def test_unfinalized_upgrade_is_informational(
     finalized: str, releases: tuple[str | None, ...], is_noted: bool
 ) -> None:
     brokers = tuple(broker(number, version=release) for number, release in enumerate(releases, 1))

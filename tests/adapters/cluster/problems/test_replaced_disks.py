@@ -59,7 +59,7 @@ def test_an_empty_disk_of_the_last_in_sync_replica_is_critical() -> None:
     assert counted(detector.check(cluster(ORDERS, replicas=ON_NEW_DISK), now=NOW + 5)) == [f"red {KEY}"]
 
 
-def test_a_single_check_sees_the_old_disk_while_the_leader_lists_it() -> None:
+def test_single_check_detects_a_replaced_disk_while_the_leader_lists_the_old_disk() -> None:
     (problem,) = ProblemDetector().check(cluster(ORDERS, replicas=BOTH_LISTED), now=NOW).counted_problems
 
     assert (problem.key, problem.severity, problem.is_at_least) == (KEY, "amber", True)
@@ -138,7 +138,7 @@ def test_a_voter_with_a_new_disk_must_be_removed_by_its_old_directory_id() -> No
     ],
     ids=["dedicated", "combined", "only a broker", "stopped", "spare"],
 )
-def test_the_add_step_remains_for_a_running_controller_while_a_voter_is_lacking(
+def test_add_voter_advice_remains_for_a_running_controller_while_a_voter_is_missing(
     voters: tuple[int, ...], observer: QuorumReplica, steps: list[str]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))
@@ -156,7 +156,7 @@ def test_the_add_step_remains_for_a_running_controller_while_a_voter_is_lacking(
     ],
     ids=["spare beside four voters", "spare with a new disk"],
 )
-def test_a_controller_that_does_not_vote_is_only_a_note_beside_three_or_more_voters(
+def test_controller_that_does_not_vote_is_merely_informational_beside_three_or_more_voters(
     voters: tuple[int, ...], observers: list[QuorumReplica]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), tuple(observers))

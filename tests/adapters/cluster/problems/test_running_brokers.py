@@ -59,14 +59,14 @@ def test_a_broker_is_unregistered_only_if_a_complete_list_lacks_it(lists_fenced_
     assert [each.is_unregistered for each in brokers] == [False, False, lists_fenced_brokers]
 
 
-def test_a_cut_off_broker_is_critical_and_not_up_while_its_own_metadata_is_shown() -> None:
+def test_broker_cut_off_from_the_quorum_is_critical_and_not_up_while_its_own_metadata_is_shown() -> None:
     snapshot = cluster(with_isr("orders"), faults=CUT_OFF)
 
     assert counted(ProblemDetector().check(snapshot, now=NOW)) == ["red broker-cut-off:3"]
     assert (count_brokers_up(snapshot), health_exit_code(snapshot)) == (2, 1)
 
 
-def test_a_fenced_broker_that_is_cut_off_is_one_problem_with_that_cause() -> None:
+def test_fenced_broker_that_is_cut_off_from_the_quorum_is_one_problem_with_that_cause() -> None:
     snapshot = cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=CUT_OFF)
 
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
@@ -74,7 +74,7 @@ def test_a_fenced_broker_that_is_cut_off_is_one_problem_with_that_cause() -> Non
     assert (problem.key, problem.next) == ("broker-fenced:3", SuggestedAction.CHECK_QUORUM_ACCESS)
 
 
-def test_a_combined_node_that_is_cut_off_is_one_problem() -> None:
+def test_combined_node_that_is_cut_off_from_the_quorum_is_one_problem() -> None:
     snapshot = cluster(with_isr("orders"), faults=CUT_OFF)
     assert snapshot.quorum is not None
     quorum = replace(

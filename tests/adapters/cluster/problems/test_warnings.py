@@ -20,7 +20,7 @@ def expiring(where: str, days: float, *, is_urgent: bool = False) -> ReadFailure
     return ReadFailure(CERTIFICATE, where, "expires", NOW, until=NOW + days * DAY, is_urgent=is_urgent)
 
 
-def test_a_certificate_that_many_brokers_show_is_one_problem() -> None:
+def test_certificate_problem_shared_by_many_brokers_is_reported_once() -> None:
     soon, later = problems(
         expiring("one:9093", 20), expiring("two:9093", 20), expiring("of this client", 3, is_urgent=True)
     )

@@ -9,14 +9,14 @@ from ktui.adapters.groups.causes.throughput import written_per_s
 from ktui.adapters.groups.model import GroupDescription, Member
 
 
-def test_the_first_commit_of_a_group_counts_as_a_move() -> None:
+def test_first_commit_of_a_group_counts_as_progress() -> None:
     part = GroupPartitionHistory(0.0)
     for at, offset in ((10.0, None), (11.0, 3), (12.0, None), (13.0, 3), (14.0, 5)):
         part.take_committed(at, offset)
     assert part.moves == [OffsetMove(11.0, 3), OffsetMove(14.0, 5)]
 
 
-def test_a_commit_before_the_first_poll_is_not_a_move() -> None:
+def test_group_commit_before_the_first_poll_does_not_count_as_progress() -> None:
     part = GroupPartitionHistory(0.0)
     part.take_committed(10.0, 3)
     part.take_committed(11.0, 4)
@@ -31,7 +31,7 @@ def test_polled_commits_extend_those_from_the_offsets_log() -> None:
     assert part.moves == [OffsetMove(1.0, 3), OffsetMove(3.0, 4), OffsetMove(11.0, 6)]
 
 
-def test_history_stays_bounded_for_a_day_and_still_gives_the_write_rate() -> None:
+def test_group_history_stays_bounded_for_a_day_and_still_gives_the_write_rate() -> None:
     part = GroupPartitionHistory(0.0)
     for at in range(0, 86_400, 2):
         part.take_end(OffsetMove(float(at), 100 * min(at, 80_000)))
@@ -52,14 +52,14 @@ def test_a_recreated_topic_gets_a_new_write_rate() -> None:
     assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 50
 
 
-def test_infrequent_commits_are_kept_beyond_the_window() -> None:
+def test_infrequent_group_commits_are_kept_beyond_the_history_window() -> None:
     part = GroupPartitionHistory(0.0)
     for number in range(100):
         part.take_committed(600.0 * number, number)
     assert [move.offset for move in part.moves] == list(range(80, 100))
 
 
-def test_member_history_stays_bounded_while_members_flap() -> None:
+def test_group_member_history_stays_bounded_while_members_flap() -> None:
     members, found = MemberHistory(), set()
     for number in range(5_000):
         one = Member(f"m-{number}", None, "reader", "10.0.0.1", {})

@@ -61,12 +61,14 @@ async def test_a_group_that_purges_consumed_records_has_lost_none(monkeypatch: A
     assert causes == {"no-members", "records-lost"}
 
 
-async def test_a_coordinator_change_makes_the_inspection_inconclusive() -> None:
+async def test_coordinator_change_makes_the_group_inspection_inconclusive() -> None:
     facts = await poll_group(Resigning(["g"]))
     assert (diagnose_lag(facts), is_inconclusive(facts)) == ((), True)
 
 
-async def test_a_commit_between_distant_polls_takes_its_time_from_the_log(monkeypatch: Any) -> None:
+async def test_group_commit_between_distant_polls_takes_its_time_from_the_offsets_log(
+    monkeypatch: Any,
+) -> None:
     log = [(1_000_000, COMMITTED)]
 
     async def read_past(*_: object, **__: object) -> GroupLog:
@@ -91,7 +93,7 @@ async def test_a_commit_between_distant_polls_takes_its_time_from_the_log(monkey
     assert facts.parts[0].watched_s < facts.watched_s
 
 
-async def test_inspection_sends_only_read_requests() -> None:
+async def test_group_inspection_sends_only_read_requests() -> None:
     broker = Coordinator(["g"])
     facts = await poll_group(broker)
     assert max(part.watched_s for part in facts.parts) < PATIENCE_S

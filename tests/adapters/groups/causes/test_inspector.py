@@ -55,7 +55,7 @@ def stub_retention(monkeypatch: pytest.MonkeyPatch, *result: RetentionLimits | E
     return left
 
 
-async def test_unreadable_retention_is_requested_again(
+async def test_group_inspector_requests_unreadable_retention_configs_again(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
     left = stub_retention(
@@ -76,7 +76,7 @@ async def test_unreadable_retention_is_requested_again(
     assert left == []
 
 
-async def test_partitions_that_the_group_no_longer_has_are_dropped(
+async def test_group_inspector_drops_partitions_that_the_group_no_longer_consumes(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
     stub_retention(monkeypatch, RetentionLimits(), RetentionLimits())
@@ -92,7 +92,7 @@ def snapshot() -> ClusterSnapshot:
     return snapshot_of({1: Address("127.0.0.1", 1)})
 
 
-async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
+async def test_group_inspector_refreshes_its_diagnosis_of_a_transaction_that_stays_open(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
     statuses = [TransactionStatus.HANGING, TransactionStatus.LIVE]
@@ -118,7 +118,7 @@ async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
 
 
 @pytest.mark.parametrize("aborted", [1, 20])
-async def test_records_after_many_aborted_ones_do_not_count_as_consumed(aborted: int) -> None:
+async def test_records_after_many_aborted_records_do_not_count_as_consumed_by_the_group(aborted: int) -> None:
     cluster = LogCluster()
     (log,) = cluster.create(TOPIC)
     for _ in range(aborted):

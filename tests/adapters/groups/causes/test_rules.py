@@ -47,7 +47,7 @@ def only(facts: GroupFacts) -> Finding:
 # One record
 
 
-def test_a_member_that_cannot_pass_a_record_is_stuck() -> None:
+def test_consumer_that_cannot_pass_a_record_is_stuck() -> None:
     stuck = part(1, end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60, b"poison"))
     read_up = part(0, end=20, moves=commits(1, 1, 20, NOW - 47), owner=stuck.owner)
     behind_it = part(2, end=20, committed=0, unread=unread(0, 60), owner=stuck.owner)
@@ -57,13 +57,13 @@ def test_a_member_that_cannot_pass_a_record_is_stuck() -> None:
     assert found.evidence == StuckRecordEvidence(43, "reader", ((TOPIC, 2),), at_once=1)
 
 
-def test_a_retried_record_is_stuck_while_other_partitions_progress() -> None:
+def test_consumer_retrying_a_record_is_diagnosed_as_stuck_while_other_partitions_progress() -> None:
     stuck = part(1, end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60))
     other = part(0, ends=written(1), moves=commits(1, 1.06), owner=stuck.owner)
     assert (only(group(other, stuck)).partition, only(group(other, stuck)).offset) == (1, 7)
 
 
-def test_a_silent_member_is_stuck_only_after_its_session_timeout() -> None:
+def test_silent_consumer_is_stuck_only_after_its_session_timeout() -> None:
     reader = member(session_s=None)
     silent = part(end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60), owner=reader)
     assert diagnose_lag(group(silent)) == ()
@@ -71,14 +71,14 @@ def test_a_silent_member_is_stuck_only_after_its_session_timeout() -> None:
     assert only(replace(group(silent), now=NOW + 8)).cause is LagCause.STUCK_RECORD
 
 
-def test_the_partition_with_the_oldest_unread_record_is_the_stuck_one() -> None:
+def test_group_diagnosis_picks_the_partition_with_the_oldest_unread_record_as_stuck() -> None:
     last_read = part(0, end=30, moves=commits(1, 1, 20, NOW - 60), unread=unread(20, 40))
     stuck = part(1, end=9, moves=commits(1, 1, 8, NOW - 80), unread=unread(8, 50), owner=last_read.owner)
     found = only(group(last_read, stuck))
     assert (found.partition, found.offset) == (1, 8)
 
 
-def test_a_member_can_be_stuck_on_its_first_record() -> None:
+def test_consumer_can_be_stuck_on_its_first_record() -> None:
     new = part(end=20, unread=unread(0, 60, b"poison"), begins_at=0)
     found = only(group(new))
     assert (found.cause, found.offset, found.key) == (LagCause.STUCK_RECORD, 0, b"poison")
@@ -99,19 +99,19 @@ def test_a_new_group_is_judged_by_its_known_commit_interval() -> None:
 
 
 @pytest.mark.parametrize("age_s", [2, 25])
-def test_a_member_that_reads_in_batches_is_not_stuck(age_s: float) -> None:
+def test_consumer_that_reads_in_batches_is_not_stuck(age_s: float) -> None:
     batches = commits(10, 1, until=NOW - age_s)
     facts = group(part(end=400, moves=batches, unread=unread(300, age_s)))
     assert diagnose_lag(facts) == ()
 
 
-def test_a_member_that_takes_its_partitions_in_turn_is_not_stuck() -> None:
+def test_consumer_that_processes_its_partitions_one_at_a_time_is_not_stuck() -> None:
     waits = part(0, ends=written(10), moves=commits(0.1, 10, 20, NOW - 30), unread=unread(200, 200))
     read = part(1, ends=written(10), moves=commits(0.1, 10, 30), owner=waits.owner)
     assert LagCause.STUCK_RECORD not in {one.cause for one in diagnose_lag(group(waits, read))}
 
 
-def test_a_newly_arrived_record_is_not_stuck() -> None:
+def test_consumer_is_not_stuck_on_a_newly_arrived_record() -> None:
     idle = part(end=8, moves=commits(1, 1, 7, NOW - 500), unread=unread(7, 1))
     assert diagnose_lag(group(idle)) == ()
     assert not is_inconclusive(group(idle))
@@ -120,14 +120,14 @@ def test_a_newly_arrived_record_is_not_stuck() -> None:
 # Transactions
 
 
-def test_an_open_transaction_is_diagnosed() -> None:
+def test_group_blocked_by_an_open_transaction_is_diagnosed() -> None:
     held_by = OpenTransaction(2001, 6, NOW - 40, "billing-tx", 60.0)
     found = only(group(part(2, committed=6, end=10, stable=6, transaction=held_by)))
     assert (found.cause, found.partition, found.offset) == (LagCause.OPEN_TRANSACTION, 2, 6)
     assert (found.producer_id, found.since) == (2001, NOW - 40)
 
 
-def test_a_new_transaction_is_inconclusive() -> None:
+def test_group_diagnosis_is_inconclusive_for_a_newly_opened_transaction() -> None:
     facts = group(part(committed=6, end=10, stable=6, transaction=OpenTransaction(2001, 6, NOW - 2)))
     assert diagnose_lag(facts) == ()
     assert is_inconclusive(facts)
@@ -148,24 +148,24 @@ def rosters(*names: Sequence[str], every_s: float = 5.0) -> tuple[Roster, ...]:
     )
 
 
-def test_flapping_members_are_diagnosed() -> None:
+def test_flapping_group_members_are_diagnosed() -> None:
     seen = rosters(["a1", "b1"], ["b1"], ["a2", "b1"], ["b1"], ["a3", "b1"], ["b1"], ["a4", "b1"])
     found = only(group(part(end=5, committed=5), rosters=seen))
     assert (found.cause, found.evidence) == (LagCause.MEMBERS_COME_AND_GO, MemberChurnEvidence("a", 3, 30.0))
 
 
-def test_a_flapping_member_is_not_also_diagnosed_as_slow() -> None:
+def test_flapping_consumer_is_not_also_diagnosed_as_slow() -> None:
     seen = rosters(["a1"], [], ["a2"], [], ["a3"], [], ["a4"], [], ["a5"])
     assert only(group(slow(0, "a"), slow(1, "a"), rosters=seen)).cause is LagCause.MEMBERS_COME_AND_GO
 
 
-def test_a_rolling_deployment_is_not_flapping() -> None:
+def test_rolling_deployment_of_consumers_is_not_diagnosed_as_flapping() -> None:
     seen = rosters(["a1", "a2", "a3"], ["a2", "a3"], ["a2", "a3", "a4"], ["a3", "a4"], ["a3", "a4", "a5"],
                    ["a4", "a5"], ["a4", "a5", "a6"])  # fmt: skip
     assert diagnose_lag(group(part(end=5, committed=5), rosters=seen)) == ()
 
 
-def test_a_long_rebalance_is_diagnosed() -> None:
+def test_long_group_rebalance_is_diagnosed() -> None:
     facts = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 20)
     assert only(facts).cause is LagCause.REBALANCING
     young = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 3)
@@ -181,7 +181,7 @@ def test_a_lagging_group_without_members_is_diagnosed() -> None:
     assert diagnose_lag(group(part(end=5, committed=5, owner=None))) == ()
 
 
-def test_a_topic_that_no_member_consumes_any_more_is_diagnosed() -> None:
+def test_topic_that_the_group_no_longer_consumes_is_diagnosed() -> None:
     read = part(0, end=20, committed=20)
     old = [
         replace(part(n, end=50, committed=10, unread=unread(10, 900), owner=None), topic="old")
@@ -200,20 +200,20 @@ def test_a_manually_assigned_consumer_is_active_while_it_commits() -> None:
     assert (found.cause, found.since) == (LagCause.NO_MEMBERS, NOW - 60)
 
 
-def test_a_record_that_crashes_each_member_is_identified() -> None:
+def test_record_that_crashes_each_consumer_is_identified() -> None:
     seen = rosters(["a1"], ["a2"], ["a3"], ["a4"], ["a5"])
     poison = part(1, end=50, moves=commits(1, 1, 7, NOW - 60), unread=unread(7, 70, b"poison"))
     found = only(group(part(0, end=5, committed=5), poison, rosters=seen))
     assert (found.cause, found.partition, found.offset) == (LagCause.MEMBERS_COME_AND_GO, 1, 7)
 
 
-def test_a_member_that_rejoined_once_is_inconclusive() -> None:
+def test_group_diagnosis_is_inconclusive_for_a_member_that_rejoined_once() -> None:
     facts = group(part(end=5, committed=5), rosters=rosters(["a1"], [], ["a2"]))
     assert diagnose_lag(facts) == ()
     assert is_inconclusive(facts)
 
 
-def test_a_member_that_left_twice_gets_time_to_rejoin() -> None:
+def test_consumer_that_left_twice_gets_time_to_rejoin() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], []))
     assert diagnose_lag(facts) == ()
@@ -222,7 +222,7 @@ def test_a_member_that_left_twice_gets_time_to_rejoin() -> None:
     assert only(later).cause is LagCause.NO_MEMBERS
 
 
-def test_a_flapping_member_that_stays_away_becomes_no_members() -> None:
+def test_group_whose_flapping_member_stays_away_is_diagnosed_as_having_no_members() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], [], ["a3"], []))
     assert only(facts).cause is LagCause.MEMBERS_COME_AND_GO
@@ -239,7 +239,7 @@ def slow(index: int, name: str, written_per_s: float = 50, read_per_s: float = 5
     return part(index, ends=written(written_per_s), moves=moves, owner=member(name))
 
 
-def test_slow_members_with_one_partition_each_are_too_slow() -> None:
+def test_consumers_that_lag_with_one_partition_each_are_diagnosed_as_too_slow() -> None:
     found = only(group(slow(0, "a"), slow(1, "b")))
     assert (found.cause, found.topic, found.partition) == (LagCause.TOO_SLOW, TOPIC, None)
     assert isinstance(found.evidence, ThroughputEvidence)
@@ -259,7 +259,7 @@ def test_a_share_group_loses_deleted_records_only_if_it_has_lag(lag: int, causes
     assert [found.cause for found in diagnose_lag(facts)] == causes
 
 
-def test_a_missing_source_topic_is_the_only_cause_and_needs_no_observation() -> None:
+def test_missing_source_topic_is_diagnosed_as_the_only_cause_of_lag_without_observation() -> None:
     waiting = part(committed=5, end=50, unread=unread(5, 300), owner=None)
     facts = group(waiting, members=(member("app"),), state="NotReady", knows_past=False)
     assert only(facts).cause is LagCause.NO_MEMBERS
@@ -268,14 +268,14 @@ def test_a_missing_source_topic_is_the_only_cause_and_needs_no_observation() -> 
     assert not is_inconclusive(facts)
 
 
-def test_too_few_members_are_diagnosed_with_the_needed_count() -> None:
+def test_too_few_consumers_are_diagnosed_with_the_needed_count() -> None:
     found = only(group(*(slow(index, "a", 10, 4) for index in range(6))))
     assert found.cause is LagCause.TOO_FEW_MEMBERS
     assert isinstance(found.evidence, ThroughputEvidence)
     assert (found.evidence.members, found.evidence.partitions, found.evidence.needed) == (1, 6, 3)
 
 
-def test_partitions_that_a_slow_member_has_not_reached_count_too() -> None:
+def test_group_diagnosis_counts_partitions_that_a_slow_consumer_has_not_reached() -> None:
     read = slow(0, "a", 10, 4)
     waits = [
         part(n, ends=written(10), unread=unread(100, 300), begins_at=100, owner=read.owner) for n in (1, 2)
@@ -286,7 +286,7 @@ def test_partitions_that_a_slow_member_has_not_reached_count_too() -> None:
     assert is_inconclusive(not_yet)
 
 
-def test_lag_on_one_partition_does_not_mean_too_few_members() -> None:
+def test_lag_on_one_partition_does_not_mean_too_few_consumers() -> None:
     late = part(0, ends=written(2), moves=commits(1, 1.2), owner=member("a"))
     read = part(1, ends=written(2), moves=commits(1, 2.13), owner=late.owner)
     assert LagCause.TOO_FEW_MEMBERS not in {one.cause for one in diagnose_lag(group(late, read))}
@@ -315,7 +315,7 @@ def test_a_group_that_is_catching_up_has_no_findings() -> None:
     assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
 
 
-def test_a_burst_that_is_being_consumed_has_no_findings() -> None:
+def test_group_that_is_consuming_a_burst_has_no_findings() -> None:
     ends = (
         OffsetMove(NOW - 320, 0),
         OffsetMove(NOW - 21, 0),
@@ -329,7 +329,7 @@ def test_a_burst_that_is_being_consumed_has_no_findings() -> None:
 # Logs and brokers
 
 
-def test_a_broker_that_was_silent_once_is_inconclusive() -> None:
+def test_group_diagnosis_is_inconclusive_after_one_unanswered_broker_request() -> None:
     facts = group(part(end=5, committed=5), is_awaited=True)
     assert diagnose_lag(facts) == ()
     assert is_inconclusive(facts)
@@ -375,7 +375,7 @@ def test_a_commit_beyond_the_log_end_is_diagnosed() -> None:
     assert (found.cause, found.partition, found.offset) == (LagCause.BEYOND_END, 0, 50)
 
 
-def test_a_broker_issue_is_diagnosed() -> None:
+def test_broker_issue_is_diagnosed_as_a_cause_of_group_lag() -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, (TOPIC, 4))
     found = only(group(part(4), troubles=(trouble,)))
     assert (found.cause, found.topic, found.partition, found.since) == (
@@ -405,7 +405,7 @@ def test_a_group_seen_without_commits_for_longer_than_usual_is_stuck() -> None:
     assert [[str(one.cause) for one in found] for found in diagnoses] == [[], [], ["stuck-record"]]
 
 
-def test_a_transaction_is_reported_only_after_it_is_seen_to_stay_open() -> None:
+def test_group_diagnosis_reports_a_transaction_only_after_seeing_it_stay_open() -> None:
     open_one = OpenTransaction(7, 50, NOW - 60, "billing-tx", 90.0)
     waits = part(end=90, committed=50, transaction=open_one, held_s=1.0)
     assert (diagnose_lag(group(waits)), is_inconclusive(group(waits))) == ((), True)

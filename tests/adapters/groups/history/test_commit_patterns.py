@@ -38,21 +38,21 @@ def test_repeated_commits_of_the_same_offset_are_not_progress() -> None:
     assert pattern_of((10, 1), (310, 2), (315, 2), (320, 2)) == CommitPattern(2, 310.0, 300.0)
 
 
-def test_a_pause_with_possibly_missing_commits_is_ignored() -> None:
+def test_commit_pattern_ignores_a_pause_with_possibly_missing_commits() -> None:
     assert pattern_of((10, 1), (100, 2), (105, 3), (111, 4), whole_from=50) == CommitPattern(4, 111.0, 6.0)
     assert pattern_of((10, 1), whole_from=50) == CommitPattern(1, 10.0, None)
 
 
-def test_a_single_short_pause_gives_no_commit_interval() -> None:
+def test_single_short_commit_pause_gives_no_commit_interval() -> None:
     """The first commit in the log may repeat an earlier one."""
     assert pattern_of((10, 1), (15, 1), (20, 2)) == CommitPattern(2, 20.0, None)
 
 
-def test_a_long_pause_is_capped_because_the_topic_may_have_been_idle() -> None:
+def test_long_commit_pause_is_capped_because_the_topic_may_have_been_idle() -> None:
     assert pattern_of((10, 1), (9_000, 2)) == CommitPattern(2, 9_000.0, 300.0)
 
 
-def test_a_deleted_offset_or_unreadable_log_gives_no_pattern() -> None:
+def test_deleted_offset_or_unreadable_log_gives_no_commit_pattern() -> None:
     assert pattern_of((10, 1), (20, -1)) is None
     assert commit_patterns_by_partition(GroupLog("g", reason="needs Read on topic __consumer_offsets")) == {}
 
@@ -81,7 +81,7 @@ def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) ->
     return GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
 
 
-def test_the_log_of_a_stalled_group_is_read_once_and_again_at_high_lag() -> None:
+def test_offsets_log_of_a_stalled_group_is_read_once_and_again_at_high_lag() -> None:
     turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
 
     def asked(one: GroupDetail) -> str | None:
@@ -96,7 +96,7 @@ def test_the_log_of_a_stalled_group_is_read_once_and_again_at_high_lag() -> None
     assert asked(stands) == "g"
 
 
-async def test_an_unreadable_log_is_retried_later(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unreadable_offsets_log_is_retried_later(monkeypatch: pytest.MonkeyPatch) -> None:
     """All groups stall when the broker is down, and one that commits rarely would be called stuck."""
     now = NOW
     monkeypatch.setattr(habits_module.time, "monotonic", lambda: now)

@@ -19,7 +19,7 @@ GENERATIONS = (
 )
 
 
-def test_events_list_joins_leaves_and_lag_periods() -> None:
+def test_group_history_lists_joins_leaves_and_lag_periods() -> None:
     behind = LagPeriod(50, 70, LagPoint(60, {("t", 0): 7}, is_behind=True), was_so_before=False)
     past = GroupLog("g", generations=GENERATIONS, whole_from=0, read_at=100)
     events = group_events(GroupHistory(past, 0, behind=(behind,)))
@@ -38,14 +38,14 @@ def test_events_list_joins_leaves_and_lag_periods() -> None:
     assert events[3].lag == 7
 
 
-def test_events_before_the_requested_time_are_used_but_not_listed() -> None:
+def test_group_history_events_before_the_requested_time_are_used_but_not_listed() -> None:
     past = GroupLog("g", generations=GENERATIONS, whole_from=0, read_at=100)
     assert [event.at_ms for event in group_events(GroupHistory(past, 50))] == [60, 80]
     assert group_events(GroupHistory(past, 50))[0].left == (ONE,)
     assert [members_at(GENERATIONS, at) for at in (5, 45, 90)] == [None, 2, 0]
 
 
-def test_static_restarts_and_protocol_changes_get_their_own_events() -> None:
+def test_static_restarts_and_protocol_changes_get_their_own_group_history_events() -> None:
     again = replace(ONE, id="m-one-again")
     generations = (
         *GENERATIONS[:2],

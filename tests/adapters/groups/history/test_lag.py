@@ -88,7 +88,7 @@ async def test_history_lookups_are_bounded_for_large_groups(
     assert abs(behind.ended_ms - LATE_TO_MS - module.GRACE_MS) < 60_000
 
 
-async def test_the_start_of_lag_is_found_with_few_lookups(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_finds_the_start_of_lag_with_few_lookups(monkeypatch: pytest.MonkeyPatch) -> None:
     """The problem list shows the same time as the history."""
     well, _ = await history(monkeypatch, 100)
     assert await behind_since(None, TopicMap(), well.past) is None  # type: ignore[arg-type]
@@ -102,7 +102,9 @@ async def test_the_start_of_lag_is_found_with_few_lookups(monkeypatch: pytest.Mo
     assert len(made[0].found) < 15
 
 
-async def test_lag_at_the_start_of_the_log_is_marked_as_earlier(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_lag_at_the_start_of_the_offsets_log_is_marked_as_starting_earlier(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Another member commits a few seconds sooner and is healthy."""
     monkeypatch.setattr(sys.modules[__name__], "LATE_FROM_MS", 0)
     monkeypatch.setattr(sys.modules[__name__], "LATE_TO_MS", NOW_MS + HOUR_MS)
@@ -120,7 +122,7 @@ async def test_lag_at_the_start_of_the_log_is_marked_as_earlier(monkeypatch: pyt
     assert behind.was_so_before
 
 
-async def test_lag_is_unknown_without_describe_on_the_topic(
+async def test_historical_group_lag_is_unknown_without_describe_on_the_topic(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     result, _ = await history(monkeypatch, 1)

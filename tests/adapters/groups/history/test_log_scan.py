@@ -44,7 +44,7 @@ def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[Topi
 
 
 @pytest.mark.parametrize("pieces", [1, 2, 3])
-def test_the_log_is_complete_from_its_last_gap(pieces: int) -> None:
+def test_offsets_log_history_is_complete_from_its_last_missing_range_onward(pieces: int) -> None:
     """Of older commits, only the newest counts, because it was current at that time."""
     of_others = batch([commit(6, 1, "other")])
     scan, result = read(
@@ -55,14 +55,14 @@ def test_the_log_is_complete_from_its_last_gap(pieces: int) -> None:
     assert result == {("t", 0): (Commit(30, 5), Commit(70, 8), Commit(80, 9))}
 
 
-def test_a_batch_from_which_records_were_removed_is_a_gap() -> None:
+def test_compacted_batch_marks_the_offsets_log_history_as_incomplete() -> None:
     left = batch([commit(2, 4)], base=0, last=3)
     scan, result = read(left, batch([commit(4, 5)]), end=5)
     assert scan.whole_offset == 4
     assert result == {("t", 0): (Commit(20, 4), Commit(40, 5))}
 
 
-def test_a_fully_compacted_log_gives_the_current_commit() -> None:
+def test_fully_compacted_offsets_log_gives_the_current_commit() -> None:
     """Nothing was written for days: the newest batch has gaps, and nothing is missing since."""
     scan, result = read(batch([commit(4, 5)], base=0, last=4), end=5)
     assert (scan.whole_offset, scan.whole_from) == (5, 40)
@@ -81,7 +81,7 @@ def test_a_transactional_commit_counts_from_its_marker() -> None:
     assert result == {("t", 0): (Commit(10, 0), Commit(50, 3))}
 
 
-def test_a_transaction_that_began_before_a_plain_commit_changes_nothing() -> None:
+def test_transactional_commit_begun_before_a_plain_commit_does_not_override_it() -> None:
     begun = batch([commit(0, 100)], attributes=TRANSACTIONAL, producer_id=7)
     _, result = read(begun, batch([commit(1, 5)]), ending(2, COMMIT, 7), end=3)
     assert result == {("t", 0): (Commit(10, 5),)}

@@ -8,7 +8,7 @@ from tests.adapters.rates.past.logs import FakeLogs
 from tests.tui.builders import topic
 
 
-async def test_an_idle_partition_is_searched_once_and_a_deleted_period_is_unknown() -> None:
+async def test_past_end_offsets_are_searched_once_if_idle_and_unknown_for_a_deleted_period() -> None:
     logs = FakeLogs(orders=[[5, 15, 25], [5], [5, 15, 25]])
     logs.firsts["orders", 2] = 1
     keys = [("orders", index) for index in range(3)]

@@ -62,11 +62,15 @@ async def verdict(
     return "\n".join(history_lines(history, 100))
 
 
-async def test_a_group_that_commits_what_is_written_kept_up(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_reports_a_group_that_commits_everything_written_as_keeping_up(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     assert (await verdict(monkeypatch, [*READ, 1])).startswith("Kept up throughout, lag 1 ")
 
 
-async def test_seconds_of_history_prove_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_is_inconclusive_with_only_seconds_of_data(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     text = await verdict(monkeypatch, [9] * 3_000, [(8, 10)])
     assert text.startswith("Current status unknown, lag 2,990 ")
     assert "▲ only 8s of history" in text
@@ -83,7 +87,7 @@ async def test_seconds_of_history_prove_nothing(monkeypatch: pytest.MonkeyPatch)
     ],
     ids=["just got stuck", "future timestamps", "no leader", "beyond the end", "records lost"],
 )
-async def test_no_all_clear_without_evidence(
+async def test_group_history_does_not_report_a_healthy_group_without_evidence(
     monkeypatch: pytest.MonkeyPatch,
     records: Sequence[int] | None,
     commits: Sequence[tuple[int, int]],
@@ -96,5 +100,7 @@ async def test_no_all_clear_without_evidence(
     assert reason in text
 
 
-async def test_an_empty_group_does_not_keep_up(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_group_history_does_not_report_an_empty_group_as_keeping_up(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     assert (await verdict(monkeypatch, [*READ, 1], has_members=False)).startswith("No members, lag 1 ")

@@ -90,7 +90,7 @@ async def test_a_loading_coordinator_raises_an_error() -> None:
 
 
 @pytest.mark.parametrize("version", range(6))
-def test_broken_lists_are_refused_or_read_as_kio_reads_them(version: int) -> None:
+def test_corrupt_list_groups_response_is_rejected_or_matches_kio(version: int) -> None:
     rng = random.Random(version)
     data = response(LIST, version, {"groups": [row(f"group-{n}" * n) for n in range(6)]})
     for end in range(len(data)):
@@ -212,14 +212,14 @@ async def test_offsets_of_many_groups_are_fetched_in_one_request() -> None:
     assert [(group.group_id, group.topics) for group in sent.read().groups] == [("a", None), ("b", None)]
 
 
-def test_groups_in_the_layout_of_another_version_are_not_read_as_no_groups() -> None:
+def test_response_in_the_layout_of_another_version_is_not_decoded_as_an_empty_group_list() -> None:
     data = response(LIST, 2, {"groups": [{"group_id": "billing", "protocol_type": "consumer"}]})
     with pytest.raises(ProtocolError, match="left over"):
         run_steps_sync(decode_groups(data, 3, 1))
 
 
 @pytest.mark.parametrize("version", range(2, 10))
-def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> None:
+def test_corrupt_offset_fetch_response_is_rejected_or_matches_kio(version: int) -> None:
     rng = random.Random(version)
     topics = {"topics": [offsets(name, 5, -1, 7)["topics"][0] for name in ("orders", "payments")]}
     data = response(OFFSETS, version, {"groups": [{"group_id": "a", **topics}]} if version >= 8 else topics)
@@ -250,7 +250,7 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
 
 
 @pytest.mark.parametrize("version", range(2, 8))
-async def test_older_coordinators_are_asked_group_by_group(version: int) -> None:
+async def test_offsets_are_fetched_one_group_at_a_time_from_older_coordinators(version: int) -> None:
     link = scripted(OFFSETS, version, offsets("t", 5), offsets("t", -1))
     results = await fetch_offsets(link, ["a", "b"], {"t": [0]})
     assert results == {"a": {("t", 0): Committed(5)}, "b": {}}

@@ -54,7 +54,7 @@ def apply_events(events: list[ClusterEvent], topics: dict[str, TopicState]) -> N
 
 
 @pytest.mark.parametrize("seed", seeds(8))
-def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
+def test_metadata_log_events_add_up_to_the_reference_state_record_by_record(seed: int) -> None:
     work, plain, image = Workload(seed), ReferenceState(), MetadataImage()
     topics: dict[str, TopicState] = {}
     base = 0
@@ -78,7 +78,7 @@ def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
     assert not image.state.unreadable
 
 
-def test_a_snapshot_is_the_same_state_however_it_is_cut_into_batches() -> None:
+def test_metadata_snapshot_gives_the_same_state_however_it_is_split_into_batches() -> None:
     work = Workload(99)
     records = [*work.registrations(), *(one for _ in range(40) for one in work.topic())]
     plain = ReferenceState()
@@ -140,7 +140,7 @@ def _value(batch: bytes, reader: ReferenceReader, end: int) -> bytes:
 
 
 @pytest.mark.parametrize("seed", seeds(4))
-def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> None:
+def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(seed: int) -> None:
     """Bytes inside a batch are changed and its checksum is recomputed."""
     rng, work = random.Random(seed), Workload(seed)
     start = work.registrations()
@@ -165,7 +165,7 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
 
 
 @pytest.mark.parametrize("seed", seeds(4))
-def test_corrupt_batches_raise_only_corrupt_batch_errors(seed: int) -> None:
+def test_corrupt_metadata_log_batches_raise_only_corrupt_batch_errors(seed: int) -> None:
     rng, work = random.Random(seed), Workload(seed)
     whole = batch_of(work.registrations()) + batch_of(work.topic(20), 12) + batch_of(work.noise(), 33)
     for _ in range(300):
@@ -176,7 +176,7 @@ def test_corrupt_batches_raise_only_corrupt_batch_errors(seed: int) -> None:
         assert {batch.records for batch in read} <= {batch.records for batch in iter_log_batches(whole)}
 
 
-def test_random_bytes_are_no_batches() -> None:
+def test_random_bytes_are_not_decoded_as_metadata_log_batches() -> None:
     rng = random.Random(1)
     for size in range(0, 400, 3):
         assert readable(rng.randbytes(size)) == []
@@ -190,7 +190,7 @@ def readable(data: bytes) -> list[LogBatch]:
     return read
 
 
-def test_every_version_of_every_type_is_read() -> None:
+def test_every_version_of_every_metadata_record_type_is_decoded() -> None:
     for kind, version in every_version():
         change = run_steps_sync(
             decode_metadata_batch(

@@ -26,25 +26,25 @@ def test_crc32c_matches_the_castagnoli_check_value() -> None:
     assert crc32c(b"123456789") == 0xE3069283
 
 
-def test_batch_header_fields_are_decoded() -> None:
+def test_metadata_log_batch_header_fields_are_decoded() -> None:
     (batch,) = iter_log_batches(batch_bytes(VALUES, 40, epoch=7, at_ms=1_234))
     assert (batch.base_offset, batch.last_offset, batch.epoch, batch.timestamp_ms) == (40, 41, 7, 1_234)
     assert (batch.is_control, batch.count) == (False, 2)
 
 
-def test_an_election_is_a_control_batch() -> None:
+def test_quorum_election_is_decoded_as_a_metadata_log_control_batch() -> None:
     (batch,) = iter_log_batches(leader_change(101, 5, epoch=3))
     assert batch.is_control
 
 
-def test_a_truncated_last_batch_is_omitted() -> None:
+def test_truncated_last_metadata_log_batch_is_omitted() -> None:
     whole = batch_bytes(VALUES)
     for size in range(len(whole)):
         assert read_batch_at(whole[:size], 0) == (None, 0)
         assert [b.base_offset for b in iter_log_batches(batch_bytes(VALUES, 9) + whole[:size])] == [9]
 
 
-def test_a_checksum_mismatch_reports_this_and_the_next_position() -> None:
+def test_metadata_log_checksum_mismatch_reports_the_current_and_next_positions() -> None:
     first, second = batch_bytes(VALUES), bytearray(batch_bytes(VALUES, 2))
     second[-3] ^= 1
     with pytest.raises(CorruptLogBatchError, match="batch 2: checksum mismatch") as caught:
@@ -52,7 +52,7 @@ def test_a_checksum_mismatch_reports_this_and_the_next_position() -> None:
     assert (caught.value.position, caught.value.next_position) == (len(first), len(first) + len(second))
 
 
-def test_an_invalid_length_is_corruption_without_a_next_position() -> None:
+def test_invalid_metadata_log_batch_length_is_corruption_without_a_next_position() -> None:
     with pytest.raises(CorruptLogBatchError, match="invalid batch") as caught:
         list(iter_log_batches(struct.pack(">qi", 0, -5) + bytes(100)))
     assert caught.value.next_position is None
@@ -69,14 +69,14 @@ def test_an_invalid_length_is_corruption_without_a_next_position() -> None:
     ],
     ids=["gzip", "snappy", "snappy in blocks", "lz4", "zstd"],
 )
-def test_compressed_records_are_decompressed(codec: int, pack) -> None:  # type: ignore[no-untyped-def]
+def test_compressed_metadata_log_records_are_decompressed(codec: int, pack) -> None:  # type: ignore[no-untyped-def]
     (plain,) = iter_log_batches(batch_bytes(VALUES))
     (batch,) = iter_log_batches(batch_bytes(VALUES, packed=(codec, pack(plain.records))))
     assert batch.records == plain.records
 
 
 @pytest.mark.parametrize("codec", [1, 2, 3, 4, 5])
-def test_a_decompression_failure_is_corruption(codec: int) -> None:
+def test_metadata_log_decompression_failure_is_corruption(codec: int) -> None:
     with pytest.raises(CorruptLogBatchError, match="batch 0: "):
         list(
             iter_log_batches(
@@ -85,12 +85,12 @@ def test_a_decompression_failure_is_corruption(codec: int) -> None:
         )
 
 
-def test_an_invalid_record_count_is_corruption() -> None:
+def test_invalid_record_count_in_a_metadata_log_batch_is_corruption() -> None:
     with pytest.raises(CorruptLogBatchError, match="invalid record count"):
         list(iter_log_batches(batch_bytes(VALUES, packed=(0, record_bytes(b"", 0)[:5]))))
 
 
-def test_consecutive_batches_are_read_in_order() -> None:
+def test_consecutive_metadata_log_batches_are_read_in_order() -> None:
     data = b"".join(batch_of([Record(20, {})] * 3, base) for base in (0, 3, 6))
     assert [(b.base_offset, b.last_offset) for b in iter_log_batches(data)] == [(0, 2), (3, 5), (6, 8)]
 

@@ -30,7 +30,7 @@ def decoded(*records: Record) -> list[MetadataChange]:
     return run_steps_sync(decode_metadata_batch(next(iter_log_batches(batch_of(records)))))
 
 
-def test_many_partition_changes_are_decoded_as_runs_in_order() -> None:
+def test_many_metadata_log_partition_changes_are_bulk_decoded_in_order() -> None:
     shapes: tuple[dict[str, Any], ...] = (
         {"isr": [1, 2]}, {"isr": [1, 2], "leader": 1}, {"leader": -1}, {"isr": [3], "elr": [1, 2]}, {"isr": []},
     )  # fmt: skip
@@ -56,7 +56,9 @@ def test_many_partition_changes_are_decoded_as_runs_in_order() -> None:
 @pytest.mark.parametrize(
     "more", [{"replicas": [1, 2]}, {"adding": [3]}, {"recovery": 1}, {"isr": [1], "removing": []}]
 )
-def test_a_change_beyond_leader_and_isr_is_decoded_separately(more: dict[str, Any]) -> None:
+def test_metadata_log_partition_change_beyond_leader_and_isr_is_decoded_separately(
+    more: dict[str, Any],
+) -> None:
     before, after = [change(index, isr=[1]) for index in range(40)], [change(50, isr=[1])]
     first, single, last = decoded(*before, change(44, **more), *after)
     assert isinstance(first, PartitionChangeRun)
@@ -65,7 +67,7 @@ def test_a_change_beyond_leader_and_isr_is_decoded_separately(more: dict[str, An
     assert single.partition == 44
 
 
-def test_an_invalid_partition_index_is_malformed_within_a_run() -> None:
+def test_invalid_partition_index_is_malformed_in_bulk_metadata_log_decoding() -> None:
     changes = decoded(*(change(index, isr=[1]) for index in (*range(40), MAX_TOPIC_PARTITIONS, -1)))
     assert [each.is_malformed for each in changes if isinstance(each, UnreadableRecord)] == [True, True]
     assert sum(len(each.topics) for each in changes if isinstance(each, PartitionChangeRun)) == 40

@@ -40,7 +40,7 @@ def decoded(records: Sequence[Record]) -> list[MetadataChange]:
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-def test_partition_runs_are_decoded_with_mixed_isr_sizes(version: int) -> None:
+def test_partition_records_with_mixed_isr_sizes_are_bulk_decoded(version: int) -> None:
     rng = random.Random(version)
     records = [
         record
@@ -65,7 +65,7 @@ def test_partition_runs_are_decoded_with_mixed_isr_sizes(version: int) -> None:
     assert reported == wanted
 
 
-def test_one_irregular_record_does_not_break_the_run() -> None:
+def test_one_irregular_metadata_record_does_not_break_bulk_decoding() -> None:
     """A record with an adding replica has the same length as one with another ISR member."""
     records = list(topic_of(1, [3] * 1_000, 2))
     records[500] = Record(3, {**records[500].fields, "isr": records[500].fields["isr"][:2], "adding": [9]}, 2)
@@ -77,7 +77,7 @@ def test_one_irregular_record_does_not_break_the_run() -> None:
     assert in_runs + len(alone) == 1_000
 
 
-def test_partitions_added_to_several_topics_keep_their_topic() -> None:
+def test_bulk_decoded_partition_records_keep_their_own_topic() -> None:
     """No topic record separates them."""
     added = [record for number in (1, 2) for record in topic_of(number, [3] * 90, 2) if record.type == 3]
     later = [record for record in added if record.fields["partition"] >= 30]
@@ -93,7 +93,7 @@ def test_partitions_added_to_several_topics_keep_their_topic() -> None:
     )
 
 
-def test_topics_with_different_replication_factors_are_decoded_as_runs() -> None:
+def test_partition_records_with_different_replication_factors_are_bulk_decoded() -> None:
     records = [record for number in range(300) for record in topic_of(number, [3] * 4, 2)]
     short = [
         Record(3, {**record.fields, "replicas": [7], "isr": [7], "dirs": [bytes(16)]}, 2)

@@ -58,7 +58,7 @@ class Cluster(FakeLogs):
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_counts_equal_the_records_at_any_step(run: Run, seed: int) -> None:
+def test_traffic_history_counts_equal_the_records_at_any_resolution(run: Run, seed: int) -> None:
     rng = random.Random(seed)
     logs = [sorted(rng.choices(range(START - STEP, NOW, 500), k=size)) for size in (0, 1, 5, 30, 200)]
     cluster = Cluster(*logs)
@@ -70,7 +70,7 @@ def test_counts_equal_the_records_at_any_step(run: Run, seed: int) -> None:
             assert messages == sum(start <= at < end for log in logs for at in log)
 
 
-def test_idle_partitions_and_silent_periods_cost_one_lookup(run: Run) -> None:
+def test_traffic_history_needs_one_lookup_for_idle_partitions_and_periods(run: Run) -> None:
     cluster = Cluster([], [START - 1], [NOW - 1])
     assert counts(run(cluster.read())) == [0] * 7 + [1]
     assert sorted(cluster.lookups) == [
@@ -80,7 +80,7 @@ def test_idle_partitions_and_silent_periods_cost_one_lookup(run: Run) -> None:
     ]
 
 
-def test_lookups_are_kept_until_the_log_grows_or_is_replaced(run: Run) -> None:
+def test_traffic_history_lookups_are_kept_until_the_log_grows_or_is_replaced(run: Run) -> None:
     cluster = Cluster(steady()[:8])
     first = run(cluster.read())
     cluster.searches.clear()
@@ -95,26 +95,28 @@ def test_lookups_are_kept_until_the_log_grows_or_is_replaced(run: Run) -> None:
 
 
 @pytest.mark.parametrize("after_s", [0, 0.025])
-def test_what_retention_removes_before_or_during_a_query_is_unknown(run: Run, after_s: float) -> None:
+def test_traffic_history_is_unknown_for_records_removed_by_retention_before_or_during_a_query(
+    run: Run, after_s: float
+) -> None:
     cluster = Cluster(steady())
     series = run(cluster.read_during(lambda: cluster.firsts.update({("orders", 0): 5}), after_s))
     assert counts(series) == [None, None, 1, 2, 2, 2, 2, 2]
     assert [step.doubts for step in series.steps] == [Doubt.DELETED] * 3 + [Doubt.NONE] * 5
 
 
-def test_a_future_timestamp_hides_only_what_follows_it(run: Run) -> None:
+def test_future_timestamp_hides_only_the_traffic_history_that_follows_it(run: Run) -> None:
     series = run(Cluster([*steady()[:5], NOW + 60 * STEP, *steady()[5:]]).read())
     assert counts(series) == [2, 2, 1] + [None] * 5
     assert [step.doubts for step in series.steps] == [Doubt.NONE] * 2 + [Doubt.FUTURE_TIMESTAMP] * 6
 
 
-def test_a_fast_clock_makes_every_step_doubtful(run: Run) -> None:
+def test_fast_producer_clock_marks_every_traffic_history_interval_as_doubtful(run: Run) -> None:
     series = run(Cluster([at + 3 * STEP for at in steady()]).read())
     assert {step.doubts for step in series.steps} == {Doubt.FUTURE_TIMESTAMP}
 
 
 @pytest.mark.parametrize(("timestamp", "expected"), [(1_000, None), (NOW, 0)])
-def test_a_log_that_grows_with_old_timestamps_is_not_idle(
+def test_traffic_history_does_not_treat_a_log_growing_with_old_timestamps_as_idle(
     run: Run, timestamp: int, expected: int | None
 ) -> None:
     log = [1_000]
@@ -124,7 +126,7 @@ def test_a_log_that_grows_with_old_timestamps_is_not_idle(
 @pytest.mark.parametrize(
     "configs", [{"remote.storage.enable": "TRUE"}, {"confluent.tier.enable": "true"}, None]
 )
-def test_a_topic_that_may_be_tiered_is_searched_only_on_request(
+def test_traffic_history_searches_a_possibly_tiered_topic_only_on_request(
     run: Run, configs: dict[str, str] | None
 ) -> None:
     cluster = Cluster(steady())
@@ -135,7 +137,7 @@ def test_a_topic_that_may_be_tiered_is_searched_only_on_request(
     assert (counts(series), series.doubts) == ([2] * 8, Doubt.NONE if configs else Doubt.UNKNOWN_CONFIG)
 
 
-def test_automatic_queries_share_one_budget_and_stay_coarse(run: Run) -> None:
+def test_automatic_traffic_history_queries_share_one_budget_and_stay_coarse(run: Run) -> None:
     cluster = Cluster(*[steady()] * 900)
     series = run(cluster.read(is_automatic=True))
     assert (counts(series), series.doubts) == ([1_800] * 8, Doubt.COARSE)
@@ -145,7 +147,7 @@ def test_automatic_queries_share_one_budget_and_stay_coarse(run: Run) -> None:
     assert cluster.most_in_flight == 1
 
 
-def test_automatic_queries_skip_slow_and_silent_brokers(run: Run) -> None:
+def test_automatic_traffic_history_queries_skip_slow_and_silent_brokers(run: Run) -> None:
     cluster = Cluster(*[steady()] * 3)
     cluster.delays_s[2] = 1.5
     series = run(cluster.read(is_automatic=True, skipped_brokers={3}))
@@ -153,7 +155,7 @@ def test_automatic_queries_skip_slow_and_silent_brokers(run: Run) -> None:
     assert (counts(series), series.doubts) == ([2] * 8, Doubt.UNREAD)
 
 
-def test_a_slow_broker_gets_smaller_requests_and_pauses(run: Run) -> None:
+def test_traffic_history_sends_a_slow_broker_smaller_requests_with_pauses(run: Run) -> None:
     cluster = Cluster(*[steady()] * 60)
     cluster.delays_s[2] = 0.5
     reports: list[PastTraffic] = []
@@ -166,7 +168,7 @@ def test_a_slow_broker_gets_smaller_requests_and_pauses(run: Run) -> None:
     assert reports[0].progress < reports[-1].progress < 1
 
 
-def test_a_hung_broker_is_queried_once_and_hides_no_other(run: Run) -> None:
+def test_traffic_history_queries_a_hung_broker_once_and_still_reads_the_others(run: Run) -> None:
     cluster = Cluster(*[steady()] * 3)
     cluster.silent.add(2)
     series = run(cluster.read())
@@ -174,14 +176,14 @@ def test_a_hung_broker_is_queried_once_and_hides_no_other(run: Run) -> None:
     assert [broker for _, broker, _ in cluster.requests].count(2) == 1
 
 
-def test_a_leader_that_moves_is_followed(run: Run) -> None:
+def test_traffic_history_follows_a_moved_leader(run: Run) -> None:
     cluster = Cluster(steady())
     series = run(cluster.read_during(lambda: cluster.leaders.update(orders=[2]), 0.055))
     assert (counts(series), series.doubts, series.errors) == ([2] * 8, Doubt.NONE, ())
     assert {search.broker for search in cluster.searches} == {1, 2}
 
 
-def test_the_next_query_waits_for_a_cancelled_request(run: Run) -> None:
+def test_next_traffic_history_query_waits_for_a_cancelled_request(run: Run) -> None:
     cluster = Cluster(steady())
     cluster.delays_s[1] = 1.0
 
@@ -194,6 +196,6 @@ def test_the_next_query_waits_for_a_cancelled_request(run: Run) -> None:
     assert cluster.most_in_flight == 1
 
 
-def test_live_traffic_without_recent_timestamps_is_not_a_silence(run: Run) -> None:
+def test_live_traffic_without_recent_timestamps_is_not_shown_as_idle_in_traffic_history(run: Run) -> None:
     assert counts(run(Cluster([1_000], []).read(active_topics={"orders"}))) == [None] * 8
     assert not run(Cluster([1_000], steady()).read(active_topics={"orders"})).doubts

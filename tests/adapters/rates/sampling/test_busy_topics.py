@@ -28,7 +28,7 @@ def moved(of: Topic, at: float) -> TopicRateTracker:
     return track
 
 
-def test_all_topics_of_a_small_cluster_are_tracked() -> None:
+def test_all_topics_of_a_small_cluster_are_tracked_for_rates() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a"), topic("b")]))
     assert names(hot.tracks.values()) == ["a", "b"]
@@ -38,7 +38,7 @@ def test_all_topics_of_a_small_cluster_are_tracked() -> None:
     assert names(hot.tracks.values()) == ["b", "c"]
 
 
-def test_only_visible_and_active_topics_of_a_large_cluster_are_tracked() -> None:
+def test_only_visible_and_active_topics_of_a_large_cluster_are_tracked_for_rates() -> None:
     hot = BusyTopics(1e6)
     topics = TopicMap.of(LARGE)
     follow(hot, topics, ["large-0007", "not there"])
@@ -51,7 +51,7 @@ def test_only_visible_and_active_topics_of_a_large_cluster_are_tracked() -> None
     assert not hot.tracks
 
 
-def test_the_schedule_changes_only_when_leaders_change() -> None:
+def test_rate_sampling_schedule_changes_only_when_leaders_change() -> None:
     hot = BusyTopics(1e6)
     topics = TopicMap.of([topic("a", (1, 2))])
     follow(hot, topics)
@@ -64,14 +64,14 @@ def test_the_schedule_changes_only_when_leaders_change() -> None:
     assert hot.is_changed
 
 
-def test_a_recreated_topic_is_reported_as_gone_and_tracked_again() -> None:
+def test_rate_sampling_drops_a_recreated_topic_and_tracks_it_again() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a")]))
     assert follow(hot, TopicMap.of([topic("a", id_=b"2" * 16)])) == {"a"}
     assert "a" in hot.tracks
 
 
-def test_topics_over_budget_take_turns_unless_visible() -> None:
+def test_topics_over_the_sampling_budget_are_sampled_round_robin_unless_visible() -> None:
     cost = TopicRateTracker(LARGE[0]).cost_bytes
     hot = BusyTopics(10 * cost)
     follow(hot, TopicMap.of(LARGE), ["large-0000"])
@@ -87,7 +87,7 @@ def test_topics_over_budget_take_turns_unless_visible() -> None:
     assert hot.bytes_per_tick <= 10 * cost
 
 
-def test_when_all_fit_there_are_no_turns() -> None:
+def test_all_topics_are_sampled_every_time_when_they_fit_the_budget() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a"), topic("b")]), ["a"])
     assert [names(tracks) for tracks in hot.build_schedule()] == [["a", "b"], []]

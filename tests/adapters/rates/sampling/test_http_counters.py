@@ -58,13 +58,13 @@ def place() -> Iterator[str]:
     server.server_close()
 
 
-async def test_counters_are_fetched(place: str) -> None:
+async def test_broker_counters_are_fetched_from_the_metrics_endpoint(place: str) -> None:
     counters = await MetricsEndpoint(f"{place}/metrics").fetch()
     assert counters.topic_bytes_in["orders"] == 1000
     assert counters.handler_idle == 0.97
 
 
-async def test_url_credentials_are_sent_but_never_shown(place: str) -> None:
+async def test_metrics_url_credentials_are_sent_but_never_shown(place: str) -> None:
     counters = await MetricsEndpoint(place.replace("//", "//me:hunter2@") + "/locked").fetch()
     assert counters.handler_idle == 0.97
     with pytest.raises(NoResponseError) as caught:
@@ -81,19 +81,19 @@ async def test_url_credentials_are_sent_but_never_shown(place: str) -> None:
         ("/jolokia", ProtocolError, "not a Jolokia response"),
     ],
 )
-async def test_invalid_responses_raise_descriptive_errors(
+async def test_invalid_metrics_responses_raise_descriptive_errors(
     place: str, path: str, error: type[Exception], words: str
 ) -> None:
     with pytest.raises(error, match=words):
         await MetricsEndpoint(place + path).fetch()
 
 
-async def test_a_refused_connection_raises_no_response() -> None:
+async def test_refused_metrics_connection_raises_a_no_response_error() -> None:
     with pytest.raises(NoResponseError, match="refused"):
         await MetricsEndpoint("http://127.0.0.1:1/metrics").fetch()
 
 
-async def test_a_hung_endpoint_times_out_without_duplicate_requests(place: str) -> None:
+async def test_hung_metrics_endpoint_times_out_without_duplicate_requests(place: str) -> None:
     counters = MetricsEndpoint(f"{place}/hangs")
     before = threading.active_count()
     for _ in range(3):

@@ -34,14 +34,14 @@ def classify_sample(
     return verdict[0]
 
 
-def test_a_round_goes_through_all_topics_and_begins_again() -> None:
+def test_idle_topic_sampling_cycles_through_all_topics_and_starts_again() -> None:
     walk, seen = TopicCursor(), list[str]()
     while walk.rounds < 1:
         seen += [each.name for each in walk.next(TOPICS, {}, 3 * sample_cost_bytes(TOPICS.topic_at(0)))]
     assert seen == [f"t{n}" for n in range(10)]
 
 
-def test_hot_topics_are_left_out_and_large_ones_come_alone() -> None:
+def test_idle_topic_sampling_omits_busy_topics_and_samples_large_topics_alone() -> None:
     walk = TopicCursor()
     assert [each.name for each in walk.next(TOPICS, {"t0": 1, "t1": 1}, 1)] == ["t2"]
     assert TopicCursor().next(TopicMap(), {}, 1000) == []
@@ -65,7 +65,7 @@ def test_topics_are_classified_as_idle_active_or_unknown() -> None:
     assert moved.track.moved_at == 110.0
 
 
-def test_after_a_failure_two_samples_are_needed() -> None:
+def test_idle_topic_check_needs_two_samples_after_a_failure() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
     classify_sample(quiet, {"t": [5, None]}, 110.0)
@@ -73,7 +73,7 @@ def test_after_a_failure_two_samples_are_needed() -> None:
     assert classify_sample(quiet, {"t": [5, 900]}, 130.0).still == [("t", 120.0)]
 
 
-def test_partitions_without_a_leader_do_not_move() -> None:
+def test_leaderless_partitions_do_not_make_an_idle_topic_active() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, None]}, 100.0, (1, -1))
     assert classify_sample(quiet, {"t": [5, None]}, 110.0, (1, -1)).still == [("t", 100.0)]
@@ -81,14 +81,14 @@ def test_partitions_without_a_leader_do_not_move() -> None:
     assert moved.track.rate() == 1
 
 
-def test_a_forgotten_topic_needs_a_new_baseline() -> None:
+def test_topic_dropped_from_idle_sampling_needs_a_new_baseline() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
     quiet.forget(["t"])
     assert classify_sample(quiet, {"t": [50, 60]}, 110.0) == ([], [], [])
 
 
-def test_the_same_offsets_again_are_confirmed_without_reading_them() -> None:
+def test_idle_topic_check_confirms_identical_offsets_without_decoding_them() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"a": [5, 6], "b": [7, 8]}, 100.0)
     assert quiet.confirm(["a", "b"], 110.0) == [("a", 100.0), ("b", 100.0)]

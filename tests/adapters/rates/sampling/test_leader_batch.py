@@ -24,7 +24,7 @@ def test_offset_requests_are_bounded_and_split_by_leader() -> None:
     assert [list(entries) for entries in (by_leader[2][0].entries,)] == [[("two", (1, 3))]]
 
 
-def test_leader_batches_are_bounded_and_cover_all_partitions() -> None:
+def test_offset_sampling_leader_batches_are_bounded_and_cover_all_partitions() -> None:
     shares = run_steps_sync(build_leader_batches(map(TopicRateTracker, LARGE)))
     sizes = [(share.leader, sum(len(i) for _, i in share.request.entries)) for share in shares]
     assert sorted(sizes) == [(1, 2001), (1, 5000), (1, 5000), (2, 2)]
@@ -32,7 +32,7 @@ def test_leader_batches_are_bounded_and_cover_all_partitions() -> None:
     assert found == EXPECTED
 
 
-def test_a_request_body_is_encoded_once_per_version() -> None:
+def test_list_offsets_request_body_is_encoded_once_per_version() -> None:
     share = run_steps_sync(build_leader_batches([TopicRateTracker(LARGE[1])]))[0]
     assert share.request.body(9) is share.request.body(9)
     assert share.request.body(9) != share.request.body(5)

@@ -91,7 +91,7 @@ async def test_rates_on_a_dead_broker_are_unknown_and_reported(monkeypatch: pyte
     assert ("throughput", "broker 3") in {(fault.what, fault.where) for fault in found.faults}
 
 
-async def test_retention_makes_no_negative_bytes(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_retention_does_not_cause_a_negative_byte_rate(monkeypatch: pytest.MonkeyPatch) -> None:
     began = time.monotonic()
     found = await measured(monkeypatch, Disks(), a=(300, -900))
     assert is_rate_of(300, found.topics["a"].messages_per_s, began)
@@ -134,7 +134,9 @@ async def measured_late(program: LateProgram) -> ThroughputMeasurement:
     return await measure_rates(cast(BrokerPool, program), snapshot, 10)
 
 
-async def test_a_response_that_was_processed_late_is_requested_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_rate_measurement_repeats_a_request_whose_response_was_processed_late(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     found = await measured_late(LateProgram(monkeypatch, 2.4, 0.3, 0.02, 0.002))
     assert found.topics["orders"].messages_per_s == pytest.approx(1000, rel=0.005)
     assert found.faults == ()

@@ -33,7 +33,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
-async def test_each_tick_sends_one_request_per_leader() -> None:
+async def test_rate_sampling_sends_one_request_per_leader_per_tick() -> None:
     async with watched(topic("a", (1, 2, 3, 1)), topic("b", (1, 1)), topic("idle", (2,))) as cluster:
         await cluster.tick()
         await cluster.tick(a=5, b=7)
@@ -51,7 +51,7 @@ async def test_each_tick_sends_one_request_per_leader() -> None:
         assert cluster.leaders.told == []
 
 
-async def test_dead_and_hung_brokers_leave_gaps_only_on_their_own_topics(
+async def test_dead_and_hung_brokers_cause_missing_rates_only_on_their_own_topics(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.5)
@@ -104,7 +104,7 @@ async def test_records_written_during_system_sleep_give_no_rate_spike(
         assert max(value or 0 for value in view.spark("a", 10)) < slept_s
 
 
-async def test_moved_leaders_are_looked_up_and_leave_a_gap_only() -> None:
+async def test_rate_sampling_looks_up_moved_leaders_and_only_misses_samples_meanwhile() -> None:
     async with watched(topic("a", (1, 2))) as cluster:
         for _ in range(3):
             await cluster.tick(a=5)
@@ -119,7 +119,7 @@ async def test_moved_leaders_are_looked_up_and_leave_a_gap_only() -> None:
         assert max(value or 0 for value in view.spark("a", 9)) < 2000
 
 
-async def test_a_broker_fault_is_cleared_when_it_leads_no_partitions() -> None:
+async def test_rate_sampling_failure_of_a_broker_is_cleared_when_it_leads_no_partitions() -> None:
     async with watched(topic("a", (1, 2))) as cluster:
         await cluster.tick()
         await cluster.leaders.stubs[2].stop()
@@ -134,7 +134,7 @@ async def test_a_broker_fault_is_cleared_when_it_leads_no_partitions() -> None:
         assert view.per_s(CLUSTER)
 
 
-async def test_a_missing_permission_is_reported_once_and_affects_only_its_topic() -> None:
+async def test_rate_sampling_reports_a_missing_permission_once_and_only_for_its_topic() -> None:
     async with watched(topic("a", (1,)), topic("secret", (1,))) as cluster:
         cluster.leaders.forbidden = {"secret"}
         for _ in range(3):
@@ -184,7 +184,7 @@ async def test_only_active_and_visible_topics_are_sampled_every_tick() -> None:
         }
 
 
-async def test_a_formerly_visible_idle_topic_gets_a_new_baseline(
+async def test_formerly_visible_idle_topic_gets_a_new_rate_baseline(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "CLEANUP_INTERVAL_S", 0.0)
@@ -282,7 +282,7 @@ async def test_idle_topics_of_a_silent_broker_have_unknown_rates() -> None:
         assert view.per_s("t00000") == 0
 
 
-async def test_sampling_stays_within_the_traffic_budget() -> None:
+async def test_rate_sampling_stays_within_the_traffic_budget() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics, budget=5_000) as cluster:
         for _ in range(12):
@@ -329,7 +329,7 @@ async def test_large_cluster_totals_are_known_once_all_topics_are_sampled() -> N
         assert view.per_s(1)
 
 
-async def test_a_late_response_for_a_recreated_smaller_topic_is_harmless(
+async def test_rate_sampling_tolerates_a_late_response_for_a_recreated_smaller_topic(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.05)
@@ -353,7 +353,7 @@ async def test_a_late_response_for_a_recreated_smaller_topic_is_harmless(
         assert view.per_s("a")
 
 
-async def test_no_offsets_are_requested_before_topics_are_loaded() -> None:
+async def test_rate_sampling_requests_no_offsets_before_topics_are_loaded() -> None:
     async with watched(topic("a", (1,))) as cluster:
         cluster.rates.snapshot = ClusterSnapshot
         await cluster.rates.poll()
@@ -362,7 +362,7 @@ async def test_no_offsets_are_requested_before_topics_are_loaded() -> None:
         assert cluster.rates.view.revision == 0
 
 
-async def test_an_idle_topic_poll_clears_the_fault_of_its_leader(
+async def test_idle_topic_poll_clears_the_sampling_failure_of_its_leader(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(hot, "SMALL_CLUSTER_PARTITIONS", 0)
@@ -374,7 +374,7 @@ async def test_an_idle_topic_poll_clears_the_fault_of_its_leader(
         assert cluster.leaders.told.reasons("throughput") == ["silent", None]
 
 
-async def test_no_fault_is_reported_when_topics_load_before_brokers() -> None:
+async def test_no_sampling_failure_is_reported_when_topics_load_before_brokers() -> None:
     async with watched(topic("a", (1,)), topic("large", (1,) * MANY), brokers=()) as cluster:
         early = replace(cluster.leaders.snapshot(), brokers_loaded=False)
         cluster.rates.snapshot = lambda: early
@@ -383,7 +383,7 @@ async def test_no_fault_is_reported_when_topics_load_before_brokers() -> None:
         assert cluster.leaders.told.reasons("throughput") == []
 
 
-async def test_idle_topics_skip_polls_until_borrowed_traffic_is_repaid() -> None:
+async def test_idle_topic_polls_are_skipped_until_the_exceeded_traffic_budget_recovers() -> None:
     async with watched(*(topic(f"t{n}", (1,)) for n in range(MANY)), budget=10_000) as cluster:
         await cluster.tick()
         before = cluster.leaders.requests[1]
@@ -396,7 +396,9 @@ async def test_idle_topics_skip_polls_until_borrowed_traffic_is_repaid() -> None
 
 
 @pytest.mark.parametrize("count", [3, 30])
-async def test_a_few_topics_have_a_partition_history_before_they_are_visible(count: int) -> None:
+async def test_up_to_twenty_topics_have_a_partition_rate_history_before_they_are_visible(
+    count: int,
+) -> None:
     async with watched(*(topic(f"t{number}", (1, 2)) for number in range(count))) as cluster:
         for _ in range(4):
             await cluster.tick(t0=5)

@@ -80,7 +80,7 @@ def test_groups_connectors_and_problems_are_replayed_at_any_time(tmp_path: Path)
     assert {ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED} <= kinds
 
 
-def test_a_chapter_is_replayed_without_earlier_chapters(
+def test_recording_chapter_is_replayed_without_earlier_chapters(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
@@ -98,7 +98,7 @@ def test_a_chapter_is_replayed_without_earlier_chapters(
     [{"parts": None}, {"parts": ()}, {"seen": None}, {"reason": "not permitted", "is_partial": True}],
     ids=str,
 )
-def test_unknown_group_fields_survive_encoding(changed: dict[str, object]) -> None:
+def test_unknown_group_fields_survive_recording(changed: dict[str, object]) -> None:
     detail = replace(group("g", BEGAN), **changed)  # type: ignore[arg-type]
     again = decode_group(json.loads(json.dumps(encode_group(detail))))
     assert told(groups(again)) == told(groups(detail))
@@ -138,7 +138,7 @@ def test_connector_configs_are_not_recorded() -> None:
     assert b"planted" not in written
 
 
-def test_only_changes_are_encoded_and_decoding_is_lazy(
+def test_recording_encodes_only_changes_and_decodes_lazily(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     decoded: list[object] = []
@@ -159,7 +159,7 @@ def test_only_changes_are_encoded_and_decoding_is_lazy(
 
 
 @pytest.mark.parametrize("kind", TRANSACTION_KINDS)
-def test_a_transaction_problem_keeps_its_offset_and_waiting_groups(kind: ProblemKind) -> None:
+def test_recorded_transaction_problem_keeps_its_offset_and_waiting_groups(kind: ProblemKind) -> None:
     about = ProblemSubject(topic="orders", partitions=(0,), start_offset=12, waiting_groups=("billing",))
     problem = Problem(kind, about, Severity.RED, 1.0, ProblemImpact(held_back=28), SuggestedAction.ABORT)
     blobs, state = Blobs(), DerivedState()
@@ -190,7 +190,7 @@ def test_a_first_release_recording_has_no_groups_connectors_or_problems() -> Non
     assert player.shown.problems() is None
 
 
-def test_group_updates_are_throttled_unless_the_group_gets_stuck() -> None:
+def test_recorded_group_updates_are_throttled_unless_the_group_gets_stuck() -> None:
     pacer, made = GroupPacer(), group("any", BEGAN, partitions=99)
     count, before = 0, dict[str, GroupDetail]()
     for second in range(40):

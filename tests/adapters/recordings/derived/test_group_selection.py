@@ -13,19 +13,19 @@ from ktui.adapters.recordings.derived.group_selection import (
 from tests.adapters.recordings.derived.recorded_cluster import group, groups
 
 
-def test_a_stuck_group_is_selected_regardless_of_the_group_limit() -> None:
+def test_stuck_group_is_selected_for_recording_regardless_of_the_group_limit() -> None:
     view = groups(*(group(f"g{number:03}", 0.0, partitions=1) for number in range(2 * MAX_GROUPS)))
     stuck = ProblemsSnapshot((Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="g099"), Severity.RED),))
     names = select_groups(view, stuck).groups
     assert (len(names), "g099" in names, "g098" in names) == (MAX_GROUPS, True, False)
 
 
-def test_a_very_large_group_is_not_selected() -> None:
+def test_very_large_group_is_not_selected_for_recording() -> None:
     view = groups(group("a", 0.0, partitions=MAX_PARTITIONS + 1), group("b", 0.0))
     assert select_groups(view, ProblemsSnapshot()).groups == {"b"}
 
 
-def test_topic_consumers_are_incomplete_while_a_group_is_unread() -> None:
+def test_recorded_topic_consumers_are_incomplete_while_a_group_is_unread() -> None:
     view = groups(group("a", 0.0), replace(group("b", 0.0), parts=None))
     readers = recorded_topic_consumers("topic-1", view)
     assert (readers.names, readers.asked, readers.of, readers.is_complete) == ({"a"}, 1, 2, False)

@@ -55,7 +55,7 @@ def gaps(player: Player) -> list[str | None]:
     return [story.entry(0).detail for story in player.timeline() if story.entry(0).kind is EventKind.GAP]
 
 
-def test_files_rotate_hourly_and_replay_spans_them(tmp_path: Path) -> None:
+def test_recording_files_rotate_hourly_and_replay_spans_them(tmp_path: Path) -> None:
     cluster = cluster_in(tmp_path, MIDNIGHT - 10)
     for has_failed in (False, True):
         cluster.second(connectors=connectors(has_failed=has_failed))
@@ -72,7 +72,7 @@ def test_files_rotate_hourly_and_replay_spans_them(tmp_path: Path) -> None:
     assert told(alone.shown.groups()) == told(dict(cluster.lived)[MIDNIGHT].groups)
 
 
-def test_retention_keeps_two_weeks_and_leaves_other_files_alone(tmp_path: Path) -> None:
+def test_recording_retention_keeps_two_weeks_and_leaves_other_files_alone(tmp_path: Path) -> None:
     others = [
         tmp_path / name for name in ("incident.ktui", "20200101T000000Z.ktui.saved", "20209999T000000Z.ktui")
     ]
@@ -88,7 +88,9 @@ def test_retention_keeps_two_weeks_and_leaves_other_files_alone(tmp_path: Path) 
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
-def test_a_clock_that_jumps_weeks_ahead_deletes_nothing_at_once(tmp_path: Path, is_restarted: bool) -> None:
+def test_clock_that_jumps_weeks_ahead_deletes_no_recordings_at_once(
+    tmp_path: Path, is_restarted: bool
+) -> None:
     cluster = cluster_in(tmp_path)
     record_ticks(cluster, 5, each_s=DAY_S)
     before = names(tmp_path)
@@ -104,7 +106,7 @@ def test_a_clock_that_jumps_weeks_ahead_deletes_nothing_at_once(tmp_path: Path, 
     assert not set(before) & set(names(tmp_path))
 
 
-def test_the_directory_stays_within_its_size_limit_and_keeps_the_newest(tmp_path: Path) -> None:
+def test_recording_directory_stays_within_its_size_limit_and_keeps_the_newest(tmp_path: Path) -> None:
     limit = 100_000
     cluster, largest = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit)), 0
     for _ in range(250):
@@ -116,7 +118,7 @@ def test_the_directory_stays_within_its_size_limit_and_keeps_the_newest(tmp_path
     assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, cluster.lived[-1][0], None)
 
 
-def test_a_truncated_newest_file_is_replayed_up_to_the_cut(tmp_path: Path) -> None:
+def test_truncated_newest_recording_file_is_replayed_up_to_the_cut(tmp_path: Path) -> None:
     cluster = cluster_in(tmp_path, MIDNIGHT - 3)
     sizes = {}
     for _ in range(7):
@@ -134,7 +136,7 @@ def test_a_truncated_newest_file_is_replayed_up_to_the_cut(tmp_path: Path) -> No
         assert told(player.shown.groups()) == told(dict(cluster.lived)[last].groups)
 
 
-def test_a_restarted_recorder_continues_and_the_gap_is_reported(tmp_path: Path) -> None:
+def test_restarted_recorder_continues_and_the_missing_period_is_reported(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT + 600):
         cluster = cluster_in(tmp_path, now)
         record_ticks(cluster, 3)
@@ -144,7 +146,7 @@ def test_a_restarted_recorder_continues_and_the_gap_is_reported(tmp_path: Path) 
     assert gaps(player) == ["nothing was recorded between 2023-11-15T00:00:02Z and 2023-11-15T00:10:00Z"]
 
 
-def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_path: Path) -> None:
+def test_recordings_stay_in_order_when_the_clock_is_set_back_between_two_recorders(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT - DAY_S):
         cluster = cluster_in(tmp_path, now)
         record_ticks(cluster, 3)
@@ -155,7 +157,7 @@ def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_pat
 
 
 @pytest.mark.parametrize("harm", ["deleted", "overwritten"])
-def test_a_lost_file_is_reported_and_the_others_are_replayed(tmp_path: Path, harm: str) -> None:
+def test_lost_recording_file_is_reported_and_the_others_are_replayed(tmp_path: Path, harm: str) -> None:
     cluster = cluster_in(tmp_path)
     record_ticks(cluster, 3, each_s=FILE_DURATION_S)
     cluster.close()
@@ -210,7 +212,7 @@ def test_an_invalid_recording_directory_is_rejected(tmp_path: Path) -> None:
         open_directory_tape(tmp_path)
 
 
-def test_a_directory_of_several_clusters_requires_a_cluster_name(tmp_path: Path) -> None:
+def test_recording_directory_of_several_clusters_requires_a_cluster_name(tmp_path: Path) -> None:
     for number, name in enumerate(("prod", "staging")):
         cluster = cluster_in(cluster_directory(tmp_path, name))
         record_ticks(cluster, 2)
@@ -225,7 +227,7 @@ def test_a_cluster_name_cannot_escape_the_recording_directory(tmp_path: Path, na
     assert cluster_directory(tmp_path, name).resolve().parent == tmp_path.resolve()
 
 
-def test_long_cluster_names_get_valid_distinct_directories(tmp_path: Path) -> None:
+def test_long_cluster_names_get_valid_distinct_recording_directories(tmp_path: Path) -> None:
     servers = ",".join(f"zookeeper-{number}.kafka.example.org:2181" for number in range(9))
     for name in (f"{servers}/prod", f"{servers}/staging", "x" * 255):
         cluster_directory(tmp_path, name).mkdir()

@@ -75,14 +75,14 @@ def shown(schema: Any, value: object) -> object:
         (logical("string", "of-the-future"), "as it is", "as it is"),
     ],
 )  # fmt: skip
-def test_time_uuid_and_duration_types_are_decoded_or_shown_raw(
+def test_avro_time_uuid_and_duration_types_are_decoded_or_shown_raw(
     schema: object, value: object, text: object
 ) -> None:
     assert shown(schema, value) == text
 
 
 @pytest.mark.parametrize("payload", [b"\x06abc", b"abc"])
-def test_top_level_bytes_are_decoded_with_or_without_a_length(payload: bytes) -> None:
+def test_avro_decoder_reads_top_level_bytes_with_or_without_a_length_prefix(payload: bytes) -> None:
     """Confluent's Java client omits the length, and other clients write it."""
     assert create_reader(Schema("AVRO", '"bytes"'))(payload) == '"abc"'
 
@@ -98,7 +98,7 @@ def test_top_level_bytes_are_decoded_with_or_without_a_length(payload: bytes) ->
         (38, 18, 12_345_678_901_234_567_890_123_456_789, "12345678901.234567890123456789"),
     ],
 )
-def test_decimals_keep_all_their_digits(precision: int, scale: int, unscaled: int, text: str) -> None:
+def test_avro_decimals_keep_all_their_digits(precision: int, scale: int, unscaled: int, text: str) -> None:
     data = unscaled.to_bytes(16, "big", signed=True)
     for schema in (logical("bytes", "decimal"), fixed(16, "decimal")):
         assert shown({**schema, "precision": precision, "scale": scale}, data) == text
@@ -118,30 +118,30 @@ def test_decimals_keep_all_their_digits(precision: int, scale: int, unscaled: in
         fixed(2, "uuid"),
     ],
 )
-def test_a_logical_type_that_is_invalid_is_ignored(schema: object) -> None:
+def test_avro_decoder_ignores_an_invalid_logical_type(schema: object) -> None:
     assert shown(schema, b"ab") == "ab"
 
 
-def test_an_oversized_decimal_is_shown_as_bytes() -> None:
+def test_oversized_avro_decimal_is_shown_as_bytes() -> None:
     schema = logical("bytes", "decimal", precision=9, scale=2)
     assert shown(schema, b"9" * 1_000_000) == "9" * 1_000_000
     assert shown(logical("bytes", "decimal", precision=1 << 30, scale=1 << 30), b"9") == "9"
 
 
-def test_non_finite_floats_and_invalid_utf8_are_decoded() -> None:
+def test_avro_decoder_handles_non_finite_floats_and_invalid_utf8() -> None:
     values = [float("nan"), float("inf"), float("-inf"), 0.5]
     assert shown({"type": "array", "items": "double"}, values) == ["NaN", "Infinity", "-Infinity", 0.5]
     read = create_reader(Schema("AVRO", '"string"'))
     assert read(b"\x06a\xffb") == r'"a\\xffb"'
 
 
-def test_a_default_that_does_not_fit_its_field_does_not_matter() -> None:
+def test_avro_decoder_tolerates_a_default_that_does_not_match_its_field_type() -> None:
     fields = [{"name": "a", "type": ["null", "string"], "default": "none"}]
     read = create_reader(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
     assert read(b"\x00") == '{"a":null}'
 
 
-def test_masks_hide_fields_whether_they_fit_their_type_or_not() -> None:
+def test_masks_hide_avro_fields_whether_they_fit_their_type_or_not() -> None:
     fields = [
         {"name": "born", "type": logical("int", "date")},
         {"name": "paid", "type": logical("bytes", "decimal", precision=2, scale=5)},
@@ -156,7 +156,7 @@ def test_masks_hide_fields_whether_they_fit_their_type_or_not() -> None:
     assert json.loads(masked.text) == {"born": "***", "paid": "***", "term": "***", "id": 7}
 
 
-def test_a_float_has_the_digits_that_were_written() -> None:
+def test_decoded_avro_float_has_the_digits_that_were_written() -> None:
     """Floats are printed as in Java, so a filter for 20.49 matches."""
     fields = [
         {"name": "a", "type": "float"},
@@ -175,7 +175,7 @@ def test_a_float_has_the_digits_that_were_written() -> None:
 @pytest.mark.parametrize(
     "items", ["null", {"type": "record", "name": "R", "fields": [{"name": "a", "type": "null"}]}, "R"]
 )
-def test_an_array_of_zero_length_items_is_rejected(items: object) -> None:
+def test_avro_decoder_rejects_an_array_of_zero_length_items(items: object) -> None:
     """Ten bytes could declare more elements than fit in memory."""
     empty = {"type": "record", "name": "R", "fields": []}
     fields = [

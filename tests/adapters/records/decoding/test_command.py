@@ -45,7 +45,7 @@ def profile(tmp_path: Path) -> Iterator[Profile]:
     command.shared_process(commands[0]).stop()
 
 
-async def test_one_process_serves_the_display_and_the_filters(profile: Profile) -> None:
+async def test_one_decoder_command_process_serves_the_display_and_the_filters(profile: Profile) -> None:
     target = profile(REVERSE)
     records = [record(n, value=value) for n, value in enumerate([b"cba", b"?", None, b"\n" * 300_000])]
     for text in (".text = abc", "abc"):
@@ -60,7 +60,7 @@ async def test_one_process_serves_the_display_and_the_filters(profile: Profile) 
     assert second == {"text": "new", "pid": first["pid"]}
 
 
-async def test_masks_apply_to_the_output(profile: Profile) -> None:
+async def test_masks_apply_to_decoder_command_output(profile: Profile) -> None:
     decoder = create_decoder(profile(REVERSE, MaskRule("orders", ".text")))
     records = [record(0, value=b"secret"), record(1, value=b"?")]
     await decoder.prepare(records)
@@ -86,7 +86,7 @@ async def test_a_decoder_command_failure_reports_its_reason(
         await search(".id", [record(0)], TEXT_FORMATS, profile(script))
 
 
-async def test_standard_error_is_not_quoted_under_a_mask(profile: Profile) -> None:
+async def test_decoder_command_stderr_is_not_quoted_for_a_masked_topic(profile: Profile) -> None:
     decoder = create_decoder(profile("raise SystemExit('secret')", MaskRule("orders", ".text")))
     await decoder.prepare([record(0)])
     assert "status 1" in str(decoder.command_error)
@@ -104,7 +104,7 @@ for number, line in enumerate(sys.stdin):
 
 
 @pytest.mark.parametrize(("count", "log_at"), [(1, 0), (4, 0), (4, 2), (4, 3)])
-async def test_a_json_log_line_fails_the_batch_instead_of_shifting_values(
+async def test_json_log_line_from_a_decoder_command_fails_the_batch_instead_of_shifting_values(
     profile: Profile, count: int, log_at: int
 ) -> None:
     decoder = create_decoder(profile(LOGGING.format(log_at=log_at)))
@@ -115,7 +115,7 @@ async def test_a_json_log_line_fails_the_batch_instead_of_shifting_values(
     assert shown == [{"n": n} for n in range(count)]
 
 
-async def test_output_that_varies_between_calls_is_accepted_without_waiting_for_the_timeout(
+async def test_varying_decoder_command_output_is_accepted_without_waiting_for_the_timeout(
     profile: Profile, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(command, "RESPONSE_TIMEOUT_S", 3600.0)
@@ -152,7 +152,7 @@ def decode_batches(target: ConnectionConfig, *batches: str) -> tuple[list[str | 
 @pytest.mark.parametrize(
     ("values", "logs"), [("x12y", "number == 1"), ("1xy", "number == 0"), ("12", "True")]
 )
-def test_equal_outputs_do_not_hide_a_log_line(
+def test_equal_decoder_command_outputs_do_not_hide_a_stray_log_line(
     profile: Profile, values: str, logs: str, reads_ahead: bool
 ) -> None:
     body = f"{logs} and log(); time.sleep(0.03); print(text if text.isdigit() else '', flush=True)"
@@ -164,7 +164,7 @@ def test_equal_outputs_do_not_hide_a_log_line(
     assert all(output in (None, value.strip("xy")) for value, output in zip(values, outputs, strict=True))
 
 
-def test_a_prompt_log_line_does_not_shorten_the_wait_for_a_slow_response(profile: Profile) -> None:
+def test_early_log_line_does_not_shorten_the_wait_for_a_slow_decoder_command(profile: Profile) -> None:
     body = "time.sleep(0.005); log(); time.sleep(0.1); print(text, flush=True)"
     script = READ_AHEAD + LOOP.format(lines="iter(lines.get, None)", body=body)
     outputs, failure = decode_batches(profile(script), "12")
@@ -172,20 +172,20 @@ def test_a_prompt_log_line_does_not_shorten_the_wait_for_a_slow_response(profile
     assert outputs == [None, None]
 
 
-def test_a_log_line_is_detected_after_the_output_has_varied(profile: Profile) -> None:
+def test_stray_log_line_is_detected_after_decoder_command_output_has_varied(profile: Profile) -> None:
     body = "text == '2' and log(); time.sleep(0.03); print([int(text), number], flush=True)"
     outputs, failure = decode_batches(profile(LOOP.format(lines="sys.stdin", body=body)), "0", "1234")
     assert "more than one line" in str(failure)
     assert all(output is None or json.loads(output)[0] == n for n, output in enumerate(outputs, 1))
 
 
-def test_a_crash_keeps_the_values_before_it(profile: Profile) -> None:
+def test_decoder_command_crash_keeps_the_values_decoded_before_it(profile: Profile) -> None:
     script = LOOP.format(lines="sys.stdin", body="print(int(text), flush=True)")
     outputs, failure = decode_batches(profile(script), "12x3")
     assert outputs == ["1", "2", None, None]
     assert "status 1 (ValueError" in str(failure)
 
 
-def test_a_crash_does_not_keep_shifted_values(profile: Profile) -> None:
+def test_decoder_command_crash_does_not_keep_shifted_values(profile: Profile) -> None:
     script = LOOP.format(lines="sys.stdin", body="number or log(); print(int(text), flush=True)")
     assert decode_batches(profile(script), "1x2")[0] == [None, None, None]

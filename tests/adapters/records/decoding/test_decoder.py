@@ -155,7 +155,7 @@ async def test_protobuf_is_decoded_when_the_registry_returns_only_text(stub: Stu
     assert json.loads(read.text) == {"order_id": "7", "items": [{"sku": "x"}], "state": "PAID"}
 
 
-async def test_a_payload_that_violates_its_schema_is_shown_raw_with_a_note(stub: StubRegistry) -> None:
+async def test_payload_that_violates_its_schema_is_shown_raw_with_a_notice(stub: StubRegistry) -> None:
     stub.add(12, ORDER)
     add_protobuf(stub)
     reader = Reader(stub)
@@ -184,7 +184,7 @@ async def test_a_payload_that_violates_its_schema_is_shown_raw_with_a_note(stub:
         ("{}", "THRIFT", "schema 4: unsupported schema type THRIFT"),
     ],
 )
-async def test_an_unusable_schema_is_reported_in_the_note(
+async def test_unusable_schema_is_reported_in_the_decoding_notice(
     stub: StubRegistry, schema: object, kind: str, note: str
 ) -> None:
     stub.add(4, schema, kind)
@@ -208,7 +208,7 @@ async def test_an_unusable_schema_is_reported_in_the_note(
         ),
     ],
 )
-async def test_an_invalid_registry_response_is_reported_in_the_note(
+async def test_invalid_registry_response_is_reported_in_the_decoding_notice(
     stub: StubRegistry, answer: object, note: str
 ) -> None:
     stub.answers["/schemas/ids/8"] = answer
@@ -221,7 +221,7 @@ async def test_circular_schema_references_stop_at_the_limit(stub: StubRegistry) 
     assert "more than 100" in (await Reader(stub).read(framed(8, b"{}"))).note
 
 
-async def test_an_unreachable_or_hung_registry_is_reported_in_the_note(stub: StubRegistry) -> None:
+async def test_unreachable_or_hung_registry_is_reported_in_the_decoding_notice(stub: StubRegistry) -> None:
     gone = StubRegistry()
     reader = Reader(gone)
     gone._server.server_close()
@@ -258,7 +258,7 @@ def test_invalid_registry_urls_are_rejected() -> None:
             SchemaRegistry(wrong)
 
 
-async def test_a_missing_registry_extra_is_named_in_the_note(
+async def test_missing_registry_extra_is_reported_in_the_decoding_notice(
     stub: StubRegistry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     stub.add(12, ORDER)
@@ -269,7 +269,7 @@ async def test_a_missing_registry_extra_is_named_in_the_note(
     assert read.note == "schema 12: avro needs kafka-ktui[registry]"
 
 
-async def test_fields_are_masked_in_what_was_decoded(stub: StubRegistry) -> None:
+async def test_masks_apply_to_fields_of_schema_decoded_records(stub: StubRegistry) -> None:
     stub.add(12, ORDER)
     reader = Reader(stub, Masks([MaskRule("ord*", ".customer")]))
     data = framed(12, avro(ORDER, CONTENT))

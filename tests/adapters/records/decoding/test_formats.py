@@ -59,7 +59,7 @@ def test_an_export_adds_the_decoded_value_and_keeps_the_bytes(
 
 @pytest.mark.parametrize("path", [".name", ".payload.name", "..name"])
 @pytest.mark.parametrize("form", DataFormat)
-def test_a_mask_holds_under_every_format(form: DataFormat, path: str) -> None:
+def test_record_mask_applies_under_every_decoding_format(form: DataFormat, path: str) -> None:
     masks = Masks([MaskRule("orders", path, part) for part in RecordPart])
     decoder = Decoder(masks=masks, formats=RecordFormats(form, form))
     wrapped, packed = envelope(1, 1, "secret"), msgpack.packb({"name": "secret"})
@@ -72,7 +72,7 @@ def test_a_mask_holds_under_every_format(form: DataFormat, path: str) -> None:
 
 
 @pytest.mark.parametrize("codec", ["gzip", "zstd"])
-def test_decompression_is_bounded(codec: str) -> None:
+def test_record_value_decompression_is_bounded(codec: str) -> None:
     fits, too_large = (
         bytes(getattr(cramjam, codec).compress(b"x" * size)) for size in (16 << 20, (16 << 20) + 1)
     )
@@ -82,7 +82,7 @@ def test_decompression_is_bounded(codec: str) -> None:
 
 
 @pytest.mark.parametrize("form", DataFormat)
-def test_damaged_data_still_exports_as_json(form: DataFormat) -> None:
+def test_corrupt_record_data_still_exports_as_json(form: DataFormat) -> None:
     chance, decoder = Random(str(form)), Decoder(formats=RecordFormats(form, form))
     for write in [*WRITERS.values()] * 10:
         data = bytearray(write(chance))
@@ -91,7 +91,7 @@ def test_damaged_data_still_exports_as_json(form: DataFormat) -> None:
         assert json.loads(record_line(each, decoder))["size"] == each.size
 
 
-async def test_a_stated_format_wins_over_a_schema_prefix_and_large_avro_is_decoded() -> None:
+async def test_explicit_format_overrides_a_schema_prefix_and_large_avro_is_decoded() -> None:
     schema = {"type": "record", "name": "Scan", "fields": [{"name": "body", "type": "string"}]}
     each = record(0, (987_654_321).to_bytes(8), framed(1, avro(schema, {"body": "x" * (2 << 20)})))
     with StubRegistry() as registry:
@@ -127,7 +127,7 @@ def test_messagepack_without_field_names_is_masked_whole(content: object, path: 
     [(b"\xdc\x27\x10" * 500).ljust(20_000), gzip.compress(Random(1).randbytes(20_000).hex().encode())],
     ids=["nested array headers", "gzip"],
 )
-def test_a_small_value_takes_little_memory(data: bytes) -> None:
+def test_decoding_a_small_value_takes_little_memory(data: bytes) -> None:
     tracemalloc.start()
     try:
         AUTO.for_whole_records().read(data, "t", RecordPart.VALUE)

@@ -49,13 +49,15 @@ OBSERVED = [
 
 
 @pytest.mark.parametrize(("decode", "encode", "key", "value", "expected"), OBSERVED)
-def test_a_real_record_is_decoded_and_the_test_encoder_reproduces_it(decode, encode, key, value, expected):
+def test_real_mirror_maker_record_is_decoded_and_the_test_encoder_reproduces_it(
+    decode, encode, key, value, expected
+):
     assert decode(key, value) == expected
     assert encode(*expected) == (key, value)
 
 
 @pytest.mark.parametrize("decode", [row[0] for row in OBSERVED])
-def test_a_decoder_rejects_truncated_records_and_those_of_other_kinds(decode):
+def test_mirror_maker_decoder_rejects_truncated_records_and_those_of_other_kinds(decode):
     for own, _, key, value, _ in OBSERVED:
         assert decode(key[:-1], value) is None
         assert decode(key, value[:5]) is None

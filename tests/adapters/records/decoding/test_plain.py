@@ -30,11 +30,11 @@ from ktui.adapters.records.decoding.plain import decode_prefix, hex_lines, possi
         (b"\x1b]0;x\x07", DecodedText("\x1b]0;x\x07", TextForm.TEXT)),
     ],
 )  # fmt: skip
-def test_read_plain_picks_the_most_likely_format(data: bytes | None, reading: DecodedText) -> None:
+def test_plain_record_decoding_picks_the_most_likely_format(data: bytes | None, reading: DecodedText) -> None:
     assert read_plain(data) == reading
 
 
-def test_bytes_can_be_read_in_each_possible_format() -> None:
+def test_record_bytes_can_be_read_in_each_possible_format() -> None:
     assert possible_forms(struct.pack(">d", 1.5))[-2:] == (TextForm.INT64, TextForm.FLOAT64)
     assert read_as(struct.pack(">d", 1.5), TextForm.FLOAT64).text == "1.5"
     assert read_as(struct.pack(">f", 1.5), TextForm.FLOAT32).text == "1.5"
@@ -61,7 +61,7 @@ def test_decode_prefix_never_splits_a_character() -> None:
     assert decode_prefix(b"ab\xc3", 8) == "ab\\xc3"
 
 
-def test_hex_lines_match_hexdump() -> None:
+def test_hex_view_of_a_record_matches_hexdump() -> None:
     assert hex_lines(bytes(range(0x41, 0x41 + 18))) == [
         "00000000  41 42 43 44 45 46 47 48  49 4a 4b 4c 4d 4e 4f 50  ABCDEFGHIJKLMNOP",
         "00000010  51 52                                             QR",
@@ -94,7 +94,7 @@ def _content(chance: random.Random, depth: int) -> object:
     return [_content(chance, depth + 1) for _ in range(chance.randrange(4))]
 
 
-def test_is_json_accepts_only_objects_and_arrays_of_limited_size() -> None:
+def test_json_detection_accepts_only_objects_and_arrays_of_limited_size() -> None:
     assert is_json(' {"a": NaN} ')
     for text in ("", "1", '"a"', "{", "[1,]", "x{}", "[" * 100_000):
         assert not is_json(text)

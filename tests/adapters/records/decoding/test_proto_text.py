@@ -83,7 +83,7 @@ def test_parse_proto_supports_every_field_kind() -> None:
     assert pool.FindExtensionByName("a.b.Holder.inside").number == 150
 
 
-def test_a_message_round_trips_through_a_parsed_schema() -> None:
+def test_protobuf_message_round_trips_through_a_parsed_schema() -> None:
     pool = pool_of(EVERYTHING)
     message = message_factory.GetMessageClass(pool.FindMessageTypeByName("a.b.Out"))
     text = """
@@ -157,7 +157,7 @@ def test_an_explicit_map_entry_message_is_decoded_as_a_map() -> None:
     assert read(b"\0\x0a\x06\x0a\x01a\x12\x01b") == '{"tags":{"a":"b"}}'
 
 
-def test_map_entries_do_not_count_in_message_indexes() -> None:
+def test_protobuf_map_entries_do_not_count_in_message_indexes() -> None:
     text = """
       syntax = "proto3";
       message Order { map<string, string> tags = 1; message Line { string sku = 1; } }

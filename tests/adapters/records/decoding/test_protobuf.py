@@ -61,7 +61,7 @@ def shown(read: Any, message: Any) -> Any:
     return {name: value for name, value in found.items() if value not in ([], {}, "", "0")}
 
 
-def test_out_of_range_timestamps_are_shown_as_seconds_and_nanos(order: Any, read: Any) -> None:
+def test_out_of_range_protobuf_timestamps_are_shown_as_seconds_and_nanos(order: Any, read: Any) -> None:
     one = order(id=7, until={"seconds": 253_402_300_800}, many=[{"seconds": 0}, {"seconds": 253_402_300_800}])
     one.by_state[True].until.seconds = 253_402_300_800
     one.prices["a"] = 1.1
@@ -76,7 +76,7 @@ def test_out_of_range_timestamps_are_shown_as_seconds_and_nanos(order: Any, read
     assert found["lasts"] == {"seconds": str(1 << 62), "nanos": 0}
 
 
-def test_json_output_matches_the_protobuf_library(order: Any, read: Any) -> None:
+def test_protobuf_json_output_matches_the_protobuf_library(order: Any, read: Any) -> None:
     one = order(id=7, until={"seconds": 5}, card="c", orders=[{"id": 8}])
     one.prices["a"] = 1.1
     one.more["n"] = 1

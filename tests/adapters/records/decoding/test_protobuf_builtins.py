@@ -39,7 +39,7 @@ def described(kind: Any) -> object:
     return kind.full_name, fields, [described(one) for one in kind.nested_types]
 
 
-def test_builtin_descriptors_match_the_published_ones() -> None:
+def test_builtin_protobuf_descriptors_match_the_published_ones() -> None:
     pool = descriptor_pool.DescriptorPool()
     for serialized in BUILTIN_DESCRIPTORS.values():
         pool.AddSerializedFile(serialized)
@@ -75,7 +75,7 @@ message Value {
 """
 
 
-def test_records_of_kafka_connect_are_read_and_written() -> None:
+def test_protobuf_records_of_kafka_connect_are_decoded_and_encoded() -> None:
     schema = Schema("PROTOBUF", base64.b64encode(parse_proto(CONNECT).SerializeToString()).decode())
     payload = bytes.fromhex("0805 1206 0a0204d2 1802 1a07 08ea0f 100c 1817 2203 0a0161")
     text = create_reader(schema)(b"\0" + payload)
@@ -86,7 +86,7 @@ def test_records_of_kafka_connect_are_read_and_written() -> None:
     assert create_encoder(schema).encode(json.loads(text)) == payload
 
 
-def test_a_wrapper_value_is_decoded_beside_an_out_of_range_timestamp() -> None:
+def test_protobuf_wrapper_value_is_decoded_beside_an_out_of_range_timestamp() -> None:
     schema = Schema("PROTOBUF", base64.b64encode(parse_proto(CONNECT).SerializeToString()).decode())
     at = timestamp_pb2.Timestamp(seconds=1 << 50).SerializeToString()
     found = json.loads(create_reader(schema)(b"\0\x22\x03\x0a\x01a\x2a" + bytes((len(at),)) + at))

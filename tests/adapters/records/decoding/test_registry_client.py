@@ -40,7 +40,7 @@ async def test_every_schema_type_is_decoded_with_every_registry_generation(gener
 
 
 @pytest.mark.parametrize("generation", GENERATIONS, ids=lambda generation: generation.name)
-async def test_a_wrong_path_is_not_a_missing_schema(generation: Generation) -> None:
+async def test_wrong_registry_url_path_is_not_reported_as_a_missing_schema(generation: Generation) -> None:
     with StubRegistry(generation) as stub:
         assert (await read(stub, framed(1, b""))).note == "schema 1 is not in the registry"
         stub.generation = replace(generation, base="/elsewhere")
@@ -74,7 +74,7 @@ async def test_a_forbidden_subject_falls_back_to_lookup_by_id() -> None:
         assert (await read(stub, framed(5, b"\x04c2"))).text == '"c2"'
 
 
-async def test_a_failed_context_lookup_does_not_fall_back_to_another_schema() -> None:
+async def test_failed_schema_context_lookup_does_not_fall_back_to_another_schema() -> None:
     with StubRegistry() as stub:
         stub.add(5, '"int"')
         stub.answers["/schemas/ids/5?subject=orders-value"] = 503
@@ -153,7 +153,7 @@ def test_the_first_responding_registry_url_is_used() -> None:
             client.schema(2)
 
 
-def test_a_sent_request_is_not_retried_on_the_next_server() -> None:
+def test_sent_registry_request_is_not_retried_on_the_next_server() -> None:
     """The request may have taken effect. The next request goes to the other server."""
     with StubRegistry() as first, StubRegistry() as second:
         first.unanswered.add("POST /subjects/a/versions")
@@ -172,7 +172,7 @@ async def test_avro_schemas_with_comments_from_apicurio_are_accepted() -> None:
 
 
 @pytest.mark.parametrize("name", [b"Line", b"Orders"], ids=["nested", "second"])
-async def test_protobuf_of_apicurios_serializers_names_its_message(name: bytes) -> None:
+async def test_protobuf_message_type_is_read_from_apicurio_serializer_output(name: bytes) -> None:
     text = 'syntax = "proto3"; message A { message Line { string shop = 1; } } message Orders { string shop = 1; }'
     before = framed(1, bytes([len(name) + 2, 0x0A, len(name)]) + name)
     with StubRegistry() as stub:

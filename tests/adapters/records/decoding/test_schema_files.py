@@ -76,7 +76,7 @@ async def test_proto_imports_are_resolved_from_the_parent_directory(tmp_path: Pa
     assert (await read_again(SchemaFile("orders", path, "shop.Other"), b'{"a":"b"}')).text == '{"a":"b"}'
 
 
-async def test_a_descriptor_set_is_usable_only_with_its_imports(tmp_path: Path) -> None:
+async def test_protobuf_descriptor_set_is_usable_only_with_its_imports(tmp_path: Path) -> None:
     item, order = parse_proto(ITEM_PROTO), parse_proto(ORDER_PROTO)
     item.name, order.name = "shared/item.proto", "shop/order.proto"
     file = tmp_path / "shop.desc"
@@ -137,7 +137,7 @@ def test_an_invalid_schema_file_is_reported_with_its_path_and_reason(
     assert complaint in str(raised.value)
 
 
-def test_conflicting_definitions_of_a_type_are_rejected(tmp_path: Path) -> None:
+def test_conflicting_definitions_of_a_schema_type_are_rejected(tmp_path: Path) -> None:
     (tmp_path / "order.avsc").write_text(json.dumps(ORDER))
     (tmp_path / "item-1.avsc").write_text(json.dumps(ITEM))
     (tmp_path / "item-2.avsc").write_text(json.dumps({**ITEM, "fields": []}))

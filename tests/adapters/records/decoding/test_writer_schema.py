@@ -132,7 +132,7 @@ async def test_keys_and_values_are_decoded_for_filter_conditions(stub: StubRegis
     ]
 
 
-async def test_a_condition_on_fields_sees_the_headers(stub: StubRegistry) -> None:
+async def test_filter_condition_on_decoded_fields_uses_the_schema_id_headers(stub: StubRegistry) -> None:
     stub.add(str(GUID), {"type": "record", "name": "O", "fields": [{"name": "id", "type": "int"}]})
     registry = SchemaRegistry(stub.url)
     await registry.ready([GUID])

@@ -84,7 +84,7 @@ def test_decoded_avro_round_trips_through_the_encoder() -> None:
         ([logical("int", "date"), "string"], '"2026-01-02"', '"2026-01-02"'),
     ],
 )  # fmt: skip
-def test_alternative_json_notations_are_accepted(kind: object, text: str, again: str) -> None:
+def test_avro_encoder_accepts_alternative_json_notations(kind: object, text: str, again: str) -> None:
     item = Schema(
         "AVRO",
         json.dumps({"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}),
@@ -94,7 +94,7 @@ def test_alternative_json_notations_are_accepted(kind: object, text: str, again:
     )
 
 
-def test_the_natural_branch_of_a_union_is_written() -> None:
+def test_avro_encoder_picks_the_best_matching_union_branch() -> None:
     made = Schema("AVRO", json.dumps(["null", "bytes", logical("int", "date"), "string", "double", "long"]))
     encode = create_encoder(made).encode
     branches = [
@@ -103,7 +103,7 @@ def test_the_natural_branch_of_a_union_is_written() -> None:
     assert branches == [0, 3, 4, 5, 1]
 
 
-def test_defaults_fill_in_missing_fields() -> None:
+def test_avro_encoder_fills_missing_fields_with_defaults() -> None:
     schema = record(id="int")
     schema["fields"] += [
         {"name": "currency", "type": "string", "default": "EUR"},
@@ -163,7 +163,7 @@ def test_an_avro_mismatch_is_reported_with_its_field_path(
     assert str(raised.value).startswith(complaint)
 
 
-def test_top_level_bytes_are_written_without_a_length() -> None:
+def test_avro_encoder_writes_top_level_bytes_without_a_length_prefix() -> None:
     """Confluent's Java client would read a length as part of the data."""
     encode = create_encoder(Schema("AVRO", '"bytes"')).encode
     assert [encode("ab"), encode({"base64": "/w=="})] == [b"ab", b"\xff"]
@@ -178,7 +178,7 @@ def test_top_level_bytes_are_written_without_a_length() -> None:
         ("0.00", b"\x02\0\x04"),
     ],
 )
-def test_a_big_decimal_is_encoded_with_its_scale_after_its_digits(number: str, data: bytes) -> None:
+def test_avro_big_decimal_is_encoded_with_its_scale_after_its_digits(number: str, data: bytes) -> None:
     schema = Schema("AVRO", json.dumps(record(sum=logical("bytes", "big-decimal"))))
     encoded = create_encoder(schema).encode({"sum": number})
     assert encoded == bytes([2 * len(data)]) + data

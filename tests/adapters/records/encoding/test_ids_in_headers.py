@@ -76,7 +76,7 @@ async def test_ktui_reads_the_schema_id_header_that_confluent_writes(
     assert decoder.read_part(record, RecordPart.VALUE).text == '{"name":"long enough"}'
 
 
-def test_ids_in_headers_are_rejected_if_the_registry_has_no_guids(stub: StubRegistry) -> None:
+def test_schema_ids_in_headers_are_rejected_if_the_registry_has_no_guids(stub: StubRegistry) -> None:
     del stub.answers["/subjects/orders-value/versions/latest"]["guid"]
     with pytest.raises(ConfigError, match="require schema GUIDs, which this registry does not provide"):
         fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)

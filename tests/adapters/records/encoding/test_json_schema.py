@@ -23,7 +23,7 @@ def schema(content: object = ORDER) -> Schema:
     return Schema("JSON", json.dumps(content), (ReferencedSchema("item.json", ITEM),))
 
 
-def test_valid_content_is_encoded_as_compact_json() -> None:
+def test_json_schema_encoder_writes_valid_content_as_compact_json() -> None:
     assert (
         create_encoder(schema()).encode({"id": 7, "items": [{"price": 0.5}]})
         == b'{"id":7,"items":[{"price":0.5}]}'
@@ -65,7 +65,7 @@ def test_remote_schema_references_are_never_fetched() -> None:
 @pytest.mark.parametrize(
     "draft", ["http://json-schema.org/draft-07/schema#", "https://json-schema.org/draft/2020-12/schema"]
 )
-def test_patterns_use_java_and_javascript_regex_syntax(draft: str) -> None:
+def test_json_schema_patterns_use_java_and_javascript_regex_syntax(draft: str) -> None:
     content = {
         "$schema": draft, "additionalProperties": False, "patternProperties": {r"^\p{Lu}": {"type": "integer"}},
         "properties": {"name": {"pattern": r"^(?<word>\p{L}+)$"}, "next": {"$ref": "#"}, "odd": {"pattern": "("}},

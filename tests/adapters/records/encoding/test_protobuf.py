@@ -52,7 +52,7 @@ def test_decoded_protobuf_round_trips_through_the_encoder() -> None:
     assert json.loads(create_reader(schema())(path + encode(content))) == content
 
 
-def test_message_indexes_identify_the_selected_message() -> None:
+def test_protobuf_message_indexes_identify_the_selected_message() -> None:
     assert create_encoder(schema()).path == b"\0"
     assert create_encoder(schema(message="Item.Note")).path == b"\x04\0\0"
     with pytest.raises(

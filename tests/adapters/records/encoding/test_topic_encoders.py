@@ -36,7 +36,7 @@ def encoders(stub: StubRegistry) -> TopicEncoders:
     return fetch_latest_encoders(RegistryClient(stub.url, 5), "orders")
 
 
-def test_a_text_line_is_encoded_with_the_latest_schemas(stub: StubRegistry) -> None:
+def test_text_input_line_is_encoded_with_the_latest_schemas(stub: StubRegistry) -> None:
     lines = TextLineParser(separator=b":", encoders=encoders(stub))
     assert lines.parse_line(b'c42:{"id": 7}\r', 1) == NewRecord(SEVEN, b"c42")
     assert lines.parse_line(b" ", 2) is None
@@ -46,7 +46,7 @@ def test_a_text_line_is_encoded_with_the_latest_schemas(stub: StubRegistry) -> N
         assert lines.parse_line(key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
 
 
-def test_a_json_line_is_encoded_as_a_whole_record(stub: StubRegistry) -> None:
+def test_json_input_line_is_encoded_as_a_whole_record(stub: StubRegistry) -> None:
     with_keys(stub)
     lines = JsonLineParser(encoders=encoders(stub))
     for value in ({"id": 7}, '{"id": 7}'):
@@ -85,13 +85,15 @@ def test_a_decoded_export_is_reencoded_with_the_target_topic_schema(stub: StubRe
         ),
     ],
 )
-def test_an_invalid_line_is_reported_with_its_number(stub: StubRegistry, line: bytes, complaint: str) -> None:
+def test_invalid_input_line_is_reported_with_its_number(
+    stub: StubRegistry, line: bytes, complaint: str
+) -> None:
     with pytest.raises(ConfigError) as raised:
         TextLineParser(encoders=encoders(stub)).parse_line(line, 3)
     assert str(raised.value).startswith(complaint)
 
 
-def test_missing_or_unusable_schemas_are_rejected(stub: StubRegistry) -> None:
+def test_record_encoder_rejects_missing_or_unusable_schemas(stub: StubRegistry) -> None:
     with pytest.raises(RegistryNotFoundError, match="subject payments-value is not in the registry"):
         fetch_latest_encoders(RegistryClient(stub.url, 5), "payments")
     with pytest.raises(

@@ -31,14 +31,16 @@ DOTNET = r'{"t":"say \u0022hi\u0022 Z\u00FCrich \u003Ci\u003E"}'
 )
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize("condition", ["{}", "value*={}", "value*={} key=k"])
-def test_a_text_is_found_however_json_writes_it(text: str, written: str, codec: int, condition: str) -> None:
+def test_filter_finds_text_however_json_escapes_it(
+    text: str, written: str, codec: int, condition: str
+) -> None:
     typed = condition.format(json.dumps(text, ensure_ascii=False))
     values = [b"something else", written.encode()]
     data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)], codec=codec)
     assert [record.offset for record in scanned(job(data), Wanted(parse_filter(typed, 0)))[1]] == [1]
 
 
-def test_needle_sets_cover_every_escaped_form() -> None:
+def test_filter_search_strings_cover_every_json_escaped_form() -> None:
     """This includes text whose escaped forms have no three characters in common."""
     assert parse_filter("a/b key=k", 0).needle_sets == ((b"a/b", b"\x02k"), (rb"a\/b", b"\x02k"))
     assert parse_filter("c42-eu", 0).needle_sets == ((b"c42-eu",),)

@@ -24,7 +24,7 @@ from ktui.adapters.records.filters.parser import parse_filter
         ("value~/x/ or header.a~/y/", "as ~x"),
     ],
 )
-def test_foreign_filter_syntax_gets_a_hint(typed: str, advice: str) -> None:
+def test_filter_in_the_syntax_of_another_tool_gets_a_hint(typed: str, advice: str) -> None:
     doubt = syntax_hint(parse_filter(typed, 0))
     assert doubt is not None
     assert doubt.endswith(advice)
@@ -33,5 +33,5 @@ def test_foreign_filter_syntax_gets_a_hint(typed: str, advice: str) -> None:
 @pytest.mark.parametrize(
     "typed", ["", "c42", "http://x/y", "13:00", "status=failed", "key=c42", "key~^/a/b$", "payment late"]
 )
-def test_ordinary_filters_get_no_hint(typed: str) -> None:
+def test_ordinary_record_filters_get_no_syntax_hint(typed: str) -> None:
     assert syntax_hint(parse_filter(typed, 0)) is None

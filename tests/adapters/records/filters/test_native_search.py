@@ -22,7 +22,7 @@ def test_find_last_matches_python_rfind(kind: type[bytes]) -> None:
         assert find_last(data, needle, start, end) == data.rfind(needle, start, end)
 
 
-def test_a_buffer_can_be_resized_after_a_search() -> None:
+def test_buffer_can_be_resized_after_a_native_search() -> None:
     data = bytearray(100_000)
     is_surely_absent(data, b"needle", 0, len(data))
     del data[50_000:]

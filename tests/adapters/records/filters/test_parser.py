@@ -39,7 +39,7 @@ from tests.adapters.records.filters.sample_records import NOW, record
         "'abc-1' \"customer\"",
     ],
 )
-def test_filter_matches_the_record(text: str) -> None:
+def test_record_filter_accepts_matching_records(text: str) -> None:
     wanted = parse_filter(text, NOW)
     assert wanted.matches(record())
     assert wanted.text == text
@@ -70,7 +70,7 @@ def test_filter_matches_the_record(text: str) -> None:
         "key=c42 .amount < 100",
     ],
 )
-def test_filter_does_not_match_the_record(text: str) -> None:
+def test_record_filter_rejects_non_matching_records(text: str) -> None:
     assert not parse_filter(text, NOW).matches(record())
 
 
@@ -112,7 +112,7 @@ def test_invalid_filters_are_rejected_with_a_reason(text: str, said: str) -> Non
         parse_filter(text, NOW)
 
 
-def test_a_filter_exposes_needles_and_bounds_for_skipping() -> None:
+def test_filter_exposes_search_strings_and_bounds_for_skipping_batches() -> None:
     assert parse_filter("key=c42 key~order", NOW).needles == (b"order", b"\x06c42")
     assert parse_filter("!key=c42", NOW).needles == ()
     assert parse_filter("key~(?i)order", NOW).needles == ()

@@ -31,7 +31,7 @@ from ktui.adapters.records.filters.regex_literal import required_literal
         ("x*", ""),
     ],
 )
-def test_required_literal_is_extracted_from_a_pattern(pattern: str, literal: str) -> None:
+def test_required_literal_is_extracted_from_a_regex(pattern: str, literal: str) -> None:
     re.compile(pattern)
     assert required_literal(pattern) == literal
 

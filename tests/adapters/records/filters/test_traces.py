@@ -46,14 +46,14 @@ def test_a_trace_id_is_found_in_every_header_format(typed: str, name: str, value
 
 @pytest.mark.parametrize("is_ascii", [False, True])
 @pytest.mark.parametrize("id", ["order-1", "zürich-7", "shop\\7"])
-def test_an_id_in_a_json_string_is_offered_bare_and_found(id: str, is_ascii: bool) -> None:
+def test_trace_id_in_a_json_string_is_offered_without_quotes_and_found(id: str, is_ascii: bool) -> None:
     header = ("correlationId", json.dumps(id, ensure_ascii=is_ascii).encode())
     assert list(extract_traces([header])) == [Trace("correlationId", id)]
     assert is_found(id, *header)
 
 
 @pytest.mark.parametrize("value", ['"', '"a"b"', r'"\ud800"'])
-def test_quotes_around_invalid_json_are_part_of_the_id(value: str) -> None:
+def test_quotes_around_invalid_json_are_part_of_the_trace_id(value: str) -> None:
     assert list(extract_traces([("correlationId", value.encode())])) == [Trace("correlationId", value)]
 
 
@@ -75,7 +75,9 @@ def test_a_correlation_id_is_found_as_bytes_or_text(name: str, value: bytes) -> 
         ("ORDER-1", "correlation-id", b"order-1"),
     ],
 )
-def test_similar_ids_and_unrelated_headers_do_not_match(typed: str, name: str, value: bytes | None) -> None:
+def test_trace_filter_does_not_match_similar_ids_or_unrelated_headers(
+    typed: str, name: str, value: bytes | None
+) -> None:
     assert not is_found(typed, name, value)
 
 

@@ -15,7 +15,7 @@ def keyed(key: bytes | None, partition: int = 0) -> Record:
     return Record("orders", partition, 0, 0, TimestampType.CREATE, key, b"value")
 
 
-def test_the_empty_key_is_counted_and_the_null_key_is_not() -> None:
+def test_key_statistics_count_the_empty_key_but_not_the_null_key() -> None:
     counter = KeyCounter()
     counter.add(map(keyed, (None, None, None, b"", b"", b"a")))
     assert {each.record.key: each.count for each in counter.counts} == {b"": 2, b"a": 1}
@@ -24,7 +24,7 @@ def test_the_empty_key_is_counted_and_the_null_key_is_not() -> None:
 
 
 @pytest.mark.parametrize("padding", [0, 2_000])
-def test_memory_is_bounded_and_counts_stay_within_the_error(padding: int) -> None:
+def test_key_counter_memory_is_bounded_and_counts_stay_within_the_error_margin(padding: int) -> None:
     generator = random.Random(1)
     keys = [b"%d" % generator.randrange(10**9) + bytes(padding) for _ in range(6_000)]
     keys[::5] = [b"early"] * 1_200
@@ -38,7 +38,7 @@ def test_memory_is_bounded_and_counts_stay_within_the_error(padding: int) -> Non
     assert all(0 <= count - found.get(key, 0) <= counter.max_error for key, count in truth.items())
 
 
-def test_distinct_keys_are_exact_up_to_the_capacity_and_then_estimated() -> None:
+def test_distinct_key_count_is_exact_up_to_the_capacity_and_then_estimated() -> None:
     counter = DistinctCounter(capacity=4_000)
     for _ in range(2):
         counter.add(b"%d" % number for number in range(4_000))

@@ -102,7 +102,7 @@ def test_a_hot_key_gets_its_share_of_the_topic_from_a_small_sample(
         pytest.param(mixed(600, 0.9), 12, None, id="too few records"),
     ],
 )
-def test_the_cause_of_skew_is_classified(
+def test_cause_of_partition_skew_is_classified(
     keys: list[bytes], partitions: int, cause: SkewCause | None, cluster: LogCluster, sample: Sample
 ) -> None:
     produce(cluster, keys, partitions)
@@ -116,19 +116,21 @@ def test_the_cause_of_skew_is_classified(
     [([None] * 900, SkewCause.NO_KEYS), (numbered(900), SkewCause.OTHER)],
     ids=["null", "many"],
 )
-def test_a_fixed_partition_is_not_blamed_on_a_hot_key(
+def test_skew_from_a_fixed_partition_is_not_blamed_on_a_hot_key(
     keys: list[bytes | None], cause: SkewCause, cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC, 4)[2], keys)
     assert sample().cause is cause
 
 
-def test_a_burst_at_the_end_is_not_taken_for_the_whole_partition(cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_does_not_mistake_a_final_burst_for_the_whole_partition(
+    cluster: LogCluster, sample: Sample
+) -> None:
     fill(cluster.create(TOPIC)[0], [*numbered(4_500), *[b"burst"] * 500])
     assert sample(records=500).keys[0].share == pytest.approx(0.1, abs=0.02)
 
 
-def test_sizes_and_shares_are_weighted_by_the_writes_to_each_partition(
+def test_key_sizes_and_shares_are_weighted_by_the_writes_to_each_partition(
     cluster: LogCluster, sample: Sample
 ) -> None:
     busy, quiet = cluster.create(TOPIC, 2)
@@ -175,7 +177,7 @@ def record_responses(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> li
 
 @pytest.mark.parametrize("records", [3_000, 600], ids=["all", "part"])
 @pytest.mark.parametrize("per_batch", [5, 40, 170, 1_000])
-def test_no_batch_is_fetched_twice(
+def test_key_sampling_fetches_no_batch_twice(
     per_batch: int, records: int, cluster: LogCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     log = cluster.create(TOPIC)[0]
@@ -190,14 +192,16 @@ def test_no_batch_is_fetched_twice(
     assert [key.share for key in stats.keys] == pytest.approx([0.75, 0.25], abs=0.01)
 
 
-def test_a_key_in_several_partitions_is_listed_once(cluster: LogCluster, sample: Sample) -> None:
+def test_key_statistics_list_a_key_in_several_partitions_once(cluster: LogCluster, sample: Sample) -> None:
     for log, count in zip(cluster.create(TOPIC, 2), (10, 30), strict=True):
         fill(log, [b"a"] * count)
     (key,) = sample().keys
     assert (key.share, key.count, key.partitions) == (1.0, 40, (1, 0))
 
 
-def test_markers_and_aborted_records_are_not_counted(cluster: LogCluster, sample: Sample) -> None:
+def test_key_statistics_exclude_transaction_markers_and_aborted_records(
+    cluster: LogCluster, sample: Sample
+) -> None:
     transactional, plain = cluster.create(TOPIC, 2)
     for number in range(20):
         transactional.begin_transaction(b"committed" if number < 5 else b"aborted")
@@ -207,7 +211,7 @@ def test_markers_and_aborted_records_are_not_counted(cluster: LogCluster, sample
     assert shares == pytest.approx({b"plain": 0.75, b"committed": 0.25})
 
 
-def test_the_window_leaves_out_old_records_and_an_idle_topic_falls_back_to_all(
+def test_key_sampling_window_excludes_old_records_and_falls_back_to_all_on_an_idle_topic(
     cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], [b"old"] * 2_000 + [b"new"] * 1_000)
@@ -216,12 +220,12 @@ def test_the_window_leaves_out_old_records_and_an_idle_topic_falls_back_to_all(
     assert (idle.window_s, idle.records_read) == (None, 3_000)
 
 
-def test_future_timestamps_do_not_define_the_window(cluster: LogCluster, sample: Sample) -> None:
+def test_future_timestamps_do_not_define_the_key_sampling_window(cluster: LogCluster, sample: Sample) -> None:
     fill(cluster.create(TOPIC)[0], numbered(200))
     assert sample(age_s=-86_400).window_s is None
 
 
-def test_the_survivors_of_compaction_are_not_hot(cluster: LogCluster, sample: Sample) -> None:
+def test_keys_that_survive_compaction_are_not_reported_as_hot(cluster: LogCluster, sample: Sample) -> None:
     logs = cluster.create(TOPIC, 4)
     logs[0].append_gap(20_000)
     for index, log in enumerate(logs):
@@ -245,7 +249,7 @@ def test_a_partition_that_was_just_compacted_does_not_rule_out_a_hot_key(
     assert (stats.cause, stats.advice) == (None, None)
 
 
-def test_records_before_a_hanging_transaction_are_not_extrapolated(
+def test_key_statistics_do_not_extrapolate_records_before_a_hanging_transaction(
     cluster: LogCluster, sample: Sample
 ) -> None:
     blocked, other = cluster.create(TOPIC, 2)
@@ -259,19 +263,21 @@ def test_records_before_a_hanging_transaction_are_not_extrapolated(
     assert stats.coverage == pytest.approx(130 / 3_000)
 
 
-def test_a_short_open_transaction_is_not_a_fault(cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_does_not_report_a_short_open_transaction_as_a_failure(
+    cluster: LogCluster, sample: Sample
+) -> None:
     for log in produce(cluster, mixed(2_400, 0.6)):
         log.begin_transaction(b"late")
     stats = sample()
     assert (stats.cause, stats.unread) == (SkewCause.HOT_KEY, {})
 
 
-def test_an_empty_topic_has_no_shares_and_no_skew(cluster: LogCluster, sample: Sample) -> None:
+def test_empty_topic_has_no_key_shares_and_no_skew(cluster: LogCluster, sample: Sample) -> None:
     cluster.create(TOPIC, 3)
     assert sample() == KeyStats(TOPIC, 3, explanation="The topic has no records.")
 
 
-def test_huge_records_stop_at_the_byte_limit(cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_of_huge_records_stops_at_the_byte_limit(cluster: LogCluster, sample: Sample) -> None:
     for log in cluster.create(TOPIC, 8):
         fill(log, numbered(3), bytes(100_000), per_batch=1)
     stats = sample(bytes=450_000)
@@ -279,7 +285,7 @@ def test_huge_records_stop_at_the_byte_limit(cluster: LogCluster, sample: Sample
     assert stats.unread == dict.fromkeys((5, 6, 7), "the sample reached its size limit first")
 
 
-def test_partitions_that_are_skipped_do_not_inflate_the_shares(cluster: LogCluster, sample: Sample) -> None:
+def test_skipped_partitions_do_not_inflate_key_shares(cluster: LogCluster, sample: Sample) -> None:
     for index, log in enumerate(cluster.create(TOPIC, 50)):
         fill(log, [b"k%d" % index] * 20)
     stats = sample(records=100)
@@ -288,7 +294,7 @@ def test_partitions_that_are_skipped_do_not_inflate_the_shares(cluster: LogClust
 
 
 @pytest.mark.thorough
-def test_ten_thousand_partitions_need_a_bounded_number_of_fetches(
+def test_key_sampling_of_ten_thousand_partitions_needs_a_bounded_number_of_fetches(
     cluster: LogCluster, sample: Sample
 ) -> None:
     logs = cluster.create(TOPIC, 10_000)
@@ -310,7 +316,7 @@ def slow_down(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, delay_s: flo
     monkeypatch.setattr(cluster, "respond", delayed)
 
 
-def test_a_slow_cluster_stops_at_the_time_limit(
+def test_key_sampling_on_a_slow_cluster_stops_at_the_time_limit(
     cluster: LogCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     produce(cluster, mixed(2_400, 0.6))
@@ -323,7 +329,9 @@ def test_a_slow_cluster_stops_at_the_time_limit(
 
 
 @pytest.mark.parametrize("fault", ["silent", "unreachable"])
-def test_a_dead_leader_fails_only_its_own_partitions(fault: str, cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_fails_only_the_partitions_of_a_dead_leader(
+    fault: str, cluster: LogCluster, sample: Sample
+) -> None:
     logs = produce(cluster, mixed(1_200, 0), 4)
     logs[2].leader = logs[3].leader = 2
     setattr(cluster, fault, {1})
@@ -334,7 +342,9 @@ def test_a_dead_leader_fails_only_its_own_partitions(fault: str, cluster: LogClu
     assert unknown == (fault == "unreachable",) * 3
 
 
-def test_a_missing_permission_is_an_error_after_one_fetch(cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_fails_after_one_fetch_if_a_permission_is_missing(
+    cluster: LogCluster, sample: Sample
+) -> None:
     produce(cluster, mixed(100, 0))
     cluster.denied.add(TOPIC)
     with pytest.raises(AuthorizationError, match="Read on topic orders"):
@@ -343,7 +353,7 @@ def test_a_missing_permission_is_an_error_after_one_fetch(cluster: LogCluster, s
 
 
 @pytest.mark.parametrize("policy", ["compact", "delete"])
-def test_salting_is_not_advised_for_a_compacted_topic(
+def test_key_salting_is_not_advised_for_a_compacted_topic(
     cluster: LogCluster, sample: Sample, policy: str
 ) -> None:
     produce(cluster, mixed(2_400, 0.6))

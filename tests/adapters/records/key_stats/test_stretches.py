@@ -7,7 +7,7 @@ import random
 from ktui.adapters.records.key_stats.stretches import MAX_PARTITIONS, plan_stretches
 
 
-def test_stretches_stay_within_the_limit_and_their_spans_and_never_overlap() -> None:
+def test_key_sample_ranges_stay_within_the_limit_and_their_spans_and_never_overlap() -> None:
     generator = random.Random(2)
     for _ in range(200):
         sizes = [generator.choice((0, 1, 7, 150, 10**9)) for _ in range(generator.randint(1, 30))]
@@ -21,7 +21,7 @@ def test_stretches_stay_within_the_limit_and_their_spans_and_never_overlap() -> 
         assert sum(sizes) > limit or len(read) == sum(sizes)
 
 
-def test_the_newest_stretch_of_every_partition_comes_first_and_the_rest_cover_the_span() -> None:
+def test_key_sampling_reads_the_newest_range_of_each_partition_first_and_then_covers_the_span() -> None:
     spans = {0: range(10_000), 1: range(1_000_000), 2: range(20_000)}
     plan = plan_stretches(spans, 5_000)
     assert [(partition, offsets.stop) for partition, offsets in plan[:3]] == [
@@ -31,12 +31,12 @@ def test_the_newest_stretch_of_every_partition_comes_first_and_the_rest_cover_th
     assert sum(partition == 0 for partition, _ in plan) == 3
 
 
-def test_newest_only_reads_the_end_of_the_span() -> None:
+def test_newest_only_key_sampling_reads_the_end_of_the_offset_range() -> None:
     plan = plan_stretches({0: range(10_000)}, 500, newest_only=True)
     assert sorted(offset for _, offsets in plan for offset in offsets) == list(range(9_500, 10_000))
 
 
-def test_only_the_busiest_of_many_partitions_are_read() -> None:
+def test_key_sampling_reads_only_the_busiest_of_many_partitions() -> None:
     plan = plan_stretches({index: range(1_000 + index) for index in range(10_000)}, 50_000)
     assert {partition for partition, _ in plan} == set(range(10_000 - MAX_PARTITIONS, 10_000))
     assert len(plan) < 1_000

@@ -17,13 +17,13 @@ from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 
 
-def test_every_format_has_a_writer() -> None:
+def test_every_record_format_has_a_test_writer() -> None:
     assert {name.split()[0] for name in WRITERS} == set(DataFormat) - {DataFormat.AUTO}
 
 
 @pytest.mark.parametrize("is_detected", [True, False])
 @pytest.mark.parametrize("name", WRITERS)
-async def test_displayed_text_finds_its_record(
+async def test_searching_for_the_displayed_text_of_a_record_finds_that_record(
     name: str, is_detected: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(matcher, "_DECODED_FIRST", 0)  # The byte search must not skip a match either.

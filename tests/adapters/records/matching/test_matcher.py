@@ -35,7 +35,7 @@ KEYS = [
 
 
 @pytest.mark.parametrize(("write", "text", "is_predicted"), KEYS)
-async def test_a_key_is_found_and_its_partition_is_right_or_unknown(
+async def test_key_search_finds_the_key_and_predicts_its_partition_correctly_or_not_at_all(
     write: Callable[[int], bytes], text: str, is_predicted: bool
 ) -> None:
     run = await search(text, [record(n, write(n)) for n in range(1_020)])
@@ -80,13 +80,13 @@ async def test_a_search_for_a_number_skips_batches_with_text_keys_of_four_bytes(
     [".payload.name = Ann", ".payload.name != Ann", ".payload.at > 5", ".payload.at != 86400000",
      '.payload.total = "AAAAYag="', ".schema.type = struct", ".payload.name = null", ".payload.x = null", "Decimal"],
 )  # fmt: skip
-async def test_paths_into_the_envelope_keep_their_meaning(text: str) -> None:
+async def test_filter_paths_into_a_record_envelope_keep_their_meaning(text: str) -> None:
     records = [record(0, value=ORDER), record(1, value=envelope(1, 1, "Bo"))]
     assert offsets(await search(text, records)) == offsets(await search(text, records, TEXT_FORMATS))
 
 
 @pytest.mark.parametrize("text", [".total > 100", ".payload.total = 250", '.at >= "1970-01-02"', "250.00"])
-async def test_logical_types_are_searched(text: str) -> None:
+async def test_record_search_matches_logical_type_values(text: str) -> None:
     assert offsets(await search(text, [record(0, value=ORDER), record(1, value=envelope(1, 1, "Bo"))])) == [0]
 
 
@@ -107,7 +107,7 @@ async def test_logical_types_are_searched(text: str) -> None:
         (".after.status = paid", rb'{"after":"{\"status\":\"paid\"}"}', [".after*="], True),
     ],
 )
-async def test_an_empty_result_is_explained(
+async def test_empty_search_result_is_explained_by_a_hint(
     text: str, data: bytes | None, words: list[str], is_conclusive: bool
 ) -> None:
     records = [record(n, data) if text.startswith("key") else record(n, value=data) for n in range(9)]
@@ -119,7 +119,7 @@ async def test_an_empty_result_is_explained(
 
 
 @pytest.mark.parametrize("text", ["key=c1", ".id = 2", "other"])
-async def test_a_true_miss_has_no_hint(text: str) -> None:
+async def test_search_with_truly_no_match_gives_no_hint(text: str) -> None:
     assert (await search(text, [record(0)], AUTO_FORMATS)).view().hints == ()
 
 
@@ -128,14 +128,14 @@ async def test_the_cloudevents_trace_header_is_searched() -> None:
     assert offsets(await search(f"trace:id={'ab' * 16}", [record(0), record(1, headers=(header,))])) == [1]
 
 
-def test_agreement_by_chance_is_not_blamed_on_a_second_partitioner() -> None:
+def test_keys_that_match_by_chance_are_not_attributed_to_a_second_partitioner() -> None:
     learner = PartitionerLearner(2)
     for number in range(23):
         learner.observe(number // 12, b"user%d" % number + WINDOW)
     assert "no known partitioner" in str(learner.evidence(b"user1").why_all)
 
 
-async def test_a_long_that_starts_like_a_schema_id_is_questioned_only_after_a_miss() -> None:
+async def test_int64_key_that_resembles_a_schema_id_gets_a_hint_only_after_a_search_finds_nothing() -> None:
     records = [record(0, (987_654_321).to_bytes(8))]
     found = await search("key=987654321", records)
     assert (offsets(found), found.view().notes, found.view().hints) == ([0], (), ())
@@ -153,14 +153,14 @@ async def test_a_long_that_starts_like_a_schema_id_is_questioned_only_after_a_mi
         ("4711", record(1_202, headers=(("attempt", (4711).to_bytes(4)),))),
     ],
 )
-async def test_one_encoded_record_among_plain_ones_is_found(text: str, rare: Record) -> None:
+async def test_search_finds_one_schema_encoded_record_among_plain_records(text: str, rare: Record) -> None:
     plain = [record(n, b"c", b"paid") for n in range(1_202)]
     assert offsets(await search(text, [*plain, rare])) == [1_202]
 
 
 @pytest.mark.parametrize("key", [(4711).to_bytes(8), b'{"id":4711}', b"4711" + WINDOW])
 @pytest.mark.parametrize(("others", "all_partitions"), [(None, False), (b"c", True), ((1).to_bytes(4), True)])
-async def test_a_key_unlike_the_first_of_its_batch_is_found(
+async def test_search_finds_a_key_encoded_differently_from_the_first_key_of_its_batch(
     key: bytes, others: bytes | None, all_partitions: bool
 ) -> None:
     records = [*(record(n, others) for n in range(1_202)), record(1_202, key)]

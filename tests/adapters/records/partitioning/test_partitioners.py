@@ -74,7 +74,7 @@ def keys(number: int) -> list[bytes]:
 
 @pytest.mark.parametrize("name", PARTITIONERS)
 @pytest.mark.parametrize("count", [2, 12, 64])
-def test_every_partitioner_is_learned(name: str, count: int) -> None:
+def test_every_partitioner_is_detected_from_sampled_keys(name: str, count: int) -> None:
     learner = PartitionerLearner(count)
     for key in keys(600):
         learner.observe(partition_for_key(name, key, count), key)
@@ -84,7 +84,7 @@ def test_every_partitioner_is_learned(name: str, count: int) -> None:
     assert (found.samples, found.keys) == (600, 600)
 
 
-def test_no_partitioner_is_learned_from_a_single_partition() -> None:
+def test_no_partitioner_is_detected_from_a_single_partition() -> None:
     assert PartitionerLearner(1).evidence(b"x").partition is None
 
 
@@ -111,7 +111,7 @@ def test_a_minority_partitioner_is_detected() -> None:
     assert "several partitioners" in found.why_all
 
 
-def test_added_partitions_are_detected() -> None:
+def test_partitioner_detection_recognizes_added_partitions() -> None:
     learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
         learner.observe(partition_for_key("murmur2", key, 6 if number < 300 else 12), key)
@@ -121,7 +121,9 @@ def test_added_partitions_are_detected() -> None:
     assert "an earlier count of 6 partitions, so partitions were added" in found.why_all
 
 
-def test_keys_are_not_rehashed_for_every_partition_count(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_partitioner_detection_does_not_rehash_keys_for_every_partition_count(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     hashed: list[bytes] = []
 
     def counted(key: bytes) -> int:

@@ -41,12 +41,12 @@ async def count(text: str, records: list[Record]) -> RecordCounts:
 @pytest.mark.parametrize(
     "text", ["", "status", "key,", "time:0s", "time:5", "time:x", "header.", ".a[", ".a=1"]
 )
-def test_invalid_fields_are_rejected(text: str) -> None:
+def test_record_query_rejects_invalid_fields(text: str) -> None:
     with pytest.raises(ValueError, match=r"unknown|invalid|expected"):
         parse_fields(text)
 
 
-def test_a_quoted_name_can_contain_separators() -> None:
+def test_quoted_field_name_in_a_record_query_can_contain_separators() -> None:
     assert [field.name for field in parse_fields('KEY, .["a, b"] .c,time')] == [
         "KEY",
         '.["a, b"]',
@@ -57,7 +57,7 @@ def test_a_quoted_name_can_contain_separators() -> None:
 
 @pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
 @pytest.mark.parametrize("fields", [".a,.b.c", "..c,.", ".payload.a"])
-async def test_batches_are_read_like_single_records(fields: str, formats: RecordFormats) -> None:
+async def test_record_query_reads_batches_like_single_records(fields: str, formats: RecordFormats) -> None:
     rng, reader = random.Random(7), FieldReader(parse_fields(fields), Decoder(formats=formats))
     damaged = [value.replace(bytes([rng.choice(value)]), rng.randbytes(1), 1) for value in VALUES[:-1] * 100]
     for value in (None, *VALUES, *damaged):
@@ -67,7 +67,7 @@ async def test_batches_are_read_like_single_records(fields: str, formats: Record
 
 
 @pytest.mark.parametrize("mask", [None, ".card", ".card.number"])
-def test_masks_hold_inside_an_envelope(mask: str | None) -> None:
+def test_record_query_applies_masks_inside_an_envelope(mask: str | None) -> None:
     decoder = Decoder(masks=Masks((MaskRule("orders", mask),)), formats=AUTO_FORMATS)
     reader = FieldReader(parse_fields(".card.number,.payload.card.number,.card,value"), decoder)
     row = reader.row(record(0, value=b'{"schema":null,"payload":{"card":{"number":"4111"}}}'))
@@ -75,13 +75,13 @@ def test_masks_hold_inside_an_envelope(mask: str | None) -> None:
     assert "4111" not in str(row)
 
 
-async def test_a_record_counts_once_for_each_distinct_value() -> None:
+async def test_record_query_counts_a_record_once_for_each_distinct_value() -> None:
     counts = await count(".[]", [record(0, value=value) for value in (b"[1,1,2]", b"[1]", b"[]")])
     assert counts.total == 3
     assert {group.values[0]: group.records for group in counts.groups} == {"1": 2, "2": 1, Absence.MISSING: 1}
 
 
-async def test_empty_intervals_are_listed_or_collapsed() -> None:
+async def test_record_query_lists_or_collapses_empty_time_intervals() -> None:
     counts = await count(
         "time:1s", [record(0, at=at) for at in (10**12 + 3_000, -1, 5, 10**12, 10**12 + 999)]
     )
@@ -90,14 +90,14 @@ async def test_empty_intervals_are_listed_or_collapsed() -> None:
     assert counts.groups[2].values == ('"2001-09-09T01:46:40.000Z"',)
 
 
-async def test_one_record_cannot_exceed_the_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_one_record_cannot_exceed_the_query_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(counter, "MAX_GROUP_BYTES", 10_000)
     value = json.dumps(dict.fromkeys("abc", tuple(range(1_000)))).encode()
     with pytest.raises(ConfigError, match="Too many distinct"):
         await count(".a[],.b[],.c[]", [record(0, value=value)])
 
 
-def test_only_current_matches_count_against_the_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_current_matches_count_against_the_query_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(latest, "MAX_LATEST_BYTES", 10_000)
     records = latest.LatestRecords(keeps_records=True)
     for offset in range(1_000):

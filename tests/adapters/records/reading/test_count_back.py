@@ -38,7 +38,7 @@ def fill_compacted(log: FakePartition) -> None:
     log.append([RECORD] * 2)
 
 
-def test_a_compacted_log_returns_the_last_records(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_of_a_compacted_log_returns_the_last_n_records(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = LogCluster()
     fill_compacted(cluster.create("t")[0])
     view = read(cluster, last(10), monkeypatch)
@@ -46,7 +46,7 @@ def test_a_compacted_log_returns_the_last_records(monkeypatch: pytest.MonkeyPatc
 
 
 @pytest.mark.parametrize(("count", "first"), [(10, 25), (30, 3)])
-def test_transactions_before_a_plain_record_are_counted(
+def test_tail_of_the_last_n_records_counts_transactions_before_a_plain_record(
     count: int, first: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = LogCluster()
@@ -60,14 +60,16 @@ def test_transactions_before_a_plain_record_are_counted(
     assert ([one.offset for one in view.window], view.is_complete) == (list(range(first, 44, 2)), True)
 
 
-def test_a_dense_log_is_probed_and_read_with_one_fetch(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_probes_and_reads_a_dense_log_with_one_fetch(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = LogCluster()
     cluster.create("t")[0].append([RECORD] * 30)
     view = read(cluster, last(10), monkeypatch)
     assert (len(view.window), view.is_complete, len(cluster.fetches)) == (10, True, 1)
 
 
-def test_a_shortfall_in_a_partition_that_was_not_probed_is_a_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_of_the_last_n_records_is_incomplete_if_an_unprobed_partition_has_too_few(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster = LogCluster()
     *dense, compacted = cluster.create("t", 4)
     for log in dense:

@@ -46,7 +46,7 @@ def test_a_recreated_topic_is_read_after_the_tail_restarts() -> None:
     assert [(cursor.partition, cursor.leader_epoch) for cursor in tail.state.cursors.values()] == [(0, 0)]
 
 
-def test_a_lower_leader_epoch_is_accepted_after_repeated_rejections() -> None:
+def test_tail_accepts_a_lower_leader_epoch_after_repeated_rejections() -> None:
     """Before Kafka 2.8, nothing else reveals a recreated topic."""
     tail = engine()
     tail._apply_metadata(topic(None, epoch=5))
@@ -79,7 +79,7 @@ def test_a_bounded_tail_ends_at_the_truncated_log_end(monkeypatch: pytest.Monkey
 
 
 @pytest.mark.parametrize(("records_per_response", "count"), [(500, 300), (5, 150)])
-async def test_the_last_records_are_adjacent_to_the_log_end(
+async def test_tail_of_the_last_n_records_ends_at_the_log_end(
     records_per_response: int, count: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Every other offset is a gap. With large records, fewer are returned than requested."""

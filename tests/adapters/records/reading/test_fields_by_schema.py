@@ -62,7 +62,7 @@ async def matching_offsets(run: TailContext) -> list[int]:
     return [record.offset for record in run.receiver.window()]
 
 
-async def test_fields_are_decoded_by_schema_and_failures_are_reported(registry: StubRegistry) -> None:
+async def test_record_fields_are_decoded_by_schema_and_failures_are_reported(registry: StubRegistry) -> None:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     by_schema = ValueJsonDecoder(SchemaRegistry(registry.url), run.note)
     run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).with_decoders(by_schema))

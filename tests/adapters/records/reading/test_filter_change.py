@@ -47,7 +47,9 @@ async def test_a_wider_filter_reports_records_that_were_not_searched(
 
 
 @pytest.mark.parametrize(("read", "position"), [(100, 500), (1_000_000, 1_000_500)])
-async def test_skipped_records_are_reread_unless_there_are_too_many(read: int, position: int) -> None:
+async def test_tail_rereads_skipped_records_after_a_filter_change_unless_there_are_too_many(
+    read: int, position: int
+) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter("key=c1", 0)), None)
     run = tail._context
     run.cursors[0] = PartitionCursor(0, leader=1, start=500, position=500 + read)
@@ -60,7 +62,7 @@ async def test_skipped_records_are_reread_unless_there_are_too_many(read: int, p
     assert bool(run.view().notes) is (position != 500)
 
 
-async def test_a_finished_tail_applies_a_new_filter_to_its_buffer() -> None:
+async def test_finished_tail_applies_a_new_filter_to_its_record_buffer() -> None:
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._context.deliver(
@@ -73,7 +75,7 @@ async def test_a_finished_tail_applies_a_new_filter_to_its_buffer() -> None:
 
 
 @pytest.mark.parametrize("has_ended", [False, True])
-async def test_a_slow_regex_is_reported_and_keeps_the_buffer(
+async def test_slow_filter_regex_is_reported_and_the_record_buffer_is_kept(
     has_ended: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(safe_regex, "BACKGROUND_TIMEOUT_S", 0.1)

@@ -75,7 +75,7 @@ async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], 
 
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize("first", [None, b""])
-async def test_schema_keys_are_found_after_a_record_without_a_key(
+async def test_schema_encoded_keys_are_found_after_a_record_without_a_key(
     first: bytes | None, codec: int, registry: StubRegistry
 ) -> None:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
@@ -141,11 +141,11 @@ async def test_keys_are_matched_by_a_schema_file(
     assert [record.offset for record in run.receiver.window()] == offsets
 
 
-async def test_schema_keys_without_a_registry_are_reported() -> None:
+async def test_schema_encoded_keys_without_a_registry_are_reported() -> None:
     assert await found("key=c42", None) == ([3], (KEYS_AS_BYTES,))
 
 
-async def test_values_without_fields_are_reported() -> None:
+async def test_field_filter_reports_values_that_have_no_fields() -> None:
     assert await found(".id == 1", None) == ([1, 2, 3, 4, 5], (NO_JSON,))
     messages: list[str] = []
     CachingJsonReader(None, messages.append)(framed(7, b"x"))

@@ -30,7 +30,7 @@ HOUR_MS = 3_600_000
         (LastRecords(5), 0, 0, False),
     ],
 )
-def test_a_late_partition_starts_where_it_ended_at_the_beginning(
+def test_tail_starts_a_late_partition_at_the_end_offset_it_had_when_the_tail_began(
     fault: str, start: Start, age_ms: int, first: int, has_gap: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def run() -> None:
@@ -64,7 +64,7 @@ def test_a_late_partition_starts_where_it_ended_at_the_beginning(
     run_virtual(run(), monkeypatch)
 
 
-def test_a_tail_that_starts_again_has_a_new_beginning(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_restarted_tail_takes_new_start_offsets(monkeypatch: pytest.MonkeyPatch) -> None:
     async def run() -> None:
         cluster = LogCluster()
         cluster.create("t")[0].append([(b"k", b"v")] * 5)

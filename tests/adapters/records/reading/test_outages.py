@@ -66,7 +66,9 @@ def test_a_tail_waits_for_brokers_to_load_its_topic(
     with_tail(scenario, monkeypatch, has_topic_ids=has_topic_ids)
 
 
-def test_a_topic_that_arrives_after_the_others_is_not_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_does_not_report_a_topic_that_loads_after_the_others_as_deleted(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         logs, topic_id = cluster.topics["t"], cluster.topic_ids["t"]
         await restart_without_topics(cluster)
@@ -79,7 +81,9 @@ def test_a_topic_that_arrives_after_the_others_is_not_deleted(monkeypatch: pytes
     with_tail(scenario, monkeypatch)
 
 
-def test_a_topic_that_its_leader_serves_is_not_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_does_not_report_a_topic_that_its_leader_serves_as_deleted(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         unknown = {"name": "t", "error_code": ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
         monkeypatch.setattr(cluster, "_describe", lambda _: unknown)
@@ -89,7 +93,7 @@ def test_a_topic_that_its_leader_serves_is_not_deleted(monkeypatch: pytest.Monke
     with_tail(scenario, monkeypatch)
 
 
-def test_a_deletion_is_reported_promptly(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_reports_a_topic_deletion_promptly(monkeypatch: pytest.MonkeyPatch) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         del cluster.topics["t"], cluster.topic_ids["t"]
         await asyncio.sleep(3)
@@ -98,7 +102,7 @@ def test_a_deletion_is_reported_promptly(monkeypatch: pytest.MonkeyPatch) -> Non
     with_tail(scenario, monkeypatch)
 
 
-def test_a_deletion_during_an_outage_is_reported_once_other_topics_are_loaded(
+def test_tail_reports_a_topic_deleted_during_an_outage_once_other_topics_are_loaded(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
@@ -130,7 +134,7 @@ def test_each_recreated_topic_of_a_search_is_reported_once(monkeypatch: pytest.M
     run_virtual(run(), monkeypatch)
 
 
-def test_a_quick_recreation_is_reported_without_topic_ids(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_reports_a_quick_topic_recreation_without_topic_ids(monkeypatch: pytest.MonkeyPatch) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         del cluster.topics["t"]
         await asyncio.sleep(0.9)
@@ -142,7 +146,9 @@ def test_a_quick_recreation_is_reported_without_topic_ids(monkeypatch: pytest.Mo
     with_tail(scenario, monkeypatch, has_topic_ids=False)
 
 
-def test_a_log_that_is_replaced_by_a_shorter_one_leaves_a_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_reports_missed_records_when_the_log_is_replaced_by_a_shorter_log(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         cluster.topics["t"][0].append([(b"k", b"old")] * 9)
         await asyncio.sleep(2)
@@ -157,7 +163,7 @@ def test_a_log_that_is_replaced_by_a_shorter_one_leaves_a_gap(monkeypatch: pytes
     with_tail(scenario, monkeypatch, has_topic_ids=False)
 
 
-def test_an_interrupt_does_not_hide_a_recreation(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_interrupting_a_tail_does_not_hide_a_topic_recreation(monkeypatch: pytest.MonkeyPatch) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         cluster.create("t")
         await asyncio.sleep(6)
@@ -167,7 +173,7 @@ def test_an_interrupt_does_not_hide_a_recreation(monkeypatch: pytest.MonkeyPatch
     with_tail(scenario, monkeypatch)
 
 
-def test_a_removed_acl_is_reported_once_and_is_not_a_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_reports_a_removed_acl_once_and_not_as_a_topic_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
     async def run() -> None:
         cluster, notes = LogCluster(), LiveNotes()
         for name in ("kept", "t"):

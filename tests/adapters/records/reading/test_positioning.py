@@ -30,7 +30,7 @@ class OldTopic:
         return dict.fromkeys(leaders, error_for_code(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs=""))
 
 
-async def test_a_start_time_fails_immediately_if_records_have_no_timestamps() -> None:
+async def test_tail_start_time_fails_immediately_if_records_have_no_timestamps() -> None:
     run = TailContext(TailSpec("old", start=Since(1)), RecordBuffer(1 << 20, None))
     run.cursors[0] = PartitionCursor(0, leader=1)
     await assign_start_offsets(run, OldTopic())  # type: ignore[arg-type]
@@ -51,7 +51,7 @@ async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:
     ("times", "who"),
     [({0: None, 1: 5, 2: 900}, "Partition 0:"), ({0: None, 1: None}, "Partitions 0, 1:"), ({0: 5}, None)],
 )
-async def test_partitions_without_timestamps_are_reported_for_a_start_time(
+async def test_tail_with_a_start_time_reports_partitions_without_timestamps(
     times: dict[int, int | None], who: str | None
 ) -> None:
     cluster = LogCluster()
@@ -69,7 +69,7 @@ async def test_partitions_without_timestamps_are_reported_for_a_start_time(
 
 
 @pytest.mark.parametrize(("is_denied", "position"), [(False, 1), (True, 3)])
-async def test_a_start_time_before_a_deleted_segment_is_found_or_unknown(
+async def test_tail_start_time_before_a_deleted_segment_is_found_or_unknown(
     is_denied: bool, position: int
 ) -> None:
     cluster = LogCluster()
@@ -96,6 +96,6 @@ async def test_last_records_are_counted_without_transaction_markers(count: int, 
     assert run.cursors[0].position == first
 
 
-def test_the_completion_message_reports_unreadable_batches() -> None:
+def test_tail_completion_message_reports_unreadable_batches() -> None:
     assert completion_message(0) == "All records were read."
     assert completion_message(2) == "Reached the end, but 2 batches could not be read."

@@ -57,7 +57,7 @@ def fetch_response(records: bytes = b"", **given: Any) -> FetchResponse:
 DATA = batch([Made(n, 1, b"k", b"v", []) for n in range(3)], last=5)
 
 
-async def test_the_position_advances_past_the_batch() -> None:
+async def test_tail_position_advances_past_the_fetched_batch() -> None:
     run, cursor, reader = single_partition_reader()
     assert reader._claim_partitions() == [cursor]
     (job,) = reader._process_response(fetch_response(DATA, high_watermark=12, last_stable=9), [cursor])
@@ -99,7 +99,7 @@ async def test_a_regex_timeout_fails_the_tail(text: str, monkeypatch: pytest.Mon
     assert "is too slow on a text of" in str(run.sentence)
 
 
-async def test_slow_regex_matches_are_retried_and_found(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_tail_retries_slow_regex_matches_and_finds_them(monkeypatch: pytest.MonkeyPatch) -> None:
     """The retry runs off the event loop, and no record is scanned twice."""
     monkeypatch.setattr(safe_regex, "SEARCH_TIMEOUT_S", 1e-6)
     settled: list[int] = []
@@ -117,7 +117,7 @@ async def test_slow_regex_matches_are_retried_and_found(monkeypatch: pytest.Monk
     assert 3 <= len(settled) <= 6
 
 
-async def test_a_cancelled_reader_rewinds_to_unprocessed_records(
+async def test_cancelled_tail_reader_rewinds_to_unprocessed_records(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     _, cursor, reader = single_partition_reader()
@@ -140,7 +140,7 @@ async def test_a_cancelled_reader_rewinds_to_unprocessed_records(
     assert (cursor.position, cursor.holder) == (0, None)
 
 
-async def test_an_abandoned_fetch_is_not_awaited() -> None:
+async def test_tail_does_not_wait_for_an_abandoned_fetch() -> None:
     """This holds even if the connection is slow to close and the fetch is abandoned repeatedly."""
     request_seen, ended = asyncio.Event(), asyncio.Event()
 
@@ -165,7 +165,7 @@ async def test_an_abandoned_fetch_is_not_awaited() -> None:
     assert (reader.asked, cursor.trouble) == ((), None)
 
 
-async def test_a_response_for_a_released_partition_is_ignored() -> None:
+async def test_tail_ignores_a_response_for_a_released_partition() -> None:
     _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     cursor.leader = 2
@@ -175,7 +175,7 @@ async def test_a_response_for_a_released_partition_is_ignored() -> None:
     assert cursor.position == 0
 
 
-async def test_jobs_from_an_old_generation_deliver_nothing() -> None:
+async def test_tail_jobs_from_an_old_generation_deliver_no_records() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     jobs = reader._process_response(fetch_response(DATA), [cursor])
@@ -184,7 +184,7 @@ async def test_jobs_from_an_old_generation_deliver_nothing() -> None:
     assert (run.seen, cursor.position) == (0, None)
 
 
-async def test_an_unreachable_broker_triggers_a_leader_lookup() -> None:
+async def test_unreachable_broker_triggers_a_leader_lookup_in_a_tail() -> None:
     run, cursor, reader = single_partition_reader()
     await reader.read()
     assert cursor.trouble == "h:1: connect: connection refused"
@@ -201,7 +201,7 @@ async def test_an_unreachable_broker_triggers_a_leader_lookup() -> None:
         (ErrorCode.FENCED_LEADER_EPOCH, False),
     ],
 )
-async def test_partition_errors_trigger_an_offset_reset_or_leader_lookup(
+async def test_partition_errors_trigger_an_offset_reset_or_leader_lookup_in_a_tail(
     code: ErrorCode, is_out_of_range: bool
 ) -> None:
     run, cursor, reader = single_partition_reader()
@@ -220,7 +220,7 @@ async def test_a_missing_read_permission_fails_the_tail() -> None:
     assert isinstance(run.error, AuthorizationError)
 
 
-async def test_log_truncation_rewinds_the_position_and_records_a_gap() -> None:
+async def test_log_truncation_rewinds_the_tail_position_and_reports_the_lost_range() -> None:
     run, cursor, reader = single_partition_reader()
     cursor.position, cursor.last_epoch = 120, 4
     reader._claim_partitions()
@@ -230,7 +230,7 @@ async def test_log_truncation_rewinds_the_position_and_records_a_gap() -> None:
     assert [gap.kind for gap in run.view().account.gaps] == ["truncated"]
 
 
-async def test_a_preferred_read_replica_takes_over_the_partition() -> None:
+async def test_preferred_read_replica_takes_over_the_partition_in_a_tail() -> None:
     _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     assert reader._process_response(fetch_response(preferred=3), [cursor]) == []
@@ -243,7 +243,7 @@ async def test_a_preferred_read_replica_takes_over_the_partition() -> None:
     assert (cursor.preferred, cursor.is_out_of_range) == (None, False)
 
 
-async def test_an_oversized_batch_is_refetched_with_a_larger_limit() -> None:
+async def test_oversized_batch_is_refetched_with_a_larger_limit_in_a_tail() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     assert reader._process_response(fetch_response(DATA[:-1]), [cursor]) == []
@@ -269,7 +269,7 @@ async def test_malformed_records_are_reported_as_a_partition_error() -> None:
 
 
 @pytest.mark.parametrize(("seconds", "grows"), [(0.35, True), (9.0, False)])
-async def test_the_fetch_size_follows_the_transfer_time_and_not_the_distance(
+async def test_tail_fetch_size_depends_on_transfer_time_rather_than_network_latency(
     seconds: float, grows: bool
 ) -> None:
     (run, _, _), pool, address = single_partition_reader(), BrokerPool(()), Address("127.0.0.1", 1)

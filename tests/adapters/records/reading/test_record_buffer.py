@@ -16,7 +16,7 @@ def record(offset: int, size: int = 10) -> Record:
     return Record("t", 0, offset, 5, TimestampType.CREATE, key, b"v" * size)
 
 
-async def test_memory_is_bounded_and_what_is_dropped_is_counted() -> None:
+async def test_record_buffer_memory_is_bounded_and_dropped_records_are_counted() -> None:
     keeper, given = RecordBuffer(1 << 20, None), 0
     for start in range(0, 20_000, 100):
         await keeper.take([record(start + n, size=n) for n in range(100)])
@@ -32,7 +32,7 @@ async def test_memory_is_bounded_and_what_is_dropped_is_counted() -> None:
     assert window.get(19_999) == record(19_999, size=99)
 
 
-async def test_lazy_records_are_buffered_like_eager_records() -> None:
+async def test_lazily_decoded_records_are_buffered_like_eagerly_decoded_records() -> None:
     chance = random.Random(3)
     lazy, eager, offset = RecordBuffer(1 << 18, 1_000), RecordBuffer(1 << 18, 1_000), 0
     for _ in range(300):
@@ -67,14 +67,14 @@ async def test_truncated_values_that_a_filter_cannot_check_are_counted() -> None
     assert not parse_filter("key=odd time>=-5m", 1_700_000_000_000).inspects_values
 
 
-async def test_a_record_larger_than_the_buffer_is_kept_alone() -> None:
+async def test_record_larger_than_the_record_buffer_is_kept_alone() -> None:
     keeper = RecordBuffer(1 << 16, None)
     await keeper.take([record(1), record(2, size=1 << 20)])
     assert [one.offset for one in keeper.window()] == [2]
     assert keeper.dropped == 1
 
 
-async def test_long_values_are_truncated() -> None:
+async def test_record_buffer_truncates_long_values() -> None:
     keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1, size=100), record(2, size=101)])
     whole, cut = keeper.window()
@@ -94,7 +94,7 @@ async def test_a_new_filter_is_applied_to_buffered_records() -> None:
     assert (keeper.shown, len(keeper.window())) == (0, 0)
 
 
-async def test_a_view_does_not_change_afterwards() -> None:
+async def test_record_buffer_view_is_unaffected_by_later_changes() -> None:
     keeper = RecordBuffer(1 << 20, None)
     await keeper.take([record(0)])
     window = keeper.window()

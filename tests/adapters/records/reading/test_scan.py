@@ -34,7 +34,7 @@ FILTERS = ["", "key=c42", "key=null", "key^=key-1", r"key~key-\d7", "value*=\"a\
 
 @pytest.mark.parametrize("text", FILTERS)
 @pytest.mark.parametrize("codec", [0, 4])
-def test_scan_matches_the_reference_search(text: str, codec: int) -> None:
+def test_batch_scan_matches_the_reference_search(text: str, codec: int) -> None:
     chance, wanted = random.Random(codec), parse_filter(text, 1_700_000_000_000)
     for _ in range(15):
         records: list[Made] = []
@@ -72,7 +72,7 @@ def test_legacy_message_formats_are_scanned(magic: int, at: int, kind: Timestamp
     assert [(r.offset, r.timestamp, r.timestamp_type) for r in found] == [(13, at, kind), (14, at, kind)]
 
 
-def test_control_batches_and_aborted_transactions_are_skipped() -> None:
+def test_batch_scan_skips_control_batches_and_aborted_transactions() -> None:
     def of(offset: int, producer: int, attributes: int) -> bytes:
         return batch([Made(offset, 1, b"k", b"v", [])], attributes=attributes, producer_id=producer)
 
@@ -86,7 +86,7 @@ def test_control_batches_and_aborted_transactions_are_skipped() -> None:
     assert [r.offset for r in scanned(job(data), Wanted())[1]] == [0, 1, 3, 4, 7]
 
 
-def test_a_corrupt_batch_is_reported_and_the_rest_is_read() -> None:
+def test_batch_scan_reports_a_corrupt_batch_and_reads_the_rest() -> None:
     parts = [batch([Made(n, 1, b"k%d" % n, b"value", [])]) for n in range(3)]
     broken = bytearray(parts[1])
     broken[-3] ^= 1
@@ -129,7 +129,7 @@ def test_keys_are_sampled_from_skipped_batches() -> None:
         assert (seen, found, wanted.heard) == (5, [], [b"k0", b"k1"])
 
 
-def test_a_response_without_a_match_is_skipped_in_one_step() -> None:
+def test_batch_scan_skips_a_response_without_a_match_in_one_step() -> None:
     made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(6)]
     for codec, steps in ((0, 1), (2, 6)):
         data = b"".join(batch([one], codec=codec) for one in made)
@@ -139,7 +139,7 @@ def test_a_response_without_a_match_is_skipped_in_one_step() -> None:
 
 
 @pytest.mark.parametrize("key", ["c42", "c" * 100])
-def test_a_key_is_found_anywhere_in_a_response(key: str) -> None:
+def test_batch_scan_finds_a_key_anywhere_in_a_fetch_response(key: str) -> None:
     made = [Made(n, 1, key.encode() if n in {3, 4, 8} else b"c%d" % n, b"v", []) for n in range(12)]
     whole = job(b"".join(batch([one]) for one in made))
     for first in range(12):
@@ -148,7 +148,7 @@ def test_a_key_is_found_anywhere_in_a_response(key: str) -> None:
         assert (seen, [one.offset for one in found]) == (12 - first, [n for n in (3, 4, 8) if n >= first])
 
 
-def test_a_key_is_found_among_large_records() -> None:
+def test_batch_scan_finds_a_key_among_large_records() -> None:
     made = [Made(n, 1, b"k%d" % n, b"x" * 2_000, []) for n in range(5)]
     _, (record,), _ = scanned(job(batch(made)), Wanted(parse_filter("key=k3", 0)))
     assert record.offset == 3

@@ -44,7 +44,9 @@ def stub() -> Iterator[StubRegistry]:
         b'["\xff"]',
     ],
 )
-async def test_unedited_parts_keep_their_bytes_and_are_shown_printable(data: bytes | None) -> None:
+async def test_resend_keeps_the_bytes_of_unedited_parts_and_shows_them_as_printable_text(
+    data: bytes | None,
+) -> None:
     draft = await opened(key=data, value=data, headers=ODD_HEADERS)
     assert all(text.replace("\n", "").isprintable() for text in draft.texts.values())
     edited = draft.apply_edits(draft.texts)
@@ -67,13 +69,13 @@ async def test_unedited_parts_keep_their_bytes_and_are_shown_printable(data: byt
         b"amount 194",
     ],
 )
-async def test_an_edit_changes_only_the_edited_bytes(value: bytes) -> None:
+async def test_resend_edit_changes_only_the_edited_bytes(value: bytes) -> None:
     edited = changed(await opened(value=value), "value", "194", "294")
     assert edited.record is not None
     assert edited.record.value == value.replace(b"194", b"294")
 
 
-async def test_differences_are_listed_by_field() -> None:
+async def test_resend_differences_are_listed_by_field() -> None:
     draft = await opened(value=b'{"amount":194,"items":[{"n":1}],"gone":true}', headers=ODD_HEADERS)
     headers = draft.texts["headers"].removeprefix("n\n") + "\nfixed=yes"
     edited = draft.apply_edits(
@@ -88,7 +90,7 @@ async def test_differences_are_listed_by_field() -> None:
     assert (edited.record.headers, edited.record.partition) == ((*ODD_HEADERS[1:], ("fixed", b"yes")), None)
 
 
-async def test_binary_headers_are_edited_as_hex_and_long_ones_are_read_only() -> None:
+async def test_resend_edits_binary_headers_as_hex_and_keeps_long_headers_read_only() -> None:
     trace = ("trace", b"at a.b(C.java)\n" * 100)
     draft = await opened(headers=(("n", b"\0\3"), trace))
     assert draft.texts["headers"] == "n=0x0003\ntrace=<1,500 bytes, unchanged>"
@@ -99,13 +101,13 @@ async def test_binary_headers_are_edited_as_hex_and_long_ones_are_read_only() ->
     assert "too long to edit" in changed(draft, "headers", "trace", "other").faults["headers"]
 
 
-async def test_a_renamed_header_stays_bytes() -> None:
+async def test_resend_keeps_a_renamed_header_as_bytes() -> None:
     new = changed(await opened(headers=(("n", b"\0\3"),)), "headers", "n=", "m=").record
     assert new is not None
     assert new.headers == (("m", b"\0\3"),)
 
 
-async def test_the_remaining_one_of_two_similar_long_headers_is_sent() -> None:
+async def test_resend_sends_the_remaining_one_of_two_similar_long_headers() -> None:
     headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
     draft = await opened(headers=headers)
     for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
@@ -115,21 +117,21 @@ async def test_the_remaining_one_of_two_similar_long_headers_is_sent() -> None:
 
 
 @pytest.mark.parametrize(("old", "new"), [("194", "294"), ("-0", "0")])
-async def test_an_edit_that_a_parser_would_not_notice_is_sent(old: str, new: str) -> None:
+async def test_resend_edit_that_a_parser_would_not_notice_is_sent(old: str, new: str) -> None:
     value = '{"a":194,"a":7,"b":-0}'
     edited = changed(await opened(value=value.encode()), "value", old, new)
     assert edited.record is not None
     assert (edited.record.value, bool(edited.differences)) == (value.replace(old, new).encode(), True)
 
 
-async def test_differences_in_long_texts_show_the_changed_part() -> None:
+async def test_resend_differences_in_long_texts_show_the_changed_part() -> None:
     id = b"8a1c2f0e-0001-4d6b-9c55-0f3a7be2d910"
     draft = await opened(key=id, value=b'{"id":"%b"}' % id)
     assert changed(draft, "key", "910", "911").differences[0] == "key: …a7be2d910 → …a7be2d911"
     assert changed(draft, "value", "910", "911").differences == ('id: …a7be2d910" → …a7be2d911"',)
 
 
-async def test_each_error_is_attached_to_its_field() -> None:
+async def test_each_resend_validation_error_is_attached_to_its_field() -> None:
     draft = await opened(key=b"\xff")
     edited = draft.apply_edits({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
     assert edited.record is None
@@ -138,7 +140,7 @@ async def test_each_error_is_attached_to_its_field() -> None:
 
 
 @pytest.mark.parametrize("in_header", [False, True])
-async def test_an_edit_is_encoded_with_the_writer_schema(stub: StubRegistry, in_header: bool) -> None:
+async def test_resend_edit_is_encoded_with_the_writer_schema(stub: StubRegistry, in_header: bool) -> None:
     before, headers = (b"", (("__value_schema_id", framed(7, b"")),)) if in_header else (framed(7, b""), ())
     draft = await opened(stub, value=before + avro(ORDER, CONTENT), headers=headers)
     edited = changed(draft, "value", "c42", "c43")
@@ -151,7 +153,7 @@ async def test_an_edit_is_encoded_with_the_writer_schema(stub: StubRegistry, in_
     assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
 
 
-async def test_an_unknown_protobuf_field_marks_the_draft_as_inexact(stub: StubRegistry) -> None:
+async def test_unknown_protobuf_field_marks_the_resend_draft_as_inexact(stub: StubRegistry) -> None:
     second_message = b"\x02\x02"
     known = await opened(stub, value=framed(8, second_message + b"\x08\x05"))
     edited = changed(known, "value", "5", "6")
@@ -160,7 +162,7 @@ async def test_an_unknown_protobuf_field_marks_the_draft_as_inexact(stub: StubRe
     assert not (await opened(stub, value=framed(8, second_message + b"\x08\x05\x10\x01"))).value.is_exact
 
 
-async def test_a_value_that_cannot_be_reencoded_is_sent_unchanged(stub: StubRegistry) -> None:
+async def test_value_that_cannot_be_reencoded_is_resent_unchanged(stub: StubRegistry) -> None:
     masks = Masks((MaskRule("*"),))
     drafts = {
         "hide (ENCRYPT)": await opened(stub, value=framed(9, avro(ORDER, CONTENT))),

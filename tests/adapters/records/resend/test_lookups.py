@@ -24,7 +24,7 @@ CLUSTER: Any = None
 
 
 @pytest.mark.parametrize("other", [{}, {"key": b"c43"}, {"offset": 1 << 40}, {"timestamp": 1}])
-async def test_a_different_record_is_not_mistaken_for_the_original(
+async def test_resend_lookup_does_not_mistake_a_different_record_for_the_original(
     monkeypatch: pytest.MonkeyPatch, other: dict[str, Any]
 ) -> None:
     original = record(value=b"beginning, end")
@@ -40,7 +40,7 @@ async def test_a_different_record_is_not_mistaken_for_the_original(
 
 
 @pytest.mark.parametrize(("damaged", "written", "is_all"), [(0, 10, True), (1, 10, False), (0, 12, False)])
-async def test_damaged_batches_and_open_transactions_may_hide_newer_records(
+async def test_resend_lookup_allows_that_corrupt_batches_and_open_transactions_may_hide_newer_records(
     monkeypatch: pytest.MonkeyPatch, damaged: int, written: int, is_all: bool
 ) -> None:
     @asynccontextmanager

@@ -56,7 +56,7 @@ async def stop(run: SearchContext, handing_on: asyncio.Task[None]) -> None:
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
-async def test_records_wait_for_slower_topics_and_are_flushed_on_stop() -> None:
+async def test_multi_topic_search_holds_records_for_slower_topics_and_flushes_them_on_stop() -> None:
     run = search()
     a, b, c = run.topics.values()
     handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
@@ -73,7 +73,7 @@ async def test_records_wait_for_slower_topics_and_are_flushed_on_stop() -> None:
     assert (view.topics_without_matches, view.progress.done, view.progress.total) == ((), 207, 300)
 
 
-async def test_a_topic_that_fails_holds_up_no_other_and_is_no_gap() -> None:
+async def test_failed_topic_does_not_block_a_search_and_is_not_reported_as_lacking_the_record() -> None:
     run = search()
     a, b, c = run.topics.values()
     handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
@@ -92,14 +92,14 @@ async def test_a_topic_that_fails_holds_up_no_other_and_is_no_gap() -> None:
     await stop(run, handing_on)
 
 
-async def test_a_topic_of_which_no_partition_was_read_is_no_gap() -> None:
+async def test_search_does_not_report_an_unread_topic_as_lacking_the_record() -> None:
     run = search()
     run.topics["a"].cursors[0] = PartitionCursor(0, is_read=False)
     assert run.view().topics_without_matches == ()
 
 
 @pytest.mark.parametrize("text", ["amount > 100", "key=c42"])
-async def test_a_topic_whose_records_could_not_be_decoded_is_no_gap(text: str) -> None:
+async def test_search_does_not_report_an_undecodable_topic_as_lacking_the_record(text: str) -> None:
     run = search()
     a, b, _ = run.topics.values()
     for topic, data in ((a, b"\0\0\0\0\7\6c42"), (b, b"plain text")):
@@ -108,7 +108,7 @@ async def test_a_topic_whose_records_could_not_be_decoded_is_no_gap(text: str) -
     assert run.view().topics_without_matches == ("b",)
 
 
-async def test_the_maximum_counts_for_all_topics_together() -> None:
+async def test_search_record_limit_applies_to_all_topics_together() -> None:
     run = search(max_records=2)
     for topic, times in zip(run.topics.values(), ([1, 8], [2], [9]), strict=True):
         read(topic, times, to=100)
@@ -117,7 +117,7 @@ async def test_the_maximum_counts_for_all_topics_together() -> None:
     assert (run.stopped, run.view().topics_without_matches) == (StopReason.MAX, ())
 
 
-def test_time_left_is_estimated_from_the_budget_until_a_rate_is_known() -> None:
+def test_search_time_left_is_estimated_from_the_budget_until_a_rate_is_known() -> None:
     assert TailProgress.at_pace(0, 1_000, 50_000_000, 0, 10_000_000).seconds_left == 5
     assert TailProgress.at_pace(500, 1_000, 50_000_000, 10, 10_000_000).seconds_left == 50
     assert TailProgress.at_pace(0, 1_000, None, 0, 10_000_000).seconds_left is None

@@ -63,7 +63,7 @@ def search(
 
 
 @pytest.mark.parametrize("follows", [False, True])
-def test_a_key_outside_its_expected_partition_is_found_in_order(
+def test_search_finds_a_key_outside_its_expected_partition_in_order(
     monkeypatch: pytest.MonkeyPatch, follows: bool
 ) -> None:
     values, view = search(two_topics(payment_in=OTHER), monkeypatch, follows=follows)
@@ -71,12 +71,16 @@ def test_a_key_outside_its_expected_partition_is_found_in_order(
     assert view.topics[1].evidence.why_all == f"no match in partition {EXPECTED}, where the key was expected"
 
 
-def test_a_match_in_the_expected_partition_spares_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_skips_other_partitions_after_a_match_in_the_expected_partition(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     values, view = search(two_topics(payment_in=EXPECTED), monkeypatch)
     assert (values, view.topics[1].partitions_read) == ([b"paid", b"ordered"], (EXPECTED,))
 
 
-def test_a_gap_is_named_after_all_partitions_were_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_reports_a_topic_without_matches_after_reading_all_partitions(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     _, view = search(two_topics(payment_in=None), monkeypatch)
     assert (view.topics_without_matches, view.topics[1].counts.seen, view.is_complete) == (
         ("payments",),
@@ -85,13 +89,15 @@ def test_a_gap_is_named_after_all_partitions_were_read(monkeypatch: pytest.Monke
     )
 
 
-def test_following_one_partition_from_the_end_names_no_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_that_follows_one_partition_of_a_topic_does_not_report_it_as_lacking_the_record(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     _, view = search(two_topics(payment_in=None), monkeypatch, follows=True, start=Latest())
     assert (view.topics[1].partitions_read, view.topics_without_matches) == ((EXPECTED,), ("orders",))
 
 
 @pytest.mark.parametrize("earlier_records", [0, 1])
-def test_records_behind_an_open_transaction_are_not_a_gap(
+def test_search_does_not_report_records_behind_an_open_transaction_as_absent(
     monkeypatch: pytest.MonkeyPatch, earlier_records: int
 ) -> None:
     cluster = two_topics(payment_in=None)

@@ -8,7 +8,7 @@ from ktui.adapters.records.search.topics import MAX_SEARCH_TOPICS, is_multi_topi
 KNOWN = ("payments", "orders.eu", "orders", "_schemas", "__consumer_offsets")
 
 
-def test_topic_names_and_patterns_match_in_order_without_duplicates() -> None:
+def test_search_topic_names_and_patterns_match_in_order_without_duplicates() -> None:
     assert match_topics("payments, order*,orders,", KNOWN) == ["payments", "orders", "orders.eu"]
     assert [is_multi_topic(text) for text in ("orders.eu", "a,b", "a*", "a?")] == [False, True, True, True]
 
@@ -26,11 +26,11 @@ def test_internal_topics_are_searched_only_when_they_are_asked_for() -> None:
         (",", "no topic"),
     ],
 )
-def test_a_mistyped_topic_is_an_error_rather_than_a_gap(text: str, said: str) -> None:
+def test_mistyped_search_topic_is_an_error_rather_than_a_topic_without_matches(text: str, said: str) -> None:
     with pytest.raises(ConfigError, match=said):
         match_topics(text, KNOWN)
 
 
-def test_too_many_topics_are_rejected() -> None:
+def test_search_rejects_too_many_topics() -> None:
     with pytest.raises(ConfigError, match="501 topics, but ktui can search at most 500"):
         match_topics("*", map(str, range(MAX_SEARCH_TOPICS + 1)))

@@ -9,14 +9,14 @@ from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser, 
 from ktui.adapters.records.writing.new_records import NewRecord
 
 
-def test_a_line_is_a_value_byte_for_byte() -> None:
+def test_produce_uses_an_input_line_as_the_value_byte_for_byte() -> None:
     assert TextLineParser().parse_line(b" \xff\x00 caf\xc3\xa9 ", 3) == NewRecord(
         b" \xff\x00 caf\xc3\xa9 ", number=3
     )
     assert TextLineParser().parse_line(b"", 1) == NewRecord(b"")
 
 
-def test_the_first_separator_ends_the_key() -> None:
+def test_produce_ends_the_key_at_the_first_separator() -> None:
     lines = TextLineParser(separator=b"::", headers=(("a", b"1"),), partition=4)
     assert lines.parse_line(b"k::v::w", 7) == NewRecord(b"v::w", b"k", (("a", b"1"),), 4, number=7)
     assert lines.parse_line(b"::v", 1) == NewRecord(b"v", b"", (("a", b"1"),), 4)
@@ -24,7 +24,7 @@ def test_the_first_separator_ends_the_key() -> None:
         lines.parse_line(b"value", 8)
 
 
-def test_bom_and_carriage_return_are_stripped_from_lines() -> None:
+def test_bom_and_carriage_return_are_stripped_from_produce_input_lines() -> None:
     lines = TextLineParser(separator=b":")
     assert lines.parse_line(b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42", b"c1")
     assert lines.parse_line(b"\xef\xbb\xbfc1:4\r2", 2) == NewRecord(b"4\r2", b"\xef\xbb\xbfc1", number=2)
@@ -33,7 +33,7 @@ def test_bom_and_carriage_return_are_stripped_from_lines() -> None:
     assert JsonLineParser().parse_line(b"\xef\xbb\xbf" + written() + b"\r", 1) == NewRecord(b"v", b"k")
 
 
-def test_classic_mac_line_endings_are_rejected() -> None:
+def test_produce_rejects_classic_mac_line_endings() -> None:
     with pytest.raises(
         ConfigError, match=r"Mac spreadsheets use as line endings\. .* `tr '\\r' '\\n'`, or use"
     ):
@@ -41,7 +41,7 @@ def test_classic_mac_line_endings_are_rejected() -> None:
     assert TextLineParser(keeps_bytes=True).parse_line(b"a\rb", 1) == NewRecord(b"a\rb")
 
 
-def test_a_blank_line_is_skipped_when_a_key_separator_is_set() -> None:
+def test_produce_skips_a_blank_line_when_a_key_separator_is_set() -> None:
     assert TextLineParser(separator=b":").parse_line(b"\r", 3) is None
     assert TextLineParser(separator=b":").parse_line(b"  ", 3) is None
     assert TextLineParser(separator=b"\t").parse_line(b"\t", 3) == NewRecord(b"", b"", number=3)
@@ -49,7 +49,7 @@ def test_a_blank_line_is_skipped_when_a_key_separator_is_set() -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be"])
-def test_utf_16_is_refused_at_the_first_line(encoding: str) -> None:
+def test_produce_refuses_utf_16_input_at_the_first_line(encoding: str) -> None:
     line = "c1:42\r\n".encode(encoding).split(b"\n")[0]
     for lines in (TextLineParser(), TextLineParser(separator=b":"), JsonLineParser()):
         with pytest.raises(
@@ -59,7 +59,7 @@ def test_utf_16_is_refused_at_the_first_line(encoding: str) -> None:
     assert TextLineParser(keeps_bytes=True).parse_line(line, 1) == NewRecord(line)
 
 
-def test_a_line_of_json_may_be_many_times_as_long_as_its_record() -> None:
+def test_json_input_line_may_be_many_times_as_long_as_its_record() -> None:
     many = {"value": [{"a_long_name": number} for number in range(100_000)]}
     line = written(decoded=many)
     assert len(line) < JsonLineParser().max_line_bytes(200_000)
@@ -75,7 +75,7 @@ def written(**fields: object) -> bytes:
     return json.dumps(base | fields).encode()
 
 
-def test_json_keeps_null_empty_and_bytes_apart() -> None:
+def test_json_produce_input_distinguishes_null_empty_and_binary_values() -> None:
     read = JsonLineParser().parse_line
     assert read(written(), 1) == NewRecord(b"v", b"k")
     assert read(written(key=None, value=None), 1) == NewRecord(None, None)
@@ -88,7 +88,7 @@ def test_json_keeps_null_empty_and_bytes_apart() -> None:
     )
 
 
-def test_partition_and_timestamp_are_kept_when_asked() -> None:
+def test_produce_keeps_the_input_partition_and_timestamp_on_request() -> None:
     lines = JsonLineParser(keeps_partition=True, keeps_timestamp=True)
     assert lines.parse_line(written(), 1) == NewRecord(b"v", b"k", (), 3, 1_700_000_000_123)
     assert lines.parse_line(written(timestamp=-1), 1) == NewRecord(b"v", b"k", (), 3, None)
@@ -97,14 +97,14 @@ def test_partition_and_timestamp_are_kept_when_asked() -> None:
     )
 
 
-def test_options_override_the_key_and_extend_the_headers() -> None:
+def test_produce_options_override_the_key_and_extend_the_headers() -> None:
     lines = JsonLineParser(key=b"mine", headers=(("by", b"me"),))
     assert lines.parse_line(written(headers=[["a", "1"]]), 1) == NewRecord(
         b"v", b"mine", (("a", b"1"), ("by", b"me"))
     )
 
 
-def test_blank_json_lines_are_skipped() -> None:
+def test_produce_skips_blank_json_lines() -> None:
     assert JsonLineParser().parse_line(b"  \r", 1) is None
 
 
@@ -137,12 +137,12 @@ def test_blank_json_lines_are_skipped() -> None:
         (written(timestamp=True), '"timestamp" must be an integer'),
     ],
 )
-def test_an_invalid_json_line_is_reported_with_its_number_and_reason(line: bytes, why: str) -> None:
+def test_invalid_json_input_line_is_reported_with_its_number_and_reason(line: bytes, why: str) -> None:
     with pytest.raises(ConfigError, match=f"line 5: .*{why}"):
         JsonLineParser(keeps_partition=True, keeps_timestamp=True).parse_line(line, 5)
 
 
-def test_header_options_are_parsed_and_validated() -> None:
+def test_produce_header_options_are_parsed_and_validated() -> None:
     assert parse_header("a=b=c") == ("a", b"b=c")
     assert parse_header("a=") == ("a", b"")
     for wrong in ("a", "=b", ""):

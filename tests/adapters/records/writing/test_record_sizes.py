@@ -10,7 +10,7 @@ from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, batc
 
 
 @pytest.mark.parametrize("length", [0, 1, 62, 63, 64, 8_180, 8_191, 8_192, 1_048_576])
-def test_a_record_has_the_size_of_the_batch_that_is_sent(length: int) -> None:
+def test_computed_record_size_equals_the_size_of_the_batch_that_is_sent(length: int) -> None:
     for record in (
         NewRecord(b"v" * length),
         NewRecord(None, b"k" * length),
@@ -21,7 +21,7 @@ def test_a_record_has_the_size_of_the_batch_that_is_sent(length: int) -> None:
         assert batch_size(record) == len(batch._build())
 
 
-def test_the_size_limit_is_inclusive() -> None:
+def test_record_size_limit_is_inclusive() -> None:
     limit = record_size_limit("orders", 1_000, otherwise=5)
     limit.check(NewRecord(os.urandom(930), number=7))
     with pytest.raises(RecordTooLargeError) as caught:
@@ -40,7 +40,7 @@ def test_the_size_limit_is_inclusive() -> None:
         )
 
 
-def test_the_limit_applies_after_compression_up_to_the_size_that_ktui_can_read_back() -> None:
+def test_record_size_limit_applies_after_compression_up_to_the_size_that_ktui_can_read_back() -> None:
     limit = record_size_limit("orders", 1 << 20, otherwise=5)
     limit.check(NewRecord(b"v" * (2 << 20)))
     with pytest.raises(RecordTooLargeError, match="bytes is too large: orders accepts"):

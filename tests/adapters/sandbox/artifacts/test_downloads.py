@@ -93,7 +93,7 @@ def settings(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.usefixtures("settings")
-def test_jars_are_downloaded_once_verified_and_then_found_offline(repository: Repository) -> None:
+def test_sandbox_jars_are_downloaded_once_verified_and_then_found_offline(repository: Repository) -> None:
     messages: list[str] = []
     paths = jars.class_path("kafka", messages.append)
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
@@ -106,7 +106,7 @@ def test_jars_are_downloaded_once_verified_and_then_found_offline(repository: Re
 
 
 @pytest.mark.usefixtures("settings")
-def test_a_changed_file_is_fetched_again(repository: Repository) -> None:
+def test_changed_sandbox_jar_is_downloaded_again(repository: Repository) -> None:
     first, *_ = jars.class_path("kafka", lambda _: None)
     first.write_bytes(b"spoiled")
     jars.class_path("kafka", lambda _: None)
@@ -115,7 +115,7 @@ def test_a_changed_file_is_fetched_again(repository: Repository) -> None:
 
 
 @pytest.mark.usefixtures("settings")
-def test_a_jar_with_a_wrong_checksum_never_reaches_the_cache(repository: Repository) -> None:
+def test_sandbox_jar_with_a_wrong_checksum_never_reaches_the_cache(repository: Repository) -> None:
     repository.content["b"] = b"something else"
     with pytest.raises(SandboxError, match=r"cannot download org\.example:b:1\.0: .*checksum does not match"):
         jars.class_path("kafka", lambda _: None)
@@ -123,7 +123,7 @@ def test_a_jar_with_a_wrong_checksum_never_reaches_the_cache(repository: Reposit
 
 
 @pytest.mark.usefixtures("settings")
-def test_a_missing_jar_gives_a_one_line_error(repository: Repository) -> None:
+def test_missing_sandbox_jar_gives_a_one_line_error(repository: Repository) -> None:
     del repository.content["c"]
     with pytest.raises(SandboxError, match=r"cannot download org\.example:c:1\.0: .*not found") as caught:
         jars.class_path("kafka", lambda _: None)
@@ -131,7 +131,7 @@ def test_a_missing_jar_gives_a_one_line_error(repository: Repository) -> None:
 
 
 @pytest.mark.usefixtures("settings")
-def test_the_local_maven_repository_is_checked_first(repository: Repository, tmp_path: Path) -> None:
+def test_sandbox_checks_the_local_maven_repository_first(repository: Repository, tmp_path: Path) -> None:
     for jar, content in zip(JARS, CONTENT.values(), strict=True):
         path = tmp_path / "m2" / jar.path
         path.parent.mkdir(parents=True)
@@ -142,7 +142,7 @@ def test_the_local_maven_repository_is_checked_first(repository: Repository, tmp
     assert [path for path in repository.asked_for_jars if "/b/" in path or "/c/" in path] == []
 
 
-def test_two_processes_at_once_fetch_once(
+def test_two_concurrent_processes_download_sandbox_jars_once(
     repository: Repository, settings: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     context = multiprocessing.get_context("fork")
@@ -156,14 +156,14 @@ def test_two_processes_at_once_fetch_once(
 
 
 @pytest.mark.usefixtures("settings")
-def test_a_missing_jgo_extra_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_jgo_extra_is_reported_by_name(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "jgo.config", None)
     with pytest.raises(MissingExtraError, match="pipx inject kafka-ktui jgo"):
         jars.class_path("kafka", lambda _: None)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_the_lock_files_name_whole_releases(version: str) -> None:
+def test_sandbox_lock_files_list_complete_kafka_releases(version: str) -> None:
     found = jars_of(release_name(version))
     assert f"org.apache.kafka:kafka_2.13:{version}" in {jar.coordinate for jar in found}
     assert all(len(jar.sha256) == 64 for jar in found)
@@ -171,12 +171,12 @@ def test_the_lock_files_name_whole_releases(version: str) -> None:
     assert any("slf4j-simple" in str(jar.path) or "slf4j-reload4j" in str(jar.path) for jar in found)
 
 
-def test_there_is_a_lock_file_for_each_version_and_no_other() -> None:
+def test_sandbox_has_exactly_one_lock_file_per_kafka_version() -> None:
     there = {path.name for path in (Path(locked_jars.__file__).parent / "locks").iterdir()}
     releases = {CONNECT_RELEASE, *AGENT_RELEASES.values(), *map(release_name, VERSIONS)}
     assert there == {f"{release}.lock.toml" for release in releases}
 
 
-def test_lock_files_name_no_registry() -> None:
+def test_sandbox_lock_files_contain_no_registry_address() -> None:
     for file in (Path(locked_jars.__file__).parent / "locks").iterdir():
         assert "://" not in file.read_text()

@@ -16,7 +16,7 @@ INFO shutting down
 """
 
 
-def test_errors_are_quoted_without_their_stacks(tmp_path: Path) -> None:
+def test_sandbox_log_excerpt_quotes_errors_without_stack_traces(tmp_path: Path) -> None:
     log = tmp_path / "broker-1.log"
     log.write_text(LOG)
     lines = error_excerpt(log).splitlines()
@@ -27,14 +27,14 @@ def test_errors_are_quoted_without_their_stacks(tmp_path: Path) -> None:
     ]
 
 
-def test_without_errors_the_end_is_quoted(tmp_path: Path) -> None:
+def test_sandbox_log_excerpt_quotes_the_end_of_a_log_without_errors(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text("".join(f"line {number}\n" for number in range(50)))
     assert "line 49" in error_excerpt(log)
     assert "line 39" not in error_excerpt(log)
 
 
-def test_output_of_an_earlier_start_is_omitted(tmp_path: Path) -> None:
+def test_sandbox_log_excerpt_omits_output_of_an_earlier_start(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text("ERROR of yesterday\n")
     since = log_size(log)
@@ -44,6 +44,6 @@ def test_output_of_an_earlier_start_is_omitted(tmp_path: Path) -> None:
     assert read_log_tail(log, since) == "ERROR of today\n"
 
 
-def test_a_missing_log_is_empty(tmp_path: Path) -> None:
+def test_sandbox_log_excerpt_is_empty_for_a_missing_log(tmp_path: Path) -> None:
     assert read_log_tail(tmp_path / "none") == ""
     assert log_size(tmp_path / "none") == 0

@@ -19,7 +19,7 @@ def sandbox_folder(parent: Path, name: str) -> Path:
     return folder
 
 
-def test_ports_lie_below_the_ephemeral_range(tmp_path: Path) -> None:
+def test_sandbox_ports_lie_below_the_ephemeral_range(tmp_path: Path) -> None:
     chosen = ports.claim_ports(sandbox_folder(tmp_path, "a"), 6)
     assert len(set(chosen)) == 6
     assert all(ports.FIRST_PORT <= port <= ports.LAST_PORT for port in chosen)
@@ -44,7 +44,7 @@ def test_a_sandbox_can_claim_more_ports_and_keep_its_own(tmp_path: Path) -> None
     assert len({*first, *more, *others}) == 53
 
 
-def test_a_port_in_use_is_not_claimed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sandbox_does_not_claim_a_port_in_use(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with socket.socket() as other:
         other.bind(("127.0.0.1", 0))
         taken = other.getsockname()[1]
@@ -59,7 +59,7 @@ def test_a_port_in_use_is_not_claimed(tmp_path: Path, monkeypatch: pytest.Monkey
     ("text", "last"),
     [("32768\t60999\n", 29_999), ("25000 60999", 24_999), ("1024 65535", 29_999), ("", 29_999)],
 )
-def test_the_port_range_ends_where_the_ephemeral_range_begins(
+def test_sandbox_port_range_ends_where_the_ephemeral_range_begins(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, text: str, last: int
 ) -> None:
     (tmp_path / "range").write_text(text)

@@ -36,7 +36,7 @@ def sleeper(tmp_path: Path, each_python_build: None) -> Iterator[ProcessIdentity
     processes.kill(process)
 
 
-def test_process_state_follows_stop_continue_and_terminate(sleeper: ProcessIdentity) -> None:
+def test_sandbox_process_state_follows_stop_continue_and_terminate(sleeper: ProcessIdentity) -> None:
     assert processes.process_state(sleeper) is ProcessState.RUNNING
     assert processes.identify(sleeper.pid) == sleeper
     processes.send_signal(sleeper, signal.SIGSTOP)
@@ -51,14 +51,14 @@ def test_process_state_follows_stop_continue_and_terminate(sleeper: ProcessIdent
     assert processes.identify(sleeper.pid) is None
 
 
-def test_a_recycled_pid_is_another_process(sleeper: ProcessIdentity) -> None:
+def test_sandbox_treats_a_recycled_pid_as_another_process(sleeper: ProcessIdentity) -> None:
     earlier = replace(sleeper, started="long ago")
     assert processes.process_state(earlier) is ProcessState.GONE
     processes.kill(earlier)
     assert processes.process_state(sleeper) is ProcessState.RUNNING
 
 
-def test_servers_are_found_by_the_folder_on_their_command_line(
+def test_sandbox_servers_are_found_by_the_directory_on_their_command_line(
     sleeper: ProcessIdentity, tmp_path: Path
 ) -> None:
     assert processes.servers_by_data_dir()[tmp_path / "a folder"] == [sleeper]
@@ -66,7 +66,7 @@ def test_servers_are_found_by_the_folder_on_their_command_line(
     assert tmp_path / "a folder" not in processes.servers_by_data_dir()
 
 
-def test_a_spawned_process_has_its_own_session(sleeper: ProcessIdentity) -> None:
+def test_spawned_sandbox_process_has_its_own_session(sleeper: ProcessIdentity) -> None:
     assert os.getsid(sleeper.pid) == sleeper.pid
 
 
@@ -86,12 +86,12 @@ def test_a_signal_that_the_parent_ignores_and_blocks_still_stops_the_child(tmp_p
         processes.kill(child)
 
 
-def test_an_absent_process_is_gone() -> None:
+def test_absent_sandbox_process_is_reported_as_gone() -> None:
     assert processes.process_state(None) is ProcessState.GONE
     assert not processes.wait_for_condition(lambda: False, 0.01)
 
 
-def test_ps_is_used_when_proc_is_unavailable(
+def test_sandbox_uses_ps_when_proc_is_unavailable(
     sleeper: ProcessIdentity, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:

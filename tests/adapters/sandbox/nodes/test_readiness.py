@@ -42,7 +42,7 @@ def metadata(controller: int, *brokers: tuple[int, str | None]) -> bytes:
     return struct.pack(">i", len(body)) + body
 
 
-def test_a_ready_broker_lists_its_cluster() -> None:
+def test_sandbox_readiness_probe_lists_the_cluster_of_a_ready_broker() -> None:
     with server(metadata(2, (1, "r1"), (2, None), (3, "r3"))) as port:
         assert brokers_known_to(port) == {1, 2, 3}
 
@@ -50,7 +50,9 @@ def test_a_ready_broker_lists_its_cluster() -> None:
 @pytest.mark.parametrize(
     "answer", [metadata(-1, (1, None)), b"", b"HTTP/1.1 400 Bad Request\r\n", metadata(1, (1, "r"))[:20]]
 )
-def test_no_controller_or_an_invalid_response_gives_no_brokers(answer: bytes) -> None:
+def test_sandbox_readiness_probe_finds_no_brokers_without_a_controller_or_valid_response(
+    answer: bytes,
+) -> None:
     with server(answer) as port:
         assert brokers_known_to(port) == frozenset()
 
@@ -63,12 +65,12 @@ def test_no_controller_or_an_invalid_response_gives_no_brokers(answer: bytes) ->
         (b"", False),
     ],
 )
-def test_zookeeper_serves_when_it_has_a_mode(answer: bytes, serves: bool) -> None:
+def test_sandbox_zookeeper_is_ready_when_it_reports_a_mode(answer: bytes, serves: bool) -> None:
     with server(answer) as port:
         assert is_zookeeper_ready(port) is serves
 
 
-def test_a_closed_port_is_not_ready() -> None:
+def test_sandbox_node_with_a_closed_port_is_not_ready() -> None:
     with socket.socket() as bound:
         bound.bind(("127.0.0.1", 0))
         port = bound.getsockname()[1]

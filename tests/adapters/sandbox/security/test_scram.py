@@ -13,7 +13,7 @@ ACCEPTED = bytes(9) + b"\x02" + b"\x04ann" + b"\x00\x00" + b"\x00\x00" + b"\x00"
 """The header, then one result: the user, no error code and no message."""
 
 
-def test_a_request_that_times_out_is_repeated(monkeypatch):
+def test_sandbox_scram_request_that_times_out_is_retried(monkeypatch):
     ask = Mock(side_effect=[TimeoutError, ACCEPTED, ACCEPTED])
     monkeypatch.setattr(scram, "send_frame", ask)
     scram.create_scram_users([1], {"ann": "secret"})

@@ -41,7 +41,9 @@ def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, SandboxSta
     return folder, state
 
 
-def test_each_connection_method_has_a_readable_properties_file(prepared: tuple[Path, SandboxState]) -> None:
+def test_each_sandbox_connection_method_has_a_readable_properties_file(
+    prepared: tuple[Path, SandboxState],
+) -> None:
     folder, state = prepared
     ways = {way.name: way for way in connection_methods(folder, state)}
     logins = {name: read_security(way.command_config).login for name, way in ways.items()}
@@ -78,7 +80,7 @@ def test_sandbox_certificates_have_the_intended_lifetimes(prepared: tuple[Path, 
         assert abs((life.ends - now) / 86_400 - days) < 0.1, name
 
 
-def test_secret_files_are_readable_only_by_the_owner(prepared: tuple[Path, SandboxState]) -> None:
+def test_sandbox_secret_files_are_readable_only_by_the_owner(prepared: tuple[Path, SandboxState]) -> None:
     folder, _ = prepared
     kept = list((folder / FOLDER).iterdir())
     assert (folder / FOLDER).stat().st_mode & 0o077 == 0
@@ -87,14 +89,14 @@ def test_secret_files_are_readable_only_by_the_owner(prepared: tuple[Path, Sandb
     ] == []
 
 
-def test_security_files_are_created_only_once(prepared: tuple[Path, SandboxState]) -> None:
+def test_sandbox_security_files_are_created_only_once(prepared: tuple[Path, SandboxState]) -> None:
     folder, state = prepared
     before = read_passwords(folder, state)
     ensure_security_files(folder, state)
     assert read_passwords(folder, state) == before
 
 
-def test_a_sandbox_without_security_keeps_nothing(tmp_path: Path) -> None:
+def test_sandbox_without_security_creates_no_security_files(tmp_path: Path) -> None:
     plain = replace(state_of(tmp_path), security=SandboxSecurity.PLAINTEXT)
     ensure_security_files(tmp_path, plain)
     assert (
@@ -105,7 +107,9 @@ def test_a_sandbox_without_security_keeps_nothing(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("mode", list(SandboxMode))
-def test_brokers_have_a_listener_for_each_connection_method(mode: SandboxMode, tmp_path: Path) -> None:
+def test_sandbox_brokers_have_a_listener_for_each_connection_method(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
     state = state_of(tmp_path, mode)
     save_state(tmp_path, state)
     assert load_state(tmp_path) == state
@@ -119,7 +123,7 @@ def test_brokers_have_a_listener_for_each_connection_method(mode: SandboxMode, t
     assert settings["listener.name.mtls.ssl.client.auth"] == "required"
 
 
-def test_missing_openssl_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_sandbox_reports_a_missing_openssl(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(authority.shutil, "which", lambda name: None)
     with pytest.raises(SandboxError, match="openssl is required to create certificates"):
         ensure_security_files(tmp_path, state_of(tmp_path))

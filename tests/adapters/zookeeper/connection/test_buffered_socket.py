@@ -11,7 +11,7 @@ from ktui.adapters.zookeeper.connection.buffered_socket import (
 )
 
 
-def test_small_reads_are_served_from_one_buffered_read() -> None:
+def test_zookeeper_socket_serves_small_reads_from_one_buffered_read() -> None:
     ours, theirs = socket.socketpair()
     with theirs:
         ahead = BufferedSocket(ours)
@@ -30,7 +30,7 @@ def test_small_reads_are_served_from_one_buffered_read() -> None:
         ahead.close()
 
 
-def test_buffered_frames_are_batched_without_starving_other_sockets() -> None:
+def test_buffered_zookeeper_frames_are_batched_without_starving_other_sockets() -> None:
     ours, theirs = socket.socketpair()
     waiting, asks = socket.socketpair()
     with theirs, waiting, asks:

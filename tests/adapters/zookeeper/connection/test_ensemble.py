@@ -35,12 +35,12 @@ def test_zookeeper_connect_string_round_trips(text: str, expected: Ensemble) -> 
         ("zk1:1/../b", "not a valid ZooKeeper path"),
     ],
 )
-def test_invalid_connect_string_error_explains_the_problem(text: str, says: str) -> None:
+def test_invalid_zookeeper_connect_string_error_explains_the_problem(text: str, says: str) -> None:
     with pytest.raises(ConfigError, match=says):
         parse_ensemble(text, "--zookeeper")
 
 
-def test_paths_are_prefixed_with_the_chroot() -> None:
+def test_zookeeper_paths_are_prefixed_with_the_chroot() -> None:
     assert Ensemble((), "/kafka").path("/brokers/ids") == "/kafka/brokers/ids"
     assert Ensemble((), "/kafka").path("/") == "/kafka"
     assert Ensemble(()).path("/") == "/"

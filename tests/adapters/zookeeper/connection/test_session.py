@@ -68,7 +68,7 @@ async def connected(session: KazooSession) -> KazooSession:
     return session
 
 
-async def test_session_reads_znodes_and_their_children(server: FakeServer, opened: Opened) -> None:
+async def test_zookeeper_session_reads_znodes_and_their_children(server: FakeServer, opened: Opened) -> None:
     session = await connected(opened())
     node = await session.get("/controller_epoch")
     assert node is not None
@@ -101,7 +101,7 @@ async def test_znode_hidden_by_an_acl_is_an_authorization_error(server: FakeServ
         ("3.9.2", False, False),
     ],
 )
-async def test_read_many_uses_multi_read_only_if_the_server_supports_it(
+async def test_zookeeper_bulk_read_uses_multi_read_only_if_the_server_supports_it(
     server: FakeServer, opened: Opened, version: str | None, has_multi_read: bool, is_used: bool
 ) -> None:
     server.version, server.has_multi_read = version, has_multi_read
@@ -121,7 +121,7 @@ async def test_read_many_uses_multi_read_only_if_the_server_supports_it(
     )
 
 
-async def test_watch_fires_once_and_reports_the_path(
+async def test_zookeeper_watch_fires_once_and_reports_the_path(
     server: FakeServer, opened: Opened, changes: list[str]
 ) -> None:
     session = await connected(opened())
@@ -136,7 +136,7 @@ async def test_watch_fires_once_and_reports_the_path(
     await until(lambda: sorted(changes[1:]) == ["/brokers/ids", "/migration"])
 
 
-async def test_tree_watch_is_persistent_and_reports_every_descendant_change(
+async def test_zookeeper_tree_watch_is_persistent_and_reports_every_descendant_change(
     server: FakeServer, opened: Opened, changes: list[str]
 ) -> None:
     server.tree.put("/kafka/brokers/topics")
@@ -151,7 +151,9 @@ async def test_tree_watch_is_persistent_and_reports_every_descendant_change(
     assert threading.active_count() == threads
 
 
-async def test_threads_do_not_grow_with_watches_and_reconnects(server: FakeServer, opened: Opened) -> None:
+async def test_zookeeper_client_threads_do_not_grow_with_watches_and_reconnects(
+    server: FakeServer, opened: Opened
+) -> None:
     session = await connected(opened())
     threads = threading.active_count()
     for _ in range(3):
@@ -165,7 +167,9 @@ async def test_threads_do_not_grow_with_watches_and_reconnects(server: FakeServe
 
 
 @pytest.mark.parametrize("version", ["3.4.14", "3.9.2"])
-async def test_an_older_server_has_no_tree_watch(server: FakeServer, opened: Opened, version: str) -> None:
+async def test_older_zookeeper_server_has_no_tree_watch(
+    server: FakeServer, opened: Opened, version: str
+) -> None:
     server.version, server.has_multi_read = version, False
     session = await connected(opened())
     async with asyncio.timeout(PATIENCE_S):
@@ -177,7 +181,7 @@ async def test_an_older_server_has_no_tree_watch(server: FakeServer, opened: Ope
                 await asyncio.sleep(0.01)  # the server that said 3.9.2 ended the session
 
 
-async def test_reads_and_watches_are_relative_to_the_chroot(
+async def test_zookeeper_reads_and_watches_are_relative_to_the_chroot(
     server: FakeServer, opened: Opened, changes: list[str]
 ) -> None:
     server.tree.put("/kafka/controller_epoch", "5")
@@ -197,7 +201,9 @@ async def test_unreadable_root_znode_is_treated_as_existing(server: FakeServer, 
     assert await session.get("/controller") is not None
 
 
-async def test_session_is_replaced_if_the_server_was_recreated(server: FakeServer, opened: Opened) -> None:
+async def test_zookeeper_session_is_replaced_if_the_server_was_recreated(
+    server: FakeServer, opened: Opened
+) -> None:
     """The server silently closes the connection of a client that has seen a later zxid."""
     for number in range(50):
         server.tree.put("/config/changes", str(number))
@@ -211,7 +217,9 @@ async def test_session_is_replaced_if_the_server_was_recreated(server: FakeServe
     await connected(session)
 
 
-async def test_missing_chroot_is_reported_and_waited_for(server: FakeServer, opened: Opened) -> None:
+async def test_missing_zookeeper_chroot_is_reported_and_waited_for(
+    server: FakeServer, opened: Opened
+) -> None:
     session = opened(Ensemble(server.ensemble.addresses, "/kafka"))
     await until(lambda: session.failure)
     assert "the chroot /kafka does not exist" in str(session.failure)
@@ -221,13 +229,13 @@ async def test_missing_chroot_is_reported_and_waited_for(server: FakeServer, ope
     assert session.failure is None
 
 
-async def test_digest_credentials_are_sent(server: FakeServer, opened: Opened) -> None:
+async def test_zookeeper_digest_credentials_are_sent(server: FakeServer, opened: Opened) -> None:
     await connected(opened(config=ZkConfig(digest=Secret("ann:secret"))))
     assert b"digest" in server.auth[0]
     assert b"ann:secret" in server.auth[0]
 
 
-async def test_lost_connection_fails_pending_requests_and_reconnects(
+async def test_lost_zookeeper_connection_fails_pending_requests_and_reconnects(
     server: FakeServer, opened: Opened
 ) -> None:
     session = await connected(opened())
@@ -246,7 +254,7 @@ async def test_lost_connection_fails_pending_requests_and_reconnects(
     assert await session.get("/controller_epoch") is not None
 
 
-async def test_an_expired_session_is_lost_and_replaced(server: FakeServer) -> None:
+async def test_expired_zookeeper_session_is_reported_as_lost_and_replaced(server: FakeServer) -> None:
     states: list[SessionState] = []
     session = KazooSession(server.ensemble, NO_ZK_CONFIG, states.append)
     session.start()
@@ -274,19 +282,21 @@ def refused_port() -> int:
         ("no-such-host.invalid", ConnectStep.NAME, "does not resolve"),
     ],
 )
-async def test_cluster_lookup_reports_the_step_that_failed(host: str, step: ConnectStep, says: str) -> None:
+async def test_zookeeper_cluster_lookup_reports_the_step_that_failed(
+    host: str, step: ConnectStep, says: str
+) -> None:
     with pytest.raises(ConnectError, match=says) as caught:
         await look_up_cluster(Ensemble((Address(host, refused_port()),)), timeout_s=20)
     assert caught.value.step is step
 
 
-async def test_cluster_lookup_reports_a_silent_server(server: FakeServer) -> None:
+async def test_zookeeper_cluster_lookup_reports_a_silent_server(server: FakeServer) -> None:
     server.is_silent = True
     with pytest.raises(ConnectError, match="connected, but got no response"):
         await look_up_cluster(server.ensemble, timeout_s=1)
 
 
-async def test_a_port_that_closes_is_not_zookeeper() -> None:
+async def test_port_that_closes_the_connection_is_reported_as_not_zookeeper() -> None:
     async def close(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.close()
 
@@ -296,13 +306,13 @@ async def test_a_port_that_closes_is_not_zookeeper() -> None:
             await look_up_cluster(Ensemble((address,)), timeout_s=20)
 
 
-async def test_one_live_server_of_several_is_enough(server: FakeServer) -> None:
+async def test_one_live_zookeeper_server_of_several_is_enough(server: FakeServer) -> None:
     ensemble = Ensemble((Address("127.0.0.1", refused_port()), *server.ensemble.addresses))
     found = await look_up_cluster(ensemble)
     assert (found.cluster_id, len(found.brokers)) == ("st1C5ysiS-iZI1dMWpEtBg", 3)
 
 
-async def test_cluster_lookup_finds_the_brokers_or_explains_why_not(server: FakeServer) -> None:
+async def test_zookeeper_cluster_lookup_finds_the_brokers_or_explains_why_not(server: FakeServer) -> None:
     server.tree.put("/brokers/ids/2", "{")
     found = await look_up_cluster(server.ensemble)
     assert found.brokers == (Address("b1", 9092), Address("b3", 9092))
@@ -318,7 +328,7 @@ async def test_cluster_lookup_finds_the_brokers_or_explains_why_not(server: Fake
 
 
 @pytest.mark.parametrize("host", [None, "127.0.0.1", "no-such-host.invalid"])
-async def test_session_close_does_not_wait_for_the_client_to_stop(
+async def test_zookeeper_session_close_does_not_wait_for_the_client_to_stop(
     server: FakeServer, opened: Opened, host: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Covers closing before and after connecting. Stopping the client blocks until the test
@@ -340,7 +350,7 @@ async def test_session_close_does_not_wait_for_the_client_to_stop(
 
 
 @pytest.mark.parametrize("is_silent", [True, False])
-async def test_session_close_leaves_only_daemon_threads(
+async def test_zookeeper_session_close_leaves_only_daemon_threads(
     server: FakeServer, opened: Opened, is_silent: bool
 ) -> None:
     session = await connected(opened())
@@ -350,7 +360,9 @@ async def test_session_close_leaves_only_daemon_threads(
 
 
 @pytest.mark.parametrize("write", [Create("/a", b"", [], 0), Delete("/a", 0), SetData("/a", b"", 0)])
-async def test_session_refuses_write_requests(server: FakeServer, opened: Opened, write: object) -> None:
+async def test_zookeeper_session_refuses_write_requests(
+    server: FakeServer, opened: Opened, write: object
+) -> None:
     session = await connected(opened())
     with pytest.raises(AssertionError, match="is not a read-only request"):
         session._send_request(write)

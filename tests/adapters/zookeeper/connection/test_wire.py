@@ -20,7 +20,7 @@ from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_respons
 NODES = [ZNode(b'{"a":1}', 3, 10, 12, 0, 1_700_000_000_001, 13), ZNode(b"", 0, 11, 11, 0, 7, 11)]
 
 
-def test_multi_read_requests_data_without_a_watch() -> None:
+def test_zookeeper_multi_read_requests_data_without_a_watch() -> None:
     # MultiOperationRecord: two getData (opcode 4) and the end marker, each after a MultiHeader.
     assert MultiRead(["/a", "/bc"], "/k").serialize() == bytes.fromhex(
         "00000004 00 ffffffff 00000004 2f6b2f61 00"
@@ -29,12 +29,12 @@ def test_multi_read_requests_data_without_a_watch() -> None:
     )
 
 
-def test_add_watch_requests_a_persistent_recursive_watch() -> None:
+def test_zookeeper_add_watch_requests_a_persistent_recursive_watch() -> None:
     assert AddWatch("/a").serialize() == bytes.fromhex("00000002 2f61 00000001")
     assert AddWatch("/a").deserialize(b"header" + b"\0\0\0\0", 6) == b"\0\0\0\0"
 
 
-def test_watch_event_path_is_decoded() -> None:
+def test_zookeeper_watch_event_path_is_decoded() -> None:
     event = b"header" + bytes.fromhex("00000003 00000003 00000004 2f61c3a9")
     assert decode_watch_path(event, 6) == "/a\u00e9"
     with pytest.raises(ProtocolError, match="malformed"):
@@ -46,12 +46,12 @@ def test_znode_written_at_is_its_mtime_in_seconds() -> None:
     assert ZNode(b"").written_at is None
 
 
-def test_each_multi_read_result_is_a_znode_or_an_error() -> None:
+def test_each_zookeeper_multi_read_result_is_a_znode_or_an_error() -> None:
     answer = multi_read_response([NODES[0], NO_NODE, NODES[1], NO_AUTH])
     assert decode_nodes(answer) == [NODES[0], ZNode(b"", error=NO_NODE), NODES[1], ZNode(b"", error=NO_AUTH)]
 
 
-def test_multi_read_strips_the_reply_header() -> None:
+def test_zookeeper_multi_read_strips_the_reply_header() -> None:
     assert MultiRead([]).deserialize(b"header" + multi_read_response(NODES), 6) == multi_read_response(NODES)
 
 
@@ -59,12 +59,12 @@ TOO_LONG = b"\0\0\0\4\0\0\0\0\0\x7f\xff\xff\xff" + b"x" * 99
 
 
 @pytest.mark.parametrize("broken", [b"\0" * 40, multi_read_response(NODES)[:60], TOO_LONG])
-def test_malformed_multi_read_response_is_a_protocol_error(broken: bytes) -> None:
+def test_malformed_zookeeper_multi_read_response_is_a_protocol_error(broken: bytes) -> None:
     with pytest.raises(ProtocolError, match="malformed"):
         decode_nodes(broken)
 
 
-def test_single_responses_are_joined_into_a_multi_read_response() -> None:
+def test_single_responses_are_joined_into_a_zookeeper_multi_read_response() -> None:
     assert decode_nodes(build_multi_read_response([got_data(NODES[0]), NO_NODE])) == [
         NODES[0],
         ZNode(b"", error=NO_NODE),
@@ -72,11 +72,11 @@ def test_single_responses_are_joined_into_a_multi_read_response() -> None:
     assert decode_nodes(build_multi_read_response([])) == []
 
 
-def test_get_data_response_is_decoded() -> None:
+def test_zookeeper_get_data_response_is_decoded() -> None:
     assert decode_get_data(got_data(NODES[0])) == NODES[0]
 
 
-def test_children_are_decoded_in_slices() -> None:
+def test_znode_children_are_decoded_in_slices() -> None:
     names = [f"topic-{number}" for number in range(25)]
     answer, found, offset = got_names(names), list[str](), 4
     while more := decode_children(answer, offset, 10)[0]:

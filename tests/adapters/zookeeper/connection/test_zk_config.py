@@ -13,7 +13,7 @@ from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 PKCS12 = Path(__file__).parents[3] / "support" / "certificates" / "client.p12"
 
 
-def test_config_without_enabled_options_is_the_default() -> None:
+def test_zookeeper_config_without_enabled_options_is_the_default() -> None:
     assert parse_zk_config("# a comment\nzookeeper.connect=zk1:2181\n", "f") == NO_ZK_CONFIG
     assert (
         parse_zk_config("zookeeper.ssl.client.enable=false\nzookeeper.ssl.keystore.location=/k.jks", "f").tls
@@ -21,14 +21,14 @@ def test_config_without_enabled_options_is_the_default() -> None:
     )
 
 
-def test_digest_credentials_and_session_timeout_are_parsed() -> None:
+def test_zookeeper_digest_credentials_and_session_timeout_are_parsed() -> None:
     config = parse_zk_config("zookeeper.auth=digest:ann:s3:cret\nzookeeper.session.timeout.ms=18000", "f")
     assert config.digest == Secret("ann:s3:cret")
     assert config.session_timeout_s == 18
     assert "s3" not in repr(config)
 
 
-def test_tls_accepts_kafka_and_zookeeper_property_names() -> None:
+def test_zookeeper_tls_accepts_kafka_and_zookeeper_property_names() -> None:
     kafka = "zookeeper.ssl.client.enable=true\nzookeeper.ssl.endpoint.identification.algorithm=\n"
     own = "client.secure=true\nssl.hostnameVerification=false\n"
     assert parse_zk_config(kafka, "f").tls == parse_zk_config(own, "f").tls == ZkTls(checks_host_name=False)
@@ -75,7 +75,7 @@ def test_invalid_zookeeper_config_error_explains_the_problem(text: str, says: st
     assert "\n" not in str(caught.value)
 
 
-def test_password_file_keeps_trailing_spaces(tmp_path: Path) -> None:
+def test_zookeeper_password_file_keeps_trailing_spaces(tmp_path: Path) -> None:
     (tmp_path / "pw").write_bytes("hunter2 \r\n".encode("utf-8-sig"))
     tls = parse_zk_config(
         f"zookeeper.ssl.client.enable=true\nssl.keyStore.passwordPath={tmp_path / 'pw'}", "f"
@@ -87,7 +87,7 @@ def test_password_file_keeps_trailing_spaces(tmp_path: Path) -> None:
 JAAS = 'org.apache.zookeeper.server.auth.DigestLoginModule required username="ops" password="p}w;";'
 
 
-def test_sasl_is_configured_inline_or_from_a_jaas_file_section(tmp_path: Path) -> None:
+def test_zookeeper_sasl_is_configured_inline_or_from_a_jaas_file_section(tmp_path: Path) -> None:
     file = tmp_path / "jaas.conf"
     file.write_text(f"Server {{ other required; }};\nClient {{\n  {JAAS}\n}};\nMine {{ {JAAS} }};\n")
     inline = parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f").sasl
@@ -103,13 +103,15 @@ def test_sasl_is_configured_inline_or_from_a_jaas_file_section(tmp_path: Path) -
     assert "p}w" not in repr(inline)
 
 
-def test_sasl_without_its_package_names_the_extra_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_zookeeper_sasl_without_its_package_names_the_extra_to_install(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(zk_sasl, "find_spec", lambda name: None)
     with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[zookeeper-sasl\]'"):
         parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f")
 
 
-def test_config_file_is_read_and_a_missing_file_is_a_config_error(tmp_path: Path) -> None:
+def test_zookeeper_config_file_is_read_and_a_missing_file_is_a_config_error(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match=r"zk\.properties"):
         read_zk_config(tmp_path / "zk.properties")
     (tmp_path / "zk.properties").write_text("zookeeper.auth=digest:ann:secret")

@@ -7,7 +7,7 @@ from ktui.adapters.zookeeper.topics.topics_follower import ChangedTopics
 STATE = "/brokers/topics/{}/partitions/{}/state"
 
 
-def test_changed_paths_are_grouped_by_topic_without_duplicates() -> None:
+def test_changed_znode_paths_are_grouped_by_topic_without_duplicates() -> None:
     changed = ChangedTopics()
     for topic, partition in (("b", 2), ("a", 0), ("b", 0), ("b", 2)):
         assert changed.add_path(STATE.format(topic, partition))
@@ -24,13 +24,13 @@ def test_changed_paths_are_grouped_by_topic_without_duplicates() -> None:
         "/brokers/topics/a/partitions/x/state", "/brokers/topics/a/partitions/0/other", "/admin/delete_topics/a", "/",
     ],
 )  # fmt: skip
-def test_unrelated_paths_are_ignored(path: str) -> None:
+def test_topic_change_tracking_ignores_unrelated_znode_paths(path: str) -> None:
     changed = ChangedTopics()
     assert not changed.add_path(path)
     assert not changed
 
 
-def test_changes_are_taken_oldest_first_within_the_limit() -> None:
+def test_changed_topic_znodes_are_read_oldest_first_within_the_limit() -> None:
     changed = ChangedTopics()
     for number in range(100):
         changed.add_path(STATE.format(f"t{number}", number))

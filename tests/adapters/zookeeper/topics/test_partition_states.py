@@ -50,7 +50,7 @@ def one_by_one(answer: bytes) -> list[object]:
     return columns(partition_states._decode_individually(answer, len(BEFORE)))
 
 
-def test_partition_states_are_decoded_into_columns_in_bulk(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_partition_state_znodes_are_decoded_into_columns_in_bulk(monkeypatch: pytest.MonkeyPatch) -> None:
     answer = BEFORE + multi_read_response(random_nodes(random.Random(4), 500))
     expected = one_by_one(answer)
     monkeypatch.setattr(
@@ -59,7 +59,7 @@ def test_partition_states_are_decoded_into_columns_in_bulk(monkeypatch: pytest.M
     assert columns(decode_partition_states(answer, len(BEFORE))) == expected
 
 
-def test_bulk_decoding_matches_individual_decoding_on_corrupted_data() -> None:
+def test_bulk_partition_state_decoding_matches_individual_decoding_on_corrupted_data() -> None:
     chance = random.Random(7)
     for _ in range(3_000):
         nodes = random_nodes(chance, 4)
@@ -74,7 +74,7 @@ def test_bulk_decoding_matches_individual_decoding_on_corrupted_data() -> None:
         assert columns(decode_partition_states(answer, len(BEFORE))) == one_by_one(answer)
 
 
-def test_missing_and_unreadable_states_keep_their_positions() -> None:
+def test_missing_and_unreadable_partition_states_keep_their_positions() -> None:
     nodes = [ZNode(written(2, 5, [2, 1]), 7, 1, 9, mtime=4), NO_NODE, NO_AUTH, ZNode(b"{", 1, 1, 9)]
     states = decode_partition_states(multi_read_response(nodes), 0)
     assert list(states.leaders) == [2, NOT_LOADED, NOT_LOADED, NOT_LOADED]
@@ -87,7 +87,7 @@ def test_missing_and_unreadable_states_keep_their_positions() -> None:
     assert list(states.part(0, 1).written) == [9]
 
 
-def test_empty_response_has_no_states_and_a_truncated_response_is_an_error() -> None:
+def test_empty_response_has_no_partition_states_and_a_truncated_response_is_an_error() -> None:
     assert columns(decode_partition_states(multi_read_response([]), 0)) == [[], [], [], [], [], [], {}]
     with pytest.raises(ProtocolError):
         decode_partition_states(multi_read_response(random_nodes(random.Random(1), 3))[:90], 0)

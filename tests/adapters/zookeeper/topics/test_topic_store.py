@@ -50,7 +50,7 @@ def rows(topic: TopicState) -> list[Partition]:
     return list(partitions(topic.table))
 
 
-def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
+def test_new_topic_is_not_loaded_until_its_partition_states_are_read() -> None:
     store = TopicStore()
     store.add("orders", topic([[1, 2], [2, 1]], topic_id="jSuOy-zLvEZ0bhX6BSJRZA"))
     request = only(list(store.all_requests()))
@@ -70,7 +70,9 @@ def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
     assert (outcome.changed[0].moving, outcome.changed[0].is_internal) == ((), False)
 
 
-def test_unchanged_response_is_not_decoded(store: TopicStore, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_zookeeper_topic_store_does_not_decode_an_unchanged_response(
+    store: TopicStore, monkeypatch: pytest.MonkeyPatch
+) -> None:
     request = only(list(store.all_requests()))
     monkeypatch.setattr(
         "ktui.adapters.zookeeper.topics.topic_store.decode_partition_states",
@@ -80,7 +82,7 @@ def test_unchanged_response_is_not_decoded(store: TopicStore, monkeypatch: pytes
     assert store.apply_response(request, answer) == ReadOutcome()
 
 
-def test_only_changed_topics_are_reported(store: TopicStore) -> None:
+def test_zookeeper_topic_store_reports_only_changed_topics(store: TopicStore) -> None:
     store.add("single", topic([[3]], czxid=2))
     nodes = [topic([[1, 2], [2, 1]]), topic([[3]], czxid=2)]
     first = take(store, [*nodes, state(1, [1, 2]), state(2, [2, 1]), state(3, [3])])
@@ -101,7 +103,7 @@ def test_expanded_topic_is_read_again_for_its_new_partitions(store: TopicStore) 
     assert outcome.unsettled == set()
 
 
-def test_recreated_topic_discards_its_old_state(store: TopicStore) -> None:
+def test_zookeeper_topic_store_discards_the_old_state_of_a_recreated_topic(store: TopicStore) -> None:
     again = topic([[3]], version=0, czxid=50)
     outcome = take(store, [again, state(3, [3]), NO_NODE])
     assert rows(outcome.changed[0]) == [Partition(0, 3, 0, (3,), (3,), (), 0)]
@@ -133,14 +135,16 @@ def test_partition_request_includes_the_topic_znode(store: TopicStore) -> None:
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
-def test_unrequested_partitions_of_an_expanded_topic_are_reported_as_missing(store: TopicStore) -> None:
+def test_unrequested_partitions_of_an_expanded_zookeeper_topic_are_reported_as_missing(
+    store: TopicStore,
+) -> None:
     (request,) = store.requests_for_partitions({"orders": {0}})
     grown = topic([[1], [2], [3]], version=1)
     outcome = store.apply_response(request, multi_read_response([grown, state(1, [1])]))
     assert outcome.missing == {"orders": {1, 2}}
 
 
-def test_changed_topics_come_in_the_order_of_their_writes(store: TopicStore) -> None:
+def test_zookeeper_topic_store_reports_changed_topics_in_write_order(store: TopicStore) -> None:
     store.add("single", topic([[3]], czxid=2))
     late = state(2, [2], 1, 1)._replace(mzxid=90, mtime=5_000)
     soon = state(1, [1], 1, 1)._replace(mzxid=80, mtime=4_000)
@@ -150,19 +154,19 @@ def test_changed_topics_come_in_the_order_of_their_writes(store: TopicStore) -> 
     assert outcome.written == [(80, 4.0), (90, 5.0)]
 
 
-def test_a_topic_that_is_being_deleted_keeps_its_last_state(store: TopicStore) -> None:
+def test_topic_being_deleted_keeps_its_last_state_in_the_zookeeper_topic_store(store: TopicStore) -> None:
     store.mark_deleting(["orders"])
     assert take(store, [topic([[1, 2], [2, 1]]), NO_NODE, state(2, [2, 1])]).changed == []
 
 
-def test_reassignment_shows_as_moving(store: TopicStore) -> None:
+def test_zookeeper_topic_store_marks_partitions_being_reassigned(store: TopicStore) -> None:
     moving = topic([[1, 2, 3], [2, 1]], version=1, adding_replicas={"0": [3]}, removing_replicas={"0": [2]})
     outcome = take(store, [moving, state(1, [1, 2]), state(2, [2, 1])])
     assert outcome.changed[0].moving == (0,)
     assert rows(outcome.changed[0])[0].replicas == (1, 2, 3)
 
 
-def test_unreadable_nodes_leave_what_was_held(store: TopicStore) -> None:
+def test_zookeeper_topic_store_keeps_known_data_when_znodes_are_unreadable(store: TopicStore) -> None:
     answers: list[list[ZNode | int]] = [
         [ZNode(b"{", 1, 1, 2), state(3, [3]), state(3, [3])],
         [NO_AUTH, state(3, [3]), state(3, [3])],
@@ -178,7 +182,7 @@ def test_unreadable_nodes_leave_what_was_held(store: TopicStore) -> None:
     assert store.unreadable == {}
 
 
-def test_a_topic_that_was_never_readable_is_a_fault_and_not_a_topic() -> None:
+def test_topic_znode_that_was_never_readable_is_a_read_failure_rather_than_a_topic() -> None:
     store = TopicStore()
     store.add("orders", ZNode(b"rubbish", 0, 1, 1))
     assert "orders" not in store
@@ -191,7 +195,9 @@ def test_topic_without_a_znode_is_reported_as_vanished(store: TopicStore) -> Non
     assert outcome.changed == []
 
 
-def test_topic_lists_are_compared_and_removed_topics_ignore_late_responses(store: TopicStore) -> None:
+def test_zookeeper_topic_store_compares_topic_lists_and_ignores_late_responses_for_removed_topics(
+    store: TopicStore,
+) -> None:
     store.add("single", topic([[3]]))
     assert store.compare(["single", "b", "a"]) == ({"a", "b"}, {"orders"})
     late = only(list(store.all_requests()))
@@ -204,13 +210,13 @@ def test_topic_lists_are_compared_and_removed_topics_ignore_late_responses(store
     assert [changed.name for changed in outcome.changed] == ["single"]
 
 
-def test_exactly_the_listed_topics_are_being_deleted(store: TopicStore) -> None:
+def test_zookeeper_topic_store_marks_exactly_the_listed_topics_as_being_deleted(store: TopicStore) -> None:
     assert [(t.name, t.is_deleting) for t in store.mark_deleting(["orders", "unknown"])] == [("orders", True)]
     assert store.mark_deleting(["orders"]) == []
     assert [(t.name, t.is_deleting) for t in store.mark_deleting([])] == [("orders", False)]
 
 
-def test_requests_are_bounded_and_cover_every_znode() -> None:
+def test_zookeeper_requests_are_bounded_and_cover_every_znode() -> None:
     store = TopicStore()
     for number in range(300):
         store.add(f"t{number}", topic([[1]] * 20))
@@ -222,7 +228,7 @@ def test_requests_are_bounded_and_cover_every_znode() -> None:
     assert wide == [range(2_000), range(2_000, 4_000), range(4_000, 5_000)]
 
 
-def test_large_topic_is_assembled_from_several_responses() -> None:
+def test_large_topic_is_assembled_from_several_zookeeper_responses() -> None:
     store = TopicStore()
     node = topic([[1, 2]] * (NODES_PER_REQUEST + 500))
     store.add("wide", node)
@@ -236,7 +242,7 @@ def test_large_topic_is_assembled_from_several_responses() -> None:
     assert leaders == [1] * NODES_PER_REQUEST + [2] * 500
 
 
-def test_requests_for_topics_respect_the_znode_limit() -> None:
+def test_zookeeper_requests_for_topics_respect_the_znode_limit() -> None:
     store = TopicStore()
     for number in range(100):
         store.add(f"t{number}", topic([[1]] * 99))
@@ -245,12 +251,12 @@ def test_requests_for_topics_respect_the_znode_limit() -> None:
     assert list(store.requests_for_topics(["unknown"], 1_000)) == []
 
 
-def test_response_with_the_wrong_znode_count_is_a_protocol_error(store: TopicStore) -> None:
+def test_zookeeper_response_with_the_wrong_znode_count_is_a_protocol_error(store: TopicStore) -> None:
     with pytest.raises(ProtocolError):
         take(store, [topic([[1, 2], [2, 1]]), state(1, [1])])
 
 
-def test_in_flight_request_is_not_sent_again() -> None:
+def test_in_flight_zookeeper_request_is_not_sent_again() -> None:
     store = TopicStore()
     store.add("orders", topic([[1, 2]]))
     assert len(list(store.due_requests())) == 1

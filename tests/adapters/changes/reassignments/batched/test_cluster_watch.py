@@ -15,7 +15,7 @@ from tests.adapters.changes.reassignments.batched.reassigning_cluster import Rea
 IDLE = ClusterView(frozenset({1, 2}), {})
 
 
-async def test_only_changed_topics_are_examined(
+async def test_batched_reassignment_examines_only_changed_topics(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name in "abcd":
@@ -36,7 +36,9 @@ async def test_only_changed_topics_are_examined(
     assert (len(examined), watch.under_replicated(IDLE)) == (1, {("a", 0), ("d", 0)})
 
 
-async def test_slow_reads_are_spaced_by_their_cost(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_batched_reassignment_spaces_out_slow_cluster_reads_by_their_cost(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster, now, reads = ReassigningCluster(), [0.0], list[float]()
     monkeypatch.setattr(cluster_watch, "time", SimpleNamespace(monotonic=lambda: now[0]))
 

@@ -95,7 +95,7 @@ async def killed_in_second_move(cluster: ReassigningCluster) -> MoveJournal:
 
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "abandon"])
-async def test_a_kill_at_any_step_leaves_exactly_the_earlier_throttles(
+async def test_batched_reassignment_killed_at_any_step_leaves_exactly_the_earlier_throttles(
     cluster: ReassigningCluster, is_resumed: bool
 ) -> None:
     for step in itertools.count():
@@ -117,7 +117,7 @@ async def test_a_kill_at_any_step_leaves_exactly_the_earlier_throttles(
     assert step > 25
 
 
-async def test_the_journal_is_private_and_says_what_remains(cluster: ReassigningCluster) -> None:
+async def test_reassignment_journal_is_private_and_says_what_remains(cluster: ReassigningCluster) -> None:
     journal = await killed_in_second_move(cluster)
     assert stat.S_IMODE(journal.path.stat().st_mode) == 0o600
     assert json.loads(journal.path.read_text())["format"] == 1
@@ -126,7 +126,9 @@ async def test_the_journal_is_private_and_says_what_remains(cluster: Reassigning
     assert find_journal(cluster.state_folder, "cluster-b") is None
 
 
-async def test_a_resume_applies_a_new_throttle_to_the_running_move(cluster: ReassigningCluster) -> None:
+async def test_resumed_batched_reassignment_applies_a_new_throttle_to_the_partition_in_flight(
+    cluster: ReassigningCluster,
+) -> None:
     journal = await killed_in_second_move(cluster)
 
     def finish_at_new_rate() -> None:
@@ -140,7 +142,9 @@ async def test_a_resume_applies_a_new_throttle_to_the_running_move(cluster: Reas
     assert cluster.throttles == EARLIER
 
 
-async def test_a_fault_that_began_while_ktui_was_down_pauses_the_resume(cluster: ReassigningCluster) -> None:
+async def test_resumed_batched_reassignment_pauses_for_a_fault_that_began_while_ktui_was_down(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.put("other", ((2, 3),))
     journal = await killed_in_second_move(cluster)
     cluster.copying["orders", 1].ticks_left = 0
@@ -150,14 +154,16 @@ async def test_a_fault_that_began_while_ktui_was_down_pauses_the_resume(cluster:
     assert any(report.startswith("Paused: other-0 became under-replicated") for report in cluster.reports)
 
 
-async def test_a_new_run_is_refused_while_one_is_unfinished(cluster: ReassigningCluster) -> None:
+async def test_new_batched_reassignment_is_refused_while_another_is_unfinished(
+    cluster: ReassigningCluster,
+) -> None:
     await killed_in_second_move(cluster)
     with pytest.raises(RequestError, match=r"unfinished \(2 of 3 partitions remain\).*--resume.*--cancel"):
         await cluster.run(cluster.plan(((1,), (2,)), topic="new"))
     assert len(list((cluster.state_folder / "rollbacks").iterdir())) == 1
 
 
-async def test_only_one_process_runs_a_journal_and_another_can_cancel_the_run(
+async def test_only_one_process_runs_a_batched_reassignment_and_another_can_cancel_it(
     cluster: ReassigningCluster,
 ) -> None:
     journal = await killed_in_second_move(cluster)
@@ -175,7 +181,9 @@ async def test_only_one_process_runs_a_journal_and_another_can_cancel_the_run(
         await run_moves(cluster.context, journal)
 
 
-async def test_stop_request_for_an_earlier_run_does_not_stop_a_new_run(cluster: ReassigningCluster) -> None:
+async def test_stop_request_for_an_earlier_batched_reassignment_does_not_stop_a_new_one(
+    cluster: ReassigningCluster,
+) -> None:
     earlier = MoveJournal.create(cluster.state_folder, cluster.cluster_id, (), SETTINGS)
     with contextlib.ExitStack() as stack:
         cluster.on_start = lambda _: stack.enter_context(journal_file.stop_request(earlier))
@@ -183,7 +191,7 @@ async def test_stop_request_for_an_earlier_run_does_not_stop_a_new_run(cluster: 
     assert evidence.done == "Reassigned 3 partitions."
 
 
-async def test_a_cancelled_replica_that_metadata_still_lists_is_not_counted(
+async def test_batched_reassignment_does_not_count_a_cancelled_replica_still_listed_in_metadata(
     cluster: ReassigningCluster,
 ) -> None:
     def kill(_: object) -> None:
@@ -199,7 +207,9 @@ async def test_a_cancelled_replica_that_metadata_still_lists_is_not_counted(
     assert evidence.done == "Cancelled the reassignment after 0 of 1 partition."
 
 
-async def test_cancelling_leaves_a_replaced_move_alone(cluster: ReassigningCluster) -> None:
+async def test_cancelling_a_batched_reassignment_leaves_a_superseding_reassignment_alone(
+    cluster: ReassigningCluster,
+) -> None:
     journal = await killed_in_second_move(cluster)
     cluster.reassign(("orders", 1), (1, 3))
     await abandon_moves(replace(cluster.context, patience=WaitPolicy(10, 0.001)), journal)
@@ -209,7 +219,7 @@ async def test_cancelling_leaves_a_replaced_move_alone(cluster: ReassigningClust
 @pytest.mark.parametrize(
     "obstacle", ["broker 2 is down and still throttled", "the controller refused to cancel"]
 )
-async def test_an_incomplete_cancellation_is_finished_later(
+async def test_incomplete_batched_reassignment_cancellation_is_finished_later(
     cluster: ReassigningCluster, obstacle: str
 ) -> None:
     journal = await killed_in_second_move(cluster)
@@ -254,7 +264,7 @@ def with_first_move(**fields: Any) -> Callable[[str], str]:
         (with_first_move(to="12"), "the file is damaged"),
     ],
 )
-async def test_an_unusable_journal_gives_a_clear_error(
+async def test_unusable_reassignment_journal_gives_a_clear_error(
     cluster: ReassigningCluster, damage: Callable[[str], str], message: str
 ) -> None:
     path = (await killed_in_second_move(cluster)).path
@@ -264,7 +274,7 @@ async def test_an_unusable_journal_gives_a_clear_error(
 
 
 @pytest.mark.parametrize("directory", ["rollbacks", journal_path(Path(), "").parent.name])
-async def test_nothing_is_changed_if_a_file_cannot_be_written(
+async def test_batched_reassignment_changes_nothing_if_a_file_cannot_be_written(
     cluster: ReassigningCluster, directory: str
 ) -> None:
     (cluster.state_folder / directory).touch()
@@ -274,7 +284,7 @@ async def test_nothing_is_changed_if_a_file_cannot_be_written(
 
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "cancel"])
-async def test_a_journal_from_the_first_release_still_works(
+async def test_reassignment_journal_from_the_first_release_still_works(
     cluster: ReassigningCluster, is_resumed: bool
 ) -> None:
     current = await killed_in_second_move(cluster)

@@ -40,7 +40,7 @@ def rollback_files(cluster: ReassigningCluster) -> list[Path]:
 
 
 @pytest.mark.parametrize(("moves_per_broker", "peak"), [(None, 3), (1, 1)])
-async def test_the_original_replicas_are_saved_before_the_first_change(
+async def test_batched_reassignment_saves_the_original_replicas_before_the_first_change(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None, peak: int
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, 5_000, moves_per_broker=moves_per_broker))
@@ -58,7 +58,7 @@ async def test_the_original_replicas_are_saved_before_the_first_change(
     assert str(path) in (cluster.state_folder / "audit.jsonl").read_text()
 
 
-async def test_the_rollback_file_omits_replicas_that_are_still_being_added(
+async def test_reassignment_rollback_file_omits_replicas_that_are_still_being_added(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.duration = lambda _: 10
@@ -67,7 +67,7 @@ async def test_the_rollback_file_omits_replicas_that_are_still_being_added(
     assert read_reassignment_file(rollback_files(cluster)[0])["orders", 0] == (1, 2)
 
 
-async def test_only_a_batched_run_requires_the_rollback_file(
+async def test_only_a_batched_reassignment_requires_the_rollback_file(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     (cluster.state_folder / "rollbacks").touch()
@@ -80,7 +80,7 @@ async def test_only_a_batched_run_requires_the_rollback_file(
 
 
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
-async def test_the_plan_warns_if_the_original_replicas_are_uncertain(
+async def test_reassignment_plan_warns_if_the_original_replicas_are_uncertain(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None
 ) -> None:
     def fail(api: ApiKey) -> None:
@@ -101,7 +101,7 @@ async def test_a_refused_reassignment_leaves_no_rollback_file(
     assert rollback_files(cluster) == []
 
 
-async def test_an_interrupted_run_keeps_its_journal_and_says_how_to_continue(
+async def test_interrupted_batched_reassignment_keeps_its_journal_and_says_how_to_continue(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     change, reports = Reassign(MOVES, 5_000, moves_per_broker=1), list[ChangeProgress]()
@@ -120,7 +120,7 @@ async def test_an_interrupted_run_keeps_its_journal_and_says_how_to_continue(
         await executor.plan(change)
 
 
-def test_batches_lift_the_limit_on_partitions_but_need_ktui_to_wait() -> None:
+def test_batched_reassignment_lifts_the_partition_limit_but_requires_waiting() -> None:
     operation, many = ReassignOperation(), {("orders", index): (1,) for index in range(1_001)}
     operation.check(Reassign(many, moves_per_broker=5))
     with pytest.raises(ConfigError, match="--max-moves"):
@@ -130,7 +130,7 @@ def test_batches_lift_the_limit_on_partitions_but_need_ktui_to_wait() -> None:
 
 
 @pytest.mark.parametrize("throttle", [None, 5_000])
-async def test_a_run_without_a_throttle_can_be_ended_without_alter_configs(
+async def test_batched_reassignment_without_a_throttle_can_be_ended_without_alter_configs(
     executor: ChangeExecutor, cluster: ReassigningCluster, throttle: int | None
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, throttle, moves_per_broker=1))
@@ -142,7 +142,7 @@ async def test_a_run_without_a_throttle_can_be_ended_without_alter_configs(
 
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
 @pytest.mark.parametrize("is_empty", [True, False])
-async def test_a_drain_succeeds_only_if_the_broker_is_empty(
+async def test_broker_drain_succeeds_only_if_the_broker_is_empty(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None, is_empty: bool
 ) -> None:
     def create_topic(_: object) -> None:
@@ -154,7 +154,7 @@ async def test_a_drain_succeeds_only_if_the_broker_is_empty(
     assert any("No other broker has new-1" in note for note in outcome.notes) != is_empty
 
 
-async def test_disk_limit_also_applies_to_brokers_that_the_user_chose(
+async def test_reassignment_disk_limit_also_applies_to_brokers_that_the_user_chose(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.other_bytes[4] = 48 * SIZE
@@ -164,7 +164,7 @@ async def test_disk_limit_also_applies_to_brokers_that_the_user_chose(
     assert (len(cluster.started), outcome.rollback_options[-2:]) == (2, ("--limit", "50"))
 
 
-async def test_a_waiting_process_restores_the_order_after_a_cancellation(
+async def test_waiting_process_restores_the_replica_order_after_a_reassignment_is_cancelled(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.on_tick = lambda: cluster.reassign(("orders", 0), None)
@@ -173,7 +173,9 @@ async def test_a_waiting_process_restores_the_order_after_a_cancellation(
     assert read_reassignment_file(rollback_files(cluster)[0]) == {("orders", 1): (1, 2)}
 
 
-async def test_the_resume_and_cancel_commands_select_the_same_cluster(cluster: ReassigningCluster) -> None:
+async def test_reassignment_resume_and_cancel_commands_select_the_same_cluster(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.put("orders", ((1, 2),) * 3)
     paths = ChangePaths(cluster.state_folder / "audit.jsonl", cluster.state_folder / "deleted")
     executor = ChangeExecutor(

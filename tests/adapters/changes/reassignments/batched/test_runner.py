@@ -59,7 +59,9 @@ def recover_during_pause(cluster: ReassigningCluster, recover: Callable[[], obje
     return started
 
 
-async def test_no_broker_has_more_than_its_share_of_moves(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_limits_concurrent_partition_moves_per_broker(
+    cluster: ReassigningCluster,
+) -> None:
     moves = cluster.plan(*[((1, 2), (4, 2)), ((2, 3), (2, 4)), ((1, 2), (3, 2)), ((3, 1), (3, 2))] * 4)
     cluster.duration = lambda key: 1 + key[1] % 3
     peaks = Counter[tuple[str, int]]()
@@ -80,7 +82,9 @@ async def test_no_broker_has_more_than_its_share_of_moves(cluster: ReassigningCl
     assert (cluster.throttles, cluster.journal()) == ({}, None)
 
 
-async def test_a_slow_move_does_not_hold_up_the_other_slot(cluster: ReassigningCluster) -> None:
+async def test_slow_partition_move_does_not_block_the_other_batched_reassignment_slot(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.duration = lambda key: 30 if key == FIRST else 1
     beside_the_slow_one: list[bool] = []
     cluster.on_start = lambda _: beside_the_slow_one.append(FIRST in cluster.copying)
@@ -88,7 +92,9 @@ async def test_a_slow_move_does_not_hold_up_the_other_slot(cluster: ReassigningC
     assert beside_the_slow_one == [True] * 6
 
 
-async def test_only_the_moves_in_flight_are_throttled(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_throttles_only_the_partitions_in_flight(
+    cluster: ReassigningCluster,
+) -> None:
     def check(key: TopicPartition) -> None:
         index = key[1]
         rates = {LEADER_RATE: "5000", FOLLOWER_RATE: "5000"}
@@ -100,7 +106,7 @@ async def test_only_the_moves_in_flight_are_throttled(cluster: ReassigningCluste
     assert len(cluster.started) == 3
 
 
-async def test_a_throttle_that_was_cleared_is_set_again_for_the_next_move(
+async def test_batched_reassignment_restores_a_cleared_throttle_for_the_next_partition(
     cluster: ReassigningCluster,
 ) -> None:
     throttled: list[set[str]] = []
@@ -114,7 +120,9 @@ async def test_a_throttle_that_was_cleared_is_set_again_for_the_next_move(
     assert throttled == [{"1", "2", "4", "orders"}] * 2
 
 
-async def test_the_rollback_file_is_saved_before_the_first_change(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_saves_the_rollback_file_before_the_first_change(
+    cluster: ReassigningCluster,
+) -> None:
     def check(_: ApiKey) -> None:
         (path,) = (cluster.state_folder / "rollbacks").iterdir()
         assert read_reassignment_file(path) == {FIRST: (1, 2), SECOND: (3, 2)}
@@ -125,7 +133,9 @@ async def test_the_rollback_file_is_saved_before_the_first_change(cluster: Reass
     assert evidence.rollback_path == path
 
 
-async def test_the_log_directory_is_named_before_the_replica_exists(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_sets_the_log_directory_before_the_replica_exists(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.directories = ("/a", "/b")
     first, second = cluster.plan(TO_FOUR, TO_FOUR)
     seen: list[str] = []
@@ -135,7 +145,9 @@ async def test_the_log_directory_is_named_before_the_replica_exists(cluster: Rea
     assert "Skipped orders-1: log directory /c of broker 4 is offline, cordoned or gone." in evidence.notes
 
 
-async def test_a_move_whose_log_directory_is_refused_does_not_start(cluster: ReassigningCluster) -> None:
+async def test_partition_move_whose_log_directory_is_refused_does_not_start(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.codes[ApiKey.ALTER_REPLICA_LOG_DIRS] = ErrorCode.KAFKA_STORAGE_ERROR
     evidence = await cluster.run([replace(cluster.plan(TO_FOUR)[0], log_dirs={4: "/data"})])
     assert (cluster.started, evidence.is_whole) == ([], False)
@@ -143,7 +155,7 @@ async def test_a_move_whose_log_directory_is_refused_does_not_start(cluster: Rea
 
 
 @pytest.mark.parametrize("duration", [1, 8], ids=["arrived", "in-flight"])
-async def test_the_limit_counts_current_sizes_and_moves_in_flight(
+async def test_reassignment_disk_limit_counts_current_sizes_and_moves_in_flight(
     cluster: ReassigningCluster, duration: int
 ) -> None:
     moves = cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR, TO_FOUR)
@@ -156,7 +168,7 @@ async def test_the_limit_counts_current_sizes_and_moves_in_flight(
     assert evidence.notes[0] == "Skipped orders-2: the disk of broker 4 would be more than 85% full."
 
 
-async def test_the_limit_counts_what_other_reassignments_have_yet_to_write(
+async def test_reassignment_disk_limit_counts_what_other_reassignments_have_yet_to_write(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((3,),))
@@ -168,7 +180,7 @@ async def test_the_limit_counts_what_other_reassignments_have_yet_to_write(
     assert evidence.notes == ("Skipped orders-1: the disk of broker 4 would be more than 85% full.",)
 
 
-async def test_a_move_that_does_not_fit_waits_for_the_moves_that_make_room(
+async def test_partition_move_that_does_not_fit_waits_for_the_moves_that_make_room(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def end_wait(report: str) -> None:
@@ -181,7 +193,9 @@ async def test_a_move_that_does_not_fit_waits_for_the_moves_that_make_room(
     assert any("broker 4 has yet to free the disk space" in report for report in cluster.reports)
 
 
-async def test_a_new_under_replicated_partition_pauses_the_run(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_pauses_when_a_partition_becomes_under_replicated(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.put("other", ((2, 3), (2, 3)))
     cluster.edit(("other", 0), isr=(2,))
     on_first_start(cluster, lambda: cluster.edit(("other", 1), isr=(2,)))
@@ -192,7 +206,7 @@ async def test_a_new_under_replicated_partition_pauses_the_run(cluster: Reassign
     assert pauses == {"Paused: other-1 became under-replicated"}
 
 
-async def test_a_move_that_ended_since_the_last_read_of_all_topics_is_no_fault(
+async def test_partition_move_that_ended_since_the_last_read_of_all_topics_is_not_a_failure(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def grow_large() -> None:
@@ -204,7 +218,9 @@ async def test_a_move_that_ended_since_the_last_read_of_all_topics_is_no_fault(
     assert [report for report in cluster.reports if report.startswith("Paused")] == []
 
 
-async def test_a_partition_that_recovers_and_fails_again_pauses_the_run(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_pauses_when_a_recovered_partition_fails_again(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.put("other", ((2, 3),))
     cluster.edit(("other", 0), isr=(2,))
     cluster.on_start = lambda key: cluster.edit(("other", 0), isr=(2,) if key == SECOND else (2, 3))
@@ -213,7 +229,9 @@ async def test_a_partition_that_recovers_and_fails_again_pauses_the_run(cluster:
     assert started == [2]
 
 
-async def test_another_reassignment_is_no_fault_and_keeps_the_rates(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_tolerates_another_reassignment_and_keeps_the_throttle_rates(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.put("other", ((2,),))
     cluster.duration = lambda key: 1_000 if key[0] == "other" else 2
     on_first_start(cluster, lambda: cluster.reassign(("other", 0), (3,)))
@@ -224,7 +242,9 @@ async def test_another_reassignment_is_no_fault_and_keeps_the_rates(cluster: Rea
 
 
 @pytest.mark.parametrize("broker", [2, 4], ids=["source", "destination"])
-async def test_a_broker_that_goes_down_pauses_the_run(cluster: ReassigningCluster, broker: int) -> None:
+async def test_batched_reassignment_pauses_when_a_broker_goes_down(
+    cluster: ReassigningCluster, broker: int
+) -> None:
     on_first_start(cluster, lambda: cluster.stop(broker))
     started = recover_during_pause(cluster, lambda: cluster.restart(broker))
     evidence = await cluster.run(cluster.plan(TO_FOUR, ((1, 3), (1, 4))), ONE_AT_A_TIME)
@@ -232,7 +252,7 @@ async def test_a_broker_that_goes_down_pauses_the_run(cluster: ReassigningCluste
     assert any(report.startswith(f"Paused: broker {broker} is down.") for report in cluster.reports)
 
 
-async def test_a_dead_broker_can_be_drained(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_can_drain_a_dead_broker(cluster: ReassigningCluster) -> None:
     moves = cluster.plan(TO_FOUR, ((2,), (4,)))
     cluster.stop(2)
     cluster.edit(FIRST, isr=(1,))
@@ -250,7 +270,7 @@ def plan_with_broker_2_dead(cluster: ReassigningCluster, *pairs: tuple[Replicas,
     return moves
 
 
-async def test_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slots(
+async def test_partition_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slots(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO, ((1, 3), (4, 3)))
@@ -272,7 +292,7 @@ async def test_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slo
     assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
 
 
-async def test_a_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
+async def test_partition_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO)
@@ -289,7 +309,7 @@ async def test_a_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
     assert copied == [True]
 
 
-async def test_a_waiting_move_is_throttled_again_if_its_new_replica_leaves_the_isr(
+async def test_waiting_partition_move_is_throttled_again_if_its_new_replica_leaves_the_isr(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO)
@@ -310,7 +330,9 @@ async def test_a_waiting_move_is_throttled_again_if_its_new_replica_leaves_the_i
     assert (throttled, evidence.is_whole, cluster.throttles) == ([None, "0:4"], True, {})
 
 
-async def test_a_replica_that_falls_behind_during_the_run_keeps_the_slot(cluster: ReassigningCluster) -> None:
+async def test_partition_move_keeps_its_concurrency_slot_when_a_replica_falls_behind(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.duration = lambda key: 30 if key == FIRST else 1
     overlaps: list[bool] = []
 
@@ -324,7 +346,7 @@ async def test_a_replica_that_falls_behind_during_the_run_keeps_the_slot(cluster
     assert any("1 move until the existing replicas on broker 2 are in sync" in r for r in cluster.reports)
 
 
-async def test_a_move_that_completes_without_its_dead_replica_is_not_blocked(
+async def test_partition_move_that_completes_without_its_dead_replica_is_not_blocked(
     cluster: ReassigningCluster,
 ) -> None:
     def complete_between_reads(api: ApiKey) -> None:
@@ -343,7 +365,7 @@ async def test_a_move_that_completes_without_its_dead_replica_is_not_blocked(
 
 
 @pytest.mark.parametrize("fits_at_tick", [2, 50], ids=["while-blocked", "afterwards"])
-async def test_a_postponed_move_is_tried_while_others_wait_for_a_dead_broker_and_again_afterwards(
+async def test_postponed_partition_move_is_tried_while_others_wait_for_a_dead_broker_and_again_later(
     cluster: ReassigningCluster, fits_at_tick: int
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, ((1,), (3,)))
@@ -362,7 +384,7 @@ async def test_a_postponed_move_is_tried_while_others_wait_for_a_dead_broker_and
     assert (started, evidence.is_whole) == ([2 if fits_at_tick == 2 else 1], True)
 
 
-async def test_the_run_waits_to_remove_the_throttle_from_a_broker_that_is_down(
+async def test_batched_reassignment_waits_to_remove_the_throttle_from_a_broker_that_is_down(
     cluster: ReassigningCluster,
 ) -> None:
     on_first_start(cluster, lambda: cluster.stop(2))
@@ -378,7 +400,7 @@ async def test_the_run_waits_to_remove_the_throttle_from_a_broker_that_is_down(
     assert (left, cluster.throttles) == ([{"2"}], {})
 
 
-async def test_throttle_removal_is_retried_until_verified(cluster: ReassigningCluster) -> None:
+async def test_reassignment_throttle_removal_is_retried_until_verified(cluster: ReassigningCluster) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "takes_effect", False))
     cluster.on_tick = lambda: setattr(cluster, "takes_effect", cluster.takes_effect or cluster.ticks > 15)
     await cluster.run(cluster.plan(TO_FOUR))
@@ -389,7 +411,7 @@ async def test_throttle_removal_is_retried_until_verified(cluster: ReassigningCl
     "api",
     [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.METADATA, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.DESCRIBE_CONFIGS],
 )
-async def test_nothing_starts_while_the_state_cannot_be_read(
+async def test_batched_reassignment_starts_nothing_while_cluster_state_is_unreadable(
     cluster: ReassigningCluster, api: ApiKey
 ) -> None:
     failures: list[int] = []
@@ -409,7 +431,7 @@ async def test_nothing_starts_while_the_state_cannot_be_read(
 
 @pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "not-applied"])
 @pytest.mark.parametrize("api", [ApiKey.ALTER_PARTITION_REASSIGNMENTS, ApiKey.INCREMENTAL_ALTER_CONFIGS])
-async def test_batched_run_survives_lost_responses(
+async def test_batched_reassignment_survives_lost_responses(
     cluster: ReassigningCluster, api: ApiKey, is_applied: bool
 ) -> None:
     sent: list[ApiKey] = []
@@ -426,7 +448,9 @@ async def test_batched_run_survives_lost_responses(
 
 
 @pytest.mark.parametrize("code", [ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT])
-async def test_batched_run_survives_a_controller_change(cluster: ReassigningCluster, code: int) -> None:
+async def test_batched_reassignment_survives_a_controller_change(
+    cluster: ReassigningCluster, code: int
+) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = code
     attempts: list[ApiKey] = []
 
@@ -466,7 +490,7 @@ def recreate_topic(cluster: ReassigningCluster) -> None:
     ],
     ids=["deleted", "recreated", "replaced", "changed"],
 )
-async def test_interference_is_skipped_and_reported(
+async def test_batched_reassignment_skips_and_reports_partitions_changed_by_someone_else(
     cluster: ReassigningCluster, interfere: Callable[[ReassigningCluster], None], note: str
 ) -> None:
     moves = [*cluster.plan(TO_FOUR, TO_FOUR), *cluster.plan(TO_FOUR, topic="last")]
@@ -478,7 +502,9 @@ async def test_interference_is_skipped_and_reported(
     assert (cluster.row(("last", 0)).replicas, cluster.throttles) == ((1, 4), {})
 
 
-async def test_a_cancelled_replica_that_metadata_still_lists_is_not_done(cluster: ReassigningCluster) -> None:
+async def test_reassignment_is_not_treated_as_done_when_metadata_still_lists_a_cancelled_replica(
+    cluster: ReassigningCluster,
+) -> None:
     def cancel_with_stale_metadata() -> None:
         if cluster.ticks == 2:
             cluster.copying.clear()
@@ -490,7 +516,9 @@ async def test_a_cancelled_replica_that_metadata_still_lists_is_not_done(cluster
     assert evidence.unseen.startswith("Stopped after 0 of 1 partition: someone else cancelled")
 
 
-async def test_a_move_does_not_start_while_its_topic_cannot_be_throttled(cluster: ReassigningCluster) -> None:
+async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled(
+    cluster: ReassigningCluster,
+) -> None:
     moves = cluster.plan(TO_FOUR)
     topics, throttled = dict(cluster.topics), list[bool]()
 
@@ -504,7 +532,7 @@ async def test_a_move_does_not_start_while_its_topic_cannot_be_throttled(cluster
     assert (throttled, evidence.is_whole, cluster.throttles) == ([True], True, {})
 
 
-async def test_one_response_without_the_topic_does_not_end_a_running_move(
+async def test_running_reassignment_survives_one_metadata_response_without_its_topic(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def read_topics(admin: ReassigningCluster, moves: list[Move]) -> object:
@@ -516,20 +544,24 @@ async def test_one_response_without_the_topic_does_not_end_a_running_move(
     assert (evidence.done, cluster.throttles) == ("Reassigned 1 partition.", {})
 
 
-async def test_a_new_preferred_leader_is_elected_and_other_leaders_stay(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_elects_a_new_preferred_leader_and_leaves_other_leaders(
+    cluster: ReassigningCluster,
+) -> None:
     moves = cluster.plan(((1, 2), (4, 1)), ((1, 2), (2, 1)), ((1, 2, 3), (1, 2, 4)))
     cluster.edit(THIRD, leader=2)
     await cluster.run(moves)
     assert [cluster.row(move.partition).leader for move in moves] == [4, 2, 2]
 
 
-async def test_a_failed_election_is_reported(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_reports_a_failed_leader_election(cluster: ReassigningCluster) -> None:
     cluster.codes[ApiKey.ELECT_LEADERS] = ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
     evidence = await cluster.run(cluster.plan(((1, 2), (4, 1))))
     assert evidence.notes[0].endswith("could not be elected. To try again, run: ktui partition elect orders")
 
 
-async def test_a_refused_move_is_tried_twice_and_then_skipped(cluster: ReassigningCluster) -> None:
+async def test_refused_partition_reassignment_is_tried_twice_and_then_skipped(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
     changes: list[ApiKey] = []
     cluster.after_change = changes.append
@@ -546,7 +578,7 @@ async def test_a_refused_move_is_tried_twice_and_then_skipped(cluster: Reassigni
         (ApiKey.INCREMENTAL_ALTER_CONFIGS, ErrorCode.POLICY_VIOLATION, RequestError),
     ],
 )
-async def test_a_run_that_is_refused_at_once_leaves_nothing_behind(
+async def test_batched_reassignment_that_is_refused_at_once_leaves_nothing_behind(
     cluster: ReassigningCluster, api: ApiKey, code: int, error: type[Exception]
 ) -> None:
     cluster.codes[api], cluster.wait_s = code, 10
@@ -555,7 +587,9 @@ async def test_a_run_that_is_refused_at_once_leaves_nothing_behind(
     assert (cluster.throttles, list(cluster.state_folder.rglob("*.json"))) == ({}, [])
 
 
-async def test_a_run_that_is_refused_midway_can_be_resumed(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_that_is_refused_midway_can_be_resumed(
+    cluster: ReassigningCluster,
+) -> None:
     refusal = {ApiKey.INCREMENTAL_ALTER_CONFIGS: ErrorCode.TOPIC_AUTHORIZATION_FAILED}
     on_first_start(cluster, lambda: cluster.codes.update(refusal))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
@@ -566,13 +600,15 @@ async def test_a_run_that_is_refused_midway_can_be_resumed(cluster: ReassigningC
     assert cluster.journal() is not None
 
 
-async def test_the_run_stops_when_the_address_leads_to_another_cluster(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_stops_when_the_address_leads_to_another_cluster(
+    cluster: ReassigningCluster,
+) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "cluster_id", "cluster-b"))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
     assert (cluster.started, evidence.is_seen) == ([FIRST], False)
     assert "belongs to cluster cluster-a, but this is cluster cluster-b" in evidence.unseen
 
 
-async def test_without_a_throttle_no_config_is_touched(cluster: ReassigningCluster) -> None:
+async def test_unthrottled_batched_reassignment_changes_no_config(cluster: ReassigningCluster) -> None:
     await cluster.run(cluster.plan(TO_FOUR), BatchSettings(None))
     assert (cluster.started, cluster.settings) == ([FIRST], {})

@@ -59,7 +59,7 @@ def saved(cluster: ReassigningCluster) -> MoveJournal:
 
 
 @pytest.mark.parametrize(("keeps_lower", "during"), [(True, 200), (False, 5_000)])
-async def test_an_existing_rate_is_raised_only_on_request_and_restored(
+async def test_existing_throttle_rate_is_raised_only_on_request_and_restored(
     cluster: ReassigningCluster, keeps_lower: bool, during: int
 ) -> None:
     cluster.settings = {"1": rates(200), "2": rates(9_000)}
@@ -72,7 +72,9 @@ async def test_an_existing_rate_is_raised_only_on_request_and_restored(
     assert cluster.throttles == {"1": rates(200), "2": rates(9_000)}
 
 
-async def test_a_rate_that_someone_lowered_survives_a_resume_and_the_end(cluster: ReassigningCluster) -> None:
+async def test_throttle_rate_lowered_by_someone_else_survives_the_resume_and_end_of_a_reassignment(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.settings = {"1": rates(9_000)}
     at_ticks(cluster, {2: lambda: cluster.settings["1"].update(rates(10)), 4: kill})
     with pytest.raises(KilledError):
@@ -83,7 +85,7 @@ async def test_a_rate_that_someone_lowered_survives_a_resume_and_the_end(cluster
 
 
 @pytest.mark.parametrize("owner", ["1", "orders"])
-async def test_a_removed_throttle_is_set_again_once_and_then_pauses_the_run(
+async def test_batched_reassignment_restores_a_removed_throttle_once_and_then_pauses(
     cluster: ReassigningCluster, owner: str
 ) -> None:
     removed: list[dict[str, str]] = []
@@ -113,7 +115,7 @@ async def test_throttle_removal_spread_across_brokers_counts_as_one_removal(
 
 
 @pytest.mark.parametrize(("limit", "used"), [(0.85, 86), (1.0, 99)])
-async def test_moves_to_a_disk_that_fills_up_are_cancelled(
+async def test_partition_moves_to_a_disk_that_fills_up_are_cancelled(
     cluster: ReassigningCluster, limit: float, used: int
 ) -> None:
     at_ticks(cluster, {3: lambda: cluster.other_bytes.update({3: used * SIZE})})
@@ -124,7 +126,7 @@ async def test_moves_to_a_disk_that_fills_up_are_cancelled(
 
 
 @pytest.mark.parametrize(("full", "replicas"), [("/a", (1, 2)), ("/b", (3, 2))])
-async def test_only_the_directory_of_the_new_replica_counts(
+async def test_reassignment_disk_limit_checks_only_the_log_directory_of_the_new_replica(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, full: str, replicas: tuple[int, ...]
 ) -> None:
     def describe(*_: object) -> Mapping[str, Any]:
@@ -147,18 +149,22 @@ async def test_only_the_directory_of_the_new_replica_counts(
     assert cluster.row(FIRST).replicas == replicas
 
 
-async def test_a_small_move_to_a_nearly_full_disk_is_not_cancelled(cluster: ReassigningCluster) -> None:
+async def test_small_reassignment_to_a_nearly_full_disk_is_not_cancelled(cluster: ReassigningCluster) -> None:
     cluster.other_bytes, cluster.sizes = {3: 99 * SIZE}, {FIRST: SIZE // 10}
     evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, limit=1))
     assert (evidence.is_whole, cluster.started) == (True, [FIRST])
 
 
-async def test_only_the_disks_that_receive_a_replica_count(cluster: ReassigningCluster) -> None:
+async def test_reassignment_disk_limit_checks_only_disks_that_receive_a_replica(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.other_bytes = dict.fromkeys((1, 2), 98 * SIZE)
     assert ((await cluster.run(cluster.plan(OFF_ONE))).is_whole, cluster.started) == (True, [FIRST])
 
 
-async def test_the_limit_does_not_cost_a_partition_an_in_sync_replica(cluster: ReassigningCluster) -> None:
+async def test_reassignment_disk_limit_does_not_cost_a_partition_an_in_sync_replica(
+    cluster: ReassigningCluster,
+) -> None:
     moves = cluster.plan(OFF_ONE)
     cluster.stop(2)
     cluster.edit(FIRST, isr=(1,))
@@ -188,7 +194,7 @@ def give_disks(cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, fre
     monkeypatch.setattr(cluster, "_describe_log_dirs", describe)
 
 
-async def test_every_disk_of_an_empty_broker_is_filled(
+async def test_batched_reassignment_uses_every_disk_of_an_empty_broker(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     paths = "/a", "/b", "/c", "/d"
@@ -198,7 +204,7 @@ async def test_every_disk_of_an_empty_broker_is_filled(
     assert (evidence.done, evidence.notes) == ("Reassigned 4 partitions.", ())
 
 
-async def test_a_move_avoids_a_directory_that_was_above_the_limit_from_the_start(
+async def test_reassignment_avoids_a_directory_that_was_above_the_limit_from_the_start(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     give_disks(cluster, monkeypatch, {"/a": SIZE // 10, "/b": 2 * SIZE})
@@ -206,13 +212,17 @@ async def test_a_move_avoids_a_directory_that_was_above_the_limit_from_the_start
     assert (evidence.is_whole, cluster.named_dirs) == (True, {(3, FIRST): "/b"})
 
 
-async def test_directories_that_share_a_disk_stay_under_the_limit(cluster: ReassigningCluster) -> None:
+async def test_directories_that_share_a_disk_stay_under_the_reassignment_disk_limit(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.directories, cluster.other_bytes = ("/a", "/b"), {3: 84 * SIZE}
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
     assert (evidence.is_whole, cluster.started) == (False, [FIRST])
 
 
-async def test_cancelling_all_moves_stops_the_run_until_it_is_resumed(cluster: ReassigningCluster) -> None:
+async def test_cancelling_all_partition_moves_stops_a_batched_reassignment_until_it_is_resumed(
+    cluster: ReassigningCluster,
+) -> None:
     def cancel_all() -> None:
         for key in list(cluster.copying):
             cluster.reassign(key, None)
@@ -224,7 +234,9 @@ async def test_cancelling_all_moves_stops_the_run_until_it_is_resumed(cluster: R
     assert (await run_moves(cluster.context, saved(cluster))).done == "Reassigned 3 partitions."
 
 
-async def test_cancelling_one_of_several_moves_skips_only_that_one(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_skips_only_the_partition_whose_move_was_cancelled(
+    cluster: ReassigningCluster,
+) -> None:
     at_ticks(cluster, {3: lambda: cluster.reassign(FIRST, None)})
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
     assert evidence.notes == ("Skipped orders-0: someone else cancelled the reassignment.",)
@@ -232,7 +244,7 @@ async def test_cancelling_one_of_several_moves_skips_only_that_one(cluster: Reas
 
 
 @pytest.mark.parametrize("isr", [(1, 2), (1,)])
-async def test_a_resume_overrules_an_earlier_cancellation(
+async def test_resuming_a_batched_reassignment_overrides_an_earlier_cancellation(
     cluster: ReassigningCluster, isr: tuple[int, ...]
 ) -> None:
     moves = cluster.plan(OFF_ONE)
@@ -245,7 +257,7 @@ async def test_a_resume_overrules_an_earlier_cancellation(
     assert (evidence.notes, cluster.row(FIRST).replicas) == ((), (3, 2))
 
 
-async def test_abandoning_a_run_restores_the_replica_order_or_gives_the_command(
+async def test_abandoning_a_batched_reassignment_restores_the_replica_order_or_gives_the_command(
     cluster: ReassigningCluster,
 ) -> None:
     at_ticks(cluster, {2: kill})
@@ -259,7 +271,7 @@ async def test_abandoning_a_run_restores_the_replica_order_or_gives_the_command(
     assert evidence.notes[0].endswith("ktui partition reassign --assignment orders:1=1:2")
 
 
-async def test_a_drain_continues_when_its_broker_dies_and_lists_what_remains(
+async def test_broker_drain_continues_when_its_broker_dies_and_lists_what_remains(
     cluster: ReassigningCluster,
 ) -> None:
     def die() -> None:
@@ -279,7 +291,9 @@ async def test_a_drain_continues_when_its_broker_dies_and_lists_what_remains(
     assert "still has 1 replica (orders-0)" in evidence.notes[-1]
 
 
-async def test_the_rollback_file_omits_deleted_and_recreated_topics(cluster: ReassigningCluster) -> None:
+async def test_reassignment_rollback_file_omits_deleted_and_recreated_topics(
+    cluster: ReassigningCluster,
+) -> None:
     def interfere(key: tuple[str, int]) -> None:
         if key == FIRST:
             del cluster.topics["deleted"]
@@ -293,7 +307,7 @@ async def test_the_rollback_file_omits_deleted_and_recreated_topics(cluster: Rea
     assert evidence.rollback_options == ("--throttle", "5000", "--max-moves", "1", "--limit", "85")
 
 
-async def test_an_outage_is_one_pause_although_its_errors_vary(
+async def test_batched_reassignment_pauses_once_for_an_outage_although_its_errors_vary(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail() -> None:
@@ -305,7 +319,9 @@ async def test_an_outage_is_one_pause_although_its_errors_vary(
     assert len({report for report in cluster.reports if report.startswith("Paused")}) == 1
 
 
-async def test_an_old_replica_that_stays_on_disk_is_named(cluster: ReassigningCluster) -> None:
+async def test_batched_reassignment_reports_an_old_replica_that_stays_on_disk(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.strays = {(1, SECOND)}
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
     assert evidence.is_whole

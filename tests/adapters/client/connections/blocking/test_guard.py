@@ -102,7 +102,7 @@ def zookeeper_with(*brokers: int, cluster_id: str = CLUSTER_ID) -> guard.ReadReg
     return read
 
 
-async def test_repeated_commands_block_one_handler_per_broker() -> None:
+async def test_zookeeper_outage_guard_lets_repeated_commands_block_one_request_handler_per_broker() -> None:
     async with stub_cluster(2) as cluster:
         cluster.zookeeper_up.clear()
         for _ in range(4):
@@ -112,7 +112,7 @@ async def test_repeated_commands_block_one_handler_per_broker() -> None:
         assert cluster.most_blocked == 1
 
 
-async def test_a_killed_process_leaves_the_broker_protected() -> None:
+async def test_zookeeper_outage_guard_still_protects_a_broker_after_its_process_is_killed() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.zookeeper_up.clear()
         process = await other_process(cluster, 1)
@@ -131,7 +131,7 @@ async def test_a_killed_process_leaves_the_broker_protected() -> None:
         assert cluster.most_blocked == 1
 
 
-async def test_concurrent_processes_take_turns_on_a_healthy_broker() -> None:
+async def test_zookeeper_outage_guard_serializes_concurrent_processes_on_a_healthy_broker() -> None:
     async with stub_cluster() as cluster:
         cluster.response_delay_s = 0.005
         processes = [await other_process(cluster, 20) for _ in range(3)]
@@ -148,7 +148,7 @@ async def test_concurrent_processes_take_turns_on_a_healthy_broker() -> None:
         ApiKey.CREATE_ACLS, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, ApiKey.DELETE_ACLS, ApiKey.FIND_COORDINATOR,
     ],
 )  # fmt: skip
-async def test_all_blocking_requests_share_the_limit(api: ApiKey) -> None:
+async def test_zookeeper_outage_guard_applies_one_limit_to_all_blocking_requests(api: ApiKey) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         with pytest.raises(RequestWithheldError, match=f"{api.title} not sent"):
@@ -166,7 +166,9 @@ async def test_all_blocking_requests_share_the_limit(api: ApiKey) -> None:
         (ApiKey.LIST_PARTITION_REASSIGNMENTS, b""),
     ],
 )
-async def test_requests_that_need_no_zookeeper_are_still_sent(api: ApiKey, body: bytes) -> None:
+async def test_zookeeper_outage_guard_still_sends_requests_that_need_no_zookeeper(
+    api: ApiKey, body: bytes
+) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         cluster.zookeeper_up.set()
@@ -174,7 +176,7 @@ async def test_requests_that_need_no_zookeeper_are_still_sent(api: ApiKey, body:
         assert await link_to(pool).request(api, 1, body, is_flexible=False)
 
 
-async def test_a_producer_asks_an_old_broker_for_its_id_only_through_the_guard() -> None:
+async def test_producer_id_request_to_an_old_broker_goes_through_the_zookeeper_outage_guard() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_before_3_6 = cluster.has_internal_topics = True
         await abandon_request(cluster)
@@ -183,7 +185,9 @@ async def test_a_producer_asks_an_old_broker_for_its_id_only_through_the_guard()
         assert cluster.count(ApiKey.INIT_PRODUCER_ID) == 0
 
 
-async def test_kraft_brokers_cost_no_request_and_no_file(state_directory: Path) -> None:
+async def test_zookeeper_outage_guard_costs_no_request_or_file_on_kraft_brokers(
+    state_directory: Path,
+) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_kraft = True
         await describe(link_to(pool))
@@ -191,7 +195,9 @@ async def test_kraft_brokers_cost_no_request_and_no_file(state_directory: Path) 
     assert not await asyncio.to_thread(state_directory.exists)
 
 
-async def test_the_late_response_frees_the_broker(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_zookeeper_outage_guard_releases_a_broker_when_the_late_response_arrives(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(guard, "OVERDUE_S", 0)
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await link_to(pool).versions()
@@ -206,7 +212,9 @@ async def test_the_late_response_frees_the_broker(monkeypatch: pytest.MonkeyPatc
         await describe(link_to(pool))
 
 
-async def test_closing_waits_for_a_response_on_its_way(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_closing_the_zookeeper_outage_guard_waits_for_an_in_flight_response(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(guard, "DRAIN_S", PROCESS_PATIENCE_S)
     async with stub_cluster() as cluster:
         async with pool_for(cluster) as pool:
@@ -215,7 +223,7 @@ async def test_closing_waits_for_a_response_on_its_way(monkeypatch: pytest.Monke
         assert unanswered_brokers(CLUSTER_ID) == []
 
 
-async def test_closing_fails_an_open_request_instead_of_cancelling_it() -> None:
+async def test_closing_the_zookeeper_outage_guard_fails_an_open_request_instead_of_cancelling_it() -> None:
     async with stub_cluster() as cluster:
         cluster.zookeeper_up.clear()
         async with pool_for(cluster) as pool:
@@ -250,7 +258,7 @@ async def test_only_a_real_controller_election_proves_zookeeper_recovery(
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 1 + is_evidence
 
 
-async def test_another_broker_serves_the_read_and_later_proves_recovery(
+async def test_zookeeper_outage_guard_reads_from_another_broker_which_later_proves_recovery(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -269,7 +277,7 @@ async def test_another_broker_serves_the_read_and_later_proves_recovery(
         assert unanswered_brokers(CLUSTER_ID) == []
 
 
-async def test_an_address_that_is_not_advertised_counts_against_every_broker() -> None:
+async def test_zookeeper_outage_guard_counts_an_unadvertised_address_against_every_broker() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await abandon_request(cluster)
@@ -282,7 +290,7 @@ async def test_an_address_that_is_not_advertised_counts_against_every_broker() -
             await describe(link_to(pool, 2))
 
 
-async def test_another_brokers_view_is_no_evidence_for_an_unidentified_broker() -> None:
+async def test_zookeeper_outage_guard_ignores_another_brokers_view_of_an_unidentified_broker() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         async with pool_for(cluster) as other:
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
@@ -291,7 +299,7 @@ async def test_another_brokers_view_is_no_evidence_for_an_unidentified_broker() 
             await describe(pool.link(2, Lane.BULK, timeout_s=5))
 
 
-async def test_a_request_queues_at_an_advertised_address_if_all_brokers_are_busy(
+async def test_zookeeper_outage_guard_queues_at_an_advertised_address_if_all_brokers_are_busy(
     state_directory: Path,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
@@ -312,7 +320,7 @@ async def test_a_request_queues_at_an_advertised_address_if_all_brokers_are_busy
     assert not await asyncio.to_thread(lambda: list(state_directory.rglob("any.json")))
 
 
-async def test_waiting_for_one_broker_does_not_poll_the_slots_of_others(
+async def test_zookeeper_outage_guard_does_not_poll_other_brokers_while_waiting_for_one(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -332,14 +340,14 @@ async def test_waiting_for_one_broker_does_not_poll_the_slots_of_others(
         await request
 
 
-async def test_a_cluster_that_is_reached_only_through_an_alias_is_still_read() -> None:
+async def test_zookeeper_outage_guard_still_reads_a_cluster_reached_only_through_an_alias() -> None:
     async with stub_cluster(2) as cluster:
         pool = BrokerPool([cluster.alias])
         await describe(pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
         await pool.close()
 
 
-async def test_nothing_is_sent_unless_the_configured_zookeeper_confirms_the_broker() -> None:
+async def test_no_blocking_request_is_sent_unless_the_configured_zookeeper_confirms_the_broker() -> None:
     async def is_down() -> Registrations:
         raise NoResponseError("connection refused")
 
@@ -355,7 +363,7 @@ async def test_nothing_is_sent_unless_the_configured_zookeeper_confirms_the_brok
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
 
 
-async def test_registration_that_outlasts_the_session_timeout_proves_recovery(
+async def test_broker_registration_that_outlasts_the_session_timeout_proves_zookeeper_recovery(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
@@ -368,7 +376,9 @@ async def test_registration_that_outlasts_the_session_timeout_proves_recovery(
         await describe(link_to(pool))
 
 
-async def test_the_limit_holds_per_process_without_a_writable_state_directory(state_directory: Path) -> None:
+async def test_zookeeper_outage_guard_limits_per_process_without_a_writable_state_directory(
+    state_directory: Path,
+) -> None:
     await asyncio.to_thread(state_directory.touch)  # a file in its place stops root too
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await describe(link_to(pool))
@@ -380,7 +390,9 @@ async def test_the_limit_holds_per_process_without_a_writable_state_directory(st
         await describe(link_to(pool))
 
 
-async def test_a_record_that_cannot_be_cleared_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_zookeeper_outage_guard_ignores_a_state_record_that_cannot_be_cleared(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     def refuse(*_: object) -> int:
         raise OSError(errno.EROFS, "Read-only file system")
 
@@ -391,7 +403,9 @@ async def test_a_record_that_cannot_be_cleared_is_ignored(monkeypatch: pytest.Mo
         await describe(link_to(pool))
 
 
-async def test_a_damaged_record_still_protects_the_broker(state_directory: Path) -> None:
+async def test_zookeeper_outage_guard_still_protects_a_broker_if_its_state_record_is_corrupt(
+    state_directory: Path,
+) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         (record,) = await asyncio.to_thread(lambda: list(state_directory.rglob("1.json")))

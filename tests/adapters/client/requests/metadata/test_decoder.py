@@ -66,14 +66,14 @@ def test_replica_list_with_a_multi_byte_length_is_decoded(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_identical_response_reports_no_changes(version: int) -> None:
+def test_metadata_decoder_reports_no_changes_for_an_identical_response(version: int) -> None:
     decoder, data = MetadataDecoder(), answer(version, random_topics(random.Random(5), 50))
     assert len(decode_all(decoder, data, version).changed) == 50
     again = decode_all(decoder, data, version)
     assert (again.changed, again.removed, again.topic_count) == ([], [], 50)
 
 
-def test_only_changed_topics_are_reported() -> None:
+def test_metadata_decoder_reports_only_changed_topics() -> None:
     decoder = MetadataDecoder()
     topics = [topic(name, 3) for name in "abcdefgh"]
     decode_all(decoder, answer(LATEST, topics))
@@ -84,7 +84,7 @@ def test_only_changed_topics_are_reported() -> None:
     assert result.removed == []
 
 
-def test_reordered_topics_are_not_reported_as_changed() -> None:
+def test_metadata_decoder_does_not_report_reordered_topics_as_changed() -> None:
     decoder, topics = MetadataDecoder(), [topic(f"t{n}", 3) for n in range(50)]
     decode_all(decoder, answer(LATEST, topics))
     random.Random(3).shuffle(topics)
@@ -94,7 +94,7 @@ def test_reordered_topics_are_not_reported_as_changed() -> None:
 
 @pytest.mark.thorough_except("0", "1", "2", "3")
 @pytest.mark.parametrize("seed", range(20))
-def test_incremental_changes_add_up_to_a_fresh_decode(seed: int) -> None:
+def test_incremental_metadata_changes_add_up_to_a_fresh_decode(seed: int) -> None:
     rng, decoder = random.Random(seed), MetadataDecoder()
     cluster = {one.name: one for one in random_topics(rng, 30)}
     known: dict[str, list[Partition]] = {}
@@ -126,7 +126,7 @@ def test_a_partition_without_a_leader_is_offline_and_one_without_a_listener_is_u
     assert result.partition_errors == {72: 1, 9: 1}
 
 
-def test_errors_persist_until_the_topic_changes() -> None:
+def test_topic_metadata_errors_persist_until_the_topic_changes() -> None:
     decoder = MetadataDecoder()
     ill = answer(LATEST, [topic("a", 2), T("b", error=29), T("c", (P(0, leader=-1, error=72),))])
     for _ in range(2):
@@ -140,20 +140,20 @@ def test_errors_persist_until_the_topic_changes() -> None:
     assert (result.topic_errors, result.partition_errors, sorted(result.removed)) == ({}, {}, ["b", "c"])
 
 
-def test_a_topic_with_an_error_is_neither_changed_nor_removed() -> None:
+def test_metadata_decoder_reports_a_topic_with_an_error_as_neither_changed_nor_removed() -> None:
     decoder = MetadataDecoder()
     decode_all(decoder, answer(LATEST, [topic("a", 2), topic("b", 2)]))
     result = decode_all(decoder, answer(LATEST, [topic("a", 2), T("b", error=5)]))
     assert (result.changed, result.removed, result.topic_errors) == ([], [], {"b": 5})
 
 
-def test_missing_partitions_are_not_loaded() -> None:
+def test_partitions_missing_from_metadata_are_marked_not_loaded() -> None:
     result = decode_all(MetadataDecoder(), answer(LATEST, [T("t", (P(3), P(1)))]))
     assert [row.is_loaded for row in rows(result.changed[0])] == [False, True, False, True]
 
 
 @pytest.mark.parametrize("indexes", [(0, 0), (0, -1), (2_000_000,), (0, 2_000_000)])
-def test_impossible_partitions_are_refused(indexes: tuple[int, ...]) -> None:
+def test_metadata_decoder_rejects_impossible_partitions(indexes: tuple[int, ...]) -> None:
     with pytest.raises(ProtocolError):
         decode_all(MetadataDecoder(), answer(LATEST, [T("t", tuple(P(index) for index in indexes))]))
 
@@ -163,7 +163,7 @@ def test_duplicate_topic_in_a_response_is_a_protocol_error() -> None:
         decode_all(MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("a", 2)]))
 
 
-def test_truncated_response_leaves_the_cache_unchanged() -> None:
+def test_truncated_metadata_response_leaves_the_cache_unchanged() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, good)
     other = answer(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
@@ -172,13 +172,13 @@ def test_truncated_response_leaves_the_cache_unchanged() -> None:
     assert decode_all(decoder, good).changed == []
 
 
-def test_trailing_bytes_are_ignored() -> None:
+def test_metadata_decoder_ignores_trailing_bytes() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     assert [state.name for state in decode_all(decoder, good + b"\0").changed] == ["a", "b"]
     assert decode_all(decoder, good + b"\xff\xff").changed == []
 
 
-def test_top_level_error_leaves_the_cache_unchanged() -> None:
+def test_top_level_metadata_error_leaves_the_cache_unchanged() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
     decode_all(decoder, good)
     with pytest.raises(RequestError, match="bootstrap") as caught:
@@ -188,14 +188,14 @@ def test_top_level_error_leaves_the_cache_unchanged() -> None:
     assert (result.changed, result.removed) == ([], [])
 
 
-def test_clear_cache_reports_all_topics_again() -> None:
+def test_metadata_decoder_reports_all_topics_again_after_its_cache_is_cleared() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
     decode_all(decoder, data)
     decoder.clear_cache()
     assert len(decode_all(decoder, data).changed) == 1
 
 
-def test_decoding_named_topics_leaves_the_cache_unchanged() -> None:
+def test_decoding_metadata_for_specific_topics_leaves_the_cache_unchanged() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, data)
     part = RawMetadata(LATEST, answer(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
@@ -212,7 +212,7 @@ def test_authorized_operations_are_decoded_where_present() -> None:
     assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
 
 
-def test_a_topic_of_many_partitions_is_read_in_steps() -> None:
+def test_metadata_decoder_reads_a_topic_with_many_partitions_incrementally() -> None:
     data = answer(
         LATEST, [topic("big", 30_000), T("mixed", tuple(P(n, isr=(1, 2)[: n % 3]) for n in range(5000)))]
     )
@@ -239,7 +239,7 @@ def topic_with_down_broker(partitions: int) -> T:
     return T("orders", tuple(P(i, 1, 5, *sets[i % 2]) for i in range(partitions)))
 
 
-def test_down_broker_does_not_make_decoding_much_more_expensive() -> None:
+def test_down_broker_does_not_make_metadata_decoding_much_more_expensive() -> None:
     """The ISRs then differ in size, and decoding partition by partition takes four times as
     long.
     """
@@ -255,7 +255,7 @@ def test_down_broker_does_not_make_decoding_much_more_expensive() -> None:
     assert calls[1] < 1.5 * calls[0]
 
 
-def test_topics_are_delivered_in_parts_during_decoding() -> None:
+def test_topics_are_delivered_in_parts_during_metadata_decoding() -> None:
     topics, parts = random_topics(random.Random(5), 2_000), []
     steps = MetadataDecoder().decode_all(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
     result = run_steps_sync(steps)
@@ -265,7 +265,9 @@ def test_topics_are_delivered_in_parts_during_decoding() -> None:
 
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("follows_offline_replica", [False, True])
-def test_a_last_topic_with_a_shrunken_isr_is_decoded(version: int, follows_offline_replica: bool) -> None:
+def test_metadata_decoder_reads_a_last_topic_with_a_shrunken_isr(
+    version: int, follows_offline_replica: bool
+) -> None:
     """Partitions as long as the first one would extend past the end of the response."""
     before = [T("a", (P(0), P(1, isr=(1, 2), offline=(3,))))] if follows_offline_replica else []
     data = answer(version, [*before, T("last", (P(0), P(1, isr=(1,))))])

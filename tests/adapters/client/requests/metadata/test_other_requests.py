@@ -28,7 +28,7 @@ def test_metadata_request_encodes_all_topics_and_no_topics(version: int) -> None
 
 
 @pytest.mark.parametrize("version", range(4, 14))
-def test_named_topics_are_never_created(version: int) -> None:
+def test_metadata_request_for_specific_topics_never_creates_them(version: int) -> None:
     request = read(version, encode_metadata(version, ["a", "ü" * 200]))
     assert [topic.name for topic in request.topics] == ["a", "ü" * 200]
     assert request.allow_auto_topic_creation is False
@@ -42,13 +42,13 @@ def test_metadata_request_can_include_authorized_operations(version: int) -> Non
 
 
 @pytest.mark.parametrize("version", [1, 2, 3])
-def test_names_are_not_sent_to_brokers_that_might_create_them(version: int) -> None:
+def test_topic_names_are_not_sent_to_brokers_that_might_auto_create_them(version: int) -> None:
     with pytest.raises(NotSupportedError):
         encode_metadata(version, ["a"])
 
 
 @pytest.mark.parametrize(("offered", "used"), [((0, 9), 9), ((0, 13), 13), ((0, 20), 13), ((0, 1), 1)])
-async def test_the_highest_common_version_is_used(offered: tuple[int, int], used: int) -> None:
+async def test_metadata_request_uses_the_highest_common_version(offered: tuple[int, int], used: int) -> None:
     link = ScriptedLink({3: VersionRange(*offered)}, [b"answer"])
     raw = await fetch_metadata(link, None)
     assert (raw.version, raw.data) == (used, b"answer")

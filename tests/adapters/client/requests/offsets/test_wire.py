@@ -96,7 +96,7 @@ def test_truncated_list_offsets_response_is_always_rejected(version: int) -> Non
     assert as_rows(decoded(version, data + b"\0").answer) == as_rows(decoded(version, data).answer)
 
 
-def test_tagged_fields_are_skipped() -> None:
+def test_list_offsets_decoder_skips_tagged_fields() -> None:
     plain = answer(9, [("a", [Row(0, 5), Row(1, 6)])])
     first_entry_ends = plain.index(b"a") + 2 + offsets_format(9).width
     tagged = plain[: first_entry_ends - 1] + b"\x01\x00\x02hi" + plain[first_entry_ends:]
@@ -107,7 +107,7 @@ def test_tagged_fields_are_skipped() -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_responses_that_differ_only_in_offsets_share_their_rows(version: int) -> None:
+def test_list_offsets_responses_that_differ_only_in_offsets_share_their_rows(version: int) -> None:
     rng, answers = random.Random(version), RepeatedResponses(version)
     topics = random_topics(rng, 12)
     rows = []
@@ -134,7 +134,7 @@ CHANGES: list[tuple[str, Topics]] = [
 
 
 @pytest.mark.parametrize(("what", "other"), CHANGES)
-def test_response_that_differs_beyond_offsets_is_fully_decoded(what: str, other: Topics) -> None:
+def test_list_offsets_response_that_differs_beyond_offsets_is_fully_decoded(what: str, other: Topics) -> None:
     answers = RepeatedResponses(9)
     usual = answer(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
     for _ in range(3):
