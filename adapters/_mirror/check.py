@@ -38,6 +38,9 @@ class MirrorCheck:
     async def run(self, source: Side | None, target: Side) -> MirrorReport:
         """Return the flows from the source into the target, or without a source, all that the target can show."""
         unchecked = Unchecked()
+        if source is not None and source.is_same_cluster(target):
+            unchecked.add_same_cluster(source.name, target.name)
+            source = None
         paired = await self._find_flows(source, target, unchecked)
         if not paired:
             return MirrorReport((), unchecked.lines())

@@ -8,11 +8,12 @@ from math import inf
 from typing import Final, TypeAlias
 
 from ktui.adapters._mirror.logs import LogEntry, read_compacted
-from ktui.adapters._mirror.standby import Checkpointed, CheckpointedGroups, as_standby, lacks_consumers
+from ktui.adapters._mirror.standby import Checkpointed, CheckpointedGroups, as_standby
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic, aliases_of, worker_group_alias
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.records.decoding._mirror_records import Checkpoint, decode_checkpoint
 
@@ -69,7 +70,7 @@ async def mark_standby_groups(
     client: KafkaClient, topics: TopicMap, groups: Collection[str], details: Mapping[str, GroupDetail]
 ) -> Mapping[str, GroupDetail]:
     """Mark the standby groups for a command. Nothing is sent unless a topic's or group's name shows MirrorMaker."""
-    if not any(map(lacks_consumers, details.values())):
+    if not any(detail.parts and not has_members(detail) for detail in details.values()):
         return details
     aliases = {*aliases_of(topics, MirrorLog.CHECKPOINTS), *filter(None, map(worker_group_alias, groups))}
     samples = await _sample(client, sorted(aliases))

@@ -50,7 +50,8 @@ class _Votes(NamedTuple):
 
 def flows_into(target: Side, evidence: ClusterEvidence) -> list[PairedFlow]:
     """Return every flow that the target alone can show."""
-    own = min(evidence.aliases, default=None)
+    # Separate MirrorMakers may each have their own alias for the target.
+    own = next(iter(evidence.aliases)) if len(evidence.aliases) == 1 else None
     return [
         _pair(target, alias, own, incoming, {})
         for alias, incoming in sorted(evidence.incoming.items())

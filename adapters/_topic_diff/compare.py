@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 from ktui.adapters._topic_diff.side import Configs, Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
 from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.cluster._mirror_topics import internal_topics
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError
@@ -48,9 +49,14 @@ class Comparison(NamedTuple):
 
 
 def select_topics(source: Side, target: Side, patterns: Sequence[str]) -> list[str]:
-    """Return the topics of either cluster that match any pattern, or all topics, without Kafka's own."""
+    """Return the topics of either cluster that match any pattern, or all topics, without Kafka's own.
+
+    MirrorMaker's internal topics are named after the other cluster and always differ, so only a pattern selects them.
+    """
     names = {topic.name for side in (source, target) for topic in side.topics if not topic.belongs_to_kafka}
-    return sorted(name for name in names if not patterns or any(matches(one, name) for one in patterns))
+    if patterns:
+        return sorted(name for name in names if any(matches(one, name) for one in patterns))
+    return sorted(names.difference(internal_topics(source.topics), internal_topics(target.topics)))
 
 
 async def compare_topics(

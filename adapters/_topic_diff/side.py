@@ -37,6 +37,17 @@ class Side:
     def topics(self) -> TopicMap:
         return self.snapshot.topics
 
+    def is_same_cluster(self, other: Side) -> bool:
+        """Return whether both names lead to one cluster. Its ID is not enough, because templates often fix it."""
+        cluster_id = self.snapshot.cluster_id
+        if cluster_id is None or cluster_id != other.snapshot.cluster_id:
+            return False
+        left, right = (
+            {(broker.host, broker.port) for broker in side.snapshot.brokers if broker.host}
+            for side in (self, other)
+        )
+        return not left.isdisjoint(right)
+
     async def configs(self, names: Sequence[str]) -> dict[str, Configs | AdapterError]:
         """Return all effective configs of each topic, or the reason why they are unknown."""
         found: dict[str, Configs | AdapterError] = {}

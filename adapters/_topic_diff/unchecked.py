@@ -26,6 +26,10 @@ class Unchecked:
         if name is not None:
             self._names[key][name] = None
 
+    def add_same_cluster(self, source: str, target: str) -> None:
+        """Note that there is only one cluster, for example after a DNS name was switched in a failover."""
+        self.add("the source", source, f"it is the same cluster as {target}. Check the addresses of both")
+
     def lines(self) -> tuple[str, ...]:
         """Return a line such as `configs of orders on prod: REASON` for each group of failures."""
         return tuple(self._line(key, reason) for key, reason in self._reasons.items())

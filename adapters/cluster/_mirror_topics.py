@@ -91,6 +91,13 @@ def heartbeat_sources(topics: TopicMap) -> list[str]:
     ]
 
 
+def internal_topics(topics: TopicMap) -> Iterator[str]:
+    """Yield the names of the internal topics that contain an alias."""
+    for log in MirrorLog:
+        aliases = heartbeat_sources(topics) if log is MirrorLog.HEARTBEATS else aliases_of(topics, log)
+        yield from (MirrorTopic(log, alias).name for alias in aliases)
+
+
 def worker_group_alias(group: str) -> str | None:
     """Return the source's alias if a Connect group is named like that of a dedicated MirrorMaker, or None."""
     found = _WORKER_GROUP.fullmatch(group)

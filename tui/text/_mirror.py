@@ -11,9 +11,7 @@ from ktui.adapters.common.formats import counted
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.widgets.text.cells import Tone
 
-TARGET_ONLY: Final = (
-    "Only the target was read. Groups are judged by their last checkpoints, and may miss uncopied records."
-)
+TARGET_ONLY: Final = "Only the target was read. Duplicates are estimates, and groups may miss uncopied records."
 NO_FLOW_ADVICE: Final = (
     "Check the direction, and that you may describe and read MirrorMaker's internal topics."
 )
@@ -72,19 +70,24 @@ def describe_flow(flow: Flow) -> str:
         _FLOW_STATES[flow.is_running],
         "no heartbeat" if heartbeat_age_s is None else f"last heartbeat {age(heartbeat_age_s)} ago",
     ]
+    if not flow.topics:
+        parts.append("no topic mirrored")
     if lossy := sum(topic.has_loss for topic in flow.topics):
         parts.append(f"{counted(lossy, 'topic')} lost records")
     if flow.groups:
         best, label = (Readiness.READY, "ready") if flow.has_source else (Readiness.SYNCED, "synced")
         count = sum(group.readiness is best for group in flow.groups)
         parts.append(f"{number(count)} of {counted(len(flow.groups), 'group')} {label}")
+        if unknown := sum(group.readiness is Readiness.UNKNOWN for group in flow.groups):
+            parts.append(f"{number(unknown)} unknown")
     return f"{flow.source} → {flow.target}: {', '.join(parts)}"
 
 
 def flow_tone(flow: Flow) -> Tone:
     if flow.has_failed:
         return Tone.BAD
-    is_ready = flow.is_running and flow.has_source and all(group.is_ready for group in flow.groups)
+    is_copying = flow.is_running and flow.has_source and flow.topics
+    is_ready = is_copying and all(group.is_ready for group in flow.groups)
     return Tone.GOOD if is_ready else Tone.WARN
 
 
@@ -119,6 +122,12 @@ def topic_tone(topic: MirroredTopic) -> Tone:
     if topic.has_loss:
         return Tone.BAD
     return Tone.WARN if topic.weaknesses else Tone.MUTED if topic.lag is None else Tone.NORMAL
+
+
+def group_figures(flow: Flow, group: StandbyGroup) -> tuple[str, str]:
+    """Return the duplicates and the missed records. Without the source, the duplicates can be far off either way."""
+    is_estimate = not flow.has_source and group.duplicates is not None
+    return f"{'~' if is_estimate else ''}{number(group.duplicates)}", number(group.missed)
 
 
 def group_state(group: StandbyGroup) -> str:

@@ -110,7 +110,9 @@ class PartReader:
         self.undecodable += 1
         if self.undecodable > _MAX_DIAGNOSED:
             return
-        if has_schema and self._schema is not None:
+        if self.form is DataFormat.TEXT and _may_have_internal_records(self._topic):
+            self.reasons[f"they are in an internal format; use --{self.part}-format auto"] += 1
+        elif has_schema and self._schema is not None:
             self.reasons["their schema could not be used"] += 1
         else:
             self.reasons[f"they {describe_data(data, self.part, has_schema=has_schema)}"] += 1

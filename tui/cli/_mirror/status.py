@@ -19,7 +19,6 @@ from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text import _mirror as words
-from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 
 
@@ -131,7 +130,7 @@ def _flow_lines(flow: Flow, *, is_coloured: bool) -> Iterator[str]:
         yield ""
         columns = ("GROUP", "DUPLICATES", "MISSED", "FAILOVER")
         groups = [
-            (safe(group.name), number(group.duplicates), number(group.missed), words.group_state(group))
+            (safe(group.name), *words.group_figures(flow, group), words.group_state(group))
             for group in flow.groups
         ]
         tones = list(map(words.group_tone, flow.groups))

@@ -7,12 +7,14 @@ from contextlib import AsyncExitStack
 from typing import Final
 
 from ktui.adapters._topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
+from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
+from ktui.adapters.cluster._mirror_topics import MirrorLog, aliases_of, remote_topic
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.topic_patterns import matches
 from ktui.tui.cli._two_clusters import NamedCluster, open_named
-from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
@@ -30,6 +32,8 @@ async def diff_topics(
     unchecked = Unchecked()
     async with AsyncExitStack() as stack:
         sides = await gather_pair(open_named(stack, source), open_named(stack, target))
+        if sides[0].is_same_cluster(sides[1]):
+            unchecked.add_same_cluster(source.name, target.name)
         names = select_topics(*sides, patterns)
         differences = (await compare_topics(*sides, {name: name for name in names}, unchecked)).differences
     for pattern in patterns:
@@ -45,9 +49,20 @@ async def diff_topics(
         print_lines([f"No differences in {counted(len(names), 'topic')}."])
     for line in () if as_json else not_checked:
         print_error(f"could not check {line}")
+    if not as_json and _has_renamed_copies(differences, sides[1]):
+        print_note(
+            "MirrorMaker has renamed its copies. ktui mirror status compares them with their originals."
+        )
     if differences:
         return ExitCode.UNHEALTHY
     return ExitCode.NO_CONNECTION if not_checked else ExitCode.DONE
+
+
+def _has_renamed_copies(differences: Sequence[Difference], target: Side) -> bool:
+    """Return whether the target has one of its missing topics under the name that MirrorMaker gives a copy."""
+    aliases = aliases_of(target.topics, MirrorLog.CHECKPOINTS)
+    missing = (one.topic for one in differences if one.kind is DifferenceKind.MISSING)
+    return any(target.topics.get(remote_topic(alias, name)) for name in missing for alias in aliases)
 
 
 def _row(difference: Difference) -> tuple[str, ...]:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 from ktui.adapters._mirror.model import Flow, MirroredTopic, MirrorReport, StandbyGroup
 from ktui.tui.cells.values import text_cell
 from ktui.tui.text import _mirror as words
-from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
@@ -23,7 +23,7 @@ COLUMNS: Final = (
     ColumnSpec("lost", "LOST", 7, Align.RIGHT, rank=1),
     ColumnSpec("duplicates", "DUPLICATES", 10, Align.RIGHT),
     ColumnSpec("missed", "MISSED", 8, Align.RIGHT),
-    ColumnSpec("state", "STATE", 40, grow=True, min_width=18, holds_status=True),
+    ColumnSpec("state", "STATE", 40, grow=True, min_width=19, holds_status=True),
 )
 _BLANK: Final = TextRun("")
 _URGENCY: Final = {Tone.BAD: 0, Tone.WARN: 1, Tone.MUTED: 2}
@@ -49,6 +49,14 @@ class Entry(NamedTuple):
         return words.topic_tone(item) if isinstance(item, MirroredTopic) else words.group_tone(item)
 
 
+def columns(flow_count: int) -> tuple[ColumnSpec, ...]:
+    """Return the columns. Several flows can have the same topics and groups, so FLOW then stays instead of TYPE."""
+    if flow_count < 2:
+        return COLUMNS
+    name, kind, flow, *rest = COLUMNS
+    return name, replace(kind, rank=4), replace(flow, rank=0, leaves=0, min_width=11), *rest
+
+
 def entries(report: MirrorReport) -> list[Entry]:
     """Return the topics and groups of all flows, those with problems first."""
     found = [
@@ -66,7 +74,8 @@ def entry_row(entry: Entry) -> Row:
         ]
         figures, state = (*own, _BLANK, _BLANK), words.topic_state(item)
     else:
-        counts = (TextRun(number(count), value=count) for count in (item.duplicates, item.missed))
+        texts = zip(words.group_figures(flow, item), (item.duplicates, item.missed), strict=True)
+        counts = (TextRun(text, value=count) for text, count in texts)
         figures, state = (_BLANK, _BLANK, _BLANK, *counts), words.group_state(item)
     names = (
         text_cell(item.name),

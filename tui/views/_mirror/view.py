@@ -19,7 +19,7 @@ from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
     from textual.widget import Widget
@@ -64,6 +64,15 @@ class MirrorView(DetailedTableView):
 
     def content(self) -> Sequence[Widget]:
         return (self._summary, *super().content())
+
+    def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
+        return rows.columns(0 if self._result is None else len(self._result.report.flows))
+
+    def show_model(self, model: RowModel) -> None:
+        """Display new rows with the columns for their number of flows."""
+        if (columns := tuple(self.table_columns())) != self.table.columns:
+            self.table.set_columns(columns)
+        super().show_model(model)
 
     async def _check(self, cluster: LiveCluster) -> PeerReport:
         """Run the check. Runs on the feed's thread."""
@@ -144,7 +153,9 @@ class MirrorView(DetailedTableView):
         if self.reader.error is not None:
             return f"Cannot check the flows: {safe(str(self.reader.error)).rstrip('.')}."
         if (result := self._result) is None:
-            return "Checking…" if self.state.newest.is_loaded else super().empty_text(model)
+            if self.state.newest.is_loaded:
+                return "Checking…"
+            return "Not connected yet. If this cluster is down, open :mirror on its standby."
         if result.report.flows:
             return super().empty_text(model) if model.count else "No topic is mirrored yet."
         if result.peer is not None:

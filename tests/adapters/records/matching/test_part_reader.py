@@ -1,0 +1,26 @@
+"""The reasons that a filter gives for data that it cannot decode."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.record import Record, TimestampType
+
+
+@pytest.mark.parametrize(
+    ("topic", "advice"),
+    [
+        ("a.checkpoints.internal", "--value-format auto"),
+        ("__consumer_offsets", "--value-format auto"),
+        ("orders", "--schema-registry"),
+    ],
+)
+def test_internal_records_are_not_mistaken_for_data_with_a_schema(topic, advice):
+    reader = PartReader(topic, RecordPart.VALUE, DataFormat.TEXT, CommandReader(), None)
+    reader.read(Record(topic, 0, 0, -1, TimestampType.NONE, b"key", b"\0\0\0\0\x07\xff\xfe\0\0\0\x01"))
+    [reason] = reader.reasons
+    assert reason.endswith(advice)
