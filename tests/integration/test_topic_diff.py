@@ -70,6 +70,12 @@ def test_topic_diff_ignores_throttles_list_order_and_config_sources(pair: TwoPro
     assert diff(pair, "sa*") == (0, [], [])
 
 
+def test_topic_diff_fails_when_both_sides_are_one_cluster(pair: TwoProfiles) -> None:
+    ran = pair.ktui("topic diff same", target="prod")
+    assert (ran.returncode, ran.stdout) == (2, "")
+    assert "same cluster" in ran.stderr
+
+
 def test_topic_diff_fails_when_its_pattern_matches_no_topic(pair: TwoProfiles) -> None:
     code, differences, not_checked = diff(pair, "same odrers")
     assert (code, differences, len(not_checked)) == (2, [], 1)

@@ -11,7 +11,9 @@ from ktui.adapters.common.formats import counted
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.widgets.text.cells import Tone
 
-TARGET_ONLY: Final = "Only the target was read. Duplicates are estimates, and groups may miss uncopied records."
+TARGET_ONLY: Final = (
+    "Only the target was read. Duplicates are estimates, and groups may miss uncopied records."
+)
 NO_FLOW_ADVICE: Final = (
     "Check the direction, and that you may describe and read MirrorMaker's internal topics."
 )
@@ -35,7 +37,8 @@ _GROUP_TEXTS: Final = {
     ),
     Readiness.AHEAD: (
         "ahead on target",
-        "The group would skip records, because MirrorMaker does not sync a rewind. Reset its offsets on the target.",
+        "The group would skip records, because MirrorMaker does not sync a rewind. "
+        "Unless it has already consumed them on the target, reset its offsets there.",
     ),
     Readiness.OUT_OF_RANGE: (
         "offset out of range",

@@ -71,6 +71,9 @@ async def test_cli_detects_that_a_group_has_consumed_beyond_its_mirror_checkpoin
     topics = kraft([topic("eu.checkpoints.internal")]).topics
     marked = await mark_standby_groups(None, topics, ["billing"], {"billing": stopped("eu.orders")})
     assert marked["billing"].standby_of == source
+    part = GroupPartition("eu.orders", 0, 5, 5, None, status=LagStatus.OK, lag=0, lost=0)
+    caught_up = {"billing": GroupDetail("billing", parts=(part,), read_at=NOW)}
+    assert (await mark_standby_groups(None, topics, ["billing"], caught_up))["billing"].standby_of == source
 
 
 async def test_cluster_without_mirror_maker_gets_no_mirror_status_requests():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -15,6 +15,7 @@ from ktui.adapters._mirror.check import MirrorCheck
 from ktui.adapters._mirror.incoming import FlowHeartbeat, IncomingFlows
 from ktui.adapters._mirror.model import MirrorReport
 from ktui.adapters._topic_diff.side import Side
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui.tui.views._mirror import monitor
@@ -35,14 +36,21 @@ class Peer:
     """The profile `prod`, with the attempts to connect to it and the directions that were checked."""
 
     error: AdapterError | None = None
+    own_error: AdapterError | None = None
+    """The failure of the console's own cluster."""
+    cluster_id: str | None = "other"
     attempts: int = 0
     checked: list[tuple[str | None, str]] = field(default_factory=list)
 
-    async def open(self, _: object, name: str, __: object) -> SimpleNamespace:
+    async def open(self, _: object, name: str, __: object) -> Side:
         self.attempts += 1
         if self.error is not None:
             raise self.error
-        return SimpleNamespace(name=name)
+        return Side(name, CLUSTER.pool, replace(small(), cluster_id=self.cluster_id), 1.0)
+
+    async def metadata(self) -> None:
+        if self.own_error is not None:
+            raise self.own_error
 
     async def run(self, source: Side | None, target: Side) -> MirrorReport:
         self.checked.append((source and source.name, target.name))
@@ -57,6 +65,7 @@ def peer(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Peer:
     peer = Peer()
     monkeypatch.setattr(monitor, "open_side", peer.open)
     monkeypatch.setattr(MirrorCheck, "run", peer.run)
+    monkeypatch.setattr(KafkaClient, "metadata", peer.metadata)
     return peer
 
 
@@ -85,6 +94,30 @@ async def test_mirror_screen_shows_only_the_target_cluster_while_the_source_is_d
     async with opened("mirror prod", "Could not check the cluster prod: no response") as ui:
         assert set(peer.checked) == {(None, "standby")}
         assert "billing" in ui.text
+
+
+async def test_mirror_screen_shows_only_the_peer_while_its_own_cluster_is_down(peer: Peer) -> None:
+    peer.own_error = NoResponseError("no response")
+    async with opened("mirror prod", "Could not check the cluster standby: no response"):
+        assert set(peer.checked) == {(None, "prod")}
+
+
+async def test_mirror_screen_checks_one_direction_for_a_profile_of_its_own_cluster(peer: Peer) -> None:
+    peer.cluster_id = small().cluster_id
+    async with opened("mirror prod", "billing"):
+        assert set(peer.checked) == {("prod", "standby")}
+
+
+@pytest.mark.usefixtures("peer")
+async def test_narrow_mirror_screen_names_each_of_several_flows(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def run(_: MirrorCheck, source: Side, target: Side) -> MirrorReport:
+        flow = replace(MIRROR_REPORT.flows[0], source=source.name[0], target=target.name[0])
+        return MirrorReport((flow,), ())
+
+    monkeypatch.setattr(MirrorCheck, "run", run)
+    async with opened("mirror prod", "billing", size=(80, 24)) as ui:
+        rows = [line.split()[1:4] for line in ui.text.splitlines() if "billing" in line]
+        assert rows == [["p", "→", "s"], ["s", "→", "p"]]
 
 
 async def test_mirror_screen_retries_failed_authentication_only_on_request(peer: Peer) -> None:

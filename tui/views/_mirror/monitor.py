@@ -62,13 +62,24 @@ class MirrorMonitor:
             try:
                 peer = await self._open(stack, config, name)
             except AdapterError as error:
-                alone = await self._checks[name, True].run(None, own)
-                not_checked = (describe_outage(name, error), *alone.not_checked)
-                return PeerReport(name, replace(alone, not_checked=not_checked))
+                return await self._check_alone(name, own, describe_outage(name, error), is_incoming=True)
+            try:
+                await own.client.metadata()  # The console keeps its last snapshot during an outage.
+            except AdapterError as error:
+                return await self._check_alone(
+                    name, peer, describe_outage(own.name, error), is_incoming=False
+                )
             incoming = await self._checks[name, True].run(peer, own)
+            if own.is_same_cluster(peer):
+                return PeerReport(name, incoming)
             outgoing = await self._checks[name, False].run(own, peer)
         not_checked = tuple(dict.fromkeys(incoming.not_checked + outgoing.not_checked))
         return PeerReport(name, MirrorReport(incoming.flows + outgoing.flows, not_checked))
+
+    async def _check_alone(self, name: str, survivor: Side, outage: str, *, is_incoming: bool) -> PeerReport:
+        """Check the flows into the one cluster that still responds."""
+        alone = await self._checks[name, is_incoming].run(None, survivor)
+        return PeerReport(name, replace(alone, not_checked=(outage, *alone.not_checked)))
 
     async def _open(self, stack: AsyncExitStack, config: Config, name: str) -> Side:
         """Connect as the list of clusters does, without prompting. Raises AdapterError."""
