@@ -63,7 +63,7 @@ _SECTIONS: Final = {
         "broker": ("brokers.commands", "Find slow brokers, check safe stops and set log levels"),
         "quorum": ("_quorum.commands", "Describe the KRaft quorum, and add or remove voters"),
         "upgrade": ("upgrades.commands", "Check a migration to KRaft or an upgrade, and finalize features"),
-        "config": ("settings.commands", "Get, set and delete topic and broker configs"),
+        "config": ("settings.commands", "Get, set and delete topic, broker and group configs"),
         "connector": ("connectors.commands", "Manage Kafka Connect connectors"),
         "schema": ("schemas.commands", "Manage Schema Registry subjects and compatibility"),
     },

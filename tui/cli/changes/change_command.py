@@ -184,7 +184,7 @@ def parse_field_values(operation: Operation[Any], given: Mapping[str, Any]) -> d
                 if not field.is_secret:
                     values[field.name] = parse_field_value(field, given.get(field.name), now)
                 continue
-            chosen = [alternative for alternative in field.ways if is_given(given[alternative.name])]
+            chosen = [alternative for alternative in field.ways if is_given(given.get(alternative.name))]
             if len(chosen) > 1 or (field.is_needed and not chosen):
                 raise click.UsageError(_exactly_one_message(field.ways))
             values[field.name] = next(
