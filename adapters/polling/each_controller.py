@@ -18,7 +18,7 @@ from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader
 from ktui.adapters.cluster.events import ControllersAsked
 from ktui.adapters.cluster.model import ControllerProbe, Quorum
-from ktui.adapters.cluster.problems._quorum_replicas import replaced_voters
+from ktui.adapters.cluster.problems._quorum_replicas import is_fetching, replaced_voters
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
@@ -62,6 +62,8 @@ class EachControllerPoller(Poller):
         self._directory_ids: Mapping[int | str | None, str | None] = {}
         self._replaced: set[str | None] = set()
         """The directory IDs of the voters whose node has returned with another disk."""
+        self._absent: set[int] = set()
+        """The voters that the leader in office does not hear from."""
         self._last_results: tuple[ControllerProbe, ...] = ()
 
     def period_s(self) -> float:
@@ -74,10 +76,14 @@ class EachControllerPoller(Poller):
         """
         was_troubled, self._has_leader = self.is_troubled, answer is not None
         self.is_troubled = answer is None or _has_lagging_voter(answer.quorum)
+        self._absent = set() if answer is None else _absent_voters(answer.quorum)
         if answer is not None:
             self._update_voters(answer)
         if self.is_troubled:
             self._is_needed.set()
+        if self.is_troubled and not was_troubled:
+            # The leader has heard from every voter since, so an earlier failure does not date this outage.
+            self._last_results = tuple(last for last in self._last_results if last.answers is not False)
         if self.is_troubled is not was_troubled:
             self.hurry()
 
@@ -147,12 +153,15 @@ class EachControllerPoller(Poller):
         return self.state.controllers.link(address, Lane.READ, timeout_s=RESPONSE_TIMEOUT_S, is_urgent=True)
 
     async def _probe(self, controller: int | None, address: Address | None) -> ControllerProbe:
-        """Query a controller, twice if it has just fallen silent, because an election keeps healthy voters busy."""
+        """Query a controller, twice if it has just fallen silent, because an election keeps healthy voters busy.
+
+        Once is enough if the leader confirms the silence. Far from the cluster, twice can use up a command's timeout.
+        """
         result, is_silent = await self._query_controller(controller, address)
         was_down = any(
             last.address == result.address and last.answers is False for last in self._last_results
         )
-        if is_silent and not was_down:
+        if is_silent and not was_down and controller not in self._absent:
             result, _ = await self._query_controller(controller, address)
         return result
 
@@ -244,6 +253,17 @@ def _has_majority(probes: Sequence[ControllerProbe]) -> bool | None:
 def _has_lagging_voter(quorum: Quorum) -> bool:
     """Return whether any follower in the quorum is not caught up."""
     return any(voter.id != quorum.leader_id and not is_caught_up(voter) for voter in quorum.voters)
+
+
+def _absent_voters(quorum: Quorum) -> set[int]:
+    """Return the followers that have stopped fetching. Those that have yet to find a new leader are not included."""
+    return {
+        voter.id
+        for voter in quorum.voters
+        if voter.id != quorum.leader_id
+        and voter.fetch_age_s is not None
+        and is_fetching(quorum, voter.id) is False
+    }
 
 
 def _controller_address(response: QuorumResponse, controller: int) -> Address | None:

@@ -280,3 +280,34 @@ async def test_a_voter_with_a_new_disk_makes_no_majority_after_the_leader_is_gon
 
     assert [probe.can_vote for probe in last_probes(events).values()] == [True, False, False]
     assert (last_probes(events)[103].directory_id, poll_state.has_majority) == (OLD_DISK, False)
+
+
+@pytest.mark.parametrize(("fetch_age_s", "queries"), [(60.0, 1), (0.25, 2), (None, 2)])
+async def test_silent_voter_is_queried_once_if_the_leader_does_not_hear_from_it_either(
+    controllers: Controllers, fetch_age_s: float | None, queries: int
+) -> None:
+    poll_state, events = state()
+    poller, response = EachControllerPoller(poll_state), quorum_response(behind_s={103: 60.0})
+    *others, lagging = response.quorum.voters
+    voters = (*others, replace(lagging, fetch_age_s=fetch_age_s))
+    controllers.says[ADDRESSES[103]] = NoResponseError("no response within 1 s")
+    poller.learn(replace(response, quorum=replace(response.quorum, voters=voters)))
+    await poller.poll()
+    assert controllers.asked.count(ADDRESSES[103]) == queries
+    assert last_probes(events)[103].answers is False
+
+
+async def test_second_outage_of_a_firewalled_controller_is_not_dated_from_the_first(
+    controllers: Controllers,
+) -> None:
+    poll_state, events = state()
+    poller = EachControllerPoller(poll_state)
+    controllers.says[ADDRESSES[103]] = NoResponseError("no response within 1 s")
+    for response in (quorum_response(behind_s={103: 60.0}), quorum_response()):
+        poller.learn(response)
+        await poller.poll()
+    controllers.now = NOW + 300
+    poller.learn(quorum_response())
+    poller.learn(None)
+    await poller.poll()
+    assert last_probes(events)[103].since == NOW + 300 - 0.25
