@@ -48,6 +48,10 @@ _HANDSHAKE_TIMEOUT_ADVICE: Final = (
     "check the network, the server's load and security.protocol, or raise --timeout"
 )
 """A wrong certificate or password causes a rejection, not a timeout."""
+_SILENT_PORT_ADVICE: Final = (
+    f"check the network and the server's load. If both are fine, {_ADVICE_BY_STEP[ConnectStep.PROTOCOL]}"
+)
+"""A hung broker and a tunnel that has lost its link both accept connections, and then send nothing."""
 _CONNECTION_LIMITS_ADVICE: Final = (
     "If the settings are right, check the broker's max.connections.per.ip, and the connection_creation_rate quota "
     "of this host"
@@ -144,6 +148,8 @@ def connection_advice(
         return _match_advice(reason, kind) or advertised_address_advice(address, also_at)
     if kind is FailureKind.TIMEOUT and step in (ConnectStep.TLS, ConnectStep.SASL):
         return _match_advice(reason, kind) or _HANDSHAKE_TIMEOUT_ADVICE
+    if kind is FailureKind.TIMEOUT and step is ConnectStep.PROTOCOL:
+        return _match_advice(reason, kind) or _SILENT_PORT_ADVICE
     advice = _ADVICE_BY_KIND.get(kind) or _match_advice(reason, kind) or _ADVICE_BY_STEP[step]
     return f"{advice}. {_CONNECTION_LIMITS_ADVICE}" if kind is FailureKind.CLOSED else advice
 

@@ -273,8 +273,8 @@ def _describe_early_close(step: ConnectStep, security: Security) -> str:
     if step is ConnectStep.SASL:
         return "the connection was closed during authentication"
     return (
-        "the connection was closed without a response; the broker is at a connection limit, or this port is not Kafka, "
-        f"or it requires TLS (security.protocol is {security.protocol})"
+        "the connection was closed without a response; this port is not Kafka, or it requires TLS "
+        f"(security.protocol is {security.protocol}), or the broker is at a connection limit"
     )
 
 

@@ -145,10 +145,10 @@ class ConnectionSupply:
         if not is_urgent and (error := self._back_off.active_error()) is not None:
             raise error.with_traceback(None) from None
         if timeout_s <= 0:
-            if (error := self._back_off.error) is not None and error.kind.is_authentication:
-                raise error.with_traceback(
-                    None
-                ) from None  # The caller spent its time waiting for this login.
+            error = self._back_off.error
+            if error is not None and (error.kind.is_authentication or error.is_silent):
+                # The caller spent its time waiting for that attempt, whose error names the step.
+                raise error.with_traceback(None) from None
             raise NoResponseError(f"{self._address}: timed out before a connection could be opened")
         budget_s = max(timeout_s, self.policy.timeout_s)
         attempt = ConnectAttempt(self._address, self.policy.network, partial(self._connect, lane, budget_s))

@@ -10,6 +10,7 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
     ProtocolError,
     ZooKeeperConnectError,
 )
@@ -98,3 +99,9 @@ def test_a_handshake_timeout_does_not_blame_the_credentials(step: ConnectStep) -
     assert "network" in message
     assert "truststore" not in message
     assert "password" not in message
+
+
+def test_silent_plaintext_port_points_to_the_network_before_the_settings() -> None:
+    error = ConnectError("b:9092", ConnectStep.PROTOCOL, "no response within 10 s", FailureKind.TIMEOUT)
+    message = with_advice(error)
+    assert message.index("network") < message.index("security.protocol")
