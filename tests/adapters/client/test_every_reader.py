@@ -190,7 +190,7 @@ async def key_stats(wanted: Wanted) -> str | None:
 async def backup(wanted: Wanted) -> str | None:
     topic = await wanted.admin.topic(TOPIC)
     assert topic is not None
-    configs = patch("ktui.adapters.backups.backup.describe_topic_configs_all", return_value={})
+    configs = patch("ktui.adapters.client.client.describe_topic_configs_all", return_value={})
     with TemporaryDirectory() as directory, configs:
         options = BackupOptions(Path(directory, "file"), timeout_s=5)
         result = await back_up_topic(wanted.cluster.client, topic, options, topic_bytes=None)
