@@ -72,7 +72,7 @@ def lay_out_with(columns: Sequence[ColumnSpec], width: int, wanted: str | None) 
 def _fitting_columns(columns: Sequence[ColumnSpec], width: int) -> list[int]:
     """Return the indexes of the columns to show, dropping the highest ranks until the rest fit."""
     visible = list(range(len(columns)))
-    while (
+    while visible and (
         _total_width({index: columns[index].narrowest_width + columns[index].leaves for index in visible})
         > width
     ):

@@ -67,3 +67,7 @@ def test_on_a_very_wide_screen_only_the_last_column_keeps_growing() -> None:
     columns = (NAME, RATE, ColumnSpec("note", "NOTE", 20, grow=True))
     assert widths(200, columns) == {"name": 95, "rate": 8, "note": 95}
     assert widths(300, columns) == {"name": 95, "rate": 8, "note": 195}
+
+
+def test_a_table_without_columns_or_room_has_an_empty_layout() -> None:
+    assert lay_out((), -3) == ()
