@@ -9,10 +9,10 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters._topic_users import groups
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups import _visibility
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
 from ktui.adapters.groups.reading import GroupReport
@@ -93,7 +93,7 @@ async def test_topic_review_reports_a_group_with_unknown_topics_as_a_read_failur
 
     monkeypatch.setattr(consumers.GroupSurvey, "list_all", list_all)
     monkeypatch.setattr(consumers, "read_groups", read_groups)
-    monkeypatch.setattr(groups, "describe_cluster", describe_cluster)
+    monkeypatch.setattr(_visibility, "describe_cluster", describe_cluster)
     facts = TopicFacts(topic("orders"))
     survey = consumers.GroupSurvey(Mock(), small(), {"orders": facts}, timeout_s=1.0)
     await survey.run()
