@@ -46,7 +46,7 @@ ControlMaster auto
 ControlPersist 10m
 IgnoreUnknown ForkAfterAuthentication
 ForkAfterAuthentication yes
-ControlPath {folder}/m-%C
+ControlPath {folder}/m-%h-%p
 """
 """A client config with persistent control masters, which many users have."""
 
