@@ -36,11 +36,12 @@ _POLL_INTERVAL_S: Final = 0.05
 _TRANSIENT_ERRORS: Final = (
     "NodeExistsException",
     "waiting for the controller to acknowledge that we are caught up",
+    "which is inconsistent with current leader",
 )
 """The log messages of startup failures that a retry fixes.
 
-The broker either found its own previous ZooKeeper session, or was stuck on a controller that had lost an
-election.
+The node found its own previous ZooKeeper session, was stuck on a controller that had lost an election, or came
+back with an empty disk while the other voters still took it for the leader.
 """
 _STOP_ORDER: Final = (Role.CONNECT, Role.BROKER, Role.CONTROLLER, Role.ZOOKEEPER)
 """The order of shutdown. Workers commit offsets to brokers, brokers notify a controller, and ZooKeeper-mode
