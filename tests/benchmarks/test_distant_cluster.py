@@ -37,7 +37,7 @@ pytestmark = [
 
 ROUND_TRIP_S: Final = 0.3
 RUNS: Final = 5
-LIMIT_FACTOR: Final = 1.4
+LIMIT_FACTOR: Final = 1.25
 """How far a ratio may miss its target before the test fails."""
 
 

@@ -120,7 +120,7 @@ def test_free_text_search_with_auto_formats_keeps_up_with_kcat(servers: str, rep
     report("kcat | grep", str(theirs))
     report("the same with a 1 GB queue", str(fastest))
     ratio = auto.seconds / min(theirs.seconds, fastest.seconds)
-    judge(report, "free-text search with auto formats", ratio, target=1.0, limit=1.75)
+    judge(report, "free-text search with auto formats", ratio, target=1.0, limit=1.25)
 
 
 def test_counting_two_million_distinct_record_keys_stays_within_the_memory_limits(
