@@ -21,8 +21,9 @@ from ktui.adapters.changes.groups.coordinators import (
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import first_few
 from ktui.adapters.groups.model import GroupType
@@ -115,7 +116,7 @@ def reject_inexact_skip(positions: SharePositions, not_done: str) -> None:
             f"{not_done}: the share group may have acknowledged records after its offset in "
             f"{positions.inexact_text()}, so its next record is unknown. Reset to an offset instead."
         )
-        raise RequestError(code, error_code_name(code), text)
+        raise kafka_error(code, text)
 
 
 async def recheck_share_group(admin: AdminClient, name: str) -> None:
@@ -123,5 +124,5 @@ async def recheck_share_group(admin: AdminClient, name: str) -> None:
     group, not_done = await require_group(admin, name), f"{name} was not changed"
     if not is_share_group(group):
         code = ErrorCode.GROUP_ID_NOT_FOUND
-        raise RequestError(code, error_code_name(code), f"{not_done}: it is no longer a share group.")
+        raise kafka_error(code, f"{not_done}: it is no longer a share group.")
     reject_active_group(group, not_done)
