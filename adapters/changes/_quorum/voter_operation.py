@@ -130,7 +130,7 @@ class VoterOperation(Operation[V]):
         async def keep_reason() -> ChangeResult:
             """Keep the leader's message, because it also reports an unreachable listener as a timeout."""
             result = await sending
-            reasons.extend([f"The leader said: {result.reason}."] if result.code else ())
+            reasons.extend([f"The leader responded: {result.reason}."] if result.code else ())
             return result
 
         result, lost = await context.await_result(keep_reason())
