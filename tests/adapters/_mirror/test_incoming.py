@@ -58,7 +58,7 @@ def test_stopped_mirror_maker_flow_is_a_warning_for_a_week_and_then_informationa
     assert check(after(-age_s, -age_s)) == ([("mirror-stopped:eu", severity)], False)
 
 
-def test_unreadable_heartbeats_are_unknown_unless_the_mirror_maker_flow_is_ignored():
+def test_mirror_flow_with_unreadable_heartbeats_is_reported_as_unknown_unless_it_is_ignored():
     assert check(FlowHeartbeat("eu")) == ([], True)
     assert check(FlowHeartbeat("eu"), "mirror-stopped:eu") == ([], False)
     assert check(after(-600, -600), "mirror-stopped") == ([], False)

@@ -107,7 +107,7 @@ def test_mirror_failover_counts_duplicates_and_skipped_records_across_offset_gap
     assert count_overlap(partition, committed, resumes_at, None) == expected
 
 
-def test_transaction_markers_do_not_look_like_skipped_records_while_the_mirror_source_is_down():
+def test_mirror_failover_does_not_count_transaction_markers_as_skipped_while_the_source_is_down():
     assert count_overlap(state(31, [], None, 30), 11, 10, Checkpoint("g", "a.t", 0, 11, 10)) == (0, 0)
 
 
@@ -124,7 +124,7 @@ def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_com
     return group.readiness, group.duplicates, group.missed
 
 
-def test_mirrored_records_in_flight_count_as_missed_only_once_they_are_late():
+def test_mirror_failover_counts_unmirrored_records_as_missed_only_if_they_are_old():
     standby = GroupOffsets({("a.t", 0): 40}, False)
     assert forecast(standby) == (Readiness.READY, 10, 0)
     assert forecast(standby, backlog_age_s=600) == (Readiness.UNCOPIED, 10, 10)
@@ -138,13 +138,15 @@ def test_failover_readiness_is_unknown_for_a_group_that_the_target_cluster_may_h
     assert forecast(None, is_complete=False) == (Readiness.UNKNOWN, None, None)
 
 
-def test_group_with_members_on_the_target_cluster_is_not_ready_for_failover_and_missed_nothing():
+def test_failover_forecast_reports_a_group_with_members_on_the_target_cluster_as_already_active():
     assert forecast(GroupOffsets({("a.t", 0): 40}, True)) == (Readiness.ACTIVE, 10, 0)
     assert forecast(GroupOffsets({("a.t", 0): 90}, True)) == (Readiness.ACTIVE, None, None)
 
 
 @pytest.mark.parametrize(("committed", "expected"), [(0, Readiness.READY), (50, Readiness.NO_CHECKPOINT)])
-def test_empty_mirrored_topic_needs_an_offset_only_if_the_group_has_consumed_records(committed, expected):
+def test_failover_needs_a_checkpoint_for_an_empty_mirrored_topic_only_if_the_group_consumed_records(
+    committed, expected
+):
     partitions, backlogs = {KEY: state(None, [], (0, 100), 0)}, {KEY: Backlog(range(100), 1.0)}
     flow = PairedFlow("a", "b", IncomingFlow(), {}, {"t": "a.t"})
     progress = FlowProgress((), partitions, backlogs, has_source=True)
@@ -185,7 +187,7 @@ def test_without_the_source_cluster_failover_duplicates_are_known_but_missed_rec
     assert judge(partitions, None, {COPY: 90}) == (Readiness.AHEAD, False, 0, 40)
 
 
-def test_unmirrored_records_of_unknown_age_are_not_taken_to_be_in_flight():
+def test_failover_readiness_is_unknown_if_unread_unmirrored_records_have_an_unknown_age():
     partitions, backlog = {KEY: state(99, [(0, 0)], (0, 110), 100)}, Backlog(range(100, 110), None)
     assert judge(partitions, {KEY: 50}, {COPY: 40}, backlog=backlog) == (Readiness.UNKNOWN, None, 10, None)
     assert judge(partitions, {KEY: 110}, {COPY: 100}, backlog=backlog)[0] is Readiness.READY
@@ -205,14 +207,14 @@ def test_group_with_an_offset_outside_the_mirrored_topic_is_not_ready_for_failov
     assert judge(partitions, {KEY: committed}, {COPY: 40})[0] is expected
 
 
-def test_offsets_on_a_topic_that_the_mirror_source_hides_are_unknown_unless_it_was_deleted():
+def test_failover_readiness_is_unknown_if_a_source_topic_is_unreadable_but_not_if_it_was_deleted():
     partitions = {KEY: COPIED, ("secret", 0): COPIED._replace(source=None)}
     assert judge(partitions, {KEY: 50}, {COPY: 40}) == judge(partitions, {}, {COPY: 40}) == UNKNOWN
     deleted = (MirroredTopic("secret", "a.secret", is_deleted=True),)
     assert judge(partitions, {KEY: 50}, {COPY: 40}, topics=deleted) == (Readiness.READY, True, 10, 0)
 
 
-def test_offsets_on_a_mirrored_topic_that_the_target_cluster_hides_are_unknown_unless_it_is_missing():
+def test_failover_readiness_is_unknown_if_a_target_topic_is_unreadable_but_not_if_it_is_missing():
     partitions = {KEY: COPIED._replace(copy=None)}
     assert judge(partitions, {KEY: 50}, {}) == UNKNOWN
     missing = (MirroredTopic("t", "a.t", weaknesses=(Difference("t", DifferenceKind.MISSING),)),)

@@ -19,7 +19,7 @@ def side_without_topics(name: str, hidden: str) -> Any:
     return SimpleNamespace(name=name, topics={}, configs=configs, doubts_about_absence=doubts_about_absence)
 
 
-async def test_topic_diff_treats_a_topic_that_neither_cluster_lists_as_deleted_or_unchecked():
+async def test_topic_diff_distinguishes_a_deleted_topic_from_one_that_it_is_not_allowed_to_describe():
     sides = side_without_topics("prod", "secret"), side_without_topics("standby", "a.secret")
     unchecked = Unchecked()
     comparison = await compare_topics(*sides, {"secret": "a.secret", "old": "a.old"}, unchecked)

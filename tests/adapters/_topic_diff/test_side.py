@@ -25,11 +25,11 @@ def side(*names: str, **fields: object) -> Side:
         ({"cluster_id": None}, {"cluster_id": None}, False),
     ],
 )
-def test_one_cluster_has_the_same_id_and_a_common_broker(left, right, is_same):
+def test_clusters_count_as_the_same_only_if_they_share_the_cluster_id_and_a_broker(left, right, is_same):
     assert side(**left).is_same_cluster(side(**right)) is is_same
 
 
-def test_only_a_pattern_selects_mirror_makers_internal_topics():
+def test_topic_diff_skips_mirror_maker_internal_topics_unless_a_pattern_selects_them():
     source = side("orders", "app.heartbeats", "mm2-offset-syncs.b.internal")
     target = side("a.orders", "a.heartbeats", "a.checkpoints.internal", "mm2-offsets.a.internal")
     assert select_topics(source, target, ()) == ["a.orders", "app.heartbeats", "orders"]

@@ -14,7 +14,9 @@ from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL
 
 
-async def test_mirror_maker_flow_into_the_cluster_does_not_rule_out_flows_from_it() -> None:
+async def test_topic_usage_search_reports_mirror_maker_as_unchecked_if_it_sees_only_an_incoming_flow() -> (
+    None
+):
     client = AsyncMock()
     client.on_any_broker.side_effect = NotSupportedError("DescribeTopicPartitions")
     client.describe_topics.return_value = {}

@@ -33,7 +33,7 @@ def test_a_resource_without_acls_is_left_to_the_authorizer_default() -> None:
     )
 
 
-def test_an_acl_for_another_principal_or_operation_restricts_the_resource() -> None:
+def test_access_is_not_allowed_if_the_only_acl_is_for_another_principal_or_operation() -> None:
     assert decision([rule(AclOperation.READ, principal=BOB)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
     assert decision([rule(AclOperation.WRITE)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
 

@@ -60,7 +60,7 @@ def test_acl_hosts_are_matched_as_in_kafka_4_4(acl_host: str, client: str, match
         ("11.0.0.1", "10.0.0.0/8", None, AccessDecision.NOT_ALLOWED, False),
     ],
 )
-def test_acl_host_match_is_unknown_only_if_cidr_support_decides_it(
+def test_access_is_unknown_if_it_depends_on_a_cidr_acl_and_broker_cidr_support_is_unknown(
     allow: str, deny: str, has_cidr: bool | None, answer: AccessDecision, allowed: bool | None
 ) -> None:
     acls = [rule(READ, host=allow), rule(READ, host=deny, permission=Permission.DENY)]
@@ -72,7 +72,9 @@ def test_acl_host_match_is_unknown_only_if_cidr_support_decides_it(
 
 
 @pytest.mark.parametrize("has_cidr", [True, False])
-def test_cidr_range_is_listed_as_an_exception_only_if_brokers_apply_it(has_cidr: bool) -> None:
+def test_access_check_mentions_a_deny_acl_for_a_cidr_range_only_if_brokers_support_cidr(
+    has_cidr: bool,
+) -> None:
     acls = [rule(READ), rule(READ, host="10.0.0.0/8", permission=Permission.DENY)]
     assert (
         bool(evaluate_access(acls, ALICE, READ, ResourceKind.TOPIC, "orders", has_cidr=has_cidr).elsewhere)
@@ -93,7 +95,7 @@ def test_cidr_range_is_listed_as_an_exception_only_if_brokers_apply_it(has_cidr:
         (Mode.ZOOKEEPER, None, (None,), False),
     ],
 )
-def test_cidr_support_follows_the_releases_of_the_brokers(
+def test_cidr_support_is_inferred_from_the_metadata_version_and_broker_releases(
     mode: Mode, metadata_version: str | None, releases: tuple[str | None, ...], expected: bool | None
 ) -> None:
     brokers = tuple(

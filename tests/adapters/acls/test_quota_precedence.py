@@ -37,7 +37,7 @@ def test_quotas_of_other_entities_or_keys_do_not_affect_precedence() -> None:
     assert list(overriding_quotas({"ip": None}, KEY, others)) == [others[1]]
 
 
-def test_fallback_quotas_end_at_the_first_that_covers_every_client() -> None:
+def test_list_of_fallback_quotas_stops_at_the_first_quota_that_covers_all_affected_clients() -> None:
     chain = [quota(entity) for entity in CLOSEST_FIRST]
     assert list(fallback_quotas({"user": "ann", "client-id": "app"}, KEY, chain)) == chain[1:2]
     assert list(fallback_quotas({"user": "ann"}, KEY, chain)) == chain[:2]

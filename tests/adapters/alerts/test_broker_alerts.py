@@ -40,7 +40,7 @@ def test_long_broker_catch_up_is_one_alert_until_its_last_topic_is_in_sync() -> 
     assert changes == [(300, "amber broker-catching-up:3"), (960, "resolved broker-catching-up:3")]
 
 
-def test_rejected_writes_alert_after_thirty_seconds_however_long_the_warning_was_pending() -> None:
+def test_critical_alert_fires_only_after_writes_have_been_rejected_for_thirty_seconds() -> None:
     assert alerts(60, lambda at: REJECTING) == [(30, "red broker-catching-up:3")]
     assert alerts(200, lambda at: LAGGING if at < 100 else REJECTING) == [(130, "red broker-catching-up:3")]
     assert alerts(200, lambda at: REJECTING if 100 <= at < 120 else LAGGING) == []

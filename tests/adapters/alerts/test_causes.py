@@ -156,7 +156,7 @@ def test_stuck_group_alert_does_not_resolve_when_its_consumers_die(committed: in
 
 
 @pytest.mark.parametrize("is_partial", [False, True])
-def test_alert_for_a_group_without_members_or_offsets_resolves_unless_offsets_are_hidden(
+def test_lag_alert_of_a_group_without_members_or_offsets_resolves_unless_offsets_are_unreadable(
     is_partial: bool,
 ) -> None:
     bare = replace(detail("g", members=()), is_partial=is_partial)
@@ -183,7 +183,7 @@ def test_a_group_is_not_considered_deleted_while_its_coordinator_is_unresponsive
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", silent, LONG_S)
 
 
-def test_an_unresponsive_connect_worker_alerts_and_resolves_no_connector_alert() -> None:
+def test_unresponsive_connect_worker_raises_its_own_alert_and_keeps_task_alerts_unresolved() -> None:
     blind = cluster_state(small(), connectors=SILENT_WORKER)
     assert not is_confirmed_recovered(ProblemKind.TASK_FAILED, None, blind, LONG_S)
     (seen,) = partly_blind_sightings(blind)
@@ -218,7 +218,7 @@ def test_a_server_without_min_isr_raises_no_permanent_alert(reason: str) -> None
     assert not list(partly_blind_sightings(healthy))
 
 
-def test_missing_broker_explains_unknown_groups_but_not_unknown_topics_or_connectors() -> None:
+def test_unreadable_groups_are_attributed_to_a_missing_broker_but_topics_and_connectors_are_not() -> None:
     snapshot = replace(
         without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
     )

@@ -176,7 +176,7 @@ async def test_a_webhook_receives_each_change_once_and_in_order_after_an_outage(
     ]
 
 
-async def test_an_alertmanager_is_sent_firing_and_resolved_alerts_again(
+async def test_firing_and_resolved_alerts_are_periodically_resent_to_alertmanager(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     scenario = Scenario()
@@ -232,7 +232,7 @@ class PagesOnly(Receiver):
         self.taken.append(("firing" if alert.ends_at is None else "resolved", alert.key))
 
 
-async def test_new_outage_supersedes_an_alert_resolution_that_the_receiver_refused() -> None:
+async def test_undelivered_alert_resolution_is_dropped_if_the_alert_fires_again() -> None:
     scenario, receiver = Scenario(), PagesOnly()
     for keys in (["a"], [], ["a"]):
         scenario.wrong(*keys)
@@ -277,7 +277,7 @@ async def test_a_rejected_alert_does_not_block_other_alerts() -> None:
 
 
 @pytest.mark.parametrize("error", [AlertRejectedError, AlertDeliveryError], ids=["4xx", "5xx or no answer"])
-async def test_more_rejections_than_the_delivery_limit_do_not_block_other_alerts(
+async def test_alert_is_delivered_even_if_many_alerts_before_it_are_rejected(
     error: type[AlertDeliveryError],
 ) -> None:
     scenario, receiver = Scenario(), Picky(error)

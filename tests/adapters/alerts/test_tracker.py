@@ -61,12 +61,12 @@ def test_a_problem_that_recurs_after_resolving_fires_again() -> None:
     ] * 2
 
 
-def test_alert_pending_period_of_an_explained_problem_starts_when_its_cause_ends() -> None:
+def test_pending_period_starts_only_once_a_problem_is_no_longer_attributed_to_another_problem() -> None:
     old = replace(GONE, held_from=BEGIN - 3_600)
     assert alert_changes((replace(old, is_explained=True), 500), (old, 100)) == [(560, "amber")]
 
 
-def test_an_alert_does_not_resolve_when_its_problem_is_explained_or_unknown() -> None:
+def test_alert_does_not_resolve_while_its_problem_is_unknown_or_attributed_to_another_problem() -> None:
     assert alert_changes((GONE, 100), (EXPLAINED, 500), (UNKNOWN, 500)) == [(60, "amber")]
 
 
@@ -75,7 +75,7 @@ def test_alert_pending_period_of_a_problem_detected_late_counts_from_its_start()
     assert alert_changes((replace(GONE, held_from=BEGIN - 3_600), 2), (EXPLAINED, 100)) == []
 
 
-def test_alert_escalation_fires_and_both_alerts_resolve_only_after_recovery() -> None:
+def test_escalation_fires_a_critical_alert_that_resolves_together_with_the_warning_alert() -> None:
     assert alert_changes((GONE, 100), (RED, 100), (GONE, 50), (RED, 50), (HEALTHY, 100)) == [
         (60, "amber"), (130, "red"), (360, "amber over"), (360, "red over"),
     ]  # fmt: skip
@@ -107,7 +107,7 @@ def test_alert_pending_period_starts_again_after_a_long_absence(absence: str) ->
     assert alert_changes((GONE, 50), (absence, 1_000), (GONE, 100)) == [(1_110, "amber")]
 
 
-def test_finding_a_problem_again_after_restarts_does_not_delay_its_alert() -> None:
+def test_restarting_ktui_watch_does_not_delay_a_pending_alert() -> None:
     restart = [(RESTART, 5), (UNKNOWN, 15)]
     assert alert_changes((GONE, 10), *restart, *restart, (GONE, 100)) == [(60, "amber")]
 
@@ -126,7 +126,7 @@ def test_an_alert_resolves_if_its_problem_ended_while_the_watcher_was_down() -> 
 
 
 @pytest.mark.parametrize("seed", range(10))
-def test_watcher_restarts_shift_alerts_by_only_a_few_seconds(seed: int) -> None:
+def test_restarting_ktui_watch_shifts_alert_times_by_only_a_few_seconds(seed: int) -> None:
     chance = random.Random(seed)
     course = [(state, chance.choice((25, 45, 130))) for state in (GONE, HEALTHY) * 4]
     broken: list[tuple[Sighting | str, int]] = []

@@ -70,7 +70,7 @@ def test_parsing_a_corrupt_certificate_never_raises() -> None:
         (9, -1, True),
     ],
 )
-def test_certificate_expiry_is_near_within_thirty_days_and_the_last_quarter(
+def test_certificate_is_near_expiry_only_with_under_30_days_and_a_quarter_of_its_lifetime_left(
     days: float, left: float, is_near: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
@@ -81,7 +81,7 @@ def test_certificate_expiry_is_near_within_thirty_days_and_the_last_quarter(
 @pytest.mark.parametrize(
     ("days", "left", "is_urgent"), [(365, 8, False), (365, 6, True), (1, 0.2, False), (1, 0.05, True)]
 )
-def test_certificate_expiry_is_urgent_within_seven_days_or_less_for_short_lifetimes(
+def test_certificate_expiry_is_urgent_with_seven_days_left_or_later_if_it_is_short_lived(
     days: float, left: float, is_urgent: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)

@@ -38,7 +38,7 @@ def written(text: str) -> str:
     return "client"
 
 
-def test_kafka_opts_supplies_missing_credentials_and_the_principal_is_named() -> None:
+def test_credentials_missing_from_a_client_config_are_taken_from_kafka_opts_with_a_notice() -> None:
     path = written(SASL + "sasl.mechanism=plain")
     assert read_security(path).login.password.reveal() == '};//"'
     assert list(ClientFile(path).notes()) == ["Authenticating as ops, from my jaas (KAFKA_OPTS)."]
@@ -49,7 +49,7 @@ def test_kafka_opts_supplies_missing_credentials_and_the_principal_is_named() ->
     "text",
     ["", "acks=all", "security.protocol: SSL", "client.rack=a", SASL + "sasl.username=me\nsasl.password=p"],
 )
-def test_other_client_config_files_ignore_kafka_opts_without_a_notice(text: str) -> None:
+def test_client_config_that_needs_no_further_credentials_silently_ignores_kafka_opts(text: str) -> None:
     Path("my jaas").unlink()
     assert read_security(written(text)) == parse_security(text, "client")
     assert not list(ClientFile("client").notes())
@@ -60,7 +60,7 @@ def test_inline_client_config_text_never_gets_the_credentials_in_kafka_opts() ->
         parse_security(SASL + "sasl.mechanism=PLAIN", "pasted text")
 
 
-def test_broker_jaas_section_is_not_used_for_client_authentication() -> None:
+def test_jaas_file_without_a_kafka_client_section_is_rejected() -> None:
     Path("my jaas").write_text(JAAS.replace("KafkaClient", "Client"))
     with pytest.raises(ConfigError, match="no KafkaClient section"):
         read_security(written(SASL + "sasl.mechanism=PLAIN"))
@@ -111,7 +111,7 @@ def test_checking_a_client_config_file_does_not_open_its_key_files() -> None:
     assert "no security.protocol" in next(file.notes())
 
 
-def test_client_config_in_a_named_fifo_is_rejected_as_readable_only_once(
+def test_named_pipe_under_dev_shm_is_rejected_as_a_client_config_file(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(Path, "is_fifo", lambda path: True)

@@ -54,7 +54,7 @@ def test_properties_without_a_security_protocol_mean_plaintext() -> None:
     )
 
 
-def test_security_settings_are_read_from_a_properties_file_or_the_file_is_reported_missing(
+def test_read_security_loads_a_properties_file_and_reports_a_missing_file(
     tmp_path: Path,
 ) -> None:
     file = tmp_path / "client.properties"
@@ -235,7 +235,9 @@ KERBEROS = (
 )
 
 
-def test_kerberos_login_needs_a_service_name_and_the_extra(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_kerberos_requires_a_service_name_and_its_optional_dependency(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: True)
     login = read(*KERBEROS, "sasl.kerberos.service.name=kafka").login
     assert login == KerberosLogin("kafka", keytab="/k", principal="a@R")

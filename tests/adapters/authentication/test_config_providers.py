@@ -41,11 +41,11 @@ def security(password: str, more: str = DECLARED) -> Security:
         ("${plain}", "${plain}"),
     ],
 )
-def test_placeholders_are_resolved(written: str, expected: str) -> None:
+def test_file_directory_and_env_placeholders_are_resolved(written: str, expected: str) -> None:
     assert security(written, DECLARED + "group.id=${env:UNSET}").login.password.reveal() == expected
 
 
-def test_placeholders_are_literal_without_providers() -> None:
+def test_placeholders_are_kept_as_literal_text_without_config_providers() -> None:
     assert security("${env:PW}", "").login.password.reveal() == "${env:PW}"
 
 
@@ -69,6 +69,8 @@ def test_a_rotated_secret_is_reloaded() -> None:
         ("${file:allowed/../secrets:pw}", "file.param.allowed.paths=allowed", "is outside"),
     ],
 )
-def test_an_unresolved_placeholder_is_never_the_password(written: str, setting: str, cause: str) -> None:
+def test_unresolvable_password_placeholder_is_a_config_error_that_gives_the_cause(
+    written: str, setting: str, cause: str
+) -> None:
     with pytest.raises(ConfigError, match=f"line 3: sasl.password: .*{cause}"):
         security(written, f"{DECLARED}config.providers.{setting}")

@@ -96,13 +96,13 @@ def test_every_java_keystore_variant_authenticates(name: str, server: ssl.SSLCon
 
 
 @pytest.mark.parametrize("name", ["rsa.jks", "rsa.p12"])
-def test_a_keystore_used_as_a_truststore_trusts_its_own_certificate_but_not_the_issuers(name: str) -> None:
+def test_keystore_used_as_a_truststore_trusts_its_own_certificate_but_not_its_ca(name: str) -> None:
     trusted = settings(truststore(STORES / name)).trusted or ""
     assert trusted.count("BEGIN") == 1
     assert trusted != CA
 
 
-def test_certificates_next_to_a_key_in_a_keystore_are_not_trusted(tmp_path: Path) -> None:
+def test_ca_certificate_bundled_with_a_key_in_a_pkcs12_file_is_not_trusted(tmp_path: Path) -> None:
     file, client = tmp_path / "key.p12", CERTIFICATES / "client.pem"
     command = ["openssl", "pkcs12", "-export", "-passout", f"pass:{PASSWORD}", "-out", str(file)]
     subprocess.run([*command, "-in", str(client), "-certfile", str(STORES / "ca.pem")], check=True)
@@ -223,7 +223,7 @@ def test_keystore_error_reports_the_setting_to_fix(properties: str, message: str
     assert message in error
 
 
-def test_an_unusable_truststore_password_does_not_matter_for_a_pem_file() -> None:
+def test_pem_truststore_loads_despite_an_unresolvable_truststore_password() -> None:
     assert settings("config.providers=file", truststore(STORES / "ca.pem", "${file:/a:b}")).trusted == CA
 
 

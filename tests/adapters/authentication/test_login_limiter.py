@@ -38,7 +38,7 @@ async def test_burst_of_concurrent_logins_causes_at_most_eight_authentication_fa
 @pytest.mark.parametrize(
     ("before", "after", "expected"), [([0], [0, 0, 0], 1), ([0], [1, 2, 3], 2), ([0, 1], [1, 1, 0], 2)]
 )
-async def test_recent_successful_login_allows_no_extra_authentication_failure(
+async def test_recent_successful_authentication_does_not_raise_the_limit_on_failed_attempts(
     before: list[int], after: list[int], expected: int
 ) -> None:
     assert await rejections(len(before), before, after) == expected

@@ -137,7 +137,7 @@ def test_iam_login_module_options_are_parsed_or_rejected() -> None:
         parse_security(AS_JAVA.replace("required;", 'required awsRoleExternalId="7";'), "x")
 
 
-def test_missing_msk_iam_extra_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_msk_iam_dependency_is_reported_with_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
     with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[msk-iam\]'"):
         parse_security(AS_JAVA, "x")

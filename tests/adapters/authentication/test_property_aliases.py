@@ -50,7 +50,7 @@ def test_a_prefixed_or_renamed_security_protocol_is_rejected(text: str, key: str
     assert f"line {text.count(chr(10)) + 1}: {key}: property names must have no prefix" in str(caught.value)
 
 
-def test_prefixed_connect_worker_settings_are_ignored_beside_plain_ones() -> None:
+def test_security_protocol_takes_precedence_over_its_producer_prefixed_variant() -> None:
     assert parse_security("producer.security.protocol=SASL_SSL\nsecurity.protocol=SSL", "x").protocol == "SSL"
 
 
@@ -68,5 +68,7 @@ def test_a_quoted_jaas_config_is_rejected() -> None:
         '"security_protocol": "PLAINTEXT",',
     ],
 )
-def test_plaintext_broker_and_worker_files_are_accepted(text: str) -> None:
+def test_broker_and_connect_worker_config_files_without_client_security_are_read_as_plaintext(
+    text: str,
+) -> None:
     assert parse_security(text, "server.properties") == PLAINTEXT

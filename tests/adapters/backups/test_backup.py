@@ -81,7 +81,7 @@ async def test_a_failure_to_list_groups_is_recorded_in_the_backup(cluster: LogCl
     assert len((await take(cluster, path)).header.group_errors) == 2
 
 
-async def test_backup_records_a_corrupt_batch_as_missing_offsets(cluster: LogCluster, path: Path) -> None:
+async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: LogCluster, path: Path) -> None:
     batches = cluster.topics["orders"][0].batches
     batches[1] = batches[1]._replace(data=batches[1].data[:-2] + b"x\0")
     result = await take(cluster, path)
@@ -89,7 +89,7 @@ async def test_backup_records_a_corrupt_batch_as_missing_offsets(cluster: LogClu
     assert (await values(result), files(path)) == ([b"a", b"c"], ["orders.gz.incomplete"])
 
 
-async def test_backup_records_a_corrupt_batch_resembling_a_transaction_marker_as_missing_offsets(
+async def test_backup_does_not_mistake_a_corrupt_batch_for_a_transaction_marker(
     cluster: LogCluster, path: Path
 ) -> None:
     batches = cluster.topics["orders"][0].batches

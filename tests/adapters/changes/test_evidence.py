@@ -63,7 +63,7 @@ def test_unknown_change_outcome_includes_its_notices() -> None:
         evaluate_evidence(ChangeEvidence(LOST, False, unknown="Is it?", notes=("The throttle stays on.",)))
 
 
-async def test_poll_until_returns_the_last_result_on_timeout() -> None:
+async def test_polling_returns_the_first_matching_result_or_the_last_result_on_timeout() -> None:
     seen: list[int] = []
 
     async def read_next() -> int:

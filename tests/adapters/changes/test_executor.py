@@ -231,7 +231,7 @@ async def test_each_create_topics_error_has_its_own_message(
     assert phases(paths) == [("intent", None), ("result", "refused")]
 
 
-async def test_timed_out_topic_validation_is_reported_and_keeps_its_error_class(
+async def test_topic_validation_timeout_raises_connection_lost_error_saying_that_validation_failed(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def time_out(*_: object, **__: object) -> ChangeResult:

@@ -75,7 +75,7 @@ async def test_finalize_upgrade_is_refused_for_a_node_of_an_unknown_release(
     assert "newer than this version of ktui" in plan.refusals[0].sentence
 
 
-async def test_finalize_upgrade_plan_that_was_never_validated_stays_refused(
+async def test_finalize_upgrade_planned_while_a_broker_was_down_is_refused_even_after_it_returns(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.admin.dead.add(2)

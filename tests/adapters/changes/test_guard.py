@@ -77,7 +77,7 @@ def test_confirmation_topic_name_must_match_exactly(typed: str | None) -> None:
     assert caught.value.guard is GuardName.NAME
 
 
-def test_each_confirmation_kind_requires_its_own_input() -> None:
+def test_confirmation_accepts_only_the_expected_yes_or_phrase() -> None:
     check_confirmation(ORDERS, "deleted", NO_CONFIRMATION, None)
     check_confirmation(ORDERS, "deleted", YES, "yes")
     several = ChangeSubject.topics("a", "b")

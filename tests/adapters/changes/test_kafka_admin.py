@@ -136,7 +136,7 @@ async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(co
 
 
 @pytest.mark.parametrize(("code", "is_marked"), [(36, True), (0, False), (44, False), (29, None), (89, None)])
-async def test_dry_run_detects_whether_a_topic_is_marked_for_deletion(
+async def test_validate_only_request_detects_whether_a_topic_is_marked_for_deletion(
     context: FakeResponses, code: int, is_marked: bool | None
 ) -> None:
     context.mode, context.codes = Mode.ZOOKEEPER, [code]
@@ -170,7 +170,7 @@ async def test_invalid_topic_name_is_not_sent_to_the_broker(context: FakeRespons
     assert await BrokerAdmin(context.pool).topic(name) is None
 
 
-async def test_describe_on_brokers_omits_unresponsive_brokers(
+async def test_describing_a_topic_on_each_broker_omits_unresponsive_brokers(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic = topic_with_leaders(1)
@@ -186,7 +186,7 @@ async def test_describe_on_brokers_omits_unresponsive_brokers(
     assert await BrokerAdmin(context.pool).describe_on_brokers("a") == [topic, None]
 
 
-async def test_describe_on_brokers_queries_the_controller_first(
+async def test_describing_a_topic_on_each_broker_queries_the_controller_first(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     queried: list[Any] = []
@@ -239,7 +239,7 @@ async def test_empty_cluster_permissions_are_treated_as_unknown(
     assert await BrokerAdmin(context.pool).authorized_operations(SubjectKind.CLUSTER, "") == (told or None)
 
 
-async def test_describe_on_brokers_propagates_an_authorization_error(
+async def test_describing_a_topic_on_each_broker_propagates_an_authorization_error(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def topic_at(

@@ -388,7 +388,7 @@ async def test_reassignment_without_waiting_is_reported_as_started(stage: Stage)
     assert "--clear-throttle" in outcome.notes[-1]
 
 
-async def test_topic_definition_is_kept_for_an_unknown_deletion_when_another_is_refused(
+async def test_bulk_deletion_keeps_the_saved_definition_of_a_topic_whose_outcome_is_unknown(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with_orders(stage.admin)

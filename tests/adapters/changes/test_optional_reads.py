@@ -33,7 +33,7 @@ async def failing() -> None:
 @pytest.mark.parametrize(
     ("question", "told"), [(returns_none(), None), (silent(), UNKNOWN), (failing(), UNKNOWN)]
 )
-async def test_best_effort_read_distinguishes_no_response_from_none(
+async def test_best_effort_read_returns_unknown_rather_than_none_on_timeout_or_failure(
     question: Awaitable[None], told: object
 ) -> None:
     assert await best_effort(question, within_s=0.01) is told

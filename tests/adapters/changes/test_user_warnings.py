@@ -119,7 +119,9 @@ async def test_mirror_offset_sync_beyond_the_log_end_is_attributed_to_an_earlier
     assert "Up to 10 records may not" in await cluster.warnings(DeleteTopic("orders"))
 
 
-async def test_topic_records_confirm_the_guessed_owning_application(cluster: Cluster) -> None:
+async def test_deletion_plan_labels_the_topic_owner_a_guess_until_a_record_confirms_it(
+    cluster: Cluster,
+) -> None:
     positions = "mm2-offsets.a.internal"
     cluster.admin.put(positions, ((1,),))
     assert "positions of MirrorMaker (a guess" in await cluster.warnings(DeleteTopic(positions))

@@ -224,7 +224,7 @@ async def test_refused_voter_removal_does_not_advise_starting_a_replaced_voter(
         await executor.apply(await executor.plan(RemoveVoter(102)), typed="yes")
 
 
-async def test_a_quorum_that_does_not_respond_may_have_no_leader(
+async def test_voter_removal_error_says_that_an_unresponsive_quorum_may_have_no_leader(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     def hang(_: object) -> dict[str, object]:

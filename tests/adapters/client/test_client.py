@@ -108,7 +108,7 @@ async def test_client_follows_and_remembers_a_moved_partition_leader(
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
 
 
-async def test_offset_search_follows_a_moved_leader_and_waits_once_for_a_silent_one(
+async def test_offset_search_retries_a_moved_leader_but_not_an_unresponsive_leader(
     cluster: FakeCluster,
 ) -> None:
     client = KafkaClient(cluster, timeout_s=0.05)
@@ -246,7 +246,9 @@ async def test_client_redirects_a_change_to_a_new_leader_only_if_it_was_not_sent
     assert send.sent == [(broker, Lane.PRODUCE) for broker in receivers]
 
 
-async def test_kraft_brokers_forward_to_the_controller(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_sends_controller_requests_to_any_broker_in_kraft_mode(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     cluster.controllers, send = [3], Script(ChangeResult())
     await client.on_controller(send, PATIENCE_S)
     assert send.sent == [(1, Lane.ADMIN)]
@@ -327,7 +329,7 @@ async def test_a_timeout_mentions_a_controller_that_is_known_to_be_missing(
         await client.on_controller(Script(ConnectionLostError("no response within 1 s")), PATIENCE_S)
 
 
-async def test_lost_routing_lookup_is_not_reported_as_a_lost_change(
+async def test_connection_loss_during_a_broker_lookup_is_not_reported_as_a_possibly_sent_change(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     cluster.failing = {1: ConnectionLostError("gone")}

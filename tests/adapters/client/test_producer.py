@@ -170,7 +170,9 @@ def test_producer_stops_after_a_rejection_and_counts_buffered_records_as_unwritt
     assert (writer.first_unwritten, len(cluster.batches)) == (1, 1)
 
 
-def test_producer_acknowledgements_count_while_another_leader_is_down(cluster: Cluster) -> None:
+def test_producer_counts_acknowledged_records_as_written_while_another_leader_is_down(
+    cluster: Cluster,
+) -> None:
     cluster.admin.dead.add(2)
     writer = cluster.writer()
 

@@ -43,7 +43,9 @@ async def test_record_stream_excludes_aborted_and_open_transactions_only_with_re
     assert await reader.range_of(0) == (range(end), range(end, 5))
 
 
-async def test_a_batch_larger_than_the_memory_limit_is_decoded_in_parts(cluster: LogCluster) -> None:
+async def test_batch_larger_than_the_memory_limit_is_fetched_once_and_decoded_incrementally(
+    cluster: LogCluster,
+) -> None:
     cluster.topics["t"][0].append([(None, bytes(10_000))] * 8, codec=ZSTD)
     stream = RecordStream(reader_of(cluster), 0, range(1, 8), fetch_bytes=1 << 16, decoded_bytes=30_000)
     assert await reads(stream) == [[1, 2, 3], [4, 5, 6], [7]]

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.model import BrokerState
 from tests.adapters.cluster.clusters import broker
 
 
-def test_state_start_is_unknown_for_a_broker_already_fenced_at_the_first_poll():
+def test_fencing_time_is_unknown_for_a_broker_that_was_already_down_at_the_first_poll():
     """The broker counts as missing until it responds itself."""
     registry, events = BrokerRegistry(), []
     for now, state in enumerate(

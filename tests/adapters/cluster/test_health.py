@@ -46,7 +46,7 @@ def test_healthy_topic_returns_the_shared_all_healthy_object() -> None:
     assert compute_health(table(100), 2) is ALL_HEALTHY
 
 
-def test_topic_health_counts_agree_with_the_per_partition_health_classes() -> None:
+def test_topic_health_counts_and_lists_unhealthy_partitions_by_category() -> None:
     rows = [
         partition(0),
         partition(1, 2),
@@ -76,7 +76,7 @@ def test_short_isrs_are_not_classified_without_a_known_min_isr() -> None:
     assert health.worst is PartitionClass.UNDER_REPLICATED
 
 
-def test_partitions_that_are_not_loaded_are_no_problem_and_are_counted() -> None:
+def test_partitions_not_yet_loaded_are_counted_separately_and_not_as_unhealthy() -> None:
     health = compute_health(build_table([partition(1)]), 2)
     assert health.not_loaded == 1
     assert health.worst is PartitionClass.OK

@@ -23,7 +23,7 @@ def offline_topic(name: str, offline: tuple[int, ...] | None) -> Topic:
     ("offline", "broker", "expected"),
     [((3,), None, True), ((3,), 3, True), ((3,), 2, False), ((3, 1), None, False), (None, None, True)],
 )
-def test_electable_replica_check_agrees_for_a_topic_and_a_topic_map(
+def test_leaderless_partition_has_an_electable_replica_unless_all_replicas_are_offline(
     offline: tuple[int, ...] | None, broker: int | None, expected: bool
 ) -> None:
     orders = offline_topic("orders", offline)

@@ -33,7 +33,9 @@ ONE_REPLICA = build_table([partition(0, replicas=(1,), isr=(1,))])
         ("3.7", False), ("3.7-3.8", False), ("4.4", False), ("newer than 4.4", False), (None, False),
     ],
 )  # fmt: skip
-def test_min_isr_is_strict_only_before_kafka_3_7(release: str | None, expected: bool) -> None:
+def test_min_isr_above_the_replication_factor_is_enforced_only_before_kafka_3_7(
+    release: str | None, expected: bool
+) -> None:
     assert has_strict_min_isr(release) is expected
 
 
@@ -74,7 +76,7 @@ def test_topic_is_healthy_once_the_last_old_broker_is_upgraded() -> None:
     assert after.topics.health.troubled == 0
 
 
-def test_strict_min_isr_applies_to_later_topic_changes() -> None:
+def test_under_min_isr_count_on_old_brokers_is_updated_when_topics_change() -> None:
     reducer = cluster("3.6", "3.6", "3.6")
     reducer.apply([SettingsChanged(stamp(), {"b": TopicSettings(min_isr=4)})])
     assert reducer.snapshot.topics.health.under_min_isr == 2

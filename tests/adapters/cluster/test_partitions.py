@@ -30,13 +30,13 @@ def test_empty_partition_table_has_no_partitions() -> None:
         p.partition_at(b"", 0)
 
 
-def test_with_partitions_replaces_rows_and_grows_the_table() -> None:
+def test_updating_a_partition_table_replaces_existing_rows_and_adds_new_ones() -> None:
     packed = p.with_partitions(table(2), [partition(1, 3, isr=(3,)), partition(3, 2)])
     assert [row.leader for row in p.partitions(packed)] == [1, 3, p.NOT_LOADED, 2]
     assert p.partition_at(packed, 1).isr == (3,)
 
 
-def test_partition_table_columns_are_int32_views() -> None:
+def test_partition_table_column_returns_one_value_per_partition() -> None:
     assert p.column(table(3, leader=7), p.Column.LEADER).tolist() == [7, 7, 7]
 
 

@@ -46,7 +46,7 @@ def test_replication_factor_of_a_fully_reassigning_topic_is_inferred_or_unknown(
     ("isr", "offline", "label"),
     [((1, 2, 3), None, "1 reassigning"), ((1, 2), (3,), "1 under-replicated"), ((1,), (), "1 at min ISR")],
 )
-def test_unknown_replication_factor_hides_no_fault(
+def test_reassigning_topic_with_an_unknown_replication_factor_still_reports_unhealthy_partitions(
     isr: tuple[int, ...], offline: tuple[int, ...] | None, label: str
 ) -> None:
     row = replace(partition(0, (1, 4, 5, 2, 3), isr=isr), offline=offline)

@@ -38,7 +38,7 @@ def test_restored_cluster_state_reducer_continues_like_the_original(seed: int) -
         assert picture(other.apply(batch)) == picture(reducer.apply(batch))
 
 
-def test_every_cluster_state_reducer_field_is_accounted_for_in_checkpoints() -> None:
+def test_every_reducer_field_is_declared_as_checkpointed_reset_or_derived() -> None:
     """Add a new field to `TimelineReducer.checkpoint` and `TimelineReducer.from_checkpoint`,
     then to this list.
     """

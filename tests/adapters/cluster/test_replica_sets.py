@@ -51,7 +51,7 @@ def test_preferred_leaders_of_replica_sets_are_returned_as_a_column(sets: list[t
     )
 
 
-def test_intern_replica_column_matches_interning_each_row() -> None:
+def test_interning_replica_sets_in_bulk_gives_the_same_ids_as_one_at_a_time() -> None:
     sets = [tuple(random.Random(row).sample(range(900, 1_000), 3)) for row in range(500)]
     rows = b"".join(struct.pack(">5x3i2x", *each) for each in sets)
     numbers = intern_replica_column(rows, 5, 19, 3)
@@ -59,7 +59,9 @@ def test_intern_replica_column_matches_interning_each_row() -> None:
 
 
 @pytest.mark.parametrize("sets", [[(1, 2, 3, 4)], [(2,), (2 + 256,)], [(70_000,)], [(-7,)]])
-def test_intern_replica_column_returns_none_for_sets_it_cannot_pack(sets: list[tuple[int, ...]]) -> None:
+def test_bulk_interning_returns_none_for_large_replica_sets_or_unusual_broker_ids(
+    sets: list[tuple[int, ...]],
+) -> None:
     rows = b"".join(struct.pack(f">{len(each)}i", *each) for each in sets)
     assert intern_replica_column(rows, 0, 4 * len(sets[0]), len(sets[0])) is None
 
@@ -75,7 +77,7 @@ def test_replica_set_interning_supports_more_than_256_brokers() -> None:
     )
 
 
-def test_may_have_single_replica_detects_every_single_replica_set() -> None:
+def test_single_replica_check_detects_a_one_replica_set_with_any_broker_id() -> None:
     several = [intern_replicas(each) for each in SETS if 2 <= len(each) <= 3 and max(each) < 1_000]
     assert not may_have_single_replica(memoryview(array("i", several)))
     for one in ((7,), (70_000,), (-1,)):
@@ -95,13 +97,13 @@ def test_concurrent_threads_intern_a_replica_set_under_one_number() -> None:
     assert [lookup_replicas(number) for number in results[0]] == met
 
 
-def test_replica_set_membership_mask_marks_matching_sets_and_all_large_sets() -> None:
+def test_replica_set_filter_matches_sets_with_a_given_broker_and_all_oversized_sets() -> None:
     column = array("i", map(intern_replicas, SETS)).tobytes()
     marks = membership_mask(column, {1, 9})
     assert [bool(mark) for mark in marks] == [len(each) > 3 or 1 in each or 70_000 in each for each in SETS]
 
 
-def test_replica_column_is_correct_during_concurrent_interning() -> None:
+def test_bulk_interning_returns_no_wrong_id_while_another_thread_interns_replica_sets() -> None:
     """A trace function simulates another thread running between any two lines."""
     rows, number = struct.pack(">i", TWINS[0]) * 9, intern_replicas(TWINS[:1])
     turns = random.Random(1)

@@ -47,7 +47,7 @@ def test_unaffected_topic_map_is_returned_as_the_same_object():
     assert served.follow(reported, ()) is reported
 
 
-def test_only_changed_topic_chunks_are_recomputed():
+def test_changing_one_topic_recomputes_only_its_chunk_of_the_topic_map():
     reported = TopicMap.of([topic(f"topic-{number:04}") for number in range(600)])
     served = ServedTopics()
     first = served.follow(reported, {1})
@@ -63,7 +63,7 @@ def test_per_broker_replica_counts_are_derived_without_recounting(gone: set[int]
     assert served.shares == TopicMap(served.chunks).shares
 
 
-def test_per_broker_replica_counts_are_correct_if_a_down_broker_has_the_last_replica() -> None:
+def test_down_broker_still_counts_as_in_sync_where_it_is_the_last_isr_member() -> None:
     reported = TopicMap.of([topic("orders", 3), topic("alone", isr=(1,))])
     served = ServedTopics().follow(reported, {1})
     assert served.shares[1] == BrokerShare(leaders=0, replicas=4, in_sync=1)

@@ -25,7 +25,7 @@ def test_topic_map_row_numbers_map_to_topics_and_partitions_and_back() -> None:
     assert topics.row_of("absent") is None
 
 
-def test_topic_map_finds_topics_by_name_and_by_number() -> None:
+def test_topic_map_finds_topics_by_name_and_by_position() -> None:
     topics = many(1000)
     assert topics.topic_at(999).name == "t000999"
     found = topics.get("t000500")

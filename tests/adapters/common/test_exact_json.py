@@ -57,7 +57,7 @@ def test_a_duplicate_json_field_is_detected_in_linear_time() -> None:
         ('[null,"NaN",[]]', '[null,"NaN",[]]', None),
     ],
 )  # fmt: skip
-def test_restore_unchanged_keeps_the_original_form_of_unedited_values(
+def test_edited_json_keeps_the_original_form_of_unchanged_values(
     given: str, original: str, made: str | None
 ) -> None:
     """`made` is None if only jq's formatting differs from the original."""

@@ -14,7 +14,7 @@ from ktui.adapters.common.gc_tuning import (
 )
 
 
-def test_large_allocation_is_frozen_by_gc_tuning_and_gc_is_enabled_again() -> None:
+def test_gc_is_paused_during_a_large_allocation_and_the_new_objects_are_frozen() -> None:
     before = gc.get_freeze_count()
     with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
         assert not gc.isenabled()
@@ -29,7 +29,7 @@ def test_a_small_allocation_leaves_gc_enabled() -> None:
 
 
 @pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MIN_OBJECTS_TO_FREEZE, True)])
-def test_allocations_of_unknown_size_are_frozen_by_gc_tuning_only_if_large(
+def test_gc_freezes_an_allocation_of_unknown_size_only_if_it_turns_out_large(
     objects: int, are_kept: bool
 ) -> None:
     before = gc.get_freeze_count()

@@ -20,7 +20,7 @@ UNLIMITED = resource.RLIM_INFINITY
     ("soft", "hard", "expected"),
     [(256, UNLIMITED, 16_384), (256, 4096, 4096), (256, 256, 256), (65_536, UNLIMITED, 65_536)],
 )
-def test_the_soft_limit_is_raised_and_never_lowered(monkeypatch, soft, hard, expected):
+def test_soft_limit_on_open_files_is_raised_and_never_lowered(monkeypatch, soft, hard, expected):
     limits = [(soft, hard)]
     monkeypatch.setattr(resource, "getrlimit", lambda kind: limits[-1])
     monkeypatch.setattr(resource, "setrlimit", lambda kind, new: limits.append(new))

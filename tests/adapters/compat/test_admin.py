@@ -18,7 +18,7 @@ async def receiver(link: Any) -> tuple[int, Lane]:
     return link.broker, link.lane
 
 
-async def test_broker_admin_routes_to_the_chosen_broker_and_connection() -> None:
+async def test_legacy_broker_admin_sends_requests_to_the_chosen_broker_and_connection() -> None:
     admin = released("changes.broker_admin").BrokerAdmin(pool=FakeCluster(is_kraft=False, controllers=[3]))
     assert await admin.at_any(ask=receiver, lane=Lane.BULK) == (1, Lane.BULK)
     assert await admin.at_broker(broker=2, send=receiver) == (2, Lane.ADMIN)
@@ -26,7 +26,7 @@ async def test_broker_admin_routes_to_the_chosen_broker_and_connection() -> None
     assert await admin.answer_at_controller(send=receiver, timeout_s=1) == (3, Lane.ADMIN)
 
 
-async def test_topic_log_routes_to_the_leader_on_the_chosen_connection() -> None:
+async def test_legacy_topic_log_sends_requests_to_the_leader_on_the_chosen_connection() -> None:
     admin = released("changes.broker_admin").BrokerAdmin(FakeCluster())
     log = await released("dead_letters.logs").TopicLog.of(admin, "orders")
     assert await log.at_leader(partition=1, ask=receiver, lane=Lane.BULK) == (2, Lane.BULK)

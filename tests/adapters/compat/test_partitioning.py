@@ -13,7 +13,7 @@ KEYS = [b"c%d" % number for number in range(40)]
 
 
 @pytest.mark.parametrize(("keys", "written_with", "name"), [(40, 8, "crc32"), (40, 3, "crc32"), (2, 8, None)])
-def test_partitioner_of_detects_crc32_given_enough_keys(
+def test_legacy_partitioner_detection_recognizes_crc32_given_enough_keys(
     keys: int, written_with: int, name: str | None
 ) -> None:
     newest = [record(key=key, partition=crc32(key) % written_with) for key in KEYS[:keys]]

@@ -33,7 +33,7 @@ def test_planned_replicas_count_as_broker_load() -> None:
     assert [new[1] for new in moves.values()] == [2, 3, 5, 6]
 
 
-def test_replica_removal_prefers_out_of_sync_then_crowded_rack_then_follower() -> None:
+def test_planner_removes_out_of_sync_replicas_first_then_rack_duplicates_then_followers() -> None:
     assert assign_replication_factor(rows(row(1, 2, 3, isr=(1, 3))), 2, brokers()) == {("t", 0): (1, 3)}
     assert assign_replication_factor(rows(row(1, 4, 2)), 2, brokers()) == {("t", 0): (1, 2)}
     assert assign_replication_factor(rows(row(3, 2, 1)), 1, brokers()) == {("t", 0): (3,)}

@@ -67,7 +67,7 @@ class FakeConnection:
 
 
 @pytest.mark.parametrize("module", ["records.writing.producer", "kafka.producer"])
-async def test_legacy_record_writer_writes_over_the_callers_connections_with_metadata_7_or_later(
+async def test_legacy_record_writer_produces_over_connections_that_the_caller_opens(
     module: str,
 ) -> None:
     logs, opened = InMemoryDeadLetters(FakeAdmin()), list[FakeConnection]()
@@ -96,7 +96,7 @@ async def test_legacy_record_writer_writes_over_the_callers_connections_with_met
     assert not any(connection.is_open for connection in opened)
 
 
-async def test_legacy_batch_writer_commits_aborts_and_raises() -> None:
+async def test_legacy_batch_writer_stores_only_committed_records_and_raises_on_rejection() -> None:
     logs = with_dead_letters(FakeAdmin(), 0)
     context = ApplyContext(logs.admin, WaitPolicy(), 5, lambda _: None)
     writer = released("changes.dead_letters.writer").BatchWriter(context, logs.admin.topics, "id")
@@ -127,7 +127,7 @@ async def test_legacy_transaction_request_api_completes_a_transaction() -> None:
         await requests.produce(link, "id", ("orders", 0), batch, TIMEOUT)
 
 
-def test_produce_refusal_message_includes_the_topic_and_the_time() -> None:
+def test_legacy_produce_error_includes_the_topic_and_the_timeout() -> None:
     refusal_of = released("records.writing.producer").refusal_of
     error = refusal_of(ErrorCode.NOT_ENOUGH_REPLICAS, "orders", within="within 30 s")
     assert str(error).startswith("orders: ")

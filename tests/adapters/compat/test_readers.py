@@ -44,7 +44,7 @@ def link_and_topic(cluster: LogCluster) -> tuple[Link, FetchedTopic]:
     return cluster.pool.link(1, Lane.BULK, timeout_s=1), FetchedTopic("t", cluster.topic_ids["t"])
 
 
-async def test_legacy_next_record_skips_aborted_records_and_fetched_records_can_include_them(
+async def test_legacy_record_readers_skip_aborted_records_unless_reading_uncommitted(
     cluster: LogCluster,
 ) -> None:
     module, (link, topic) = released("records.reading.next_record"), link_and_topic(cluster)
@@ -54,7 +54,7 @@ async def test_legacy_next_record_skips_aborted_records_and_fetched_records_can_
     assert ([record.offset for record in records], after) == ([0, 2, 3], 9)
 
 
-async def test_legacy_next_record_and_next_since_return_the_next_committed_record(
+async def test_legacy_lookups_by_offset_and_by_time_return_the_next_committed_record(
     cluster: LogCluster,
 ) -> None:
     module, (link, topic) = released("groups.causes.unread_records"), link_and_topic(cluster)
@@ -62,13 +62,15 @@ async def test_legacy_next_record_and_next_since_return_the_next_committed_recor
     assert (await module.next_since(link, topic, 1, since=(NOW_MS + 3) / 1000)).record.key == b"b"
 
 
-async def test_legacy_first_records_skips_an_aborted_record(cluster: LogCluster) -> None:
+async def test_legacy_lookup_of_the_first_unread_record_skips_an_aborted_record(cluster: LogCluster) -> None:
     where, topics = PartitionOffset("t", 1, 0), TopicMap.of([cluster.topic("t")])
     found = await released("groups.unread").first_records(cluster.pool, 1, topics, [where], timeout_s=1)
     assert found[where].offset == 2
 
 
-async def test_legacy_around_and_reach_back_apis_find_committed_records(cluster: LogCluster) -> None:
+async def test_legacy_readers_of_surrounding_and_earlier_records_find_only_committed_records(
+    cluster: LogCluster,
+) -> None:
     lookup, (_, topic) = create_topic_lookup(cluster.pool, cluster, "t"), link_and_topic(cluster)
     around = released("records.reading.around").Around(
         cluster.pool, lookup, topic, 1, Isolation.READ_COMMITTED
@@ -82,7 +84,7 @@ async def test_legacy_around_and_reach_back_apis_find_committed_records(cluster:
     assert run.cursors[1].position == 2
 
 
-async def test_legacy_topic_log_fetched_returns_raw_batches_or_none_beyond_the_end(
+async def test_legacy_topic_log_returns_raw_batches_or_none_beyond_the_log_end(
     cluster: LogCluster,
 ) -> None:
     log = await released("dead_letters.logs").TopicLog.of(BrokerAdmin(cluster.pool, timeout_s=1), "t")

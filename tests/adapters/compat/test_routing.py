@@ -22,7 +22,7 @@ def admin_of(cluster: Any) -> BrokerAdmin:
     return BrokerAdmin(cluster)
 
 
-async def test_coordinator_request_is_resent_after_the_error_codes_that_the_caller_detects() -> None:
+async def test_legacy_coordinator_request_is_retried_after_a_not_coordinator_error() -> None:
     module, admin = released("changes.groups.coordinators"), admin_of(FakeCluster())
     moved, done = ({("orders", 0): ChangeResult(code)} for code in (ErrorCode.NOT_COORDINATOR, 0))
     responses, receivers = [moved, moved, done], []
@@ -37,14 +37,14 @@ async def test_coordinator_request_is_resent_after_the_error_codes_that_the_call
     assert receivers == [(2, Lane.ADMIN)] * 3
 
 
-async def test_legacy_listed_offsets_returns_the_latest_offset() -> None:
+async def test_legacy_offset_listing_returns_the_latest_offset() -> None:
     found = await released("changes.groups.partition_reads").listed_offsets(
         admin=admin_of(FakeCluster()), keys=[("orders", 1)], leaders={("orders", 1): 2}, at=OffsetSpec.LATEST
     )
     assert found == {("orders", 1): 101}
 
 
-async def test_legacy_last_write_returns_the_newest_timestamp_or_raises_if_denied() -> None:
+async def test_legacy_last_write_lookup_returns_the_newest_timestamp_or_raises_if_denied() -> None:
     cluster = FakeCluster(
         {"a": [1, 1], "b": [1], "c": [1]}, timestamps={("a", 0): 5, ("a", 1): 9}, denied={"c"}
     )
@@ -55,10 +55,10 @@ async def test_legacy_last_write_returns_the_newest_timestamp_or_raises_if_denie
         await module.last_write_ms(link=link, topic="c", indexes=[0])
 
 
-def test_legacy_topic_now_class_keeps_its_id_and_partitions() -> None:
+def test_legacy_topic_description_class_exposes_its_id_and_partitions() -> None:
     topic = released("records.reading.lookup").TopicNow(b"id", ())
     assert (topic.id, topic.partitions) == (b"id", ())
 
 
-async def test_legacy_asked_first_helper_returns_the_awaited_result() -> None:
+async def test_legacy_function_named_asked_first_returns_the_result_of_its_awaitable() -> None:
     assert await released("changes.extras").asked_first(question=asyncio.sleep(0, "read")) == "read"

@@ -139,7 +139,7 @@ async def test_immediate_error_from_one_connect_worker_does_not_time_out_the_oth
         await list_all_connectors(create_workers(target(*two)))
 
 
-async def test_find_connector_worker_returns_the_owner_or_explains_why_not(
+async def test_connector_lookup_returns_its_worker_and_fails_for_an_ambiguous_or_missing_name(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     workers = create_workers(target(*two))

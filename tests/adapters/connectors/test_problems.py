@@ -62,7 +62,7 @@ def test_a_failed_connector_without_tasks_is_critical() -> None:
 
 
 @pytest.mark.parametrize(("since", "severity"), [(990.0, Severity.AMBER), (700.0, Severity.RED)])
-def test_departed_connect_worker_becomes_critical_if_it_does_not_return(
+def test_connector_of_a_departed_worker_becomes_critical_if_it_stays_unassigned(
     since: float, severity: Severity
 ) -> None:
     found = problem("UNASSIGNED", task(0, "UNASSIGNED", since), gone=("w:8083",), since=since)
@@ -74,7 +74,7 @@ def test_departed_connect_worker_becomes_critical_if_it_does_not_return(
     assert found.reason == "its worker w:8083 is gone, and no other worker has taken over yet"
 
 
-def test_departed_connect_worker_becomes_critical_without_a_new_snapshot() -> None:
+def test_connector_of_a_departed_worker_becomes_critical_over_time_without_a_new_poll() -> None:
     lost = Connector("files", "sink", "UNASSIGNED", "w:8083", gone=("w:8083",), since=NOW)
     watch, view = ProblemDetector(), ConnectorsSnapshot((lost,))
     snapshot = ClusterSnapshot()
@@ -93,7 +93,7 @@ def test_running_paused_and_stopped_connectors_are_not_problems() -> None:
     assert list(connector_problems(ConnectorsSnapshot(connectors), NOW)) == []
 
 
-def test_a_sink_group_maps_to_the_problem_keys_of_its_connector() -> None:
+def test_consumer_group_of_a_sink_connector_is_linked_to_the_problems_of_that_connector() -> None:
     failed = Connector("files", "sink", "RUNNING", "w", (task(0, "FAILED"),), group="connect-files")
     keys = problem_keys_by_group(ConnectorsSnapshot((failed,)))
     assert keys == {"connect-files": ("connector-failed:files", "task-failed:files")}

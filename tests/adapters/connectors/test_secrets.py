@@ -53,7 +53,7 @@ def test_masking_repeated_url_prefixes_takes_linear_time() -> None:
     assert time.process_time() - start < 2
 
 
-def test_a_password_that_is_an_ordinary_word_does_not_hide_half_the_configuration() -> None:
+def test_password_that_is_an_ordinary_word_is_not_masked_in_unrelated_config_values() -> None:
     config = {
         "database.user": "postgres",
         "plugin": "io.example.postgresql.Connector",

@@ -27,7 +27,7 @@ def test_connector_state_change_gets_the_time_of_the_poll_that_detects_it() -> N
     assert since(times, sink("RUNNING"), 20) == [20, 20]
 
 
-def test_learned_connector_state_times_apply_only_to_states_unchanged_since_the_first_poll() -> None:
+def test_historical_state_times_apply_only_to_tasks_unchanged_since_the_first_poll() -> None:
     times = StateTimes()
     since(times, sink("FAILED", "RUNNING"), 10)
     since(times, sink("FAILED", "FAILED"), 12)

@@ -56,7 +56,9 @@ async def test_a_connector_is_listed_with_its_tasks_and_failure_cause(stub: Stub
     assert await client(stub.url).connector("orders-to-s3") == found
 
 
-async def test_listing_connectors_takes_one_request_plus_one_per_class(stub: StubWorker) -> None:
+async def test_listing_connectors_takes_one_request_plus_one_per_new_connector_class(
+    stub: StubWorker,
+) -> None:
     for number in range(20):
         stub.put(f"c{number}", "RUNNING")
     worker = client(stub.url)
@@ -261,7 +263,7 @@ async def test_an_unsupported_connect_operation_names_the_required_release(
     ("message", "said"),
     [("It is not stopped", "It is not stopped"), ("Ambiguous URI path separator", "rejects /")],
 )
-async def test_a_400_for_a_name_with_a_slash_is_not_always_blamed_on_the_name(
+async def test_http_400_is_blamed_on_a_slash_in_the_connector_name_only_for_a_uri_error(
     stub: StubWorker, message: str, said: str
 ) -> None:
     stub.refuses["DELETE /connectors/team/orders/offsets"] = (400, {"message": message})

@@ -125,7 +125,9 @@ async def test_dead_letter_count_reports_reaching_its_record_and_cause_limits(
     )
 
 
-async def test_the_newest_records_say_whether_a_topic_holds_dead_letters(little: InMemoryDeadLetters) -> None:
+async def test_framework_that_writes_a_dead_letter_topic_is_detected_from_its_records(
+    little: InMemoryDeadLetters,
+) -> None:
     little.put(("orders", 0), b"k", b"v", [("traceparent", b"1")])
     assert await detect_dead_letter_writer(little.admin, DLQ) == "Kafka Connect"
     assert await detect_dead_letter_writer(little.admin, "orders") is None

@@ -103,7 +103,7 @@ def with_trace(headers_of: Callable[..., Headers], *lines: str) -> DeadLetter:
 @pytest.mark.parametrize(
     "headers_of", [connect_headers, spring_headers, retry_headers, cloud_stream_headers, streams_headers]
 )
-def test_dead_letter_root_cause_separates_failures_behind_one_wrapper(
+def test_dead_letters_with_the_same_wrapper_exception_are_grouped_by_root_cause(
     headers_of: Callable[..., Headers],
 ) -> None:
     roots = ("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid")
@@ -125,7 +125,7 @@ def test_quarkus_dead_letter_root_cause_is_read_from_headers() -> None:
     )
 
 
-def test_dead_letter_root_cause_that_repeats_the_exception_keeps_the_id() -> None:
+def test_dead_letter_root_cause_is_ignored_if_it_repeats_the_outer_exception() -> None:
     assert (
         with_trace(spring_headers, "Caused by: a.Wrapper: failed").cause == with_trace(spring_headers).cause
     )

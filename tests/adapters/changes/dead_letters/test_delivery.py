@@ -78,7 +78,7 @@ def test_dlq_send_back_outcome_is_unknown_only_for_the_unacknowledged_partition(
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_uses_the_next_dead_letter_as_its_trial_if_the_first_is_rejected(stage: Stage) -> None:
+def test_dlq_send_back_tries_the_next_dead_letter_alone_if_the_first_is_rejected(stage: Stage) -> None:
     reject(stage, b"v0", ErrorCode.INVALID_RECORD)
     progress: list[str] = []
     stage.apply(stage.plan(wait_s=5), lambda report: progress.append(report.sentence))
@@ -118,13 +118,13 @@ def test_dlq_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage:
     assert outcome.sentence.endswith("1 other dead letter could not be sent.")
 
 
-def test_dlq_send_back_suggests_disabling_transactions_only_with_the_consequence(stage: Stage) -> None:
+def test_dlq_send_back_warns_of_duplicates_when_it_suggests_disabling_transactions(stage: Stage) -> None:
     stage.little.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
     with pytest.raises(RequestError, match=r"Try again .* --no-transactions\. .* may send records twice"):
         stage.send()
 
 
-def test_aborted_dlq_send_back_fences_a_batch_that_may_still_arrive(stage: Stage) -> None:
+def test_aborting_a_dlq_send_back_bumps_the_producer_epoch_to_fence_a_late_batch(stage: Stage) -> None:
     """With the same epoch, a batch that arrives after the abort marker would start a hanging transaction."""
     stage.little.admin.link.breaks.add(ApiKey.PRODUCE)
     with pytest.raises(NoResponseError):

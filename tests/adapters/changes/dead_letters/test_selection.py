@@ -98,7 +98,7 @@ def test_dlq_send_back_does_not_choose_the_target_topic_from_an_inherited_header
     assert (stage.seen, len(stage.little.read("payments"))) == ([b"the order"], 1)
 
 
-def test_dlq_send_back_returns_a_record_that_failed_twice_to_the_topic_that_has_its_original(
+def test_dead_letter_with_two_source_topics_is_sent_back_to_the_one_that_holds_the_original_record(
     stage: Stage,
 ) -> None:
     stage.little.put(("orders", 0), b"k", b"v")
@@ -107,7 +107,7 @@ def test_dlq_send_back_returns_a_record_that_failed_twice_to_the_topic_that_has_
     assert stage.seen == [b"v", b"v"]
 
 
-def test_explicit_dlq_send_back_target_topic_takes_its_partition_from_the_headers_that_mention_it(
+def test_dlq_send_back_to_a_chosen_topic_uses_the_partition_in_the_headers_for_that_topic(
     stage: Stage,
 ) -> None:
     for number, key in enumerate(KEYS[:8]):
@@ -141,7 +141,7 @@ def test_dlq_send_back_needs_confirmation_if_the_only_header_points_to_a_spring_
 
 
 @pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_"])
-def test_dlq_send_back_returns_a_record_from_the_source_retry_topics_after_its_original_expired(
+def test_dead_letter_that_passed_through_retry_topics_is_sent_back_although_its_original_expired(
     stage: Stage, prefix: str
 ) -> None:
     topics = ("orders", "orders-retry", "orders-retry-1000")
@@ -159,7 +159,7 @@ def test_dlq_send_back_does_not_mistake_other_topics_for_retry_topics_of_the_sou
         stage.plan()
 
 
-def test_explicit_dlq_send_back_target_cannot_lift_the_dead_letter_mask_via_an_inherited_header(
+def test_masked_dead_letter_is_sent_to_an_unmasked_topic_only_if_the_original_record_is_there(
     stage: Stage,
 ) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
@@ -171,7 +171,7 @@ def test_explicit_dlq_send_back_target_cannot_lift_the_dead_letter_mask_via_an_i
 
 
 @pytest.mark.parametrize("to", [None, "orders"])
-def test_dlq_send_back_keeps_the_mask_that_the_headers_of_a_copied_payload_give_it(
+def test_dlq_send_back_is_refused_if_copying_the_original_record_would_expose_masked_fields(
     stage: Stage, to: str | None
 ) -> None:
     """The original is itself a dead letter, and sending it removes the header that masks it."""
@@ -231,7 +231,7 @@ def test_dlq_send_back_shortens_an_overlong_topic_name(stage: Stage) -> None:
 # The payload
 
 
-def test_dlq_send_back_does_not_take_record_written_seconds_after_dead_letter_for_its_original(
+def test_dlq_send_back_refuses_to_copy_an_original_record_that_is_newer_than_its_dead_letter(
     stage: Stage,
 ) -> None:
     stage.little.put((DLQ, 0), None, None, pointer("orders"))
@@ -250,7 +250,9 @@ def test_dlq_send_back_plan_and_audit_mention_the_topic_that_payloads_are_copied
     assert intent["parameters"]["payloads_from"] == {"payments": 1}
 
 
-def test_inherited_header_does_not_choose_the_dlq_send_back_payload(stage: Stage) -> None:
+def test_dlq_send_back_refuses_a_dead_letter_without_a_payload_that_names_several_source_topics(
+    stage: Stage,
+) -> None:
     stage.little.put(("payments", 0), b"k", b"confidential")
     stage.little.put((DLQ, 0), None, None, (*spring("payments"), *pointer("orders")))
     with pytest.raises(RequestError, match="several source topics"):
@@ -289,7 +291,7 @@ def test_dlq_send_back_keep_timestamp_option_uses_the_timestamp_in_springs_heade
     assert [record.timestamp for record in stage.little.read("orders")] == [earlier]
 
 
-def test_dlq_send_back_keep_timestamp_option_uses_an_identical_original_where_no_header_has_it(
+def test_dlq_send_back_takes_the_timestamp_from_the_original_record_if_no_header_has_it(
     stage: Stage,
 ) -> None:
     stage.little.put(("orders", 0), b"k", b"v")
@@ -302,7 +304,7 @@ def test_dlq_send_back_keep_timestamp_option_uses_an_identical_original_where_no
 # The partition
 
 
-def test_dead_letters_keep_their_partitions_in_a_topic_that_never_grew(stage: Stage) -> None:
+def test_dead_letters_return_to_their_original_partitions_if_no_partitions_were_added(stage: Stage) -> None:
     fill(stage, 12, KEYS, lambda key: java(key) % 12)
     expected = {key: crc32(key) % 12 for key in (b"import-%d" % number for number in range(30))}
     for key, partition in expected.items():
@@ -312,7 +314,9 @@ def test_dead_letters_keep_their_partitions_in_a_topic_that_never_grew(stage: St
     assert sent_partitions(stage) == expected
 
 
-def test_dead_letters_are_repartitioned_if_an_earlier_partition_count_explains_them(stage: Stage) -> None:
+def test_dead_letters_are_repartitioned_by_key_if_the_target_topic_has_gained_partitions(
+    stage: Stage,
+) -> None:
     fill(stage, 12, KEYS, lambda key: crc32(key) % 12)
     for key in KEYS:
         stage.little.put((DLQ, 0), key, b"again", spring("orders", crc32(key) % 5, 999))
@@ -356,7 +360,9 @@ def test_resumed_dlq_send_back_keeps_the_partitioner_of_the_records_already_sent
 # What was sent before
 
 
-def test_dead_letters_sent_to_another_topic_can_be_resent_once(stage: Stage) -> None:
+def test_dead_letters_already_sent_to_another_topic_can_be_resent_to_their_source_only_once(
+    stage: Stage,
+) -> None:
     fail(stage, 6)
     stage.send(to="payments")
     with pytest.raises(NothingToDoError, match=r"6 dead letters were already sent to payments.*--resend"):
@@ -400,7 +406,7 @@ def test_format_1_dlq_send_back_journal_still_prevents_duplicates(stage: Stage) 
 # Causes
 
 
-def test_root_cause_id_selects_its_dead_letters_and_the_outer_id_selects_all(stage: Stage) -> None:
+def test_dlq_send_back_selects_dead_letters_by_root_cause_id_or_wrapper_exception_id(stage: Stage) -> None:
     for number, root in enumerate(("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid: negative")):
         headers = dict(connect_headers("orders", 0, number, "X", "no customer c42"))
         headers["__connect.errors.exception.stacktrace"] = f"X: no\n\tat a\nCaused by: {root}\n".encode()

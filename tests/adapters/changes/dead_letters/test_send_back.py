@@ -96,7 +96,9 @@ def test_dlq_send_back_plan_warns_about_a_dead_letter_that_exceeds_max_message_b
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
-def test_masked_records_cannot_be_sent_to_a_topic_without_the_mask(stage: Stage, masked: str) -> None:
+def test_dlq_send_back_refuses_a_target_topic_where_masked_fields_would_be_visible(
+    stage: Stage, masked: str
+) -> None:
     for name in ("open", "alike", "whole"):
         stage.little.make(name)
     rules = (
@@ -253,7 +255,7 @@ def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) ->
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
-def test_dlq_send_back_skips_a_failure_cause_whose_trial_record_fails_again_and_sends_the_others(
+def test_dlq_send_back_skips_only_the_failure_cause_whose_first_record_fails_again(
     stage: Stage,
 ) -> None:
     for number in (6, 7):
@@ -294,7 +296,7 @@ def test_dlq_send_back_that_ends_at_an_open_transaction_is_incomplete(stage: Sta
     ("lasts_s", "reason"),
     [(600, "Cannot tell if the first record failed again: an open transaction"), (6, "failed again, so")],
 )
-def test_dlq_send_back_trial_behind_an_open_transaction_does_not_pass(
+def test_dlq_send_back_stops_if_an_open_transaction_could_hide_a_repeated_failure(
     stage: Stage, lasts_s: int, reason: str
 ) -> None:
     def fail_again(progress: ChangeProgress) -> None:
@@ -315,7 +317,7 @@ def test_dlq_send_back_trial_behind_an_open_transaction_does_not_pass(
         (0, "failed again, so"),
     ],
 )
-def test_dlq_send_back_trial_does_not_pass_if_a_partition_was_unreadable_at_its_start(
+def test_dlq_send_back_stops_if_an_unreadable_partition_could_hide_a_repeated_failure(
     stage: Stage, returns_to: int, reason: str
 ) -> None:
     little = stage.little
@@ -333,7 +335,7 @@ def test_dlq_send_back_trial_does_not_pass_if_a_partition_was_unreadable_at_its_
     assert reason in outcome.sentence
 
 
-def test_dlq_send_back_trial_does_not_pass_if_a_new_batch_is_corrupt(stage: Stage) -> None:
+def test_dlq_send_back_stops_if_a_corrupt_batch_could_hide_a_repeated_failure(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 6.":
             stage.little.fail(0)

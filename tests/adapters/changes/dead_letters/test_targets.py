@@ -68,7 +68,7 @@ def test_dlq_send_back_does_not_mistake_mixed_partitioners_for_topic_growth() ->
     assert partitions(mixed, lambda key: crc32(key) % 12) == [crc32(key) % 12 for key in KEYS]
 
 
-def test_single_dead_letter_is_not_evidence_of_added_partitions() -> None:
+def test_dlq_send_back_does_not_infer_added_partitions_from_a_single_dead_letter() -> None:
     steady = target(12, lambda key: java(key) % 12)
     for came_from in range(12):
         for key in KEYS:

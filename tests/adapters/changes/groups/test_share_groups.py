@@ -75,7 +75,7 @@ async def test_share_group_deletion_lists_the_offsets_that_restore_its_position(
     assert planned.offsets == ((*FIRST, 10), (*SECOND, 4))
 
 
-async def test_share_group_reset_also_resets_a_partition_at_the_target_to_discard_later_acknowledgements(
+async def test_share_group_reset_includes_a_partition_already_at_the_target_if_it_has_later_acks(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.share_lags[FIRST] = 3
@@ -113,7 +113,7 @@ async def test_member_that_joins_just_before_the_request_fails_the_share_group_r
         await operator.apply(await operator.plan(TO_EARLIEST), typed="yes")
 
 
-async def test_trailing_share_group_start_offset_does_not_confirm_a_reset_after_a_lost_response(
+async def test_share_group_reset_with_a_lost_response_is_done_only_if_it_took_effect(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.breaks[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = ConnectionLostError("closed")

@@ -145,7 +145,7 @@ async def test_every_principal_gets_an_acl_for_every_host(stage: Stage, verb: st
         assert undone == tuple(entry for entry in entries if entry.principal == principal)
 
 
-def test_commands_for_acls_that_differ_by_principal_name_no_other_acl() -> None:
+def test_generated_acl_commands_cover_exactly_the_given_acls_across_principals_and_hosts() -> None:
     entries = [READ, WRITE, replace(READ, principal="User:bob"), replace(READ, host="10.0.0.1")]
     named = [entry for words in acl_command_args(entries) for entry in acls_from_options(shlex.join(words))]
     assert sorted(named) == sorted(entries)
@@ -174,7 +174,7 @@ TRANSACTIONS = {"Write on TransactionalId tx", "Describe on TransactionalId tx"}
         ),
     ],
 )
-async def test_consumer_and_producer_roles_expand_to_the_same_acls_as_kafka_acls(
+async def test_consumer_and_producer_options_create_the_same_acls_as_the_kafka_acls_tool(
     stage: Stage, options: str, rules: set[str]
 ) -> None:
     """`AclCommand.getResourceFilterToAcls`."""
@@ -263,7 +263,9 @@ async def test_trailing_spaces_in_a_principal_are_quoted_and_preserved(stage: St
     }
 
 
-async def test_prefixed_acl_counts_as_the_first_if_only_literal_acls_exist(stage: Stage) -> None:
+async def test_plan_warns_about_the_first_acl_on_a_prefix_unless_a_shorter_prefix_already_has_one(
+    stage: Stage,
+) -> None:
     prefix = replace(READ, pattern="prefixed")
     assert (
         "first ACL on every Topic with the prefix orders"

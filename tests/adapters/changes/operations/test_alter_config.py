@@ -141,7 +141,7 @@ async def test_config_value_is_verified_regardless_of_its_formatting(
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
-async def test_previously_unknown_config_value_is_no_evidence_of_a_change(
+async def test_config_change_with_a_lost_response_is_unknown_if_the_old_value_was_unreadable(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     """The first reads fail, the change is lost, and then the broker reports its unchanged value."""
@@ -162,7 +162,7 @@ async def test_previously_unknown_config_value_is_no_evidence_of_a_change(
 
 
 @pytest.mark.parametrize(("before", "is_known"), [({}, True), ({"sasl.password": "old"}, False)])
-async def test_lost_secret_change_is_confirmed_only_if_the_secret_was_unset(
+async def test_secret_config_change_with_a_lost_response_is_confirmed_only_if_it_was_unset_before(
     admin: FakeAdmin, operator_of: Make, before: dict[str, str], is_known: bool
 ) -> None:
     InMemoryCluster(admin, brokers={"1": before})
@@ -185,7 +185,7 @@ async def test_lost_secret_change_is_confirmed_only_if_the_secret_was_unset(
         ({}, "inherited value (unknown)"),
     ],
 )
-async def test_deleting_the_retention_names_the_inherited_value(
+async def test_plan_to_delete_a_retention_override_shows_the_inherited_value(
     admin: FakeAdmin, operator_of: Make, broker: dict[str, str], shown: str
 ) -> None:
     with_orders(admin)

@@ -100,7 +100,7 @@ async def test_rebalance_plan_without_reassignments_cannot_be_applied() -> None:
     assert cluster.audit() == []
 
 
-async def test_rebalancing_many_topics_costs_one_permission_request_one_refusal_and_a_short_audit_entry(
+async def test_rebalance_of_many_topics_checks_permissions_in_one_request_and_keeps_its_output_short(
     admin: FakeAdmin, operator_of: Callable[..., Any]
 ) -> None:
     def metadata(request: Any) -> Mapping[str, Any]:

@@ -34,7 +34,7 @@ def operator(operator_of: Callable[..., ChangeExecutor], cluster: InMemoryCluste
     return operator_of()
 
 
-async def test_hidden_throttle_rate_still_counts_as_a_throttle(
+async def test_throttle_is_cleared_even_if_the_broker_does_not_report_its_rate(
     operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
@@ -44,7 +44,7 @@ async def test_hidden_throttle_rate_still_counts_as_a_throttle(
     assert cluster.brokers == {"1": {}}
 
 
-async def test_a_broker_that_is_down_may_still_be_throttled(
+async def test_clear_throttle_warns_that_a_down_broker_may_still_be_throttled(
     operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
     operator.snapshot = lambda: ClusterSnapshot(brokers=tuple(map(broker, (1, 2, 3, 9))))

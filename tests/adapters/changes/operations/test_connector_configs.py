@@ -125,7 +125,7 @@ async def test_connector_edit_that_never_arrived_has_an_unknown_outcome(
         await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_created_connector_that_failed_is_reported_despite_a_lost_response(
+async def test_create_connector_reports_a_failed_connector_even_if_the_response_was_lost(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
@@ -145,7 +145,7 @@ async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, m
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
-async def test_create_connector_sends_its_config_and_rejects_duplicates_and_masks(
+async def test_create_connector_succeeds_only_with_a_new_name_and_no_redacted_values(
     stub: StubWorker, make: Make
 ) -> None:
     with pytest.raises(RequestError, match="Connector to-s3 already exists at"):
@@ -211,7 +211,7 @@ async def test_connector_offsets_can_be_changed_only_while_stopped(stub: StubWor
     assert stub.offsets == []
 
 
-async def test_undo_for_the_first_offsets_of_a_connector_mentions_the_connector(
+async def test_undo_command_resets_the_offsets_of_a_connector_that_had_none_before(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED")

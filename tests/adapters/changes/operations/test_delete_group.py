@@ -40,7 +40,7 @@ async def test_delete_group_is_refused_if_the_group_gained_a_topic_after_plannin
     assert "billing" in groups.offsets
 
 
-async def test_plan_mentions_possible_offsets_on_unauthorized_topics(
+async def test_delete_group_plan_warns_that_offsets_on_unauthorized_topics_are_deleted_too(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     groups, operator = with_groups(admin), operator_of()

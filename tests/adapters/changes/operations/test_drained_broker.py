@@ -89,7 +89,7 @@ async def test_broker_drain_is_done_if_the_broker_has_no_hidden_replicas(
 
 
 @pytest.mark.parametrize("waits", [True, False])
-async def test_repeated_broker_drain_fails_only_if_it_was_to_leave_the_broker_empty(
+async def test_draining_a_broker_that_is_already_being_drained_fails_unless_waiting_is_disabled(
     cluster: InMemoryCluster, operator_of: Make, waits: bool
 ) -> None:
     operator, cluster.hidden = operator_of(), {}

@@ -83,7 +83,7 @@ def test_unclean_election_plan_for_several_partitions_starts_with_the_total_loss
     )
 
 
-def test_unclean_election_plan_says_when_data_loss_depends_on_a_commit() -> None:
+def test_unclean_election_plan_says_when_its_loss_estimate_relies_on_a_committed_offset() -> None:
     forecast = ElectionForecast(THREE, THREE.winner, None, {"ahead": 25})
     assert (
         plan_text.describe_loss(forecast) == "at least 15 offsets, if the commit of group ahead (25) is valid"
@@ -100,7 +100,7 @@ async def test_unclean_election_is_not_planned_while_the_in_sync_broker_is_shutt
         await operator_of().plan(SEEN)
 
 
-def test_unclean_election_plan_mentions_the_longer_log_and_the_groups_past_the_end() -> None:
+def test_unclean_election_plan_warns_of_a_longer_replica_and_of_commits_past_the_new_log_end() -> None:
     partition = replace(THREE, candidates=tuple(replace(one, last_epoch=4) for one in THREE.candidates))
     forecast = ElectionForecast(partition, partition.winner, None, {"ahead": 25, "caught-up": 10})
     text = " ".join(plan_text.plan_warnings("orders", [forecast], knows_all_groups=True))
@@ -140,7 +140,7 @@ def test_unclean_election_ranks_replica_logs_by_epoch_before_length(
     ("in_sync", "is_elr", "needs_both"),
     [((1, 2), True, True), ((2,), True, True), ((1,), True, False), ((1, 2), False, False)],
 )
-def test_crash_recovery_advice_requires_every_eligible_leader_replica_and_the_last_leader(
+def test_crash_recovery_advice_says_that_eligible_leader_replicas_and_the_last_leader_must_return(
     in_sync: tuple[int, ...], is_elr: bool, needs_both: bool
 ) -> None:
     advice = plan_text.recovery_advice([replace(THREE, in_sync=in_sync, last_leader=1, is_elr=is_elr)])
@@ -165,7 +165,7 @@ async def test_unclean_election_outcome_reports_the_data_loss(
 @pytest.mark.parametrize(
     "observed", [LastEndOffsets(SECOND_ID, {0: (40, 0)}), LastEndOffsets(FIRST_ID, {0: (40, -3)})]
 )
-async def test_unclean_election_ignores_an_offset_from_an_earlier_log(
+async def test_unclean_election_loss_is_unknown_if_the_last_seen_end_offset_is_from_an_earlier_log(
     admin: FakeAdmin, operator_of: Executors, observed: LastEndOffsets
 ) -> None:
     with_offline_orders(admin)

@@ -245,7 +245,7 @@ async def test_group_change_that_the_coordinator_may_have_appended_is_not_report
 
 
 @EACH
-async def test_group_change_may_have_been_stored_if_the_coordinator_cannot_be_found_again(
+async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cannot_be_found(
     stage: Stage, change: Change
 ) -> None:
     stage.groups.errors |= {API[type(change)]: [16], ApiKey.FIND_COORDINATOR: [30]}
@@ -254,7 +254,7 @@ async def test_group_change_may_have_been_stored_if_the_coordinator_cannot_be_fo
 
 
 @EACH
-async def test_group_change_refusal_is_definite_after_coordinator_load_in_progress(
+async def test_group_change_rejected_after_a_coordinator_load_retry_is_reported_as_not_applied(
     stage: Stage, change: Change
 ) -> None:
     stage.groups.errors[API[type(change)]] = [14, 25]
@@ -368,14 +368,16 @@ async def test_delete_topic_plan_reports_an_unreadable_group_beside_the_known_gr
 
 
 @pytest.mark.parametrize("count", [50, 51])
-async def test_delete_topic_plan_reports_groups_beyond_its_limit(stage: Stage, count: int) -> None:
+async def test_delete_topic_plan_warns_if_a_broker_coordinates_too_many_groups_to_check(
+    stage: Stage, count: int
+) -> None:
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.offsets = {f"group-{index}": {("orders", 0): 10} for index in range(count)}
     warnings = " ".join((await stage.plan(DeleteTopic("orders"))).warnings)
     assert (f"broker 1 coordinates {count}" in warnings) == (count > 50)
 
 
-async def test_a_topic_with_records_never_has_a_size_of_zero(stage):
+async def test_delete_topic_plan_shows_unknown_size_instead_of_zero_for_a_topic_with_records(stage):
     stage.admin.size = 0
     impact = (await stage.plan(DeleteTopic("orders"))).impact
     assert (impact.offsets, impact.size_bytes) == (20, None)

@@ -104,7 +104,7 @@ async def test_quota_plan_explains_which_clients_are_affected(
     assert change_from_command(plan) == SetQuota(entity, {PRODUCER: 1e6})
 
 
-async def test_quota_plan_warns_about_precedence_throttling_and_mistaken_names(
+async def test_quota_plan_warns_about_more_specific_quotas_lower_rates_and_mistyped_names(
     operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))

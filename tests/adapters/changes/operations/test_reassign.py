@@ -214,7 +214,7 @@ async def test_reassignment_plan_warns_about_a_throttle_that_probably_lacks_a_un
     ("refused", "sentence"),
     [({OTHERS}, "Cancelled the reassignment of 2 partitions."), ({ORDERS, OTHERS}, "1 part")],
 )
-async def test_partially_refused_reassignment_cancellation_reports_both_parts(
+async def test_partly_refused_reassignment_cancellation_reports_cancelled_and_refused_partitions(
     operator: ChangeExecutor,
     cluster: SlowCluster,
     paths: ChangePaths,
@@ -351,7 +351,7 @@ async def test_reassignment_plan_warns_that_a_running_reassignment_shares_the_ne
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
 
 
-async def test_a_throttle_that_stays_set_reports_the_rate_that_it_replaced(
+async def test_reassignment_that_leaves_its_throttle_set_reports_the_previous_rate(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.brokers = {"2": {LEADER_RATE: "777"}}

@@ -202,7 +202,7 @@ async def test_subject_compatibility_level_is_set(
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
-async def test_default_removes_the_subject_compatibility_level(
+async def test_setting_compatibility_to_default_reverts_a_subject_to_the_global_level(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.rules["orders-value"] = "FULL"

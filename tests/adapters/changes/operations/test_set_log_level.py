@@ -61,7 +61,7 @@ async def test_own_and_inherited_log_levels_are_restored_when_due(
     assert phases(paths) == [("intent", None), ("result", "done")] * 2
 
 
-async def test_log_level_is_restored_early_on_finish_even_if_the_production_lock_has_closed(
+async def test_temporary_log_level_is_restored_on_exit_even_if_the_production_cluster_is_locked_again(
     fake: Cluster,
 ) -> None:
     await fake.set(FOR_AN_HOUR)
@@ -126,7 +126,7 @@ async def test_log_level_is_restored_if_its_response_was_lost(fake: Cluster) -> 
     assert fake.loggers.levels[REQUESTS] == "WARN"
 
 
-async def test_refused_log_level_change_keeps_the_earlier_restore_timer_and_a_permanent_change_ends_it(
+async def test_log_level_restore_timer_survives_a_refused_change_but_not_a_permanent_change(
     fake: Cluster,
 ) -> None:
     await fake.set(FOR_AN_HOUR)

@@ -252,7 +252,7 @@ async def test_producer_fencing_is_repeated_only_if_the_application_has_not_rest
         ),
     ],
 )
-async def test_state_that_the_producer_can_reach_by_itself_does_not_prove_fencing(
+async def test_fencing_outcome_is_unknown_if_the_producer_could_have_caused_the_new_state_itself(
     fake: InMemoryTransactions, operator_of: Make, code: ErrorCode, states: list[CoordinatorState]
 ) -> None:
     fail_first_fence(fake, code, *states)

@@ -45,7 +45,7 @@ def test_reassignment_planner_sizes_a_partition_by_its_largest_in_sync_replica()
     assert "1 topic that you are not authorized to describe" in layout.notes[0]
 
 
-def test_running_reassignment_counts_as_finished_and_reserves_disk_space() -> None:
+def test_planner_uses_the_target_replicas_and_pending_bytes_of_a_running_reassignment() -> None:
     snapshot = kraft([topic("t", [partition(0, (1, 4, 3), (1, 3))])], brokers=tuple(map(broker, range(1, 6))))
     running = {("t", 0): Reassignment(adding=(4,), removing=(3,), replicas=(1, 4, 3))}
     reports = {id_: LogDirs(DISK, {"t": {0: size}}) for id_, size in {1: 50, 3: 50, 4: 20}.items()}
@@ -116,14 +116,16 @@ async def test_reassignment_plan_reports_the_request_that_got_no_response(cluste
 
 
 @pytest.mark.parametrize("how", [("from_broker", 1), ("moves", ("orders:0=1",))])
-def test_reassignment_disk_limit_is_accepted_whoever_chooses_the_brokers(how: tuple[str, object]) -> None:
+def test_disk_limit_option_is_accepted_for_a_broker_drain_and_for_explicit_assignments(
+    how: tuple[str, object],
+) -> None:
     wanted = (
         ReassignOperation().build_change({"topics": (), "throttle": None, "limit": 0.9, "how": how}).wanted
     )
     assert (wanted.limit, wanted.has_limit) == (0.9, True)
 
 
-async def test_reassignment_shows_planner_notices_and_sets_the_planned_log_directories_first(
+async def test_reassignment_sets_the_planned_log_directories_before_it_starts(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     link, operator = cluster.admin.link, operator_of()

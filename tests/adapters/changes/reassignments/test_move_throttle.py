@@ -84,7 +84,7 @@ async def test_previous_throttle_with_an_unknown_rate_is_reported_as_removed(
     assert cluster.brokers["1"] == {}
 
 
-async def test_throttle_of_a_replaced_reassignment_is_removed_with_its_successor(
+async def test_reassignment_removes_the_throttle_of_the_reassignment_that_it_replaced(
     cluster: InMemoryCluster,
 ) -> None:
     cluster.moving = {ORDERS: ((3,), (1,))}
@@ -154,7 +154,9 @@ async def test_throttle_that_cannot_be_removed_is_reported(
     assert "--clear-throttle" in note
 
 
-async def test_permanent_throttle_rate_outlives_another_reassignment(cluster: InMemoryCluster) -> None:
+async def test_rate_of_an_existing_throttle_on_all_replicas_is_restored_after_a_reassignment(
+    cluster: InMemoryCluster,
+) -> None:
     cluster.moving, cluster.brokers = {ORDERS: ((3,), (1,))}, {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "*"}
     throttle = throttle_for(cluster)

@@ -79,7 +79,7 @@ async def test_deleting_remote_records_prompts_for_confirmation_only_in_a_termin
         assert cluster.topics["orders"] == {TIERED: "false"}
 
 
-async def test_deleting_the_tiered_storage_metadata_topic_needs_the_override(
+async def test_deleting_the_remote_log_metadata_topic_requires_the_ignore_tiered_storage_flag(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     index, operator = "__remote_log_metadata", operator_of()
@@ -94,7 +94,7 @@ async def test_deleting_the_tiered_storage_metadata_topic_needs_the_override(
 
 
 @pytest.mark.parametrize("is_tiered", [True, False])
-async def test_size_limit_on_a_broker_mentions_the_tiered_storage_metadata_topic(
+async def test_broker_retention_bytes_change_warns_about_remote_log_metadata_only_with_tiered_storage(
     admin: FakeAdmin, operator_of: Make, is_tiered: bool
 ) -> None:
     configs = {"remote.log.storage.system.enable": str(is_tiered).lower(), "log.retention.bytes": "-1"}
@@ -128,7 +128,7 @@ async def test_config_undo_says_whether_it_can_delete_records(
         ("", "compact", {}, set()),
     ],
 )
-def test_a_new_cleanup_policy_names_the_limits_that_it_activates(
+def test_cleanup_policy_warning_lists_the_retention_limits_that_start_to_apply(
     old: str, new: str | None, others: dict[str, str], limits: set[str]
 ) -> None:
     current = {"cleanup.policy": old, "retention.ms": "604800000", "retention.bytes": "5000"}

@@ -24,7 +24,7 @@ INDEX = "__remote_log_metadata"
 @pytest.mark.parametrize(
     "change", [AddPartitions(INDEX, 2), DeleteRecords(INDEX, 5), Produce(INDEX, Given(NewRecord(b"v")))]
 )
-async def test_change_to_the_remote_log_metadata_topic_needs_the_override(
+async def test_changing_the_remote_log_metadata_topic_requires_the_ignore_tiered_storage_flag(
     admin: FakeAdmin, operator_of: Make, change: AddPartitions | DeleteRecords | Produce
 ) -> None:
     admin.put(INDEX, ((1,),))

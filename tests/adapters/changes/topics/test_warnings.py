@@ -76,7 +76,7 @@ def test_create_topic_warning_for_many_partitions_is_based_on_the_count_per_brok
     assert ["9,000 replicas" in warning for warning in warnings] == [True] * warns
 
 
-def test_a_topic_that_starts_below_its_min_isr_rejects_writes_at_once() -> None:
+def test_create_topic_warns_that_writes_will_fail_if_the_topic_starts_below_min_isr() -> None:
     down, writes = create_warnings(CreateTopic("a", 1, 3, NEEDS_ALL), DEFAULTS, (1, 2), fenced=(3,))
     assert down.startswith("Broker 3 is down")
     assert "2 of 3 replicas in sync" in down
@@ -91,7 +91,7 @@ def test_create_topic_write_warning_is_based_on_the_worst_partition_of_the_assig
     assert "only 2 replicas in sync" in create_warnings(spec, DEFAULTS, (1, 2, 4), fenced=(3,))[-1]
 
 
-def test_a_topic_that_cannot_be_placed_does_not_wait_for_brokers() -> None:
+def test_replication_factor_above_the_broker_count_gets_only_the_too_high_warning() -> None:
     (warning,) = create_warnings(CreateTopic("a", 1, 3), DEFAULTS, (1,))
     assert "is too high" in warning
 

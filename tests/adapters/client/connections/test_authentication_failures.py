@@ -240,7 +240,7 @@ async def test_old_secret_is_not_sent_while_a_slow_reload_is_in_progress() -> No
 
 
 @pytest.mark.parametrize("is_shared", [False, True])
-async def test_password_that_is_revoked_just_after_a_login_stays_within_the_login_attempt_limit(
+async def test_password_revoked_just_after_authentication_is_tried_only_three_times(
     is_shared: bool,
 ) -> None:
     cluster = Cluster("old", brokers=12)

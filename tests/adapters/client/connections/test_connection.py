@@ -272,7 +272,7 @@ async def test_large_response_is_received_intact() -> None:
         connection.abort()
 
 
-async def test_connection_close_before_the_first_response_suggests_authentication() -> None:
+async def test_error_suggests_missing_authentication_if_the_broker_closes_before_its_first_response() -> None:
     stub = Stub(closes_at=METADATA)
     async with running(stub):
         connection = await opened(stub)
@@ -329,7 +329,7 @@ def test_aiokafka_log_records_are_suppressed(caplog: pytest.LogCaptureFixture) -
     assert caplog.records == []
 
 
-async def test_opening_a_hung_broker_respects_the_timeout() -> None:
+async def test_connecting_to_a_hung_broker_times_out() -> None:
     stub = Stub(is_hung=True)
     async with running(stub):
         async with asyncio.timeout(PROCESS_PATIENCE_S):

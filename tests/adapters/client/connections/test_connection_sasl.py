@@ -122,7 +122,7 @@ async def test_control_characters_in_a_rejection_message_are_escaped() -> None:
     assert await refusal(stub(verdict(58, "no\x1b[2J"))) == "no?[2J"
 
 
-async def test_a_rejected_password_with_stray_whitespace_is_pointed_out() -> None:
+async def test_authentication_error_mentions_trailing_whitespace_in_the_password() -> None:
     opener = ConnectionOpener(parse_security(PLAIN.replace("s3cret", "s3cret "), "client.properties"))
     async with running(node := stub(verdict(58))):
         with pytest.raises(ConnectError, match=r"authentication failed; the password ends with whitespace$"):

@@ -57,7 +57,7 @@ async def failure(address: Address, security: Security = PLAINTEXT) -> ConnectEr
     return caught.value
 
 
-async def test_a_proxy_that_is_down_says_nothing_about_the_broker() -> None:
+async def test_unreachable_proxy_leaves_the_broker_state_unknown() -> None:
     via = SocksProxy("the proxy", unused_address(), None)
     error = await failure(unused_address(), replace(PLAINTEXT, via=via))
     assert (error.is_refused, error.kind.is_authentication, is_node_responding(error)) == (False, False, None)
@@ -76,7 +76,7 @@ async def test_refusal_reported_by_the_proxy_is_attributed_to_the_broker() -> No
 
 
 @pytest.mark.parametrize(("port", "is_refused"), [("{port}", True), ("22", False)])
-async def test_refusal_from_a_tunnel_command_counts_only_for_the_broker_port(
+async def test_tunnel_command_error_counts_as_a_broker_refusal_only_if_it_names_the_broker_port(
     port: str, is_refused: bool
 ) -> None:
     script = f"raise SystemExit('connect to {{host}} port {port}: Connection refused')"
@@ -84,7 +84,7 @@ async def test_refusal_from_a_tunnel_command_counts_only_for_the_broker_port(
     assert (await failure(unused_address(), replace(PLAINTEXT, via=via))).is_refused is is_refused
 
 
-async def test_the_advice_for_a_tunnel_does_not_depend_on_the_wording() -> None:
+async def test_tunnel_advice_depends_on_the_failure_kind_rather_than_the_error_text() -> None:
     tunnels = [
         SocksProxy("the proxy", unused_address(), None),
         CommandTunnel("/nonexistent/relay {host} {port}"),

@@ -120,7 +120,7 @@ async def test_request_for_any_broker_skips_brokers_of_another_cluster() -> None
     assert other.keys().count(CREATE_TOPICS) == 0
 
 
-async def test_cluster_id_is_verified_on_reconnection_and_a_mismatch_clears_with_its_cause() -> None:
+async def test_reconnection_to_another_cluster_is_refused_until_the_expected_cluster_id_returns() -> None:
     stub = broker("A")
     async with pool_of(stub) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S, is_urgent=True)
@@ -160,7 +160,7 @@ async def test_broker_without_a_cluster_id_keeps_working(first: str | None, seco
         assert await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
-async def test_lost_cluster_id_response_is_a_failed_connection_and_not_a_lost_change() -> None:
+async def test_disconnect_during_the_cluster_id_check_is_a_connect_error_and_sends_no_change() -> None:
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(broker("A"), advertised=closing) as pool:
@@ -189,7 +189,7 @@ async def test_a_controller_of_another_cluster_is_not_read() -> None:
 
 
 @pytest.mark.parametrize("error", [0, CLUSTER_AUTHORIZATION_FAILED], ids=["before 3.7", "denied"])
-async def test_controller_without_a_cluster_id_is_read_but_gets_no_change(error: int) -> None:
+async def test_controller_with_an_unknown_cluster_id_is_sent_reads_but_no_changes(error: int) -> None:
     unknown = controller(error=error)
     async with pool_of(broker("A"), advertised=unknown) as pool:
         with pytest.raises(ConnectError, match="does not send changes"):
@@ -200,7 +200,7 @@ async def test_controller_without_a_cluster_id_is_read_but_gets_no_change(error:
         assert await send(pool.link(1, Lane.READ, timeout_s=PATIENCE_S)) == b"created"
 
 
-async def test_a_controller_that_was_reached_first_does_not_decide_the_cluster() -> None:
+async def test_expected_cluster_id_comes_from_a_broker_even_if_a_controller_was_reached_first() -> None:
     ours, other = broker("A"), controller("B")
     async with running(other), pool_of(ours) as pool:
         log = pool.link(other.address, Lane.LOG, timeout_s=PATIENCE_S)
@@ -210,7 +210,7 @@ async def test_a_controller_that_was_reached_first_does_not_decide_the_cluster()
             await send(log)
 
 
-async def test_a_shared_connection_to_a_controller_accepts_changes_once_a_broker_confirms_its_id() -> None:
+async def test_changes_are_sent_to_a_controller_once_a_broker_confirms_its_cluster_id() -> None:
     early = controller("A")
     async with running(early), pool_of(broker("A")) as pool:
         pool.shares_connections = True
@@ -219,7 +219,7 @@ async def test_a_shared_connection_to_a_controller_accepts_changes_once_a_broker
         assert await send(pool.link(early.address, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
-def test_only_probes_of_one_address_use_a_pool_without_an_identity() -> None:
+def test_only_security_detection_and_diagnostics_create_a_pool_without_a_cluster_id_check() -> None:
     root = Path(__file__).parents[4]
     sources = {
         path: path.read_text() for folder in ("adapters", "tui") for path in (root / folder).rglob("*.py")

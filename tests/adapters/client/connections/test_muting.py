@@ -20,7 +20,7 @@ from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA
 
 
 @pytest.mark.parametrize("is_shared", [False, True])
-async def test_long_quota_throttle_refuses_the_next_change_but_not_reads(is_shared: bool) -> None:
+async def test_changes_are_refused_but_reads_succeed_during_a_long_quota_throttle(is_shared: bool) -> None:
     stub = answering((600_000).to_bytes(4))
     async with pool_of(stub) as pool:
         pool.shares_connections = is_shared

@@ -82,7 +82,7 @@ async def test_unsupported_request_is_not_sent() -> None:
         assert stub.keys() == [METADATA]
 
 
-async def test_connection_pool_channels_do_not_block_each_other() -> None:
+async def test_hung_quorum_request_does_not_block_a_metadata_request_to_the_same_broker() -> None:
     stub = answering()
     stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
@@ -122,7 +122,7 @@ async def test_late_response_is_not_matched_to_the_next_request() -> None:
         assert [request.connection for request in stub.asked if request.api_key == METADATA] == [1, 2]
 
 
-async def test_busy_pool_connection_is_reported_and_its_request_continues() -> None:
+async def test_timeout_waiting_for_a_busy_connection_does_not_abort_the_running_request() -> None:
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S)))
@@ -134,7 +134,7 @@ async def test_busy_pool_connection_is_reported_and_its_request_continues() -> N
         first.cancel()
 
 
-async def test_a_bulk_request_waits_for_one_that_was_just_cancelled() -> None:
+async def test_request_after_a_cancelled_request_does_not_get_the_stale_response() -> None:
     def cancel_and_respond(request: object) -> bytes:
         reader.cancel()
         stub.answers[METADATA] = b"fresh"
@@ -153,7 +153,7 @@ async def test_a_bulk_request_waits_for_one_that_was_just_cancelled() -> None:
         assert await reader == b"fresh"
 
 
-async def test_a_bulk_request_does_not_wait_for_the_rest_of_an_abandoned_response() -> None:
+async def test_request_does_not_wait_for_the_response_to_a_cancelled_request_to_finish_downloading() -> None:
     stub = Stub(answers={METADATA: bytes(500_000)}, sends_bytes=1_000)
     async with pool_of(stub) as pool, asyncio.timeout(PATIENCE_S):
         link = pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S)
@@ -347,7 +347,7 @@ async def test_unreachable_advertised_address_names_the_broker() -> None:
             await pool.link(1, Lane.READ, timeout_s=5).versions()
 
 
-async def test_a_broker_that_was_reached_before_is_down_not_wrongly_advertised() -> None:
+async def test_stopped_broker_that_was_reachable_before_is_not_reported_as_wrongly_advertised() -> None:
     bootstrap, broker = answering(), answering()
     async with pool_of(bootstrap) as pool:
         await broker.start()
@@ -395,7 +395,7 @@ async def test_nothing_is_sent_on_a_connection_that_a_fetch_quota_has_muted() ->
         assert await ask(pool.link(stub.address, Lane.BULK, timeout_s=5)) == b"yes"
 
 
-async def test_traffic_is_counted_per_connection_pool_channel() -> None:
+async def test_pool_counts_requests_and_bytes_separately_for_each_request_category() -> None:
     stub = answering(b"12345")
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=5)

@@ -15,7 +15,7 @@ def test_non_flexible_request_header_has_no_tagged_fields() -> None:
     assert header == bytes.fromhex("0003 0008 00000007 0004") + b"ktui"
 
 
-def test_header_of_a_flexible_version_ends_with_no_tags() -> None:
+def test_flexible_request_header_ends_with_empty_tagged_fields() -> None:
     header = RawRequest(3, 12, b"body", is_flexible=True).build_request_header(7, "ktui").encode()
     assert header == bytes.fromhex("0003 000c 00000007 0004") + b"ktui" + b"\0"
 

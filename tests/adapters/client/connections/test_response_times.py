@@ -11,12 +11,12 @@ from tests.adapters.client.connections.pool_helpers import answering, ask, pool_
 LATE_S = 0.05
 
 
-def test_request_timing_is_the_midpoint_with_half_the_round_trip_as_margin() -> None:
+def test_response_timestamp_is_the_midpoint_of_the_round_trip_with_half_of_it_as_the_error_margin() -> None:
     timing = Timing(10.0, 10.5)
     assert (timing.at, timing.margin_s) == (10.25, 0.25)
 
 
-def test_request_timing_outside_a_timed_block_is_not_recorded() -> None:
+def test_timed_context_manager_ignores_an_earlier_request() -> None:
     record_timing(1.0, 2.0)
     with timed() as timing:
         pass

@@ -65,7 +65,9 @@ async def test_a_truststore_is_reloaded_after_a_pause_or_on_request(
         assert await client.failure(node) is None
 
 
-async def test_only_a_new_token_file_ends_the_wait_after_the_last_rejection(tmp_path: Path) -> None:
+async def test_token_rejected_three_times_is_not_sent_again_until_the_token_file_changes(
+    tmp_path: Path,
+) -> None:
     token, node = tmp_path / "token", stub(lambda request: verdict(0 if b"renewed" in request.tail else 58))
     token.write_text("expired")
     client = Client(oauth(token.as_uri()))

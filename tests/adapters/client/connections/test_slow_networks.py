@@ -46,7 +46,7 @@ async def test_authentication_started_by_a_cancelled_caller_serves_the_next_call
         assert stub.connections == 1
 
 
-async def test_a_slow_handshake_continues_and_its_timeout_is_not_replayed() -> None:
+async def test_slow_handshake_continues_after_a_timeout_and_serves_the_next_request() -> None:
     link = SlowLink(rtt_s=SHORT_S)
     async with behind(link, answering()) as pool:
         with pytest.raises(ConnectError) as caught:
@@ -58,7 +58,7 @@ async def test_a_slow_handshake_continues_and_its_timeout_is_not_replayed() -> N
         assert link.counts()["TCP"] == 1
 
 
-async def test_waiting_in_a_moving_request_queue_does_not_count_as_broker_silence() -> None:
+async def test_queued_requests_do_not_time_out_while_the_broker_keeps_responding() -> None:
     link = SlowLink(rtt_s=0.03)
     async with behind(link, answering()) as pool:
         assert set(await asyncio.gather(*(read(pool) for _ in range(30)))) == {b"yes"}
@@ -66,7 +66,7 @@ async def test_waiting_in_a_moving_request_queue_does_not_count_as_broker_silenc
 
 
 @pytest.mark.parametrize("size", [60_000, 600_000], ids=["small", "below-the-low-water-mark"])
-async def test_a_response_that_is_still_arriving_is_kept(size: int) -> None:
+async def test_request_does_not_time_out_while_its_response_is_still_arriving(size: int) -> None:
     async with behind(SlowLink(mbit=size * 8e-6 / (3 * SHORT_S)), answering(bytes(size))) as pool:
         async with network_timeout(2 * SHORT_S):
             response = await read(pool)
@@ -81,7 +81,7 @@ async def test_trickling_response_fails_at_the_overall_timeout(monkeypatch: pyte
             await read(pool)
 
 
-async def test_broker_silence_grows_with_timeouts_and_ends_with_a_response() -> None:
+async def test_broker_unresponsive_time_grows_with_each_timeout_and_resets_on_a_response() -> None:
     link = SlowLink()
     async with behind(link, answering()) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -99,7 +99,7 @@ async def test_broker_silence_grows_with_timeouts_and_ends_with_a_response() -> 
         assert pool.silence_s(1) == 0
 
 
-async def test_pause_of_this_process_is_not_broker_silence() -> None:
+async def test_stall_of_the_ktui_process_does_not_time_out_a_request() -> None:
     def after_a_pause(_: Asked) -> bytes:
         time.sleep(SHORT_S + 0.7)
         return b"yes"
@@ -118,7 +118,7 @@ async def test_next_sasl_session_is_opened_while_the_old_session_still_serves_re
         assert 1 in order[order.index(2) :]
 
 
-async def test_slow_distant_broker_that_is_on_schedule_triggers_no_parallel_connection_attempt() -> None:
+async def test_expected_latency_of_a_distant_broker_triggers_no_parallel_connection_attempt() -> None:
     link = SlowLink(rtt_s=0.1)
     async with behind(link, with_sasl(), with_sasl(), security=login("s3cret")) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -126,7 +126,7 @@ async def test_slow_distant_broker_that_is_on_schedule_triggers_no_parallel_conn
         assert link.counts()["TCP"] == 2
 
 
-async def test_shared_pool_channels_and_sibling_pools_use_one_connection() -> None:
+async def test_connection_sharing_uses_one_connection_for_all_request_categories_and_derived_pools() -> None:
     link = SlowLink(rtt_s=0.1)
     async with behind(link, answering()) as pool:
         pool.shares_connections = True
@@ -138,7 +138,7 @@ async def test_shared_pool_channels_and_sibling_pools_use_one_connection() -> No
         assert link.counts() == {"TCP": 1, "ApiVersions": 1, "Metadata": 4}
 
 
-async def test_held_request_does_not_block_the_channel_whose_connection_it_took() -> None:
+async def test_read_opens_a_second_connection_if_a_hung_request_occupies_the_shared_one() -> None:
     stub = answering()
     async with behind(SlowLink(), stub) as pool:
         pool.shares_connections = True
@@ -165,7 +165,7 @@ async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -
         assert (link.round_trips(), link.counts()["Metadata"]) == (3, 8)
 
 
-async def test_reads_of_several_pool_channels_share_a_round_trip_to_a_distant_broker() -> None:
+async def test_concurrent_reads_to_a_distant_broker_are_pipelined_in_one_round_trip() -> None:
     link = SlowLink(rtt_s=0.3)
     async with behind(link, answering()) as pool:
         pool.shares_connections = True
@@ -175,7 +175,9 @@ async def test_reads_of_several_pool_channels_share_a_round_trip_to_a_distant_br
         assert (link.round_trips(), link.counts()) == (4, {"TCP": 1, "ApiVersions": 1, "Metadata": 6})
 
 
-async def test_a_distant_zookeeper_broker_gets_one_blocking_request_and_still_serves_reads() -> None:
+async def test_only_one_request_that_needs_zookeeper_hangs_on_a_distant_broker_and_reads_still_succeed() -> (
+    None
+):
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.DESCRIBE_CONFIGS: (1, 4)}
     async with behind(SlowLink(rtt_s=0.1), stub) as pool:
@@ -193,7 +195,7 @@ async def test_a_distant_zookeeper_broker_gets_one_blocking_request_and_still_se
     assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.answers[METADATA], 1)
 
 
-async def test_other_pool_channels_do_not_wait_for_a_blocked_request_of_the_read_channel() -> None:
+async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_shared_connection() -> None:
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
     async with behind(SlowLink(rtt_s=0.1), stub) as pool:
@@ -207,7 +209,9 @@ async def test_other_pool_channels_do_not_wait_for_a_blocked_request_of_the_read
         blocked.cancel()
 
 
-async def test_blocked_read_leaves_the_zookeeper_outage_guard_its_connection_for_a_late_response() -> None:
+async def test_connection_of_a_cancelled_request_that_needs_zookeeper_stays_open_for_its_late_response() -> (
+    None
+):
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
     network = SlowLink(rtt_s=0.1)
@@ -233,7 +237,7 @@ async def test_changes_are_never_pipelined() -> None:
         assert link.round_trips() == 2 + 4
 
 
-async def test_queue_survives_a_slow_login_whose_connection_goes_to_another_channel() -> None:
+async def test_requests_queued_for_a_shared_connection_do_not_time_out_during_slow_authentication() -> None:
     async with behind(
         SlowLink(rtt_s=0.1, login_s=4 * SHORT_S), with_sasl(), security=login("s3cret")
     ) as pool:

@@ -92,7 +92,7 @@ async def test_a_hung_login_leaves_time_to_try_another_broker() -> None:
         assert link.address == other.address
 
 
-async def test_a_broker_that_completes_the_handshake_is_no_longer_silent() -> None:
+async def test_broker_that_hangs_only_in_authentication_is_not_counted_as_unresponsive() -> None:
     cluster = Cluster("old", brokers=1)
     (node,) = cluster.nodes
     del node.answers[AUTHENTICATE]
@@ -103,7 +103,7 @@ async def test_a_broker_that_completes_the_handshake_is_no_longer_silent() -> No
             assert bool(cluster.pool.silence_s(node.address)) is node.is_hung
 
 
-async def test_channel_of_the_broker_poll_logs_in_before_queued_pool_channels(
+async def test_polling_connection_authenticates_before_queued_connections_for_bulk_reads(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", PATIENCE_S)

@@ -83,7 +83,9 @@ def test_decompression_bomb_is_rejected_within_the_memory_limit(
         decompress(codec, memoryview(COMPRESS[codec](bytes((1 << 20) + 1))))
 
 
-def test_data_within_the_limit_is_decompressed_despite_a_loose_bound(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_data_within_the_limit_is_decompressed_even_if_its_size_is_overestimated(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
     data = random.Random(1).randbytes(3_000) * 300
     for codec in (1, 3, 4):

@@ -78,7 +78,7 @@ def written(entity: Any) -> bytes:
     return stream.getvalue()
 
 
-def test_polled_messages_cover_all_versions_that_kio_knows() -> None:
+def test_codecs_for_polling_requests_support_every_api_version_that_kio_does() -> None:
     for key, message in MESSAGES_BY_API_KEY.items():
         assert list(message.versions) == sorted(schema_name_map[api_key_map[key]])
 

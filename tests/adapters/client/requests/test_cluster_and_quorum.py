@@ -43,7 +43,7 @@ async def test_api_versions_returns_ranges_and_features(version: int) -> None:
     assert link.sent[0].read().client_software_name == "kafka-ktui"
 
 
-async def test_finalized_features_mean_nothing_without_an_epoch() -> None:
+async def test_finalized_features_are_ignored_without_an_epoch() -> None:
     features = [{"name": "metadata.version", "min_version_level": 30, "max_version_level": 30}]
     response = await api_versions(scripted(18, 3, {"api_keys": KEYS, "finalized_features": features}))
     assert (response.finalized_features, response.finalized_epoch) == ({}, None)

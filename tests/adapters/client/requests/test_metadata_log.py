@@ -75,7 +75,7 @@ async def test_metadata_log_fetch_returns_the_snapshot_diverging_epoch_and_leade
 
 
 @pytest.mark.parametrize("version", FETCH_SNAPSHOT.versions)
-async def test_fetch_snapshot_returns_the_requested_slice(version: int) -> None:
+async def test_fetch_snapshot_returns_the_bytes_at_the_requested_position(version: int) -> None:
     part = {
         "size": 20_000, "position": 90, "unaligned_records": RECORDS, "snapshot_id": {"end_offset": 500, "epoch": 4},
         "current_leader": {"leader_id": 101, "leader_epoch": 5},

@@ -108,7 +108,9 @@ async def test_negative_time_is_not_sent_to_list_offsets_as_a_special_timestamp(
     assert await find(new_lookup(cluster), -1) == (2, 300)
 
 
-async def test_time_lookup_probes_skip_a_large_log_up_to_an_emptied_batch(cluster: LogCluster) -> None:
+async def test_time_lookup_finds_the_record_after_an_emptied_batch_without_scanning_a_large_log(
+    cluster: LogCluster,
+) -> None:
     (log,) = cluster.create("orders")
     for number in range(2 * MAX_READS):
         log.append_at(1_000 * number, size=LARGE)
@@ -134,7 +136,7 @@ async def test_time_lookup_checks_an_idle_log_cheaply_and_only_once(
     assert (len(cluster.lookups), len(cluster.fetches)) == (3, fetches)
 
 
-async def test_idle_local_partition_costs_one_time_lookup() -> None:
+async def test_repeated_time_lookups_in_an_idle_partition_send_one_list_offsets_request() -> None:
     cluster = cluster_of("3.9")
     purged(cluster)
     lookup = lookup_without_fetches(cluster)
@@ -142,7 +144,9 @@ async def test_idle_local_partition_costs_one_time_lookup() -> None:
     assert cluster.lookups == [MAX_TIMESTAMP]
 
 
-async def test_time_lookup_in_a_deleted_segment_is_unknown_without_fetches(cluster: LogCluster) -> None:
+async def test_time_lookup_in_a_deleted_segment_is_inconclusive_if_fetching_is_disabled(
+    cluster: LogCluster,
+) -> None:
     purged(cluster)
     lookup = lookup_without_fetches(cluster)
     assert isinstance(await find(lookup, 50), InconclusiveLookupError)
@@ -151,7 +155,9 @@ async def test_time_lookup_in_a_deleted_segment_is_unknown_without_fetches(clust
     assert not cluster.fetches
 
 
-async def test_only_an_inexact_time_lookup_accepts_an_older_record_without_read_permission() -> None:
+async def test_exact_time_lookup_past_the_last_record_needs_read_permission_but_an_inexact_one_does_not() -> (
+    None
+):
     cluster = cluster_of("2.8")
     cluster.create("orders")[0].append_at(100, 200)
     cluster.denied.add("orders")
@@ -173,7 +179,7 @@ async def test_inexact_time_lookup_limits_the_partitions_that_it_reads(
     assert results["orders", 2] is NoRecord.OLDER_RECORD
 
 
-async def test_time_lookup_is_unknown_for_a_large_log_behind_a_deleted_future_timestamp(
+async def test_time_lookup_in_a_large_log_gives_up_if_a_deleted_record_had_a_future_timestamp(
     cluster: LogCluster,
 ) -> None:
     (log,) = cluster.create("orders")
@@ -256,7 +262,7 @@ async def test_throttled_time_lookup_scan_can_be_retried(cluster: LogCluster) ->
     assert isinstance(await find(new_lookup(cluster), 50), ThrottledError)
 
 
-async def test_inconclusive_time_lookup_evidence_is_cached() -> None:
+async def test_second_time_lookup_past_the_last_record_sends_no_request_on_an_old_broker() -> None:
     cluster = cluster_of("2.8")
     cluster.create("orders")[0].append_at(100)
     lookup = lookup_without_fetches(cluster)

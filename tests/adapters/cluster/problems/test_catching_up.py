@@ -32,7 +32,7 @@ def test_lagging_topics_are_reported_as_one_problem_of_their_broker() -> None:
     assert problems.by_key["under-replicated:app-3"].explained_by == cause.key
 
 
-def test_a_topic_that_rejects_writes_makes_only_its_own_broker_critical() -> None:
+def test_lagging_broker_is_critical_only_if_it_causes_a_topic_to_reject_writes() -> None:
     others = [with_isr(name, (1, 2)) for name in ("a", "b")]
     problems = check(cluster(*LAGGING, *others, with_isr("strict", (1, 2), min_isr=3)))
 
@@ -47,7 +47,7 @@ def test_broker_catch_up_problem_covers_all_of_many_under_replicated_topics() ->
     assert problems.by_key["broker-catching-up:1"].effect.partitions == 80
 
 
-def test_a_single_topic_stays_the_problem_and_names_the_broker() -> None:
+def test_single_under_replicated_topic_is_reported_as_a_topic_problem_that_names_the_broker() -> None:
     (problem,) = check(cluster(LAGGING[0])).counted_problems
 
     assert problem.key == "under-replicated:app-0"
@@ -68,7 +68,7 @@ def test_long_broker_catch_up_stays_one_problem_until_its_last_topic_is_in_sync(
     assert counted(detector.check(cluster(LAGGING[0]), now=NOW + 101)) == ["amber under-replicated:app-0"]
 
 
-def test_followers_are_not_blamed_for_a_leader_that_lost_them_all() -> None:
+def test_leader_is_blamed_if_all_its_followers_are_out_of_sync() -> None:
     problems = check(cluster(with_isr("a", (1,)), with_isr("b", (1,)), topic("healthy", 6)))
 
     assert counted(problems) == ["red under-min-isr:a", "red under-min-isr:b"]

@@ -189,7 +189,7 @@ def test_disk_of_an_unregistered_broker_is_ignored():
     assert detect(replace(snapshot(topic("well")), sizes=sizes)).problems == ()
 
 
-def test_unreachable_cluster_explains_its_missing_brokers():
+def test_missing_brokers_are_attributed_to_the_unreachable_cluster():
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = replace(snapshot(topic("orders", 3), missing=[1, 2, 3]), faults=(silence,), sources=("poll",))
     view = detect(seen)

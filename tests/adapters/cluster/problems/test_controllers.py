@@ -54,7 +54,9 @@ def detect(of: ClusterSnapshot) -> ProblemsSnapshot:
 
 
 @pytest.mark.parametrize("answers", [True, False])
-def test_no_controller_is_reported_without_brokers_only_if_a_controller_responds(answers: bool) -> None:
+def test_unreachable_cluster_also_reports_no_active_controller_only_if_a_controller_node_responds(
+    answers: bool,
+) -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = ClusterSnapshot(
         mode=Mode.KRAFT,
@@ -66,7 +68,7 @@ def test_no_controller_is_reported_without_brokers_only_if_a_controller_responds
     assert wrong == ["cluster-unreachable", *(["no-controller"] if answers else [])]
 
 
-def test_lost_majority_is_one_critical_problem_since_the_second_voter_failed():
+def test_lost_quorum_majority_is_one_critical_problem_dated_from_the_second_voter_failure():
     view = detect(
         leaderless(
             controller_probe(101, 524.0), controller_probe(102, 500.0), controller_probe(103, answers=True)
@@ -100,7 +102,7 @@ def test_controllers_unreachable_from_this_host_are_not_counted_as_down():
     assert (problem.next, problem.effect.may_fail) == (SuggestedAction.LOOK, None)
 
 
-def test_no_controller_is_blamed_before_any_probe():
+def test_leaderless_quorum_problem_names_no_controller_before_any_has_been_probed():
     (problem,) = detect(leaderless()).problems
     assert (problem.about, problem.next, problem.effect) == (
         ProblemSubject(),
@@ -109,7 +111,7 @@ def test_no_controller_is_blamed_before_any_probe():
     )
 
 
-def test_confirmed_absence_of_a_controller_is_not_unknown():
+def test_controller_known_to_be_absent_is_not_listed_as_unknown():
     assert "controller" not in detect(leaderless()).not_known
     assert "controller" in detect(snapshot()).not_known
 
@@ -165,7 +167,7 @@ def test_a_node_that_is_broker_and_controller_is_one_problem():
     assert view.by_key["controller-missing:2"].explained_by == "broker-missing:2"
 
 
-def test_unreachable_zookeeper_is_critical_and_explains_the_missing_controller():
+def test_unreachable_zookeeper_is_reported_as_the_critical_cause_of_a_missing_controller():
     silence = ReadFailure(
         *NO_ZOOKEEPER, "ZooKeeper does not answer; its data is stale", since=42.0, blocks=True
     )

@@ -42,7 +42,7 @@ def test_four_broker_outages_are_a_flapping_warning_until_the_broker_is_stable()
     assert counted(detector.check(HEALTHY, now=NOW + 300)) == []
 
 
-def test_broker_outage_is_part_of_the_flapping_problem_unless_it_lasts() -> None:
+def test_flapping_broker_is_reported_as_missing_only_after_a_long_outage() -> None:
     detector = after_cycles(4, DOWN)
 
     assert counted(detector.check(DOWN, now=NOW + 10)) == ["amber broker-flapping:2"]
@@ -66,7 +66,7 @@ def test_restarts_and_lost_connections_are_not_broker_flapping(
     assert counted(after_cycles(count, *states, period_s=period_s).check(HEALTHY, now=NOW + 10)) == []
 
 
-def test_one_broker_outage_after_a_long_sleep_does_not_continue_the_flapping() -> None:
+def test_broker_outage_after_hours_without_a_check_is_not_reported_as_flapping() -> None:
     detector = after_cycles(4, DOWN)
     detector.check(HEALTHY, now=NOW + 10)
 
@@ -87,7 +87,7 @@ def test_flapping_broker_problem_includes_the_impact_of_its_catch_up() -> None:
 
 
 @pytest.mark.parametrize(("has_no_controller", "stale_s"), [(False, 1), (True, 20)])
-def test_stale_metadata_of_a_resumed_broker_does_not_count_as_its_return(
+def test_briefly_stale_metadata_does_not_count_as_an_extra_cycle_of_broker_flapping(
     has_no_controller: bool, stale_s: float
 ) -> None:
     detector = after_cycles(3, DOWN)

@@ -39,7 +39,7 @@ def following(*topics) -> ProblemDetector:
     return detector
 
 
-def test_an_empty_disk_under_the_only_replica_is_critical_and_names_the_new_address() -> None:
+def test_replacing_the_disk_of_the_only_replica_is_critical_and_reports_possible_data_loss() -> None:
     moved = (broker(1), broker(2), replace(broker(3), port=9999))
     returned = cluster(ORDERS, SOLO, replicas=ON_NEW_DISK, brokers=moved)
 
@@ -50,7 +50,7 @@ def test_an_empty_disk_under_the_only_replica_is_critical_and_names_the_new_addr
     assert all(fact in (problem.reason or "") for fact in ("of solo-0;", "10.0.0.13:9092", "10.0.0.13:9999"))
 
 
-def test_an_empty_disk_of_the_last_in_sync_replica_is_critical() -> None:
+def test_replacing_the_disk_of_the_last_in_sync_replica_is_critical() -> None:
     offline = topic("orders", [partition(0, (2, 3), (3,), leader=-1)])
     starting = cluster(offline, replicas=ON_NEW_DISK, states={3: BrokerState.MISSING})
     detector = following(ORDERS)
@@ -59,13 +59,13 @@ def test_an_empty_disk_of_the_last_in_sync_replica_is_critical() -> None:
     assert counted(detector.check(cluster(ORDERS, replicas=ON_NEW_DISK), now=NOW + 5)) == [f"red {KEY}"]
 
 
-def test_single_check_detects_a_replaced_disk_while_the_leader_lists_the_old_disk() -> None:
+def test_first_check_detects_a_replaced_disk_if_the_quorum_lists_both_directory_ids() -> None:
     (problem,) = ProblemDetector().check(cluster(ORDERS, replicas=BOTH_LISTED), now=NOW).counted_problems
 
     assert (problem.key, problem.severity, problem.is_at_least) == (KEY, "amber", True)
 
 
-def test_a_replaced_disk_explains_its_refill_and_ends_after_it() -> None:
+def test_replaced_disk_is_one_warning_until_its_replicas_are_back_in_sync() -> None:
     detector = following(ORDERS)
     refilling = cluster(with_isr("a", (1, 2)), with_isr("b", (1, 2)), replicas=ON_NEW_DISK)
 
@@ -74,7 +74,7 @@ def test_a_replaced_disk_explains_its_refill_and_ends_after_it() -> None:
     assert counted(detector.check(cluster(ORDERS, replicas=ON_NEW_DISK), now=NOW + 3_601)) == []
 
 
-def test_a_replaced_disk_explains_the_unclean_election_on_its_return() -> None:
+def test_unclean_election_of_a_returning_broker_is_attributed_to_its_replaced_disk() -> None:
     offline = topic("orders", [partition(0, (2, 3), (3,), leader=-1)])
     detector = following(ORDERS)
     detector.check(cluster(offline, replicas=ON_NEW_DISK, states={3: BrokerState.MISSING}), now=NOW)
@@ -88,7 +88,7 @@ def test_a_replaced_disk_explains_the_unclean_election_on_its_return() -> None:
     assert problems.by_key["unclean-election:orders"].explained_by == KEY
 
 
-def test_a_replaced_disk_explains_a_partition_that_stays_offline() -> None:
+def test_partition_that_stays_offline_is_attributed_to_the_replaced_disk() -> None:
     offline = topic("solo", [partition(0, (3,), ())])
 
     (problem,) = following(SOLO).check(cluster(offline, replicas=ON_NEW_DISK), now=NOW).counted_problems
@@ -96,7 +96,7 @@ def test_a_replaced_disk_explains_a_partition_that_stays_offline() -> None:
     assert (problem.key, problem.effect.offline, problem.effect.may_have_lost) == (KEY, 1, 1)
 
 
-def test_a_replaced_disk_does_not_explain_a_partition_that_goes_offline_later() -> None:
+def test_partition_that_goes_offline_later_is_not_attributed_to_the_replaced_disk() -> None:
     detector = following(ORDERS, SOLO)
     detector.check(cluster(ORDERS, SOLO, replicas=ON_NEW_DISK), now=NOW)
     offline = topic("orders", [partition(0, (1, 2, 3), (1,), leader=-1)])
@@ -105,7 +105,7 @@ def test_a_replaced_disk_does_not_explain_a_partition_that_goes_offline_later() 
     assert counted(detector.check(later, now=NOW + 600)) == ["red partitions-offline:orders", f"red {KEY}"]
 
 
-def test_another_cluster_or_a_duplicate_process_is_no_replaced_disk() -> None:
+def test_recreated_cluster_or_duplicate_broker_process_is_not_reported_as_a_replaced_disk() -> None:
     recreated = cluster(ORDERS, replicas=ON_NEW_DISK, cluster_id="other")
     duplicated = cluster(ORDERS, replicas=[replica(3, OLD_DISK, age_s=0.4), *ON_NEW_DISK])
 
@@ -138,7 +138,7 @@ def test_a_voter_with_a_new_disk_must_be_removed_by_its_old_directory_id() -> No
     ],
     ids=["dedicated", "combined", "only a broker", "stopped", "spare"],
 )
-def test_add_voter_advice_remains_for_a_running_controller_while_a_voter_is_missing(
+def test_quorum_with_two_voters_gets_advice_to_add_a_running_non_voting_controller(
     voters: tuple[int, ...], observer: QuorumReplica, steps: list[str]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))
@@ -156,7 +156,7 @@ def test_add_voter_advice_remains_for_a_running_controller_while_a_voter_is_miss
     ],
     ids=["spare beside four voters", "spare with a new disk"],
 )
-def test_controller_that_does_not_vote_is_merely_informational_beside_three_or_more_voters(
+def test_non_voting_controller_is_only_a_notice_if_the_quorum_has_at_least_three_voters(
     voters: tuple[int, ...], observers: list[QuorumReplica]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), tuple(observers))
@@ -173,7 +173,7 @@ def test_a_voter_that_was_added_again_is_healthy_while_its_old_disk_is_listed() 
     assert counted(ProblemDetector().check(snapshot, now=NOW)) == []
 
 
-def test_safe_to_stop_does_not_wait_for_a_replaced_voter_to_catch_up() -> None:
+def test_safe_to_stop_check_reports_a_voter_with_a_new_disk_as_replaced_rather_than_lagging() -> None:
     (reason,) = assess_stop(replaced_voter(), [102]).blocks
 
     assert reason.replaced_voters == ((103, OLD_DISK),)
@@ -195,7 +195,7 @@ def test_a_replaced_voter_does_not_count_towards_an_election() -> None:
 
 
 @pytest.mark.parametrize(("log_end", "step"), [(None, "start controller 103"), (5_000, "wait")])
-def test_responding_controllers_are_a_majority_only_if_a_leader_confirmed_their_disks(
+def test_advice_is_to_wait_for_an_election_only_if_the_log_ends_of_responding_voters_are_known(
     log_end: int | None, step: str
 ) -> None:
     probes = tuple(ControllerProbe(node, "c:1", node != 103, log_end=log_end) for node in (101, 102, 103))
@@ -217,7 +217,7 @@ def test_responding_controllers_are_a_majority_only_if_a_leader_confirmed_their_
     ],
     ids=["dedicated", "combined", "only a broker", "stopped", "too few either way"],
 )
-def test_a_voter_is_not_safe_to_stop_while_adding_a_controller_would_keep_the_majority(
+def test_safe_to_stop_check_requires_adding_a_spare_controller_if_that_would_keep_the_majority(
     voters: tuple[int, ...], observer: QuorumReplica, to_add: tuple[int, ...]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))

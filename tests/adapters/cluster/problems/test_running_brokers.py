@@ -49,7 +49,9 @@ def test_the_advice_for_a_missing_broker_depends_on_its_metadata_fetches(
 
 
 @pytest.mark.parametrize("lists_fenced_brokers", [True, False])
-def test_a_broker_is_unregistered_only_if_a_complete_list_lacks_it(lists_fenced_brokers: bool) -> None:
+def test_absent_broker_is_marked_unregistered_only_if_the_broker_list_includes_fenced_brokers(
+    lists_fenced_brokers: bool,
+) -> None:
     registry, listed = BrokerRegistry(), [broker(1), broker(2, BrokerState.MISSING)]
     if lists_fenced_brokers:
         registry.keep_only([1, 2])
@@ -59,7 +61,7 @@ def test_a_broker_is_unregistered_only_if_a_complete_list_lacks_it(lists_fenced_
     assert [each.is_unregistered for each in brokers] == [False, False, lists_fenced_brokers]
 
 
-def test_broker_cut_off_from_the_quorum_is_critical_and_not_up_while_its_own_metadata_is_shown() -> None:
+def test_broker_cut_off_from_the_quorum_is_critical_and_is_not_counted_as_up() -> None:
     snapshot = cluster(with_isr("orders"), faults=CUT_OFF)
 
     assert counted(ProblemDetector().check(snapshot, now=NOW)) == ["red broker-cut-off:3"]

@@ -34,7 +34,7 @@ def test_stalled_partition_counts_for_an_unresponsive_broker_match_the_partition
     assert found.total() == sum(map(sum, expected.values()))
 
 
-def test_redrawing_a_large_topic_classifies_each_affected_layout_once(
+def test_counting_stalled_partitions_evaluates_identical_replica_assignments_only_once(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     rows = [partition(index, (1 + index % 7, 8)) for index in range(700)]

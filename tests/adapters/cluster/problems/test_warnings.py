@@ -33,7 +33,7 @@ def test_certificate_problem_shared_by_many_brokers_is_reported_once() -> None:
     assert problem_title(later) == "certificate expiry: one:9093 and 1 more"
 
 
-def test_certificate_problem_keeps_its_key_during_a_rolling_renewal() -> None:
+def test_certificate_problem_keeps_the_same_identifier_during_a_rolling_renewal() -> None:
     places = ("one:9093", "two:9093", "three:9093")
     keys = {problems(*(expiring(place, 20) for place in places[gone:]))[0].key for gone in range(3)}
     assert len(keys) == 1

@@ -36,7 +36,7 @@ async def test_batched_reassignment_examines_only_changed_topics(
     assert (len(examined), watch.under_replicated(IDLE)) == (1, {("a", 0), ("d", 0)})
 
 
-async def test_batched_reassignment_spaces_out_slow_cluster_reads_by_their_cost(
+async def test_batched_reassignment_waits_ten_times_the_duration_of_a_cluster_read_before_the_next(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster, now, reads = ReassigningCluster(), [0.0], list[float]()

@@ -117,7 +117,9 @@ async def test_batched_reassignment_killed_at_any_step_leaves_exactly_the_earlie
     assert step > 25
 
 
-async def test_reassignment_journal_is_private_and_says_what_remains(cluster: ReassigningCluster) -> None:
+async def test_reassignment_journal_is_an_owner_only_file_that_lists_the_remaining_partitions(
+    cluster: ReassigningCluster,
+) -> None:
     journal = await killed_in_second_move(cluster)
     assert stat.S_IMODE(journal.path.stat().st_mode) == 0o600
     assert json.loads(journal.path.read_text())["format"] == 1

@@ -120,7 +120,7 @@ async def test_interrupted_batched_reassignment_keeps_its_journal_and_says_how_t
         await executor.plan(change)
 
 
-def test_batched_reassignment_lifts_the_partition_limit_but_requires_waiting() -> None:
+def test_reassigning_over_a_thousand_partitions_requires_batches_and_batches_require_waiting() -> None:
     operation, many = ReassignOperation(), {("orders", index): (1,) for index in range(1_001)}
     operation.check(Reassign(many, moves_per_broker=5))
     with pytest.raises(ConfigError, match="--max-moves"):
@@ -130,7 +130,7 @@ def test_batched_reassignment_lifts_the_partition_limit_but_requires_waiting() -
 
 
 @pytest.mark.parametrize("throttle", [None, 5_000])
-async def test_batched_reassignment_without_a_throttle_can_be_ended_without_alter_configs(
+async def test_resuming_or_cancelling_a_reassignment_needs_alter_configs_permission_only_if_throttled(
     executor: ChangeExecutor, cluster: ReassigningCluster, throttle: int | None
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, throttle, moves_per_broker=1))

@@ -59,7 +59,7 @@ def recover_during_pause(cluster: ReassigningCluster, recover: Callable[[], obje
     return started
 
 
-async def test_batched_reassignment_limits_concurrent_partition_moves_per_broker(
+async def test_batched_reassignment_limits_concurrent_reassignments_per_broker(
     cluster: ReassigningCluster,
 ) -> None:
     moves = cluster.plan(*[((1, 2), (4, 2)), ((2, 3), (2, 4)), ((1, 2), (3, 2)), ((3, 1), (3, 2))] * 4)
@@ -82,7 +82,7 @@ async def test_batched_reassignment_limits_concurrent_partition_moves_per_broker
     assert (cluster.throttles, cluster.journal()) == ({}, None)
 
 
-async def test_slow_partition_move_does_not_block_the_other_batched_reassignment_slot(
+async def test_batched_reassignment_keeps_starting_partitions_while_one_is_slow(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.duration = lambda key: 30 if key == FIRST else 1
@@ -145,7 +145,7 @@ async def test_batched_reassignment_sets_the_log_directory_before_the_replica_ex
     assert "Skipped orders-1: log directory /c of broker 4 is offline, cordoned or gone." in evidence.notes
 
 
-async def test_partition_move_whose_log_directory_is_refused_does_not_start(
+async def test_partition_is_not_reassigned_if_the_broker_refuses_its_log_directory(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.codes[ApiKey.ALTER_REPLICA_LOG_DIRS] = ErrorCode.KAFKA_STORAGE_ERROR
@@ -180,7 +180,7 @@ async def test_reassignment_disk_limit_counts_what_other_reassignments_have_yet_
     assert evidence.notes == ("Skipped orders-1: the disk of broker 4 would be more than 85% full.",)
 
 
-async def test_partition_move_that_does_not_fit_waits_for_the_moves_that_make_room(
+async def test_reassignment_to_a_full_disk_waits_for_another_reassignment_to_free_space(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def end_wait(report: str) -> None:
@@ -206,7 +206,7 @@ async def test_batched_reassignment_pauses_when_a_partition_becomes_under_replic
     assert pauses == {"Paused: other-1 became under-replicated"}
 
 
-async def test_partition_move_that_ended_since_the_last_read_of_all_topics_is_not_a_failure(
+async def test_batched_reassignment_does_not_pause_on_stale_metadata_of_a_finished_partition(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def grow_large() -> None:
@@ -229,7 +229,7 @@ async def test_batched_reassignment_pauses_when_a_recovered_partition_fails_agai
     assert started == [2]
 
 
-async def test_batched_reassignment_tolerates_another_reassignment_and_keeps_the_throttle_rates(
+async def test_batched_reassignment_continues_beside_an_unrelated_one_and_leaves_its_broker_throttled(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((2,),))
@@ -270,7 +270,7 @@ def plan_with_broker_2_dead(cluster: ReassigningCluster, *pairs: tuple[Replicas,
     return moves
 
 
-async def test_partition_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slots(
+async def test_reassignments_waiting_for_a_dead_broker_do_not_count_toward_the_concurrency_limit(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO, ((1, 3), (4, 3)))
@@ -292,7 +292,7 @@ async def test_partition_moves_that_wait_for_a_dead_broker_are_reported_and_free
     assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
 
 
-async def test_partition_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
+async def test_reassignment_with_a_dead_replica_counts_toward_the_concurrency_limit_while_it_copies(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO)
@@ -309,7 +309,7 @@ async def test_partition_move_that_keeps_a_dead_replica_holds_its_slot_while_it_
     assert copied == [True]
 
 
-async def test_waiting_partition_move_is_throttled_again_if_its_new_replica_leaves_the_isr(
+async def test_blocked_reassignment_is_throttled_again_if_its_new_replica_leaves_the_isr(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO)
@@ -330,7 +330,7 @@ async def test_waiting_partition_move_is_throttled_again_if_its_new_replica_leav
     assert (throttled, evidence.is_whole, cluster.throttles) == ([None, "0:4"], True, {})
 
 
-async def test_partition_move_keeps_its_concurrency_slot_when_a_replica_falls_behind(
+async def test_reassignment_waiting_for_a_lagging_replica_counts_toward_the_concurrency_limit(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.duration = lambda key: 30 if key == FIRST else 1
@@ -346,7 +346,7 @@ async def test_partition_move_keeps_its_concurrency_slot_when_a_replica_falls_be
     assert any("1 move until the existing replicas on broker 2 are in sync" in r for r in cluster.reports)
 
 
-async def test_partition_move_that_completes_without_its_dead_replica_is_not_blocked(
+async def test_reassignment_that_completes_despite_a_dead_replica_is_not_reported_as_blocked(
     cluster: ReassigningCluster,
 ) -> None:
     def complete_between_reads(api: ApiKey) -> None:
@@ -365,7 +365,7 @@ async def test_partition_move_that_completes_without_its_dead_replica_is_not_blo
 
 
 @pytest.mark.parametrize("fits_at_tick", [2, 50], ids=["while-blocked", "afterwards"])
-async def test_postponed_partition_move_is_tried_while_others_wait_for_a_dead_broker_and_again_later(
+async def test_reassignment_starts_once_disk_space_is_free_even_if_another_waits_for_a_dead_broker(
     cluster: ReassigningCluster, fits_at_tick: int
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, ((1,), (3,)))
@@ -544,7 +544,7 @@ async def test_running_reassignment_survives_one_metadata_response_without_its_t
     assert (evidence.done, cluster.throttles) == ("Reassigned 1 partition.", {})
 
 
-async def test_batched_reassignment_elects_a_new_preferred_leader_and_leaves_other_leaders(
+async def test_batched_reassignment_elects_a_leader_only_where_the_preferred_leader_changed(
     cluster: ReassigningCluster,
 ) -> None:
     moves = cluster.plan(((1, 2), (4, 1)), ((1, 2), (2, 1)), ((1, 2, 3), (1, 2, 4)))

@@ -115,7 +115,7 @@ async def test_throttle_removal_spread_across_brokers_counts_as_one_removal(
 
 
 @pytest.mark.parametrize(("limit", "used"), [(0.85, 86), (1.0, 99)])
-async def test_partition_moves_to_a_disk_that_fills_up_are_cancelled(
+async def test_reassignment_to_a_disk_that_fills_up_is_cancelled(
     cluster: ReassigningCluster, limit: float, used: int
 ) -> None:
     at_ticks(cluster, {3: lambda: cluster.other_bytes.update({3: used * SIZE})})
@@ -220,7 +220,7 @@ async def test_directories_that_share_a_disk_stay_under_the_reassignment_disk_li
     assert (evidence.is_whole, cluster.started) == (False, [FIRST])
 
 
-async def test_cancelling_all_partition_moves_stops_a_batched_reassignment_until_it_is_resumed(
+async def test_batched_reassignment_stops_until_resumed_if_someone_cancels_all_running_reassignments(
     cluster: ReassigningCluster,
 ) -> None:
     def cancel_all() -> None:
@@ -234,7 +234,7 @@ async def test_cancelling_all_partition_moves_stops_a_batched_reassignment_until
     assert (await run_moves(cluster.context, saved(cluster))).done == "Reassigned 3 partitions."
 
 
-async def test_batched_reassignment_skips_only_the_partition_whose_move_was_cancelled(
+async def test_batched_reassignment_skips_only_the_partition_that_someone_else_cancelled(
     cluster: ReassigningCluster,
 ) -> None:
     at_ticks(cluster, {3: lambda: cluster.reassign(FIRST, None)})
@@ -244,7 +244,7 @@ async def test_batched_reassignment_skips_only_the_partition_whose_move_was_canc
 
 
 @pytest.mark.parametrize("isr", [(1, 2), (1,)])
-async def test_resuming_a_batched_reassignment_overrides_an_earlier_cancellation(
+async def test_resumed_batched_reassignment_restarts_a_partition_cancelled_while_ktui_was_down(
     cluster: ReassigningCluster, isr: tuple[int, ...]
 ) -> None:
     moves = cluster.plan(OFF_ONE)

@@ -102,7 +102,7 @@ def zookeeper_with(*brokers: int, cluster_id: str = CLUSTER_ID) -> guard.ReadReg
     return read
 
 
-async def test_zookeeper_outage_guard_lets_repeated_commands_block_one_request_handler_per_broker() -> None:
+async def test_repeated_commands_block_at_most_one_request_handler_per_broker_in_a_zookeeper_outage() -> None:
     async with stub_cluster(2) as cluster:
         cluster.zookeeper_up.clear()
         for _ in range(4):
@@ -234,7 +234,7 @@ async def test_closing_the_zookeeper_outage_guard_fails_an_open_request_instead_
         assert unanswered_brokers(CLUSTER_ID) == [1]
 
 
-async def test_allow_retry_permits_one_more_zookeeper_request() -> None:
+async def test_manual_retry_lets_one_more_request_through_the_zookeeper_outage_guard() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         assert allow_retry(CLUSTER_ID) == "Requests that need ZooKeeper are allowed again on broker 1."
@@ -246,7 +246,7 @@ async def test_allow_retry_permits_one_more_zookeeper_request() -> None:
 @pytest.mark.parametrize(
     ("controller", "is_migrating", "is_evidence"), [(2, False, True), (-1, False, False), (2, True, False)]
 )
-async def test_only_a_real_controller_election_proves_zookeeper_recovery(
+async def test_zookeeper_outage_guard_resumes_requests_after_a_controller_election_except_in_a_migration(
     controller: int, is_migrating: bool, is_evidence: bool
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -258,7 +258,7 @@ async def test_only_a_real_controller_election_proves_zookeeper_recovery(
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 1 + is_evidence
 
 
-async def test_zookeeper_outage_guard_reads_from_another_broker_which_later_proves_recovery(
+async def test_zookeeper_outage_guard_unblocks_a_broker_if_another_responds_after_the_session_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -277,7 +277,7 @@ async def test_zookeeper_outage_guard_reads_from_another_broker_which_later_prov
         assert unanswered_brokers(CLUSTER_ID) == []
 
 
-async def test_zookeeper_outage_guard_counts_an_unadvertised_address_against_every_broker() -> None:
+async def test_zookeeper_outage_guard_assumes_that_an_unadvertised_address_could_be_any_broker() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await abandon_request(cluster)
@@ -290,7 +290,9 @@ async def test_zookeeper_outage_guard_counts_an_unadvertised_address_against_eve
             await describe(link_to(pool, 2))
 
 
-async def test_zookeeper_outage_guard_ignores_another_brokers_view_of_an_unidentified_broker() -> None:
+async def test_controller_change_does_not_lift_the_zookeeper_outage_guard_for_an_unidentified_broker() -> (
+    None
+):
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         async with pool_for(cluster) as other:
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
@@ -299,7 +301,7 @@ async def test_zookeeper_outage_guard_ignores_another_brokers_view_of_an_unident
             await describe(pool.link(2, Lane.BULK, timeout_s=5))
 
 
-async def test_zookeeper_outage_guard_queues_at_an_advertised_address_if_all_brokers_are_busy(
+async def test_zookeeper_outage_guard_waits_for_a_known_broker_instead_of_using_a_bootstrap_alias(
     state_directory: Path,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
@@ -340,14 +342,14 @@ async def test_zookeeper_outage_guard_does_not_poll_other_brokers_while_waiting_
         await request
 
 
-async def test_zookeeper_outage_guard_still_reads_a_cluster_reached_only_through_an_alias() -> None:
+async def test_zookeeper_outage_guard_allows_reads_if_only_an_unadvertised_address_is_known() -> None:
     async with stub_cluster(2) as cluster:
         pool = BrokerPool([cluster.alias])
         await describe(pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
         await pool.close()
 
 
-async def test_no_blocking_request_is_sent_unless_the_configured_zookeeper_confirms_the_broker() -> None:
+async def test_request_that_needs_zookeeper_is_withheld_unless_the_broker_is_registered_there() -> None:
     async def is_down() -> Registrations:
         raise NoResponseError("connection refused")
 
@@ -363,7 +365,7 @@ async def test_no_blocking_request_is_sent_unless_the_configured_zookeeper_confi
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
 
 
-async def test_broker_registration_that_outlasts_the_session_timeout_proves_zookeeper_recovery(
+async def test_zookeeper_outage_guard_unblocks_a_broker_still_registered_after_the_session_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:

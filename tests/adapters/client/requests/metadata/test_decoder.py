@@ -255,7 +255,7 @@ def test_down_broker_does_not_make_metadata_decoding_much_more_expensive() -> No
     assert calls[1] < 1.5 * calls[0]
 
 
-def test_topics_are_delivered_in_parts_during_metadata_decoding() -> None:
+def test_metadata_decoder_passes_topics_to_a_callback_in_batches_while_decoding() -> None:
     topics, parts = random_topics(random.Random(5), 2_000), []
     steps = MetadataDecoder().decode_all(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
     result = run_steps_sync(steps)

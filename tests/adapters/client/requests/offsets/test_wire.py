@@ -107,7 +107,7 @@ def test_list_offsets_decoder_skips_tagged_fields() -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_list_offsets_responses_that_differ_only_in_offsets_share_their_rows(version: int) -> None:
+def test_list_offsets_decoder_reuses_its_partition_list_if_only_the_offsets_change(version: int) -> None:
     rng, answers = random.Random(version), RepeatedResponses(version)
     topics = random_topics(rng, 12)
     rows = []
