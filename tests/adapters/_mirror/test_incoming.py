@@ -1,4 +1,4 @@
-"""The verdict on a flow's heartbeats."""
+"""The state of a MirrorMaker flow, derived from its heartbeats."""
 
 from __future__ import annotations
 

@@ -112,7 +112,7 @@ def test_mirror_failover_does_not_count_transaction_markers_as_skipped_while_the
 
 
 def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_complete: bool = True):
-    """Judge a group at offset 50 of a running flow that has copied 100 of 110 records."""
+    """Forecast failover for a group at offset 50. The running flow has copied 100 of 110 records."""
     incoming = IncomingFlow(checkpoints=[Checkpoint("g", "a.t", 0, 50, 40)])
     partitions = {KEY: state(99, [(0, 0)], (0, 110), 100)}
     progress = FlowProgress((), partitions, {KEY: Backlog(range(100, 110), backlog_age_s)}, has_source=True)
@@ -163,7 +163,7 @@ def judge(
     backlog: Backlog = NO_BACKLOG,
     topics: tuple[MirroredTopic, ...] = (),
 ):
-    """Judge a group of a running flow, whose checkpoints translate offset 50 of each partition to 40."""
+    """Forecast a group's failover. The running flow translates offset 50 of each partition to 40."""
     copies = {topic: f"a.{topic}" for topic, _ in partitions}
     incoming = IncomingFlow(checkpoints=[Checkpoint("g", copy, 0, 50, 40) for copy in copies.values()])
     backlogs = {key: backlog for key, partition in partitions.items() if partition.source}

@@ -1,4 +1,4 @@
-"""Which differences make a copy weaker than its source."""
+"""Which differences make a mirrored topic less safe than its source."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Telling two clusters apart, and choosing the topics that are worth comparing."""
+"""Distinguishing two clusters, and choosing the topics that are worth comparing."""
 
 from __future__ import annotations
 

@@ -7,7 +7,7 @@ from ktui.adapters.acls.model import AclEntry, AclPatternType, Permission, Resou
 ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
 
 
-def rule(operation: str, **changes: str) -> AclEntry:
+def make_acl(operation: str, **changes: str) -> AclEntry:
     values = {
         "principal": ALICE, "kind": ResourceKind.TOPIC, "name": "orders", "pattern": AclPatternType.LITERAL,
         "operation": operation, "permission": Permission.ALLOW, **changes,

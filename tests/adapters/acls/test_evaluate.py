@@ -13,7 +13,7 @@ from ktui.adapters.acls.evaluate import (
 )
 from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from tests.adapters.acls.sample_acls import ALICE, ALL_USERS, BOB, rule
+from tests.adapters.acls.sample_acls import ALICE, ALL_USERS, BOB, make_acl
 
 
 def decision(
@@ -26,27 +26,30 @@ def decision(
 
 def test_a_resource_without_acls_is_left_to_the_authorizer_default() -> None:
     assert decision([], AclOperation.READ) is AccessDecision.NO_RULE
-    assert decision([rule(AclOperation.READ, name="other")], AclOperation.READ) is AccessDecision.NO_RULE
+    assert decision([make_acl(AclOperation.READ, name="other")], AclOperation.READ) is AccessDecision.NO_RULE
     assert (
-        decision([rule(AclOperation.READ, kind=ResourceKind.GROUP)], AclOperation.READ)
+        decision([make_acl(AclOperation.READ, kind=ResourceKind.GROUP)], AclOperation.READ)
         is AccessDecision.NO_RULE
     )
 
 
 def test_access_is_not_allowed_if_the_only_acl_is_for_another_principal_or_operation() -> None:
-    assert decision([rule(AclOperation.READ, principal=BOB)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
-    assert decision([rule(AclOperation.WRITE)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
+    assert (
+        decision([make_acl(AclOperation.READ, principal=BOB)], AclOperation.READ)
+        is AccessDecision.NOT_ALLOWED
+    )
+    assert decision([make_acl(AclOperation.WRITE)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
 
 
 @pytest.mark.parametrize(
     "entry",
     [
-        rule(AclOperation.READ),
-        rule(ALL_OPERATIONS),
-        rule(AclOperation.READ, principal=ALL_USERS),
-        rule(AclOperation.READ, name="*"),
-        rule(AclOperation.READ, name="ord", pattern=AclPatternType.PREFIXED),
-        rule(AclOperation.READ, name="orders", pattern=AclPatternType.PREFIXED),
+        make_acl(AclOperation.READ),
+        make_acl(ALL_OPERATIONS),
+        make_acl(AclOperation.READ, principal=ALL_USERS),
+        make_acl(AclOperation.READ, name="*"),
+        make_acl(AclOperation.READ, name="ord", pattern=AclPatternType.PREFIXED),
+        make_acl(AclOperation.READ, name="orders", pattern=AclPatternType.PREFIXED),
     ],
 )
 def test_literal_prefixed_and_wildcard_acls_allow_access(entry: AclEntry) -> None:
@@ -57,14 +60,14 @@ def test_literal_prefixed_and_wildcard_acls_allow_access(entry: AclEntry) -> Non
 
 def test_a_star_prefix_is_not_a_wildcard_and_a_literal_is_not_a_prefix() -> None:
     assert (
-        decision([rule(AclOperation.READ, name="*", pattern=AclPatternType.PREFIXED)], AclOperation.READ)
+        decision([make_acl(AclOperation.READ, name="*", pattern=AclPatternType.PREFIXED)], AclOperation.READ)
         is AccessDecision.NO_RULE
     )
-    assert decision([rule(AclOperation.READ, name="ord")], AclOperation.READ) is AccessDecision.NO_RULE
+    assert decision([make_acl(AclOperation.READ, name="ord")], AclOperation.READ) is AccessDecision.NO_RULE
 
 
 def test_a_deny_acl_overrides_every_allow_acl() -> None:
-    denial = rule(
+    denial = make_acl(
         ALL_OPERATIONS,
         permission=Permission.DENY,
         principal=ALL_USERS,
@@ -72,7 +75,7 @@ def test_a_deny_acl_overrides_every_allow_acl() -> None:
         pattern=AclPatternType.PREFIXED,
     )
     verdict = evaluate_access(
-        [rule(ALL_OPERATIONS), denial], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
+        [make_acl(ALL_OPERATIONS), denial], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
     )
     assert (verdict.answer, verdict.decided_by) == (AccessDecision.DENIED, (denial,))
 
@@ -81,22 +84,22 @@ def test_a_deny_acl_overrides_every_allow_acl() -> None:
 def test_operations_are_implied_by_allow_acls_but_not_by_deny_acls(
     implied: AclOperation, by: AclOperation
 ) -> None:
-    assert decision([rule(by)], implied) is AccessDecision.ALLOWED
-    assert decision([rule(implied)], by) is AccessDecision.NOT_ALLOWED
-    denied = [rule(ALL_OPERATIONS), rule(by, permission=Permission.DENY)]
+    assert decision([make_acl(by)], implied) is AccessDecision.ALLOWED
+    assert decision([make_acl(implied)], by) is AccessDecision.NOT_ALLOWED
+    denied = [make_acl(ALL_OPERATIONS), make_acl(by, permission=Permission.DENY)]
     assert decision(denied, implied) is AccessDecision.ALLOWED
     assert decision(denied, by) is AccessDecision.DENIED
 
 
 def test_a_host_specific_acl_applies_only_to_that_host() -> None:
-    here = rule(AclOperation.READ, host="10.0.0.1")
+    here = make_acl(AclOperation.READ, host="10.0.0.1")
     assert decision([here], AclOperation.READ, host="10.0.0.1") is AccessDecision.ALLOWED
     assert decision([here], AclOperation.READ, host="10.0.0.2") is AccessDecision.NOT_ALLOWED
     verdict = evaluate_access([here], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
     assert (verdict.answer, verdict.elsewhere) == (AccessDecision.NOT_ALLOWED, (here,))
-    denied = rule(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
+    denied = make_acl(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
     verdict = evaluate_access(
-        [rule(ALL_OPERATIONS), denied], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
+        [make_acl(ALL_OPERATIONS), denied], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
     )
     assert (verdict.answer, verdict.elsewhere) == (AccessDecision.ALLOWED, (denied,))
     assert "The result differs for some hosts" in verdict.explanation
@@ -141,7 +144,7 @@ def test_evaluate_access_agrees_with_a_reference_implementation() -> None:
         Permission,
     )
     every = [
-        rule(op, principal=who, name=name, pattern=pattern, permission=permission)
+        make_acl(op, principal=who, name=name, pattern=pattern, permission=permission)
         for who, name, pattern, op, permission in shapes
     ]
     for number, first in enumerate(every):

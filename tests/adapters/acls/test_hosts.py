@@ -12,7 +12,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.tui.cli.acls.reading import verdict_document
-from tests.adapters.acls.sample_acls import ALICE, rule
+from tests.adapters.acls.sample_acls import ALICE, make_acl
 
 READ = AclOperation.READ
 
@@ -63,7 +63,7 @@ def test_acl_hosts_are_matched_as_in_kafka_4_4(acl_host: str, client: str, match
 def test_access_is_unknown_if_it_depends_on_a_cidr_acl_and_broker_cidr_support_is_unknown(
     allow: str, deny: str, has_cidr: bool | None, answer: AccessDecision, allowed: bool | None
 ) -> None:
-    acls = [rule(READ, host=allow), rule(READ, host=deny, permission=Permission.DENY)]
+    acls = [make_acl(READ, host=allow), make_acl(READ, host=deny, permission=Permission.DENY)]
     verdict = evaluate_access(
         acls, ALICE, READ, ResourceKind.TOPIC, "orders", host="10.0.0.1", has_cidr=has_cidr
     )
@@ -75,7 +75,7 @@ def test_access_is_unknown_if_it_depends_on_a_cidr_acl_and_broker_cidr_support_i
 def test_access_check_mentions_a_deny_acl_for_a_cidr_range_only_if_brokers_support_cidr(
     has_cidr: bool,
 ) -> None:
-    acls = [rule(READ), rule(READ, host="10.0.0.0/8", permission=Permission.DENY)]
+    acls = [make_acl(READ), make_acl(READ, host="10.0.0.0/8", permission=Permission.DENY)]
     assert (
         bool(evaluate_access(acls, ALICE, READ, ResourceKind.TOPIC, "orders", has_cidr=has_cidr).elsewhere)
         is has_cidr
@@ -115,6 +115,6 @@ def test_cidr_support_is_unknown_on_a_compatible_server(mode: Mode) -> None:
 
 def test_only_acl_hosts_that_cannot_match_get_a_warning() -> None:
     for host in ("10.0.0.0/8", "2001:db8::/32", "2001:db8:0:0:0:0:0:1", "10.0.0.1"):
-        assert not list(ineffective_acl_warnings(rule(READ, host=host), has_cidr=True))
-    (warning,) = ineffective_acl_warnings(rule(READ, host="10.0.0.0/8"), has_cidr=False)
+        assert not list(ineffective_acl_warnings(make_acl(READ, host=host), has_cidr=True))
+    (warning,) = ineffective_acl_warnings(make_acl(READ, host="10.0.0.0/8"), has_cidr=False)
     assert warning.startswith("10.0.0.0/8 matches no client")

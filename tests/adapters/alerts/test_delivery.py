@@ -58,7 +58,7 @@ class Scenario:
     def __init__(self) -> None:
         self.book, self._now = AlertTracker("prod"), BEGIN
 
-    def wrong(self, *keys: str) -> None:
+    def set_problems(self, *keys: str) -> None:
         """Report exactly these problems for longer than the pending period."""
         for _ in range(3):
             seen = [Sighting(key, key, "no-controller", Severity.RED, 30, {}) for key in keys]
@@ -156,12 +156,12 @@ def test_an_alert_command_that_fails_or_hangs_is_a_failed_delivery(monkeypatch: 
 
 async def test_a_webhook_receives_each_change_once_and_in_order_after_an_outage(hook: Webhook) -> None:
     scenario, receiver = Scenario(), web(hook.url)
-    scenario.wrong("a")
+    scenario.set_problems("a")
     await scenario.deliver(receiver)
     await scenario.deliver(receiver)
     hook.status = 503
-    scenario.wrong("b")
-    scenario.wrong("a")
+    scenario.set_problems("b")
+    scenario.set_problems("a")
     with pytest.raises(AlertDeliveryError):
         await scenario.deliver(receiver)
     hook.status = 200
@@ -183,10 +183,10 @@ async def test_firing_and_resolved_alerts_are_periodically_resent_to_alertmanage
     alert_sender = AlertSender(
         web(f"http://{hook.place}/am/api/v2/alerts"), scenario.book, lambda: None, lambda _: None
     )
-    scenario.wrong("a", "b")
+    scenario.set_problems("a", "b")
     await alert_sender.deliver()
     await alert_sender.deliver()
-    scenario.wrong("a")
+    scenario.set_problems("a")
     await alert_sender.deliver()
     monkeypatch.setattr(sender, "REPEAT_S", 0.0)
     await alert_sender.deliver()
@@ -204,8 +204,8 @@ async def test_a_resolved_alert_is_repeated_for_five_minutes_even_across_a_resta
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     scenario, receiver = Scenario(), web(f"http://{hook.place}/api/v2/alerts")
-    scenario.wrong("a")
-    scenario.wrong()
+    scenario.set_problems("a")
+    scenario.set_problems()
     posts = []
     for now in (BEGIN + 3_600, BEGIN + 3_890, BEGIN + 3_910):
         monkeypatch.setattr(
@@ -235,7 +235,7 @@ class PagesOnly(Receiver):
 async def test_undelivered_alert_resolution_is_dropped_if_the_alert_fires_again() -> None:
     scenario, receiver = Scenario(), PagesOnly()
     for keys in (["a"], [], ["a"]):
-        scenario.wrong(*keys)
+        scenario.set_problems(*keys)
         with suppress(AlertRejectedError):
             await scenario.deliver(receiver)
     receiver.refuses_resolved = False
@@ -246,13 +246,13 @@ async def test_undelivered_alert_resolution_is_dropped_if_the_alert_fires_again(
 async def test_many_refused_alert_resolutions_do_not_delay_a_firing_alert() -> None:
     scenario, receiver = Scenario(), PagesOnly()
     for keys in ("abcdefgh", "", "hz"):
-        scenario.wrong(*keys)
+        scenario.set_problems(*keys)
         with suppress(AlertRejectedError):
             await scenario.deliver(receiver)
     assert receiver.taken[8:] == [("firing", "h"), ("firing", "z")]
 
 
-class Picky(Receiver):
+class RejectingReceiver(Receiver):
     def __init__(self, error: type[AlertDeliveryError] = AlertRejectedError) -> None:
         super().__init__("picky", "picky")
         self._error = error
@@ -268,9 +268,9 @@ class Picky(Receiver):
 
 
 async def test_a_rejected_alert_does_not_block_other_alerts() -> None:
-    scenario, receiver = Scenario(), Picky()
+    scenario, receiver = Scenario(), RejectingReceiver()
     receiver.may_end.set()
-    scenario.wrong("bad", "good")
+    scenario.set_problems("bad", "good")
     with pytest.raises(AlertRejectedError):
         await scenario.deliver(receiver)
     assert receiver.taken == ["good"]
@@ -280,9 +280,9 @@ async def test_a_rejected_alert_does_not_block_other_alerts() -> None:
 async def test_alert_is_delivered_even_if_many_alerts_before_it_are_rejected(
     error: type[AlertDeliveryError],
 ) -> None:
-    scenario, receiver = Scenario(), Picky(error)
+    scenario, receiver = Scenario(), RejectingReceiver(error)
     receiver.may_end.set()
-    scenario.wrong(*(f"bad-{number}" for number in range(sender.MAX_REJECTIONS_PER_ROUND + 1)), "good")
+    scenario.set_problems(*(f"bad-{number}" for number in range(sender.MAX_REJECTIONS_PER_ROUND + 1)), "good")
     alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
     for _ in range(2):
         with pytest.raises(error):
@@ -294,8 +294,8 @@ async def test_an_alert_in_flight_at_shutdown_is_not_sent_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(sender, "SHUTDOWN_WAIT_S", PROCESS_PATIENCE_S)
-    scenario, receiver = Scenario(), Picky()
-    scenario.wrong("a")
+    scenario, receiver = Scenario(), RejectingReceiver()
+    scenario.set_problems("a")
     sending = asyncio.create_task(scenario.deliver(receiver))
     await asyncio.to_thread(receiver.has_begun.wait, PROCESS_PATIENCE_S)
     sending.cancel()

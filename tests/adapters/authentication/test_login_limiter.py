@@ -1,4 +1,4 @@
-"""A password that is revoked during a burst of logins causes few rejections."""
+"""A password that is revoked during a burst of authentication attempts causes few rejections."""
 
 from __future__ import annotations
 

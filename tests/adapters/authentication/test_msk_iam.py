@@ -38,7 +38,7 @@ SECRET: Final = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
 
 
 @pytest.fixture(autouse=True)
-def nobody(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def no_aws_credentials(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """Hide the AWS identity of the user who runs the tests."""
     for name in (
         "AWS_ACCESS_KEY_ID",
@@ -55,7 +55,7 @@ def nobody(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 
 
 @pytest.fixture
-def somebody(monkeypatch: pytest.MonkeyPatch) -> None:
+def aws_credentials(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_ACCESS_KEY_ID", KEY)
     monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", SECRET)
 
@@ -100,7 +100,7 @@ def signature(url: str, secret: str) -> str:
     return hmac.new(key, words.encode(), "sha256").hexdigest()
 
 
-@pytest.mark.usefixtures("somebody")
+@pytest.mark.usefixtures("aws_credentials")
 @pytest.mark.parametrize("properties", [AS_JAVA, AS_OAUTH])
 async def test_the_msk_iam_token_has_a_valid_aws_signature(properties: str) -> None:
     url = await token_sent(properties)

@@ -158,7 +158,7 @@ REGISTRY = FakeRegistry()
 
 def _connector(state: str | None) -> Callable[[FakeAdmin], None]:
     def prepare(admin: FakeAdmin) -> None:
-        CONNECT.stands_at(admin, state)
+        CONNECT.reset_for(admin, state)
 
     return prepare
 
@@ -267,10 +267,10 @@ EXAMPLES: dict[str, Example] = {
     ),
     "reset-connector-offsets": Example(ResetConnectorOffsets(CONNECT, "to-s3"), _connector("STOPPED")),
     "register-schema": Example(
-        RegisterSchema(REGISTRY, "orders-value", "order.avsc", '"bytes"', "AVRO"), REGISTRY.stands_at
+        RegisterSchema(REGISTRY, "orders-value", "order.avsc", '"bytes"', "AVRO"), REGISTRY.reset_for
     ),
-    "set-compatibility": Example(SetCompatibility(REGISTRY, "orders-value", "FULL"), REGISTRY.stands_at),
-    "delete-schema": Example(DeleteSchema(REGISTRY, "orders-value", for_good=True), REGISTRY.stands_at),
+    "set-compatibility": Example(SetCompatibility(REGISTRY, "orders-value", "FULL"), REGISTRY.reset_for),
+    "delete-schema": Example(DeleteSchema(REGISTRY, "orders-value", for_good=True), REGISTRY.reset_for),
     "send-back": Example(SendBack(DLQ, rate=8, to="orders", wait_s=0), _letters, SendBack(DLQ, to=INTERNAL)),
     "produce": Example(
         Produce("orders", Given(NewRecord(b"v"))),

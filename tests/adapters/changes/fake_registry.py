@@ -18,15 +18,15 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 class FakeRegistry(SubjectRegistry):
     def __init__(self) -> None:
         super().__init__("http://registry:8081", 1)
-        self.stands_at(FakeAdmin())
+        self.reset_for(FakeAdmin())
 
-    def stands_at(self, admin: FakeAdmin) -> None:
+    def reset_for(self, admin: FakeAdmin) -> None:
         self._admin, self._texts = admin, ['"string"']
         self._is_deleted = False
         self._rules: dict[str | None, str | None] = {None: "BACKWARD"}
 
     @property
-    def truth(self) -> object:
+    def actual_state(self) -> object:
         """Return all mutable state."""
         return self._texts, self._is_deleted, self._rules
 
@@ -79,7 +79,7 @@ class FakeRegistry(SubjectRegistry):
         return self._texts.index(text) + 1 if text in self._texts else None
 
     def register(self, name: str, text: str, kind: str, uses: Sequence[SchemaReference] = ()) -> None:
-        self._hear(name, text, kind, uses)
+        self._record_change(name, text, kind, uses)
         self._texts.append(text)
 
     def other_config_keys(self, name: str) -> tuple[str, ...]:
@@ -87,17 +87,17 @@ class FakeRegistry(SubjectRegistry):
         return ()
 
     def set_compatibility(self, name: str | None, rule: str | None) -> None:
-        self._hear(name, rule)
+        self._record_change(name, rule)
         self._rules[name] = rule
 
     def delete(self, name: str, number: int | None = None, *, for_good: bool = False) -> tuple[int, ...]:
-        self._hear(name, number, for_good)
+        self._record_change(name, number, for_good)
         self._is_deleted = True
         if for_good:
             self._texts.clear()
         return ()
 
-    def _hear(self, *call_args: object) -> None:
+    def _record_change(self, *call_args: object) -> None:
         self._admin.sent.append(call_args)
         if self._admin.on_change is not None:
             self._admin.on_change()

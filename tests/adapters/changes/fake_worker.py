@@ -19,16 +19,16 @@ _AFTER = {"/pause": "PAUSED", "/stop": "STOPPED", "/offsets": "STOPPED"}
 class FakeWorker(ConnectWorker):
     def __init__(self) -> None:
         super().__init__(WebAddress("http://connect:8083"), timeout_s=1)
-        self.stands_at(FakeAdmin(), None)
+        self.reset_for(FakeAdmin(), None)
 
-    def stands_at(self, admin: FakeAdmin, state: str | None) -> None:
+    def reset_for(self, admin: FakeAdmin, state: str | None) -> None:
         """Set the connector's state. None means that the connector does not exist."""
         self._admin, self._state = admin, state
         self._values = {"connector.class": "S3Sink", "topics": "orders"}
         self._offsets = {each.partition_text: each for each in parse_offsets(["orders:0=42"])}
 
     @property
-    def truth(self) -> object:
+    def actual_state(self) -> object:
         """Return all mutable state."""
         return self._state, self._values, {where: each.offset_text for where, each in self._offsets.items()}
 

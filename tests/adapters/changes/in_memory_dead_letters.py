@@ -87,7 +87,7 @@ class InMemoryDeadLetters:
 
     @property
     def offsets(self) -> list[bytes]:
-        """Return the state that `Faults.truth` compares."""
+        """Return the state that `Faults.actual_state` compares."""
         return [record.value for record in self.read("orders")]
 
     def _end_of(self, place: Place) -> int:
@@ -227,9 +227,9 @@ class InMemoryDeadLetters:
 def with_dead_letters(admin: FakeAdmin, count: int = 3) -> InMemoryDeadLetters:
     """Add `orders`, which the group `billing` consumes, and this many dead-letter records from it."""
     with_groups(admin)
-    little = InMemoryDeadLetters(admin)
-    little.make("orders", 2)
-    little.make(DLQ)
+    fake_cluster = InMemoryDeadLetters(admin)
+    fake_cluster.make("orders", 2)
+    fake_cluster.make(DLQ)
     for number in range(count):
-        little.fail(number)
-    return little
+        fake_cluster.fail(number)
+    return fake_cluster

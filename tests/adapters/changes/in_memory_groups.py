@@ -76,7 +76,7 @@ class InMemoryGroups:
             self.admin.on_change()
         return code
 
-    def _told(self, api: ApiKey, answer: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _respond_or_raise(self, api: ApiKey, answer: Mapping[str, Any]) -> Mapping[str, Any]:
         if api in self.breaks:
             raise self.breaks[api]
         return answer
@@ -149,7 +149,9 @@ class InMemoryGroups:
                 self.share_lags.pop(key, None)
             parts = [{"partition_index": part.partition_index} for part in topic.partitions]
             responses.append({"topic_name": topic.topic_name, "partitions": parts})
-        return self._told(ApiKey.ALTER_SHARE_GROUP_OFFSETS, {"error_code": code, "responses": responses})
+        return self._respond_or_raise(
+            ApiKey.ALTER_SHARE_GROUP_OFFSETS, {"error_code": code, "responses": responses}
+        )
 
     def _fetch(self, request: Any) -> Mapping[str, Any]:
         return {"groups": [self._offsets(group) for group in request.groups]}
@@ -185,14 +187,16 @@ class InMemoryGroups:
                     ] = part.committed_offset
                 parts.append({"partition_index": part.partition_index, "error_code": code})
             topics.append({"name": topic.name, "partitions": parts})
-        return self._told(ApiKey.OFFSET_COMMIT, {"topics": topics})
+        return self._respond_or_raise(ApiKey.OFFSET_COMMIT, {"topics": topics})
 
     def _delete(self, request: Any) -> Mapping[str, Any]:
         code = self._code(ApiKey.DELETE_GROUPS)
         (name,) = request.groups_names
         if not code and self.takes_effect:
             del self.offsets[str(name)]
-        return self._told(ApiKey.DELETE_GROUPS, {"results": [{"group_id": str(name), "error_code": code}]})
+        return self._respond_or_raise(
+            ApiKey.DELETE_GROUPS, {"results": [{"group_id": str(name), "error_code": code}]}
+        )
 
     def _delete_offsets(self, request: Any) -> Mapping[str, Any]:
         code = self._code(ApiKey.OFFSET_DELETE)
@@ -203,7 +207,7 @@ class InMemoryGroups:
                 del self.offsets[str(request.group_id)][str(topic.name), index]
             parts = [{"partition_index": index, "error_code": code} for index in indexes]
             topics.append({"name": topic.name, "partitions": parts})
-        return self._told(ApiKey.OFFSET_DELETE, {"topics": topics})
+        return self._respond_or_raise(ApiKey.OFFSET_DELETE, {"topics": topics})
 
     def _describe_acls(self, request: Any) -> Mapping[str, Any]:
         del request
@@ -220,7 +224,7 @@ class InMemoryGroups:
             results.append({"error_code": ErrorCode.SECURITY_DISABLED if rule in self.refused else code})
             if not results[-1]["error_code"] and self.takes_effect:
                 self.rules.append(rule)
-        return self._told(ApiKey.CREATE_ACLS, {"results": results})
+        return self._respond_or_raise(ApiKey.CREATE_ACLS, {"results": results})
 
     def _delete_acls(self, request: Any) -> Mapping[str, Any]:
         code = self._code(ApiKey.DELETE_ACLS)
@@ -232,7 +236,7 @@ class InMemoryGroups:
             if not own and self.takes_effect:
                 self.rules = [rule for rule in self.rules if rule not in hit]
             results.append({"error_code": own, "matching_acls": [{} for _ in hit]})
-        return self._told(ApiKey.DELETE_ACLS, {"filter_results": results})
+        return self._respond_or_raise(ApiKey.DELETE_ACLS, {"filter_results": results})
 
 
 def _resource(rule: AclEntry) -> Mapping[str, Any]:

@@ -40,9 +40,9 @@ class InMemoryUsers:
 
     def _describe(self, request: Any) -> Mapping[str, Any]:
         requested = [str(one.name) for one in request.users or ()] or sorted(self.users)
-        return {"results": [self._told(name) for name in requested]}
+        return {"results": [self._describe_user(name) for name in requested]}
 
-    def _told(self, name: str) -> Mapping[str, Any]:
+    def _describe_user(self, name: str) -> Mapping[str, Any]:
         codes = {text: code for code, text in NAMES.items()}
         known = self.users.get(name, {})
         infos = [{"mechanism": codes[text], "iterations": count} for text, (count, _) in known.items()]

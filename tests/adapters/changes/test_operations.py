@@ -68,7 +68,7 @@ class Stage:
     paths: ChangePaths
 
     @property
-    def little(self) -> InMemoryCluster:
+    def fake_cluster(self) -> InMemoryCluster:
         return InMemoryCluster(self.admin)
 
     async def run(self, change: Change) -> ChangeOutcome:
@@ -132,8 +132,8 @@ async def test_refusal_includes_the_broker_error_message(
 ) -> None:
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
-    little = InMemoryCluster(stage.admin, errors={REQUESTS[name]: (code, words)})
-    little.moving = {("orders", 0): ((3,), (1,))} if name == "cancel-reassignment" else {}
+    fake_cluster = InMemoryCluster(stage.admin, errors={REQUESTS[name]: (code, words)})
+    fake_cluster.moving = {("orders", 0): ((3,), (1,))} if name == "cancel-reassignment" else {}
     with pytest.raises(RequestError) as caught:
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     if name != "delete-records" and words is not None:
@@ -362,22 +362,22 @@ async def test_records_are_deleted_unless_a_topic_is_compacted_only(
 
 async def test_throttle_is_set_before_and_removed_after_a_reassignment(stage: Stage) -> None:
     with_orders(stage.admin)
-    little = InMemoryCluster(stage.admin)
+    fake_cluster = InMemoryCluster(stage.admin)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
     assert outcome.is_done
     order = [api for api, _ in stage.admin.link.changes]
     moved = order.index(ApiKey.ALTER_PARTITION_REASSIGNMENTS)
     assert set(order[:moved]) == set(order[moved + 1 :]) == {ApiKey.INCREMENTAL_ALTER_CONFIGS}
-    assert little.topics["orders"] == {"retention.ms": "1000"}
-    assert not any(little.brokers.values())
+    assert fake_cluster.topics["orders"] == {"retention.ms": "1000"}
+    assert not any(fake_cluster.brokers.values())
 
 
 async def test_refused_reassignment_leaves_no_throttle_behind(stage: Stage) -> None:
     with_orders(stage.admin)
-    little = InMemoryCluster(stage.admin, errors={ApiKey.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
+    fake_cluster = InMemoryCluster(stage.admin, errors={ApiKey.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
     with pytest.raises(RequestError):
         await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
-    assert not any(little.brokers.values())
+    assert not any(fake_cluster.brokers.values())
 
 
 async def test_reassignment_without_waiting_is_reported_as_started(stage: Stage) -> None:
@@ -419,11 +419,11 @@ async def test_private_key_appears_in_neither_the_outcome_nor_the_audit_log(stag
 async def test_throttle_rate_can_be_changed_although_brokers_report_it_read_only(
     stage: Stage, before: dict[str, str]
 ) -> None:
-    little = InMemoryCluster(stage.admin, brokers={"1": before}, read_only={LEADER_RATE, "node.id"})
+    fake_cluster = InMemoryCluster(stage.admin, brokers={"1": before}, read_only={LEADER_RATE, "node.id"})
     broker = ConfigOwner.broker(1)
     assert (await stage.run(AlterConfig(broker, {LEADER_RATE: "2000000"}))).is_done
-    assert little.brokers["1"] == {LEADER_RATE: "2000000"}
+    assert fake_cluster.brokers["1"] == {LEADER_RATE: "2000000"}
     assert (await stage.run(AlterConfig(broker, deletes=(LEADER_RATE,)))).is_done
-    assert little.brokers["1"] == {}
+    assert fake_cluster.brokers["1"] == {}
     with pytest.raises(RequestError, match="Set it in the broker's properties file"):
         await stage.run(AlterConfig(broker, {"node.id": "2"}))

@@ -19,16 +19,16 @@ NEW = replace(OLD, id=SECOND_ID)
 
 
 class Brokers(FakeAdmin):
-    """`looks` holds the brokers' responses for each poll. The last entry repeats."""
+    """`poll_responses` holds the brokers' responses for each poll. The last entry repeats."""
 
-    def __init__(self, *looks: Sequence[TopicDescription | None]) -> None:
+    def __init__(self, *poll_responses: Sequence[TopicDescription | None]) -> None:
         super().__init__()
-        self.looks = list(looks)
+        self.poll_responses = list(poll_responses)
         self.requests = 0
 
     async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         self.requests += 1
-        return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
+        return self.poll_responses.pop(0) if len(self.poll_responses) > 1 else self.poll_responses[0]
 
 
 async def run_check(*descriptions: Sequence[TopicDescription | None]) -> int:

@@ -1,4 +1,4 @@
-"""Released classes still let their callers choose a broker and a lane."""
+"""Released classes still let their callers choose a broker and a connection."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ class Pool(KnownBrokers):
         return self.broker
 
     @property
-    def asked(self) -> list[ApiKey]:
+    def requested_apis(self) -> list[ApiKey]:
         return [api for api, _ in self.broker.sent]
 
 
@@ -48,7 +48,7 @@ async def test_tasks_of_a_departed_connect_worker_become_unassigned() -> None:
     assert paused is FOUND[1]
     pool.broker.answers |= connect_group(state="PreparingRebalance")
     assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
-    assert pool.asked == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
+    assert pool.requested_apis == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
 
 
 async def test_worker_groups_are_queried_once_brokers_are_known() -> None:

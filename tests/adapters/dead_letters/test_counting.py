@@ -19,21 +19,21 @@ NOWHERE = Path("/nonexistent")
 
 
 @pytest.fixture
-def little() -> InMemoryDeadLetters:
+def fake_cluster() -> InMemoryDeadLetters:
     return with_dead_letters(FakeAdmin(), 5)
 
 
-async def step(counter: CauseCounter, little: InMemoryDeadLetters, within_s: float = 60) -> CauseReport:
-    return await counter.step(little.admin, NOWHERE, "a", within_s=within_s)
+async def step(counter: CauseCounter, fake_cluster: InMemoryDeadLetters, within_s: float = 60) -> CauseReport:
+    return await counter.step(fake_cluster.admin, NOWHERE, "a", within_s=within_s)
 
 
 async def test_dead_letter_causes_are_sorted_by_count_with_first_and_last_timestamps(
-    little: InMemoryDeadLetters,
+    fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    little.fail(5, "too late")
-    little.put((DLQ, 0), b"k", b"no headers")
-    little.fail(7, "too late", [("ktui-sent-back", b"1")])
-    found = await step(CauseCounter(DLQ), little)
+    fake_cluster.fail(5, "too late")
+    fake_cluster.put((DLQ, 0), b"k", b"no headers")
+    fake_cluster.fail(7, "too late", [("ktui-sent-back", b"1")])
+    found = await step(CauseCounter(DLQ), fake_cluster)
     assert [
         (one.cause.message, one.count, one.came_back, one.first_ms, one.last_ms) for one in found.causes
     ] == [
@@ -45,44 +45,46 @@ async def test_dead_letter_causes_are_sorted_by_count_with_first_and_last_timest
 
 
 async def test_incremental_dead_letter_count_reads_only_new_records_and_counts_each_once(
-    little: InMemoryDeadLetters,
+    fake_cluster: InMemoryDeadLetters,
 ) -> None:
     counter = CauseCounter(DLQ)
-    unread = [(await step(counter, little, -1)).unread for _ in range(5)]
+    unread = [(await step(counter, fake_cluster, -1)).unread for _ in range(5)]
     assert unread == [4, 3, 2, 1, 0]
-    little.fail(5)
-    little.admin.link.sent.clear()
-    assert (await step(counter, little)).records == 6
-    fetches = [read for api, read in little.admin.link.sent if api is ApiKey.FETCH]
+    fake_cluster.fail(5)
+    fake_cluster.admin.link.sent.clear()
+    assert (await step(counter, fake_cluster)).records == 6
+    fetches = [read for api, read in fake_cluster.admin.link.sent if api is ApiKey.FETCH]
     assert [read.topics[0].partitions[0].fetch_offset for read in fetches] == [5]
 
 
-async def test_recreated_dead_letter_topic_is_counted_from_the_start(little: InMemoryDeadLetters) -> None:
+async def test_recreated_dead_letter_topic_is_counted_from_the_start(
+    fake_cluster: InMemoryDeadLetters,
+) -> None:
     counter = CauseCounter(DLQ)
-    await step(counter, little)
-    little.admin.put(DLQ, ((1,),), topic_id=b"another one.....")
-    assert (await step(counter, little)).records == 5
+    await step(counter, fake_cluster)
+    fake_cluster.admin.put(DLQ, ((1,),), topic_id=b"another one.....")
+    assert (await step(counter, fake_cluster)).records == 5
 
 
 async def test_dead_letter_count_does_not_treat_a_leaderless_partition_as_empty(
-    little: InMemoryDeadLetters,
+    fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    little.admin.put(DLQ, ((1,), (2,)), topic_id=little.admin.topics[DLQ].id, leaderless=(1,))
-    found = await step(CauseCounter(DLQ), little)
+    fake_cluster.admin.put(DLQ, ((1,), (2,)), topic_id=fake_cluster.admin.topics[DLQ].id, leaderless=(1,))
+    found = await step(CauseCounter(DLQ), fake_cluster)
     assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
     assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader.",)
 
 
 async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_ends(
-    little: InMemoryDeadLetters,
+    fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    stored, counter = little.logs[DLQ, 0][0], CauseCounter(DLQ)
+    stored, counter = fake_cluster.logs[DLQ, 0][0], CauseCounter(DLQ)
     stored.state = "open"
-    found = await step(counter, little)
+    found = await step(counter, fake_cluster)
     assert (found.records, found.is_complete) == (0, False)
     assert "an open transaction holds back 5 offsets" in found.faults[0]
     stored.state = "committed"
-    found = await step(counter, little)
+    found = await step(counter, fake_cluster)
     assert (found.records, found.is_complete) == (5, True)
 
 
@@ -102,32 +104,32 @@ async def test_dead_letter_count_memory_does_not_grow_with_the_compressed_batche
 
 
 async def test_dead_letter_count_keeps_reporting_a_corrupt_batch_in_later_steps(
-    little: InMemoryDeadLetters,
+    fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    stored, counter = little.logs[DLQ, 0][1], CauseCounter(DLQ)
+    stored, counter = fake_cluster.logs[DLQ, 0][1], CauseCounter(DLQ)
     stored.data = stored.data[:-1] + b"?"
     for _ in range(2):
-        found = await step(counter, little)
+        found = await step(counter, fake_cluster)
         assert (found.records, found.is_complete) == (4, False)
         assert "offset 1 is corrupt" in found.faults[0]
 
 
 async def test_dead_letter_count_reports_reaching_its_record_and_cause_limits(
-    little: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch
+    fake_cluster: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)
     monkeypatch.setattr(module, "MAX_CAUSES", 1)
     for number in (5, 6):
-        little.fail(number, "other")
-    assert (await step(CauseCounter(DLQ), little)).faults == (
+        fake_cluster.fail(number, "other")
+    assert (await step(CauseCounter(DLQ), fake_cluster)).faults == (
         "Only the oldest 6 records were counted.",
         "The list is limited to 1 causes. Records with other causes: 1.",
     )
 
 
 async def test_framework_that_writes_a_dead_letter_topic_is_detected_from_its_records(
-    little: InMemoryDeadLetters,
+    fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    little.put(("orders", 0), b"k", b"v", [("traceparent", b"1")])
-    assert await detect_dead_letter_writer(little.admin, DLQ) == "Kafka Connect"
-    assert await detect_dead_letter_writer(little.admin, "orders") is None
+    fake_cluster.put(("orders", 0), b"k", b"v", [("traceparent", b"1")])
+    assert await detect_dead_letter_writer(fake_cluster.admin, DLQ) == "Kafka Connect"
+    assert await detect_dead_letter_writer(fake_cluster.admin, "orders") is None

@@ -19,19 +19,19 @@ from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
 async def test_original_of_a_dead_letter_behind_an_open_transaction_is_not_reported_as_deleted(
     is_open: bool, why: str
 ) -> None:
-    little = with_dead_letters(FakeAdmin(), 1)
-    (record,) = await (await TopicLog.open(little.admin, DLQ)).newest(1)
+    fake_cluster = with_dead_letters(FakeAdmin(), 1)
+    (record,) = await (await TopicLog.open(fake_cluster.admin, DLQ)).newest(1)
     if is_open:
-        little.put(("orders", 0), b"k0", b"v0")
-        little.logs["orders", 0][0].state = "open"
-    originals = OriginalFetcher(little.admin)
+        fake_cluster.put(("orders", 0), b"k0", b"v0")
+        fake_cluster.logs["orders", 0][0].state = "open"
+    originals = OriginalFetcher(fake_cluster.admin)
     assert [await originals.fetch(parse_dead_letter(record)) for _ in range(2)] == [why, why]
 
 
 async def test_missing_dead_letter_originals_do_not_cost_a_fetch_each() -> None:
-    little = with_dead_letters(FakeAdmin(), 20)
-    records = await (await TopicLog.open(little.admin, DLQ)).newest(20)
-    little.admin.link.sent.clear()
-    originals = OriginalFetcher(little.admin)
+    fake_cluster = with_dead_letters(FakeAdmin(), 20)
+    records = await (await TopicLog.open(fake_cluster.admin, DLQ)).newest(20)
+    fake_cluster.admin.link.sent.clear()
+    originals = OriginalFetcher(fake_cluster.admin)
     assert {await originals.fetch(parse_dead_letter(record)) for record in records} == {ORIGINAL_GONE}
-    assert sum(api is ApiKey.FETCH for api, _ in little.admin.link.sent) == 1
+    assert sum(api is ApiKey.FETCH for api, _ in fake_cluster.admin.link.sent) == 1

@@ -29,7 +29,7 @@ ALL = [b"v%d" % number for number in range(6)]
 class Stage:
     """Six dead-letter records, sent back in batches of two on a frozen clock."""
 
-    little: InMemoryDeadLetters
+    fake_cluster: InMemoryDeadLetters
     folder: Path
     patch: pytest.MonkeyPatch
     target: ConnectionConfig
@@ -37,12 +37,12 @@ class Stage:
     @property
     def operator(self) -> ChangeExecutor:
         return ChangeExecutor(
-            self.little.admin, self.target, paths=ChangePaths(self.folder / "audit", self.folder)
+            self.fake_cluster.admin, self.target, paths=ChangePaths(self.folder / "audit", self.folder)
         )
 
     @property
     def seen(self) -> list[bytes]:
-        return sorted(self.little.offsets)
+        return sorted(self.fake_cluster.offsets)
 
     @property
     def journal(self) -> Path:
@@ -58,9 +58,9 @@ class Stage:
     def send(self, **given: Any) -> ChangeOutcome:
         return self.apply(self.plan(**given))
 
-    def break_off(self, api: ApiKey, *, has_effect: bool) -> None:
+    def become_unreachable(self, api: ApiKey, *, has_effect: bool) -> None:
         """Make the cluster unreachable from this request on, until ktui gives up."""
-        plan, link = self.plan(), self.little.admin.link
+        plan, link = self.plan(), self.fake_cluster.admin.link
         own, is_gone = link.request, [False]
 
         async def request(api_key: int, *args: Any, **named: Any) -> bytes:

@@ -23,12 +23,12 @@ both_modes = pytest.mark.parametrize("plain", [False, True], ids=["transactions"
 
 
 def configure(stage: Stage, configs: dict[str, str]) -> None:
-    InMemoryCluster(stage.little.admin, topics={"orders": configs})
-    stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
+    InMemoryCluster(stage.fake_cluster.admin, topics={"orders": configs})
+    stage.fake_cluster.admin.link.answer(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
 
 
 def reject(stage: Stage, value: bytes, code: int) -> None:
-    stage.little.rejects = lambda record: code if record.value == value else 0
+    stage.fake_cluster.rejects = lambda record: code if record.value == value else 0
 
 
 @both_modes
@@ -37,7 +37,7 @@ def test_dlq_send_back_reports_a_rejected_record_and_sends_the_others(
     stage: Stage, plain: bool, names_records: bool
 ) -> None:
     reject(stage, b"v3", ErrorCode.INVALID_TIMESTAMP)
-    stage.little.names_invalid_records = names_records
+    stage.fake_cluster.names_invalid_records = names_records
     options: dict[str, Any] = {"rate": 100, "without_transactions": plain}
     outcome = stage.send(**options)
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -46,8 +46,14 @@ def test_dlq_send_back_reports_a_rejected_record_and_sends_the_others(
     for _ in range(2):
         with pytest.raises(RequestError, match=r"\(partition 0, offset 3\)"):
             stage.send(**options)
-    assert [one.value for one in stage.little.read("orders", None)] == [b"v0", b"v2", b"v4", b"v1", b"v5"]
-    stage.little.rejects = lambda _: 0
+    assert [one.value for one in stage.fake_cluster.read("orders", None)] == [
+        b"v0",
+        b"v2",
+        b"v4",
+        b"v1",
+        b"v5",
+    ]
+    stage.fake_cluster.rejects = lambda _: 0
     assert stage.send(**options).is_done
     assert stage.seen == ALL
 
@@ -64,7 +70,7 @@ def test_dlq_send_back_creates_no_duplicates_when_a_partition_refuses_writes(
     with pytest.raises(RequestError, match=r"dead letter at partition 0, offset 1: .* min\.insync\.replicas"):
         stage.send(without_transactions=plain, only=(0, 1))
     assert "earlier run" not in " ".join(stage.plan().warnings)
-    stage.little.rejects = lambda _: 0
+    stage.fake_cluster.rejects = lambda _: 0
     assert stage.send(without_transactions=plain).is_done
     assert stage.seen == ALL
 
@@ -73,7 +79,7 @@ def test_dlq_send_back_outcome_is_unknown_only_for_the_unacknowledged_partition(
     reject(stage, b"v1", ErrorCode.REQUEST_TIMED_OUT)
     with pytest.raises(UnknownOutcomeError, match=r"Sent 1 of 6 .* \(1 record\)"):
         stage.send(without_transactions=True)
-    stage.little.rejects = lambda _: 0
+    stage.fake_cluster.rejects = lambda _: 0
     stage.send(without_transactions=True)
     assert stage.seen == ALL
 
@@ -100,18 +106,18 @@ def test_dlq_send_back_plan_validates_preserved_timestamps(stage: Stage) -> None
 def test_dlq_send_back_sends_a_dead_letter_that_fits_only_when_compressed(
     stage: Stage, is_limit_readable: bool
 ) -> None:
-    stage.little.max_bytes = 20_000
+    stage.fake_cluster.max_bytes = 20_000
     if is_limit_readable:
         configure(stage, {"max.message.bytes": "20000"})
     value = b"in stock, " * 4_000
-    stage.little.put((DLQ, 0), b"k", value, connect_headers("orders", 0, 9, "X", "no"))
+    stage.fake_cluster.put((DLQ, 0), b"k", value, connect_headers("orders", 0, 9, "X", "no"))
     assert stage.send().is_done
     assert stage.seen == [value, *ALL]
 
 
 def test_dlq_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage: Stage) -> None:
     configure(stage, {"max.message.bytes": "2000"})
-    stage.little.put((DLQ, 0), b"k", os.urandom(2_000), connect_headers("orders", 0, 9, "X", "no"))
+    stage.fake_cluster.put((DLQ, 0), b"k", os.urandom(2_000), connect_headers("orders", 0, 9, "X", "no"))
     assert stage.send(first=2).is_done
     outcome = stage.send()
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -119,17 +125,17 @@ def test_dlq_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage:
 
 
 def test_dlq_send_back_warns_of_duplicates_when_it_suggests_disabling_transactions(stage: Stage) -> None:
-    stage.little.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
+    stage.fake_cluster.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
     with pytest.raises(RequestError, match=r"Try again .* --no-transactions\. .* may send records twice"):
         stage.send()
 
 
 def test_aborting_a_dlq_send_back_bumps_the_producer_epoch_to_fence_a_late_batch(stage: Stage) -> None:
     """With the same epoch, a batch that arrives after the abort marker would start a hanging transaction."""
-    stage.little.admin.link.breaks.add(ApiKey.PRODUCE)
+    stage.fake_cluster.admin.link.breaks.add(ApiKey.PRODUCE)
     with pytest.raises(NoResponseError):
         stage.send()
-    last = [request for api, request in stage.little.admin.link.sent if api is ApiKey.PRODUCE][-1]
+    last = [request for api, request in stage.fake_cluster.admin.link.sent if api is ApiKey.PRODUCE][-1]
     (epoch,) = struct.unpack_from(">h", bytes(last.topic_data[0].partition_data[0].records), 51)
-    assert stage.little.epoch > epoch
-    assert (stage.seen, stage.little.read("orders", "open")) == ([], [])
+    assert stage.fake_cluster.epoch > epoch
+    assert (stage.seen, stage.fake_cluster.read("orders", "open")) == ([], [])

@@ -36,9 +36,9 @@ KEYS = [b"c%d" % number for number in range(40)]
 def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
     """An empty dead-letter topic, `orders` with two partitions, and `payments`."""
     monkeypatch.setattr(os, "fsync", lambda handle: None)
-    little = with_dead_letters(FakeAdmin(), 0)
-    little.make("payments")
-    return Stage(little, tmp_path, monkeypatch, ConnectionConfig())
+    fake_cluster = with_dead_letters(FakeAdmin(), 0)
+    fake_cluster.make("payments")
+    return Stage(fake_cluster, tmp_path, monkeypatch, ConnectionConfig())
 
 
 def spring(topic: str, partition: int = 0, offset: int = 0, prefix: str = "kafka_dlt-") -> Headers:
@@ -61,17 +61,17 @@ def plan_text(stage: Stage, **given: Any) -> str:
 
 def fail(stage: Stage, count: int) -> None:
     for number in range(count):
-        stage.little.fail(number)
+        stage.fake_cluster.fail(number)
 
 
 def fill(stage: Stage, count: int, keys: list[bytes], place: Callable[[bytes], int]) -> None:
-    stage.little.make("orders", count)
+    stage.fake_cluster.make("orders", count)
     for key in keys:
-        stage.little.put(("orders", place(key)), key, b"old")
+        stage.fake_cluster.put(("orders", place(key)), key, b"old")
 
 
 def sent_partitions(stage: Stage) -> dict[bytes, int]:
-    logs = stage.little.logs
+    logs = stage.fake_cluster.logs
     return {
         record.key: partition
         for (topic, partition), log in logs.items()
@@ -90,19 +90,19 @@ def sent_partitions(stage: Stage) -> dict[bytes, int]:
 def test_dlq_send_back_does_not_choose_the_target_topic_from_an_inherited_header(
     stage: Stage, inherited: Headers
 ) -> None:
-    stage.little.put(("orders", 0), b"k", b"the order")
-    stage.little.put((DLQ, 0), b"k", b"the payment", (*inherited, *spring("payments")))
+    stage.fake_cluster.put(("orders", 0), b"k", b"the order")
+    stage.fake_cluster.put((DLQ, 0), b"k", b"the payment", (*inherited, *spring("payments")))
     with pytest.raises(RequestError, match=r"several source topics \(orders, payments\).*--to"):
         stage.plan()
     assert stage.send(to="payments").is_done
-    assert (stage.seen, len(stage.little.read("payments"))) == ([b"the order"], 1)
+    assert (stage.seen, len(stage.fake_cluster.read("payments"))) == ([b"the order"], 1)
 
 
 def test_dead_letter_with_two_source_topics_is_sent_back_to_the_one_that_holds_the_original_record(
     stage: Stage,
 ) -> None:
-    stage.little.put(("orders", 0), b"k", b"v")
-    stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
+    stage.fake_cluster.put(("orders", 0), b"k", b"v")
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
     assert stage.send().is_done
     assert stage.seen == [b"v", b"v"]
 
@@ -111,7 +111,7 @@ def test_dlq_send_back_to_a_chosen_topic_uses_the_partition_in_the_headers_for_t
     stage: Stage,
 ) -> None:
     for number, key in enumerate(KEYS[:8]):
-        stage.little.put((DLQ, 0), key, b"again", (*spring("payments"), *spring("orders", 1, number)))
+        stage.fake_cluster.put((DLQ, 0), key, b"again", (*spring("payments"), *spring("orders", 1, number)))
     stage.send(to="orders")
     assert set(sent_partitions(stage).values()) == {1}
 
@@ -121,8 +121,8 @@ def test_dlq_send_back_checks_the_masks_of_every_source_topic_in_the_headers(
     stage: Stage, to: str | None
 ) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
-    stage.little.put(("orders", 0), b"k", b"v")
-    stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
+    stage.fake_cluster.put(("orders", 0), b"k", b"v")
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
     with pytest.raises(RequestError, match="payments has a mask that orders lacks"):
         stage.plan(to=to)
 
@@ -131,12 +131,14 @@ def test_dlq_send_back_needs_confirmation_if_the_only_header_points_to_a_spring_
     stage: Stage,
 ) -> None:
     """Spring does not add a second source header there, so an inherited one looks like its own."""
-    stage.little.put(("payments", 0), b"k", b"the original")
-    stage.little.put((DLQ, 0), b"k", b"another record", spring("payments", prefix="kafka_"))
+    stage.fake_cluster.put(("payments", 0), b"k", b"the original")
+    stage.fake_cluster.put((DLQ, 0), b"k", b"another record", spring("payments", prefix="kafka_"))
     with pytest.raises(RequestError, match="header that names payments may be inherited"):
         stage.plan()
-    stage.little.put((DLQ, 0), b"k", b"the original", spring("payments", prefix="kafka_"))
-    stage.little.put((DLQ, 0), b"k", b"confirmed by the topic's name", spring("orders", prefix="kafka_"))
+    stage.fake_cluster.put((DLQ, 0), b"k", b"the original", spring("payments", prefix="kafka_"))
+    stage.fake_cluster.put(
+        (DLQ, 0), b"k", b"confirmed by the topic's name", spring("orders", prefix="kafka_")
+    )
     assert stage.plan().request.startswith("Produce 2 ")
 
 
@@ -145,7 +147,9 @@ def test_dead_letter_that_passed_through_retry_topics_is_sent_back_although_its_
     stage: Stage, prefix: str
 ) -> None:
     topics = ("orders", "orders-retry", "orders-retry-1000")
-    stage.little.put((DLQ, 0), b"k", b"v", [one for topic in topics for one in spring(topic, prefix=prefix)])
+    stage.fake_cluster.put(
+        (DLQ, 0), b"k", b"v", [one for topic in topics for one in spring(topic, prefix=prefix)]
+    )
     assert stage.send().is_done
     assert stage.seen == [b"v"]
 
@@ -154,7 +158,7 @@ def test_dead_letter_that_passed_through_retry_topics_is_sent_back_although_its_
 def test_dlq_send_back_does_not_mistake_other_topics_for_retry_topics_of_the_source(
     stage: Stage, second: str
 ) -> None:
-    stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring(second)))
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring(second)))
     with pytest.raises(RequestError, match="several source topics"):
         stage.plan()
 
@@ -163,10 +167,10 @@ def test_masked_dead_letter_is_sent_to_an_unmasked_topic_only_if_the_original_re
     stage: Stage,
 ) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
-    stage.little.put((DLQ, 0), b"k", b"v", spring("payments", prefix="kafka_"))
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", spring("payments", prefix="kafka_"))
     with pytest.raises(RequestError, match=f"{DLQ} has a mask that payments lacks"):
         stage.plan(to="payments")
-    stage.little.put(("payments", 0), b"k", b"v")
+    stage.fake_cluster.put(("payments", 0), b"k", b"v")
     assert stage.send(to="payments").is_done
 
 
@@ -176,16 +180,16 @@ def test_dlq_send_back_is_refused_if_copying_the_original_record_would_expose_ma
 ) -> None:
     """The original is itself a dead letter, and sending it removes the header that masks it."""
     stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
-    stage.little.make("failures")
-    stage.little.put(("failures", 0), b"k", b'{"card": "4111"}', spring("payments"))
-    stage.little.put((DLQ, 0), None, None, pointer("failures"))
+    stage.fake_cluster.make("failures")
+    stage.fake_cluster.put(("failures", 0), b"k", b'{"card": "4111"}', spring("payments"))
+    stage.fake_cluster.put((DLQ, 0), None, None, pointer("failures"))
     with pytest.raises(RequestError, match="payments has a mask that"):
         stage.plan(to=to)
 
 
 def test_dlq_send_back_to_an_internal_looking_topic_requires_an_explicit_target_topic(stage: Stage) -> None:
-    stage.little.make("_schemas")
-    stage.little.put((DLQ, 0), b"k", b"v", spring("_schemas"))
+    stage.fake_cluster.make("_schemas")
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", spring("_schemas"))
     with pytest.raises(RequestError, match="_schemas looks like an internal topic"):
         stage.plan()
     assert stage.send(to="_schemas").is_done
@@ -194,7 +198,7 @@ def test_dlq_send_back_to_an_internal_looking_topic_requires_an_explicit_target_
 def test_dlq_send_back_target_topic_without_describe_permission_does_not_block_other_topics(
     stage: Stage,
 ) -> None:
-    admin = stage.little.admin
+    admin = stage.fake_cluster.admin
     describe = admin.topic
 
     async def deny(name: str) -> Any:
@@ -203,7 +207,7 @@ def test_dlq_send_back_target_topic_without_describe_permission_does_not_block_o
         return await describe(name)
 
     stage.patch.setattr(admin, "topic", deny)
-    stage.little.put((DLQ, 0), b"k", b"v", spring("payments"))
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", spring("payments"))
     fail(stage, 6)
     assert "not authorized: requires Describe on topic payments" in plan_text(stage)
     stage.send()
@@ -213,8 +217,8 @@ def test_dlq_send_back_target_topic_without_describe_permission_does_not_block_o
 def test_dlq_send_back_target_topic_without_write_permission_does_not_block_other_topics(
     stage: Stage,
 ) -> None:
-    stage.little.admin.granted[SubjectKind.TOPIC, "payments"] = frozenset({AclOperation.DESCRIBE})
-    stage.little.put((DLQ, 0), b"k", b"v", spring("payments"))
+    stage.fake_cluster.admin.granted[SubjectKind.TOPIC, "payments"] = frozenset({AclOperation.DESCRIBE})
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", spring("payments"))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PERMISSION]
     fail(stage, 6)
     assert "not authorized: requires Write on topic payments" in plan_text(stage)
@@ -224,7 +228,7 @@ def test_dlq_send_back_target_topic_without_write_permission_does_not_block_othe
 
 def test_dlq_send_back_shortens_an_overlong_topic_name(stage: Stage) -> None:
     fail(stage, 1)
-    stage.little.put((DLQ, 0), b"k", b"v", spring("x" * 40_000))
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", spring("x" * 40_000))
     assert len(plan_text(stage)) < 2_000
 
 
@@ -234,16 +238,16 @@ def test_dlq_send_back_shortens_an_overlong_topic_name(stage: Stage) -> None:
 def test_dlq_send_back_refuses_to_copy_an_original_record_that_is_newer_than_its_dead_letter(
     stage: Stage,
 ) -> None:
-    stage.little.put((DLQ, 0), None, None, pointer("orders"))
+    stage.fake_cluster.put((DLQ, 0), None, None, pointer("orders"))
     stage.patch.setattr(in_memory_dead_letters, "NOW_MS", NOW_MS + 3_000)
-    stage.little.put(("orders", 0), b"k", b"written after the topic was recreated")
+    stage.fake_cluster.put(("orders", 0), b"k", b"written after the topic was recreated")
     with pytest.raises(RequestError, match="is newer than the dead letter"):
         stage.plan()
 
 
 def test_dlq_send_back_plan_and_audit_mention_the_topic_that_payloads_are_copied_from(stage: Stage) -> None:
-    stage.little.put(("payments", 0), b"k", b"confidential")
-    stage.little.put((DLQ, 0), None, None, pointer("payments"))
+    stage.fake_cluster.put(("payments", 0), b"k", b"confidential")
+    stage.fake_cluster.put((DLQ, 0), None, None, pointer("payments"))
     assert "1 dead letter will be copied from payments" in plan_text(stage, to="orders")
     stage.send(to="orders")
     intent = json.loads((stage.folder / "audit").read_text().splitlines()[0])
@@ -253,8 +257,8 @@ def test_dlq_send_back_plan_and_audit_mention_the_topic_that_payloads_are_copied
 def test_dlq_send_back_refuses_a_dead_letter_without_a_payload_that_names_several_source_topics(
     stage: Stage,
 ) -> None:
-    stage.little.put(("payments", 0), b"k", b"confidential")
-    stage.little.put((DLQ, 0), None, None, (*spring("payments"), *pointer("orders")))
+    stage.fake_cluster.put(("payments", 0), b"k", b"confidential")
+    stage.fake_cluster.put((DLQ, 0), None, None, (*spring("payments"), *pointer("orders")))
     with pytest.raises(RequestError, match="several source topics"):
         stage.plan(to="orders")
 
@@ -262,21 +266,23 @@ def test_dlq_send_back_refuses_a_dead_letter_without_a_payload_that_names_severa
 def test_dlq_send_back_plan_reports_differences_and_the_dead_letter_is_sent_unchanged(stage: Stage) -> None:
     order = b'{"id":7}'
     for offset, (value, kind) in enumerate(((order, b"Order"), (b'"eyJpZCI6N30="', b"[B"), (order, b"[B"))):
-        stage.little.put(("orders", 0), b"k", order, [("__TypeId__", b"Order")])
-        stage.little.put((DLQ, 0), b"k", value, (("__TypeId__", kind), *spring("orders", 0, offset)))
-    stage.little.put((DLQ, 0), b"k", order, spring("orders", 1, 0))
+        stage.fake_cluster.put(("orders", 0), b"k", order, [("__TypeId__", b"Order")])
+        stage.fake_cluster.put((DLQ, 0), b"k", value, (("__TypeId__", kind), *spring("orders", 0, offset)))
+    stage.fake_cluster.put((DLQ, 0), b"k", order, spring("orders", 1, 0))
     text = plan_text(stage)
     assert "2 dead letters differ from the original records (value: 1, headers: 2; for example 0:1)" in text
     assert "1 dead letter could not be compared" in text
     assert "differ" not in plan_text(stage, only=(0, 0))
     stage.send(only=(0, 1))
-    assert stage.little.read("orders")[-1].value == b'"eyJpZCI6N30="'
+    assert stage.fake_cluster.read("orders")[-1].value == b'"eyJpZCI6N30="'
 
 
 def test_dlq_send_back_plan_does_not_fail_on_an_unreadable_original_record(stage: Stage) -> None:
     fail(stage, 6)
-    stage.little.admin.put("orders", ((1,), (2,)), topic_id=stage.little.admin.topics["orders"].id)
-    stage.little.admin.dead.add(2)
+    stage.fake_cluster.admin.put(
+        "orders", ((1,), (2,)), topic_id=stage.fake_cluster.admin.topics["orders"].id
+    )
+    stage.fake_cluster.admin.dead.add(2)
     assert "6 dead letters could not be compared" in plan_text(stage)
 
 
@@ -286,19 +292,19 @@ def test_dlq_send_back_keep_timestamp_option_uses_the_timestamp_in_springs_heade
 ) -> None:
     earlier, name = NOW_MS - 5 * 3_600_000, f"{prefix}original-timestamp"
     headers = dict(spring("orders", prefix=prefix)) | {name: struct.pack(">q", earlier)}
-    stage.little.put((DLQ, 0), b"k", b"v", list(headers.items()))
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", list(headers.items()))
     stage.send(keeps_timestamp=True)
-    assert [record.timestamp for record in stage.little.read("orders")] == [earlier]
+    assert [record.timestamp for record in stage.fake_cluster.read("orders")] == [earlier]
 
 
 def test_dlq_send_back_takes_the_timestamp_from_the_original_record_if_no_header_has_it(
     stage: Stage,
 ) -> None:
-    stage.little.put(("orders", 0), b"k", b"v")
+    stage.fake_cluster.put(("orders", 0), b"k", b"v")
     stage.patch.setattr(in_memory_dead_letters, "NOW_MS", NOW_MS + 60_000)
-    stage.little.put((DLQ, 0), b"k", b"v", quarkus_headers("orders", 0, 0, "X", "no"))
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", quarkus_headers("orders", 0, 0, "X", "no"))
     stage.send(keeps_timestamp=True)
-    assert [record.timestamp for record in stage.little.read("orders")] == [NOW_MS, NOW_MS]
+    assert [record.timestamp for record in stage.fake_cluster.read("orders")] == [NOW_MS, NOW_MS]
 
 
 # The partition
@@ -308,7 +314,7 @@ def test_dead_letters_return_to_their_original_partitions_if_no_partitions_were_
     fill(stage, 12, KEYS, lambda key: java(key) % 12)
     expected = {key: crc32(key) % 12 for key in (b"import-%d" % number for number in range(30))}
     for key, partition in expected.items():
-        stage.little.put((DLQ, 0), key, b"again", spring("orders", partition, 999))
+        stage.fake_cluster.put((DLQ, 0), key, b"again", spring("orders", partition, 999))
     assert "will keep the original partition" in plan_text(stage)
     stage.send()
     assert sent_partitions(stage) == expected
@@ -319,7 +325,7 @@ def test_dead_letters_are_repartitioned_by_key_if_the_target_topic_has_gained_pa
 ) -> None:
     fill(stage, 12, KEYS, lambda key: crc32(key) % 12)
     for key in KEYS:
-        stage.little.put((DLQ, 0), key, b"again", spring("orders", crc32(key) % 5, 999))
+        stage.fake_cluster.put((DLQ, 0), key, b"again", spring("orders", crc32(key) % 5, 999))
     assert "orders appears to have grown from 5 to 12 partitions" in plan_text(stage)
     stage.send()
     assert sent_partitions(stage) == {key: crc32(key) % 12 for key in KEYS}
@@ -331,7 +337,7 @@ def test_dlq_send_back_plan_reports_a_guessed_partitioner_when_a_few_keys_rule_o
     keys = [b"tenant-%d" % number for number in range(12)]
     fill(stage, 3, keys[:8], lambda key: crc32(key) % 3)
     for key in keys:
-        stage.little.put((DLQ, 0), key, b"again")
+        stage.fake_cluster.put((DLQ, 0), key, b"again")
     assert "ktui guessed the partition for 4 dead letters using crc32" in plan_text(stage, to="orders")
     stage.send(to="orders")
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
@@ -340,7 +346,7 @@ def test_dlq_send_back_plan_reports_a_guessed_partitioner_when_a_few_keys_rule_o
 def test_dlq_send_back_uses_a_partitioner_that_contradicts_the_samples_only_on_request(stage: Stage) -> None:
     fill(stage, 12, KEYS, lambda key: KEYS.index(key) % 12)
     for key in (KEYS[7], b"new"):
-        stage.little.put((DLQ, 0), key, b"again")
+        stage.fake_cluster.put((DLQ, 0), key, b"again")
     assert "no known partitioner matches the keys in orders" in plan_text(stage, to="orders")
     stage.send(to="orders")
     assert sent_partitions(stage) == {KEYS[7]: 7}
@@ -349,9 +355,9 @@ def test_dlq_send_back_uses_a_partitioner_that_contradicts_the_samples_only_on_r
 
 
 def test_resumed_dlq_send_back_keeps_the_partitioner_of_the_records_already_sent(stage: Stage) -> None:
-    stage.little.make("orders", 3)
+    stage.fake_cluster.make("orders", 3)
     for key in KEYS:
-        stage.little.put((DLQ, 0), key, b"again")
+        stage.fake_cluster.put((DLQ, 0), key, b"again")
     stage.send(to="orders", partitioner="crc32", first=30)
     stage.send(to="orders")
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in KEYS}
@@ -388,7 +394,7 @@ def test_selected_dead_letter_can_be_resent_to_the_same_topic(stage: Stage) -> N
 
 def test_format_1_dlq_send_back_journal_still_prevents_duplicates(stage: Stage) -> None:
     fail(stage, 6)
-    admin = stage.little.admin
+    admin = stage.fake_cluster.admin
     path = journal_path(stage.folder, admin.cluster_id, DLQ, admin.topics[DLQ].id)
     path.parent.mkdir()
     path.write_bytes(FORMAT_1.read_bytes())
@@ -410,7 +416,7 @@ def test_dlq_send_back_selects_dead_letters_by_root_cause_id_or_wrapper_exceptio
     for number, root in enumerate(("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid: negative")):
         headers = dict(connect_headers("orders", 0, number, "X", "no customer c42"))
         headers["__connect.errors.exception.stacktrace"] = f"X: no\n\tat a\nCaused by: {root}\n".encode()
-        stage.little.put((DLQ, 0), b"k", ALL[number], list(headers.items()))
+        stage.fake_cluster.put((DLQ, 0), b"k", ALL[number], list(headers.items()))
     change = stage.plan(causes=("3efe96c7",)).change
     assert isinstance(change, SendBack)
     assert change.choice is not None

@@ -51,7 +51,7 @@ def test_repeated_dlq_send_back_skips_dead_letters_that_were_already_sent(stage:
 
 @pytest.mark.parametrize("readable", [(), ("audit",)])
 def test_dlq_send_back_does_not_treat_an_unreadable_group_as_absent(stage, readable):
-    admin = stage.little.admin
+    admin = stage.fake_cluster.admin
     offsets = {name: {("orders", 0): 0} for name in ("billing", *readable)}
     InMemoryGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
     warnings = " ".join(stage.plan().warnings)
@@ -62,7 +62,7 @@ def test_dlq_send_back_does_not_treat_an_unreadable_group_as_absent(stage, reada
 
 def test_dlq_send_back_skips_dead_letters_that_arrive_after_planning(stage: Stage) -> None:
     plan = stage.plan()
-    stage.little.fail(6)
+    stage.fake_cluster.fail(6)
     stage.apply(plan)
     assert stage.seen == ALL
 
@@ -74,8 +74,8 @@ def test_overlapping_dlq_send_back_plans_send_each_dead_letter_once(stage: Stage
 
 
 def test_dlq_send_back_plan_warns_of_a_compacted_target_and_mentions_a_retry_topic(stage: Stage) -> None:
-    InMemoryCluster(stage.little.admin, topics={"orders": {"cleanup.policy": "compact"}})
-    stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
+    InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"cleanup.policy": "compact"}})
+    stage.fake_cluster.admin.link.answer(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
     operator = stage.operator
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("orders-retry-0")]))
     plan = run_virtual(operator.plan(SendBack(DLQ)), stage.patch)
@@ -87,9 +87,9 @@ def test_dlq_send_back_plan_warns_of_a_compacted_target_and_mentions_a_retry_top
 
 
 def test_dlq_send_back_plan_warns_about_a_dead_letter_that_exceeds_max_message_bytes(stage: Stage) -> None:
-    InMemoryCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
-    stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
-    stage.little.fail(6, besides=[("long", os.urandom(200))])
+    InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"max.message.bytes": "200"}})
+    stage.fake_cluster.admin.link.answer(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
+    stage.fake_cluster.fail(6, besides=[("long", os.urandom(200))])
     assert "cannot be sent: the record exceeds 200 bytes even when compressed" in " ".join(
         stage.plan().warnings
     )
@@ -100,7 +100,7 @@ def test_dlq_send_back_refuses_a_target_topic_where_masked_fields_would_be_visib
     stage: Stage, masked: str
 ) -> None:
     for name in ("open", "alike", "whole"):
-        stage.little.make(name)
+        stage.fake_cluster.make(name)
     rules = (
         MaskRule(masked, ".card"),
         MaskRule("open", ".name"),
@@ -138,14 +138,14 @@ OF_KARAFKA = (
 def test_dlq_send_back_sends_the_original_record_if_the_dead_letter_lacks_its_key_or_value(
     stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
 ) -> None:
-    stage.little.put((DLQ, 0), key, value, headers)
+    stage.fake_cluster.put((DLQ, 0), key, value, headers)
     with pytest.raises(
         RequestError, match="key or value is missing, and the original record is no longer in its topic"
     ):
         stage.plan(only=(0, 6))
-    stage.little.put(("orders", 1), b"key", b"value", [("own", b"1")])
+    stage.fake_cluster.put(("orders", 1), b"key", b"value", [("own", b"1")])
     stage.send(only=(0, 6))
-    _, again = stage.little.read("orders")
+    _, again = stage.fake_cluster.read("orders")
     assert (again.key, again.value, again.headers) == (
         b"key",
         b"value",
@@ -154,22 +154,22 @@ def test_dlq_send_back_sends_the_original_record_if_the_dead_letter_lacks_its_ke
 
 
 def test_dlq_send_back_plan_warns_when_the_headers_of_the_application_are_lost(stage: Stage) -> None:
-    stage.little.put((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
+    stage.fake_cluster.put((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
     assert "1 dead letter will be sent without the application's headers" in " ".join(stage.plan().warnings)
-    stage.little.put(("orders", 1), b"key", b"value")
+    stage.fake_cluster.put(("orders", 1), b"key", b"value")
     assert "headers" not in " ".join(stage.plan().warnings)
 
 
 def test_dlq_send_back_reports_an_original_deleted_after_planning_as_unsendable(stage: Stage) -> None:
-    stage.little.put((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
-    stage.little.put(("orders", 1), b"key", b"value")
+    stage.fake_cluster.put((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
+    stage.fake_cluster.put(("orders", 1), b"key", b"value")
     plan = stage.plan(only=(0, 6))
-    stage.little.logs["orders", 1].clear()
+    stage.fake_cluster.logs["orders", 1].clear()
     assert stage.apply(plan).sentence.endswith("The rest could not be sent.")
 
 
 def test_dlq_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> None:
-    admin = stage.little.admin
+    admin = stage.fake_cluster.admin
     admin.put(DLQ, ((1,), (2,)), topic_id=admin.topics[DLQ].id, leaderless=(1,))
     assert stage.send(first=1).is_done
     outcome = stage.send()
@@ -191,32 +191,32 @@ def test_dlq_send_back_respects_the_rate_limit(stage: Stage) -> None:
 def test_lost_dlq_send_back_commit_response_is_resolved_by_reading_the_target_topic(
     stage: Stage, *, has_effect: bool
 ) -> None:
-    stage.break_off(ApiKey.END_TXN, has_effect=has_effect)
+    stage.become_unreachable(ApiKey.END_TXN, has_effect=has_effect)
     assert ("Its transaction is ended first" in " ".join(stage.plan().warnings)) is not has_effect
     assert stage.send().sentence.startswith(f"Sent {4 if has_effect else 6} dead letters")
     assert stage.seen == ALL
 
 
 def test_dlq_send_back_plan_warns_of_duplicates_if_the_last_batch_cannot_be_verified(stage: Stage) -> None:
-    stage.break_off(ApiKey.END_TXN, has_effect=True)
-    stage.little.logs["orders", 0][0].data = stage.little.logs[DLQ, 0][0].data
+    stage.become_unreachable(ApiKey.END_TXN, has_effect=True)
+    stage.fake_cluster.logs["orders", 0][0].data = stage.fake_cluster.logs[DLQ, 0][0].data
     assert "The outcome of that batch is unknown, so it may be duplicated." in " ".join(stage.plan().warnings)
     assert stage.send().sentence.startswith("Sent 6 dead letters")
 
 
 def test_dlq_send_back_without_transactions_duplicates_only_the_last_batch(stage: Stage) -> None:
-    stage.little.allows_transactions = False
+    stage.fake_cluster.allows_transactions = False
     assert "After an interruption, the last batch (up to 2 records) may be duplicated." in " ".join(
         stage.plan().warnings
     )
-    stage.break_off(ApiKey.PRODUCE, has_effect=True)
+    stage.become_unreachable(ApiKey.PRODUCE, has_effect=True)
     assert "so it may be duplicated." in " ".join(stage.plan().warnings)
     stage.send()
     assert stage.seen == sorted([*ALL[:2], *ALL])
 
 
 def test_dlq_send_back_plan_does_not_promise_exactly_once_without_read_on_the_target(stage: Stage) -> None:
-    stage.little.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
+    stage.fake_cluster.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
     plan = stage.plan()
     assert "each record once" not in " ".join(plan.facts)
     assert "the last batch cannot be checked and may be duplicated." in " ".join(plan.warnings)
@@ -225,17 +225,19 @@ def test_dlq_send_back_plan_does_not_promise_exactly_once_without_read_on_the_ta
 def test_batch_that_is_refused_is_aborted_and_sent_by_the_next_dlq_send_back(stage: Stage) -> None:
     def refuse(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 2 of 6.":
-            stage.little.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
+            stage.fake_cluster.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
 
     outcome = stage.apply(stage.plan(), refuse)
     assert outcome.state is OutcomeState.INCOMPLETE
     assert "Sent 2 of 6" in outcome.sentence
     assert "min.insync.replicas" in outcome.sentence
-    assert [read.committed for api, read in stage.little.admin.link.changes if api is ApiKey.END_TXN] == [
+    assert [
+        read.committed for api, read in stage.fake_cluster.admin.link.changes if api is ApiKey.END_TXN
+    ] == [
         True,
         False,
     ]
-    stage.little.errors.clear()
+    stage.fake_cluster.errors.clear()
     stage.send()
     assert stage.seen == ALL
 
@@ -245,13 +247,13 @@ def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) ->
 
     async def interrupted() -> None:
         task = asyncio.ensure_future(stage.operator.apply(plan, typed="yes"))
-        stage.little.admin.on_change = lambda: (
-            None if not stage.little.written or task.cancelling() else task.cancel()
+        stage.fake_cluster.admin.on_change = lambda: (
+            None if not stage.fake_cluster.written or task.cancelling() else task.cancel()
         )
         await asyncio.wait([task])
 
     run_virtual(interrupted(), stage.patch)
-    assert stage.seen == sorted(one.value for one in stage.little.read("orders", None)) == ALL[:2]
+    assert stage.seen == sorted(one.value for one in stage.fake_cluster.read("orders", None)) == ALL[:2]
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
@@ -259,11 +261,11 @@ def test_dlq_send_back_skips_only_the_failure_cause_whose_first_record_fails_aga
     stage: Stage,
 ) -> None:
     for number in (6, 7):
-        stage.little.fail(number, "too late")
+        stage.fake_cluster.fail(number, "too late")
 
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 8.":
-            stage.little.fail(0)
+            stage.fake_cluster.fail(0)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -273,20 +275,20 @@ def test_dlq_send_back_skips_only_the_failure_cause_whose_first_record_fails_aga
 
 def open_transaction(stage: Stage) -> Stored:
     """Append another producer's uncommitted record to the dead-letter topic."""
-    stage.little.put((DLQ, 0), b"k", b"uncommitted")
-    stored = stage.little.logs[DLQ, 0][-1]
+    stage.fake_cluster.put((DLQ, 0), b"k", b"uncommitted")
+    stored = stage.fake_cluster.logs[DLQ, 0][-1]
     stored.state = "open"
     return stored
 
 
 def test_dlq_send_back_does_not_report_records_behind_an_open_transaction_as_absent(stage: Stage) -> None:
-    stage.little.logs[DLQ, 0][0].state = "open"
+    stage.fake_cluster.logs[DLQ, 0][0].state = "open"
     with pytest.raises(NoResponseError, match="an open transaction holds back 6 offsets"):
         stage.plan()
 
 
 def test_dlq_send_back_that_ends_at_an_open_transaction_is_incomplete(stage: Stage) -> None:
-    stage.little.logs[DLQ, 0][4].state = "open"
+    stage.fake_cluster.logs[DLQ, 0][4].state = "open"
     outcome = stage.send(without_transactions=True)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, ALL[:4])
     assert "an open transaction holds back 2 offsets" in outcome.sentence
@@ -303,7 +305,7 @@ def test_dlq_send_back_stops_if_an_open_transaction_could_hide_a_repeated_failur
         if progress.sentence == "Sent back 1 of 6.":
             stored = open_transaction(stage)
             asyncio.get_running_loop().call_later(lasts_s, setattr, stored, "state", "committed")
-            stage.little.fail(0)
+            stage.fake_cluster.fail(0)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
@@ -320,15 +322,15 @@ def test_dlq_send_back_stops_if_an_open_transaction_could_hide_a_repeated_failur
 def test_dlq_send_back_stops_if_an_unreadable_partition_could_hide_a_repeated_failure(
     stage: Stage, returns_to: int, reason: str
 ) -> None:
-    little = stage.little
-    little.make(DLQ, 2)
+    fake_cluster = stage.fake_cluster
+    fake_cluster.make(DLQ, 2)
     plan = stage.plan(wait_s=5)
-    little.unavailable.add((DLQ, 1))
+    fake_cluster.unavailable.add((DLQ, 1))
 
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 6.":
-            little.unavailable.clear()
-            little.put((DLQ, returns_to), b"k0", b"v0", connect_headers("orders", 0, 0, "X", "no"))
+            fake_cluster.unavailable.clear()
+            fake_cluster.put((DLQ, returns_to), b"k0", b"v0", connect_headers("orders", 0, 0, "X", "no"))
 
     outcome = stage.apply(plan, fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
@@ -338,8 +340,8 @@ def test_dlq_send_back_stops_if_an_unreadable_partition_could_hide_a_repeated_fa
 def test_dlq_send_back_stops_if_a_corrupt_batch_could_hide_a_repeated_failure(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 6.":
-            stage.little.fail(0)
-            stored = stage.little.logs[DLQ, 0][-1]
+            stage.fake_cluster.fail(0)
+            stored = stage.fake_cluster.logs[DLQ, 0][-1]
             stored.data = stored.data[:-2] + b"??"
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
@@ -351,17 +353,17 @@ def test_dlq_send_back_stops_if_a_corrupt_batch_could_hide_a_repeated_failure(st
 
 
 def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains_why(stage: Stage) -> None:
-    little = stage.little
-    little.fail(6, besides=[("ktui-sent-back", b"1")])
-    little.fail(7, besides=[("ktui-sent-back", b"2")])
-    little.put((DLQ, 0), b"k", b"no headers")
-    little.put((DLQ, 0), b"k", os.urandom(1 << 20), connect_headers("orders", 0, 1, "X", "large"))
-    little.put((DLQ, 0), b"k", b"v", connect_headers("gone", 0, 1, "X", "no"))
+    fake_cluster = stage.fake_cluster
+    fake_cluster.fail(6, besides=[("ktui-sent-back", b"1")])
+    fake_cluster.fail(7, besides=[("ktui-sent-back", b"2")])
+    fake_cluster.put((DLQ, 0), b"k", b"no headers")
+    fake_cluster.put((DLQ, 0), b"k", os.urandom(1 << 20), connect_headers("orders", 0, 1, "X", "large"))
+    fake_cluster.put((DLQ, 0), b"k", b"v", connect_headers("gone", 0, 1, "X", "no"))
     pointer = [
         (f"__dlq.errors.{name}", value)
         for name, value in (("topic", b"orders"), ("partition", b"0"), ("offset", b"99"))
     ]
-    little.put((DLQ, 0), None, None, pointer)
+    fake_cluster.put((DLQ, 0), None, None, pointer)
     plan = stage.plan()
     assert [
         warning.removeprefix("1 dead letter cannot be sent: ")
@@ -377,7 +379,7 @@ def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains
     ]
     stage.apply(plan)
     assert stage.seen == [*ALL, b"v6"]
-    assert [one.headers for one in little.read("orders") if one.value == b"v6"] == [
+    assert [one.headers for one in fake_cluster.read("orders") if one.value == b"v6"] == [
         [("ktui-sent-back", b"2")]
     ]
     with pytest.raises(RequestError, match="Nothing can be sent back"):
@@ -388,8 +390,8 @@ def test_dlq_send_back_applies_topic_protection_to_the_target_topics_in_headers(
     stage.target = ConnectionConfig(protected_topics=("orders",))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
     stage.target = ConnectionConfig()
-    stage.little.make("__consumer_offsets")
-    stage.little.put((DLQ, 0), b"k", b"v", connect_headers("__consumer_offsets", 0, 1, "X", "no"))
+    stage.fake_cluster.make("__consumer_offsets")
+    stage.fake_cluster.put((DLQ, 0), b"k", b"v", connect_headers("__consumer_offsets", 0, 1, "X", "no"))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
 
 
@@ -440,10 +442,10 @@ def test_invalid_dlq_send_back_options_are_rejected(given: dict[str, Any]) -> No
 def test_planning_a_dlq_send_back_does_not_fence_another_dlq_send_back(stage: Stage) -> None:
     """Like Redpanda, the fake raises the epoch for every InitProducerId, even with an invalid timeout."""
     assert "may be duplicated" not in " ".join(stage.plan().warnings)
-    assert stage.little.epoch == 0
+    assert stage.fake_cluster.epoch == 0
 
 
 def test_dlq_send_back_uses_plain_writes_on_a_server_without_transactions(stage: Stage) -> None:
-    del stage.little.admin.link.answers[ApiKey.END_TXN]
+    del stage.fake_cluster.admin.link.answers[ApiKey.END_TXN]
     stage.send()
     assert stage.seen == ALL

@@ -86,7 +86,7 @@ async def test_cluster_wide_defaults_are_distinct_from_per_broker_values(
 ) -> None:
     """Broker 1 overrides two configs, only one of which has a cluster-wide default."""
     key, other = "log.cleaner.threads", "num.io.threads"
-    little = InMemoryCluster(admin, brokers={"": {key: "2"}, "1": {key: "8", other: "9"}})
+    fake_cluster = InMemoryCluster(admin, brokers={"": {key: "2"}, "1": {key: "8", other: "9"}})
     everyone = ConfigOwner.all_brokers()
     values = await read_configs(admin, everyone)
     assert (values[key].value, values[key].source) == ("2", ConfigSource.BROKER_DEFAULT)
@@ -97,7 +97,7 @@ async def test_cluster_wide_defaults_are_distinct_from_per_broker_values(
     plan = await operator_of().plan(AlterConfig(everyone, {other: "4"}))
     assert (plan.facts, plan.undo) == ((f"{other}   no cluster-wide default → 4",), f"reset {other}.")
     assert (await operator_of().apply(plan, typed="yes")).is_done
-    assert little.brokers[""] == {key: "2", other: "4"}
+    assert fake_cluster.brokers[""] == {key: "2", other: "4"}
 
 
 async def test_refused_cluster_wide_change_names_all_brokers(admin: FakeAdmin, operator_of: Make) -> None:

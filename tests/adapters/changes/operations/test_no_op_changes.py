@@ -47,8 +47,8 @@ async def test_change_that_is_already_in_effect_exits_successfully(
     admin: FakeAdmin, operator_of: Make, change: Change, state: str
 ) -> None:
     with_groups(admin)
-    CONNECT.stands_at(admin, state)
-    REGISTRY.stands_at(admin)
+    CONNECT.reset_for(admin, state)
+    REGISTRY.reset_for(admin)
     with pytest.raises(NothingToDoError) as caught:
         await operator_of().plan(change)
     assert exit_code_for(caught.value) == ExitCode.DONE

@@ -90,7 +90,9 @@ class Faults:
         """Start counting steps and injecting faults. Earlier requests are unaffected."""
         for name in _OF_ADMIN:
             own = getattr(self.admin, name)
-            setattr(self.admin, name, self._around(own, is_change=name in _CHANGING, refuse=self._say_no))
+            setattr(
+                self.admin, name, self._around(own, is_change=name in _CHANGING, refuse=self._refuse_change)
+            )
         writer = self.admin.writer_made
         for name, lost in (("start", NoResponseError), ("put", UnknownOutcomeError)):
             own = getattr(writer, name)
@@ -109,14 +111,18 @@ class Faults:
             for name in names:
                 vars(one).pop(name, None)
 
-    def truth(self) -> str:
+    def actual_state(self) -> str:
         """Return all mutable state as text."""
         owners = {
             id(owner): owner for answer in self.admin.link.answers.values() if (owner := _owner(answer))
         }
-        little = [{name: _filled(getattr(owner, name, None)) for name in _STATE} for owner in owners.values()]
+        fake_states = [
+            {name: _filled(getattr(owner, name, None)) for name in _STATE} for owner in owners.values()
+        ]
         writer = self.admin.writer_made
-        return repr((self.admin.topics, little, writer.stored, CONNECT.truth, REGISTRY.truth))
+        return repr(
+            (self.admin.topics, fake_states, writer.stored, CONNECT.actual_state, REGISTRY.actual_state)
+        )
 
     def _next(self, *, is_change: bool) -> Fault | None:
         """Advance one step, and return its fault."""
@@ -186,7 +192,7 @@ class Faults:
 
         return request
 
-    async def _say_no(
+    async def _refuse_change(
         self, code: int, perform: Callable[..., Awaitable[Any]], *args: Any, **named: Any
     ) -> Any:
         if code == TIMED_OUT:

@@ -96,7 +96,7 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
     operator, change, admin = build_executor(name, folder)
     plan = await operator.plan(change)
     faults = Faults(admin, at)
-    before = faults.truth() + saved_run(plan)
+    before = faults.actual_state() + saved_run(plan)
     faults.begin()
     judged: list[ChangeEvidence] = []
     reports: list[ChangeProgress] = []
@@ -121,7 +121,7 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
         state, message = "not sent", str(error)
     finally:
         faults.end()
-    truth = faults.truth() + saved_run(plan)
+    truth = faults.actual_state() + saved_run(plan)
     return Run(state, message, truth == after, truth != before, bool(judged), faults)
 
 
@@ -167,11 +167,11 @@ class Trials:
     def one(self, at: Mapping[int, Fault]) -> Run:
         return run_virtual(run(self.name, self.folder, at, self.after), self.patch)
 
-    def well(self) -> int:
+    def run_without_faults(self) -> int:
         """Run without faults and return the number of steps."""
         ended = self.one({})
         assert ended.told == OutcomeState.DONE, ended.sentence
-        self.after = ended.faults.truth()
+        self.after = ended.faults.actual_state()
         return ended.faults.steps
 
 
@@ -187,7 +187,7 @@ EVERY = pytest.mark.parametrize("name", CASES)
 @EVERY
 def test_change_outcome_is_accurate_with_one_fault_at_each_step(trials: Trials) -> None:
     wrong = []
-    for at, kind in product(range(1, trials.well() + 1), Fault):
+    for at, kind in product(range(1, trials.run_without_faults() + 1), Fault):
         ended = trials.one({at: kind})
         found = (*misreports(ended), *avoidable_unknowns(trials.name, ended))
         wrong += [f"{kind.name} at {at}: {what}: {ended.sentence}" for what in found]
@@ -197,7 +197,7 @@ def test_change_outcome_is_accurate_with_one_fault_at_each_step(trials: Trials) 
 @pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
 @EVERY
 def test_change_outcome_is_accurate_with_many_random_faults(trials: Trials) -> None:
-    steps, chance = trials.well(), random.Random(trials.name)
+    steps, chance = trials.run_without_faults(), random.Random(trials.name)
     wrong = []
     for _ in range(30):
         at = {step: chance.choice(list(Fault)) for step in range(1, steps + 5) if chance.random() < 0.3}

@@ -1,4 +1,4 @@
-"""Which config changes get a warning, and which also get a question on a terminal."""
+"""Which config changes get a warning, and which also get a confirmation prompt in a terminal."""
 
 from __future__ import annotations
 

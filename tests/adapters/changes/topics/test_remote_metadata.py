@@ -1,4 +1,4 @@
-"""The index of tiered storage is guarded, although brokers do not report it as internal."""
+"""The remote log metadata topic is protected, although brokers do not report it as internal."""
 
 from __future__ import annotations
 

@@ -27,7 +27,7 @@ async def pool_of(*stubs: Stub, idle_s: float = 60) -> AsyncIterator[BrokerPool]
             await pool.close()
 
 
-def answering(text: bytes = b"yes") -> Stub:
+def responding_stub(text: bytes = b"yes") -> Stub:
     return Stub(answers={METADATA: text, CREATE_TOPICS: text})
 
 
@@ -35,7 +35,7 @@ async def ask(link: Link, api_key: int = METADATA) -> bytes:
     return await link.request(api_key, 5, b"?", is_flexible=False)
 
 
-async def asked_for(stub: Stub, api_key: int) -> None:
+async def wait_for_request(stub: Stub, api_key: int) -> None:
     """Wait until the stub has received this request."""
     async with asyncio.timeout(PATIENCE_S):
         while not any(request.api_key == api_key for request in stub.asked):  # noqa: ASYNC110 - it has no events

@@ -156,7 +156,7 @@ async def running(*stubs: Stub) -> AsyncIterator[None]:
 
 
 @asynccontextmanager
-async def speaking(
+async def tcp_server(
     serve: Callable[[asyncio.StreamReader, asyncio.StreamWriter], object], tls: ssl.SSLContext | None = None
 ) -> AsyncIterator[Address]:
     """Listen on a port, and close each connection when `serve` returns."""

@@ -26,7 +26,7 @@ from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawReq
 from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConnectError, ConnectionLostError, ConnectStep, ProtocolError
-from tests.adapters.client.connections.stub import METADATA, Asked, Stub, running, speaking, versions_body
+from tests.adapters.client.connections.stub import METADATA, Asked, Stub, running, tcp_server, versions_body
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -216,20 +216,20 @@ async def test_connection_timeout_is_reported_at_the_connect_step() -> None:
 async def test_non_kafka_server_is_identified_from_its_response(
     data: bytes, step: ConnectStep, reason: str | None
 ) -> None:
-    async with speaking(respond_with(data)) as address:
+    async with tcp_server(respond_with(data)) as address:
         error = await failure(address)
     assert error.step is step
     assert reason is None or error.reason == reason
 
 
 async def test_http_server_is_identified_as_not_kafka() -> None:
-    async with speaking(respond_with_http) as address:
+    async with tcp_server(respond_with_http) as address:
         error = await failure(address)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "this is an HTTP server, not Kafka")
 
 
 async def test_error_for_a_port_that_closes_the_connection_lists_the_likely_causes() -> None:
-    async with speaking(respond_with(b"")) as address:
+    async with tcp_server(respond_with(b"")) as address:
         error = await failure(address)
     assert "not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
 
@@ -292,7 +292,7 @@ async def test_invalid_frame_size_is_rejected_without_allocating(size: int) -> N
         writer.write(size.to_bytes(4, "big", signed=True) + b"abc")
         await reader.read()
 
-    async with speaking(serve) as address:
+    async with tcp_server(serve) as address:
         connection = await ConnectionOpener(PLAINTEXT).open(address, timeout_s=5)
         tracemalloc.start()
         try:
@@ -313,7 +313,7 @@ async def test_mismatched_correlation_id_closes_the_connection() -> None:
         writer.write(b"\0\0\0\x08\0\0\0\x63\0bcd")
         await reader.read()
 
-    async with speaking(serve) as address:
+    async with tcp_server(serve) as address:
         connection = await ConnectionOpener(PLAINTEXT).open(address, timeout_s=5)
         with pytest.raises(ProtocolError, match="the response does not match the request"):
             await connection.exchange(REQUEST)

@@ -19,7 +19,7 @@ from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.client.connections.transport import Transport
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
-from tests.adapters.client.connections.stub import METADATA, Stub, running, speaking
+from tests.adapters.client.connections.stub import METADATA, Stub, running, tcp_server
 from tests.adapters.client.connections.tls_stubs import AUTHORITY, CERTIFICATES, TRUST, server
 
 IDENTITY = f"ssl.keystore.type=PEM\nssl.keystore.location={CERTIFICATES / 'client.pem'}\n"
@@ -117,20 +117,20 @@ async def test_missing_client_certificate_error_names_the_keystore_setting() -> 
 
 
 async def test_tls_to_a_plaintext_port_names_security_protocol() -> None:
-    async with speaking(lambda reader, writer: writer.write(b"\0\0\0\2no")) as address:
+    async with tcp_server(lambda reader, writer: writer.write(b"\0\0\0\2no")) as address:
         error = await failure(address, TRUST)
     assert error.reason == "the port does not use TLS, but security.protocol is SSL"
 
 
 async def test_close_during_the_tls_handshake_suggests_a_plaintext_port() -> None:
-    async with speaking(lambda reader, writer: None) as address:
+    async with tcp_server(lambda reader, writer: None) as address:
         error = await failure(address, TRUST)
     assert error.reason == "the connection was closed during the handshake; perhaps the port does not use TLS"
 
 
 async def test_tls_handshake_with_a_silent_port_times_out() -> None:
     stub = Stub(is_hung=True)
-    async with speaking(lambda reader, writer: reader.read()) as address:
+    async with tcp_server(lambda reader, writer: reader.read()) as address:
         error = await failure(address, TRUST, timeout_s=1)
     assert error.reason == "no response within 1 s"
     assert stub.asked == []

@@ -27,7 +27,7 @@ from ktui.adapters.live.advice import with_advice
 from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.tunnels.command import CommandTunnel
 from ktui.adapters.tunnels.proxies import SocksProxy
-from tests.adapters.client.connections.stub import Stub, running, speaking
+from tests.adapters.client.connections.stub import Stub, running, tcp_server
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -70,7 +70,7 @@ async def test_refusal_reported_by_the_proxy_is_attributed_to_the_broker() -> No
         await reader.readexactly(10)
         writer.write(b"\x05\x05\x00\x01" + bytes(6))
 
-    async with speaking(refuse) as proxy:
+    async with tcp_server(refuse) as proxy:
         error = await failure(unused_address(), replace(PLAINTEXT, via=SocksProxy("the proxy", proxy, None)))
     assert (error.is_refused, is_node_responding(error)) == (True, False)
 

@@ -15,13 +15,13 @@ from ktui.adapters.client.connections.muting import throttle_s
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.common.errors import RequestError
-from tests.adapters.client.connections.pool_helpers import answering, ask, pool_of
+from tests.adapters.client.connections.pool_helpers import ask, pool_of, responding_stub
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA
 
 
 @pytest.mark.parametrize("is_shared", [False, True])
 async def test_changes_are_refused_but_reads_succeed_during_a_long_quota_throttle(is_shared: bool) -> None:
-    stub = answering((600_000).to_bytes(4))
+    stub = responding_stub((600_000).to_bytes(4))
     async with pool_of(stub) as pool:
         pool.shares_connections = is_shared
         link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
@@ -34,7 +34,7 @@ async def test_changes_are_refused_but_reads_succeed_during_a_long_quota_throttl
 
 
 async def test_client_waits_out_a_short_quota_throttle() -> None:
-    stub = answering((200).to_bytes(4))
+    stub = responding_stub((200).to_bytes(4))
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
         muted_until = time.monotonic() + 0.2

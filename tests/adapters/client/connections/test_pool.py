@@ -1,4 +1,4 @@
-"""The broker pool against stubs: lanes, retries, backoff, advertised addresses and prompt
+"""The broker pool against stubs: reuse, retries, backoff, advertised addresses and prompt
 closing.
 """
 
@@ -28,7 +28,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.live.advice import with_advice
 from tests.adapters.client.connections.blocking.guard_helpers import until
-from tests.adapters.client.connections.pool_helpers import answering, ask, asked_for, pool_of
+from tests.adapters.client.connections.pool_helpers import ask, pool_of, responding_stub, wait_for_request
 from tests.adapters.client.connections.stub import (
     CREATE_TOPICS,
     DESCRIBE_QUORUM,
@@ -50,7 +50,7 @@ async def quorum(pool: BrokerPool, stub: Stub, timeout_s: float = 5) -> bytes:
 
 
 async def test_requests_by_address_and_by_broker_id_share_a_connection() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
         for node in (stub.address, 1):
@@ -71,7 +71,7 @@ async def test_request_to_an_unknown_broker_fails_with_an_unknown_address() -> N
 
 
 async def test_unsupported_request_is_not_sent() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         with pytest.raises(NotSupportedError, match="does not support API key 75"):
@@ -83,18 +83,18 @@ async def test_unsupported_request_is_not_sent() -> None:
 
 
 async def test_hung_quorum_request_does_not_block_a_metadata_request_to_the_same_broker() -> None:
-    stub = answering()
+    stub = responding_stub()
     stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
         slow = asyncio.ensure_future(quorum(pool, stub))
-        await asked_for(stub, DESCRIBE_QUORUM)
+        await wait_for_request(stub, DESCRIBE_QUORUM)
         assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
         assert stub.connections == 2
         slow.cancel()
 
 
 async def test_request_timeout_closes_only_its_own_connection() -> None:
-    stub = answering()
+    stub = responding_stub()
     stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
         read = pool.link(stub.address, Lane.READ, timeout_s=5)
@@ -113,7 +113,7 @@ async def test_late_response_is_not_matched_to_the_next_request() -> None:
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         cancelled = asyncio.ensure_future(ask(link))
-        await asked_for(stub, METADATA)
+        await wait_for_request(stub, METADATA)
         cancelled.cancel()
         with pytest.raises(asyncio.CancelledError):
             await cancelled
@@ -126,7 +126,7 @@ async def test_timeout_waiting_for_a_busy_connection_does_not_abort_the_running_
     stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S)))
-        await asked_for(stub, METADATA)
+        await wait_for_request(stub, METADATA)
         with pytest.raises(NoResponseError, match="still busy with an earlier request") as caught:
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.05))
         assert not isinstance(caught.value, ConnectionLostError)
@@ -209,7 +209,7 @@ async def test_unanswered_bulk_request_is_not_sent_again() -> None:
 @pytest.mark.parametrize("lane", [Lane.READ, Lane.BULK, Lane.FORWARD])
 async def test_a_closed_connection_is_opened_again(lane: Lane) -> None:
     """This happens when a SASL session expires or the broker closes an idle connection."""
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, lane, timeout_s=5)
         await ask(link)
@@ -219,7 +219,7 @@ async def test_a_closed_connection_is_opened_again(lane: Lane) -> None:
 
 
 async def test_read_is_retried_once_if_the_connection_closes() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         await ask(link)
@@ -231,7 +231,7 @@ async def test_read_is_retried_once_if_the_connection_closes() -> None:
 
 @pytest.mark.parametrize("lane", [Lane.ADMIN, Lane.PRODUCE])
 async def test_changes_are_never_sent_twice(lane: Lane) -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, lane, timeout_s=5)
         await ask(link, CREATE_TOPICS)
@@ -261,7 +261,7 @@ async def test_request_during_backoff_fails_at_once_with_the_last_error(
 
 
 async def test_re_registered_broker_is_tried_without_backoff() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
         stub.is_hung = True
@@ -274,7 +274,7 @@ async def test_re_registered_broker_is_tried_without_backoff() -> None:
 
 
 async def test_closing_the_pool_closes_a_connection_that_is_not_yet_assigned() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
         connection = await pool.open(1, timeout_s=5)
@@ -284,7 +284,7 @@ async def test_closing_the_pool_closes_a_connection_that_is_not_yet_assigned() -
 
 
 async def test_connection_pool_follows_a_broker_to_its_new_address() -> None:
-    old, new = answering(b"old"), answering(b"new")
+    old, new = responding_stub(b"old"), responding_stub(b"new")
     async with running(new), pool_of() as pool, running(old):
         pool.learn({1: old.address})
         link = pool.link(1, Lane.READ, timeout_s=5)
@@ -295,7 +295,7 @@ async def test_connection_pool_follows_a_broker_to_its_new_address() -> None:
 
 
 async def test_a_broker_that_is_no_longer_registered_is_still_reached() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
         pool.learn({})
@@ -304,7 +304,7 @@ async def test_a_broker_that_is_no_longer_registered_is_still_reached() -> None:
 
 
 async def test_unresolvable_advertised_address_names_the_broker() -> None:
-    bootstrap = answering()
+    bootstrap = responding_stub()
     async with pool_of(bootstrap) as pool:
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn({1: UNRESOLVABLE})
@@ -321,7 +321,7 @@ async def test_unresolvable_advertised_address_names_the_broker() -> None:
 async def test_connection_advice_suggests_mapping_to_the_bootstrap_address_only_for_a_single_broker(
     brokers: int,
 ) -> None:
-    bootstrap, gone = answering(), answering()
+    bootstrap, gone = responding_stub(), responding_stub()
     await gone.start()
     await gone.stop()
     async with pool_of(bootstrap) as pool:
@@ -334,7 +334,7 @@ async def test_connection_advice_suggests_mapping_to_the_bootstrap_address_only_
 
 
 async def test_unreachable_advertised_address_names_the_broker() -> None:
-    bootstrap, gone = answering(), answering()
+    bootstrap, gone = responding_stub(), responding_stub()
     await gone.start()
     await gone.stop()
     async with pool_of(bootstrap) as pool:
@@ -348,7 +348,7 @@ async def test_unreachable_advertised_address_names_the_broker() -> None:
 
 
 async def test_stopped_broker_that_was_reachable_before_is_not_reported_as_wrongly_advertised() -> None:
-    bootstrap, broker = answering(), answering()
+    bootstrap, broker = responding_stub(), responding_stub()
     async with pool_of(bootstrap) as pool:
         await broker.start()
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
@@ -363,7 +363,7 @@ async def test_stopped_broker_that_was_reachable_before_is_not_reported_as_wrong
 
 
 async def test_connection_pool_closes_idle_connections() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub, idle_s=0.05) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         await ask(link)
@@ -396,7 +396,7 @@ async def test_nothing_is_sent_on_a_connection_that_a_fetch_quota_has_muted() ->
 
 
 async def test_pool_counts_requests_and_bytes_separately_for_each_request_category() -> None:
-    stub = answering(b"12345")
+    stub = responding_stub(b"12345")
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=5)
         for _ in range(3):
@@ -418,8 +418,8 @@ async def test_closing_the_pool_does_not_wait_for_a_hung_peer_and_fails_waiting_
             asyncio.ensure_future(ask(pool.link(hung.address, Lane.BULK, timeout_s=FOREVER_S))),
             asyncio.ensure_future(ask(pool.bootstrap_link(Lane.FORWARD, timeout_s=FOREVER_S))),
         ]
-        await asked_for(silent, METADATA)
-        await asked_for(hung, 18)
+        await wait_for_request(silent, METADATA)
+        await wait_for_request(hung, 18)
         async with asyncio.timeout(PATIENCE_S):
             await pool.close()
         outcomes = await asyncio.gather(*waiting, return_exceptions=True)
@@ -429,7 +429,7 @@ async def test_closing_the_pool_does_not_wait_for_a_hung_peer_and_fails_waiting_
 
 
 async def test_cancellation_at_any_point_leaves_no_connection_open() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with pool_of(stub) as pool:
         for steps in range(60):
             address = Address("localhost", stub.address.port)

@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.response_times import Timing, record_timing, timed
-from tests.adapters.client.connections.pool_helpers import answering, ask, pool_of
+from tests.adapters.client.connections.pool_helpers import ask, pool_of, responding_stub
 
 LATE_S = 0.05
 
@@ -25,7 +25,7 @@ def test_timed_context_manager_ignores_an_earlier_request() -> None:
 
 @pytest.mark.parametrize("lane", [Lane.OFFSETS, Lane.BULK])
 async def test_request_timing_excludes_connecting_and_a_busy_event_loop(lane: Lane) -> None:
-    async with pool_of(answering()) as pool:
+    async with pool_of(responding_stub()) as pool:
         link = pool.link(pool.choice._bootstrap()[0].address, lane, timeout_s=20)
         with timed() as timing:
             began = time.monotonic()

@@ -1,4 +1,4 @@
-"""Deadlines measure a node's silence: not logins, queues, downloads or ktui's own pauses."""
+"""Timeouts exclude time spent on authentication, queues, downloads and ktui's own pauses."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.topic_settings import encode_request
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
 from tests.adapters.client.connections.authenticating_cluster import login
-from tests.adapters.client.connections.pool_helpers import answering, ask, asked_for
+from tests.adapters.client.connections.pool_helpers import ask, responding_stub, wait_for_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE
 from tests.adapters.client.connections.slow_network import SHORT_S, behind, with_sasl
 from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, Asked, Stub
@@ -40,7 +40,7 @@ async def test_authentication_started_by_a_cancelled_caller_serves_the_next_call
     stub = with_sasl()
     async with behind(SlowLink(login_s=0.2), stub, security=login("s3cret")) as pool:
         first = asyncio.create_task(read(pool, timeout_s=PATIENCE_S))
-        await asked_for(stub, AUTHENTICATE)
+        await wait_for_request(stub, AUTHENTICATE)
         first.cancel()
         assert await read(pool, timeout_s=PATIENCE_S) == b"yes"
         assert stub.connections == 1
@@ -48,7 +48,7 @@ async def test_authentication_started_by_a_cancelled_caller_serves_the_next_call
 
 async def test_slow_handshake_continues_after_a_timeout_and_serves_the_next_request() -> None:
     link = SlowLink(rtt_s=SHORT_S)
-    async with behind(link, answering()) as pool:
+    async with behind(link, responding_stub()) as pool:
         with pytest.raises(ConnectError) as caught:
             await read(pool, timeout_s=0.05)
         assert caught.value.is_silent
@@ -60,14 +60,14 @@ async def test_slow_handshake_continues_after_a_timeout_and_serves_the_next_requ
 
 async def test_queued_requests_do_not_time_out_while_the_broker_keeps_responding() -> None:
     link = SlowLink(rtt_s=0.03)
-    async with behind(link, answering()) as pool:
+    async with behind(link, responding_stub()) as pool:
         assert set(await asyncio.gather(*(read(pool) for _ in range(30)))) == {b"yes"}
         assert link.counts()["TCP"] == 1
 
 
 @pytest.mark.parametrize("size", [60_000, 600_000], ids=["small", "below-the-low-water-mark"])
 async def test_request_does_not_time_out_while_its_response_is_still_arriving(size: int) -> None:
-    async with behind(SlowLink(mbit=size * 8e-6 / (3 * SHORT_S)), answering(bytes(size))) as pool:
+    async with behind(SlowLink(mbit=size * 8e-6 / (3 * SHORT_S)), responding_stub(bytes(size))) as pool:
         async with network_timeout(2 * SHORT_S):
             response = await read(pool)
         assert len(response) == size
@@ -76,14 +76,14 @@ async def test_request_does_not_time_out_while_its_response_is_still_arriving(si
 async def test_trickling_response_fails_at_the_overall_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(timeouts, "_MAX_STRETCH", 2)
     monkeypatch.setattr(timeouts, "_MAX_TRANSFER_S", 0.1)
-    async with behind(SlowLink(mbit=1), answering(bytes(3_000_000))) as pool:
+    async with behind(SlowLink(mbit=1), responding_stub(bytes(3_000_000))) as pool:
         with pytest.raises(ConnectionLostError, match="too slowly"):
             await read(pool)
 
 
 async def test_broker_unresponsive_time_grows_with_each_timeout_and_resets_on_a_response() -> None:
     link = SlowLink()
-    async with behind(link, answering()) as pool:
+    async with behind(link, responding_stub()) as pool:
         await read(pool, timeout_s=PATIENCE_S)
         with link.dropped():
             with pytest.raises(ConnectionLostError):
@@ -128,7 +128,7 @@ async def test_expected_latency_of_a_distant_broker_triggers_no_parallel_connect
 
 async def test_connection_sharing_uses_one_connection_for_all_request_categories_and_derived_pools() -> None:
     link = SlowLink(rtt_s=0.1)
-    async with behind(link, answering()) as pool:
+    async with behind(link, responding_stub()) as pool:
         pool.shares_connections = True
         await asyncio.gather(read(pool, Lane.READ, PATIENCE_S), read(pool, Lane.BULK, PATIENCE_S))
         await read(pool, Lane.ADMIN, PATIENCE_S)
@@ -139,13 +139,13 @@ async def test_connection_sharing_uses_one_connection_for_all_request_categories
 
 
 async def test_read_opens_a_second_connection_if_a_hung_request_occupies_the_shared_one() -> None:
-    stub = answering()
+    stub = responding_stub()
     async with behind(SlowLink(), stub) as pool:
         pool.shares_connections = True
         await read(pool, timeout_s=PATIENCE_S)
         forward = pool.link(1, Lane.FORWARD, timeout_s=PATIENCE_S)
         held = asyncio.create_task(forward.request(DESCRIBE_QUORUM, 0, b"", is_flexible=True))
-        await asked_for(stub, DESCRIBE_QUORUM)
+        await wait_for_request(stub, DESCRIBE_QUORUM)
         assert await read(pool, timeout_s=PATIENCE_S) == b"yes"
         assert (stub.connections, held.done()) == (2, False)
         held.cancel()
@@ -159,7 +159,7 @@ async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -
         first, *others = (
             asyncio.create_task(node.request(METADATA, 5, bytes([n]), is_flexible=False)) for n in range(8)
         )
-        await asked_for(stub, METADATA)
+        await wait_for_request(stub, METADATA)
         first.cancel()
         assert await asyncio.gather(*others) == [bytes([n]) for n in range(1, 8)]
         assert (link.round_trips(), link.counts()["Metadata"]) == (3, 8)
@@ -167,7 +167,7 @@ async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -
 
 async def test_concurrent_reads_to_a_distant_broker_are_pipelined_in_one_round_trip() -> None:
     link = SlowLink(rtt_s=0.3)
-    async with behind(link, answering()) as pool:
+    async with behind(link, responding_stub()) as pool:
         pool.shares_connections = True
         await read(pool, timeout_s=PATIENCE_S)
         lanes = (Lane.FORWARD, Lane.BULK, Lane.GROUPS, Lane.WHOLE, Lane.READ)
@@ -203,7 +203,7 @@ async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_sha
         link = pool.link(1, Lane.READ, timeout_s=4 * PATIENCE_S)
         await link.versions()
         blocked = asyncio.create_task(link.request(ApiKey.FIND_COORDINATOR, 0, b"\0\1g", is_flexible=False))
-        await asked_for(stub, ApiKey.FIND_COORDINATOR)
+        await wait_for_request(stub, ApiKey.FIND_COORDINATOR)
         assert await read(pool, Lane.GROUPS, timeout_s=2) == stub.answers[METADATA]
         assert not blocked.done()
         blocked.cancel()
@@ -220,7 +220,7 @@ async def test_connection_of_a_cancelled_request_that_needs_zookeeper_stays_open
         link = pool.link(1, Lane.READ, timeout_s=4 * PATIENCE_S)
         await link.versions()
         blocked = asyncio.create_task(link.request(ApiKey.FIND_COORDINATOR, 0, b"\0\1g", is_flexible=False))
-        await asked_for(stub, ApiKey.FIND_COORDINATOR)
+        await wait_for_request(stub, ApiKey.FIND_COORDINATOR)
         queued = asyncio.create_task(read(pool, Lane.GROUPS, PATIENCE_S))
         await asyncio.sleep(0)
         network.rtt_s = 0.4  # The read is still reconnecting when it counts as held up.
@@ -231,7 +231,7 @@ async def test_connection_of_a_cancelled_request_that_needs_zookeeper_stays_open
 
 async def test_changes_are_never_pipelined() -> None:
     link = SlowLink(rtt_s=0.02)
-    async with behind(link, answering()) as pool:
+    async with behind(link, responding_stub()) as pool:
         pool.shares_connections = True
         await asyncio.gather(*(read(pool, Lane.ADMIN, PATIENCE_S) for _ in range(4)))
         assert link.round_trips() == 2 + 4

@@ -1,4 +1,4 @@
-"""A login that hangs or is slow to fail delays only its own broker, and only for a bounded time."""
+"""Hung or slowly failing authentication delays only its own broker, and only for a bounded time."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.adapters.authentication import login_limiter
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep
 from tests.adapters.client.connections.authenticating_cluster import MINUTE, Cluster, login
-from tests.adapters.client.connections.pool_helpers import ask, asked_for
+from tests.adapters.client.connections.pool_helpers import ask, wait_for_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, verdict
 from tests.adapters.client.connections.slow_network import SHORT_S, behind, with_sasl
 from tests.adapters.client.connections.stub import Stub
@@ -36,7 +36,7 @@ async def test_connections_to_one_hung_broker_do_not_take_every_authentication_s
     async with cluster.reached_by(login("old")):
         await connect(cluster, healthy)
         waiting = [asyncio.create_task(connect(cluster, hung, lane, 5.0)) for lane in Lane]
-        await asked_for(hung, AUTHENTICATE)
+        await wait_for_request(hung, AUTHENTICATE)
         await connect(cluster, healthy, Lane.BULK)
         assert hung.keys().count(AUTHENTICATE) == 1
         assert all(task.cancel() for task in waiting)
@@ -63,7 +63,7 @@ async def test_hung_login_does_not_allow_extra_concurrent_attempts_with_a_revoke
     del hung.answers[AUTHENTICATE]
     async with cluster.reached_by(login("old")):
         waiting = asyncio.create_task(connect(cluster, hung))
-        await asked_for(hung, AUTHENTICATE)
+        await wait_for_request(hung, AUTHENTICATE)
         await asyncio.gather(*(connect(cluster, node) for node in healthy))
         cluster.now, cluster.password = MINUTE, "new"
         await asyncio.gather(*(connect(cluster, node, Lane.BULK) for node in healthy), return_exceptions=True)

@@ -27,7 +27,7 @@ class Moves:
             ]
         )
 
-    def go_on(self, seconds: float, *, grows: int = 0, silent: int | None = None) -> list[Problem]:
+    def advance(self, seconds: float, *, grows: int = 0, silent: int | None = None) -> list[Problem]:
         for _ in range(int(seconds // 60)):
             self.at += 60
             copied = int(self.at) * grows
@@ -45,27 +45,27 @@ class Moves:
 
 def test_replica_that_does_not_grow_for_ten_minutes_is_reported_as_stuck() -> None:
     moves = Moves()
-    assert moves.go_on(300, grows=1) == []
+    assert moves.advance(300, grows=1) == []
     grew_at = moves.at
-    assert moves.go_on(STALLED_AFTER_S) == []
-    (stuck,) = moves.go_on(120)
+    assert moves.advance(STALLED_AFTER_S) == []
+    (stuck,) = moves.advance(120)
     assert (stuck.about.topic, stuck.about.partitions) == ("orders", (1,))
     assert stuck.since is not None
     assert 0 <= stuck.since - grew_at <= 60
-    assert moves.go_on(60, grows=1) == []
+    assert moves.advance(60, grows=1) == []
 
 
 def test_reassignment_to_a_silent_broker_is_not_reported_as_stuck() -> None:
     moves = Moves()
-    moves.go_on(60)
-    assert moves.go_on(STALLED_AFTER_S + MAX_REPORT_AGE_S + 120, silent=4) == []
+    moves.advance(60)
+    assert moves.advance(STALLED_AFTER_S + MAX_REPORT_AGE_S + 120, silent=4) == []
 
 
 def test_finished_reassignment_is_not_stuck() -> None:
     moves = Moves()
-    assert moves.go_on(STALLED_AFTER_S + 120)
+    assert moves.advance(STALLED_AFTER_S + 120)
     moves.reducer.apply([MovingChanged(stamp(moves.at), {})])
-    assert moves.go_on(0) == []
+    assert moves.advance(0) == []
 
 
 def test_log_dirs_without_replica_sizes_do_not_indicate_a_stuck_reassignment() -> None:
@@ -73,4 +73,4 @@ def test_log_dirs_without_replica_sizes_do_not_indicate_a_stuck_reassignment() -
     for _ in range(15):
         moves.at += 60
         moves.reducer.apply([LogDirsObserved(stamp(moves.at), broker, (), {}) for broker in (1, 4)])
-    assert moves.go_on(0) == []
+    assert moves.advance(0) == []

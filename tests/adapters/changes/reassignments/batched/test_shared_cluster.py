@@ -1,4 +1,4 @@
-"""A run beside other operators and tools, filling disks, and a drained broker that fails."""
+"""A batched reassignment beside other operators and tools, filling disks, and a drained broker that fails."""
 
 from __future__ import annotations
 
@@ -175,7 +175,7 @@ async def test_reassignment_disk_limit_does_not_cost_a_partition_an_in_sync_repl
 
 
 def give_disks(cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, free: Mapping[str, int]) -> None:
-    """Give broker 3 separate disks that hold two replicas each. A new replica goes to /a unless told otherwise."""
+    """Give broker 3 separate disks that hold two replicas each. A new replica goes to /a by default."""
     usual = cluster._describe_log_dirs
 
     def disk(path: str) -> Mapping[str, Any]:

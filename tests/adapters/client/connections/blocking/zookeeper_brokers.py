@@ -11,7 +11,7 @@ from functools import partial
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.addresses import Address
-from tests.adapters.client.connections.stub import speaking, versions_body
+from tests.adapters.client.connections.stub import tcp_server, versions_body
 
 _ALWAYS_FROM_MEMORY = (ApiKey.API_VERSIONS, ApiKey.METADATA)
 
@@ -91,7 +91,7 @@ async def stub_cluster(brokers: int = 1) -> AsyncIterator[StubCluster]:
     async with AsyncExitStack() as stack:
         for broker in range(1, brokers + 1):
             cluster.addresses[broker] = await stack.enter_async_context(
-                speaking(partial(cluster.serve, broker))
+                tcp_server(partial(cluster.serve, broker))
             )
-        cluster.alias = await stack.enter_async_context(speaking(partial(cluster.serve, 1)))
+        cluster.alias = await stack.enter_async_context(tcp_server(partial(cluster.serve, 1)))
         yield cluster

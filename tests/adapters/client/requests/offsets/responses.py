@@ -73,7 +73,7 @@ def read_by_kio(version: int, data: bytes) -> Any:
     return entity
 
 
-def as_kio_has_it(version: int, entity: Any) -> list[tuple[str, int, int, int, int]]:
+def rows_from_kio(version: int, entity: Any) -> list[tuple[str, int, int, int, int]]:
     return [
         (str(t.name), p.partition_index, int(p.error_code), p.offset, p.leader_epoch if version >= 4 else -1)
         for t in entity.topics

@@ -24,10 +24,10 @@ from tests.adapters.client.requests.offsets.responses import (
     Row,
     Topics,
     answer,
-    as_kio_has_it,
     as_rows,
     random_topics,
     read_by_kio,
+    rows_from_kio,
 )
 
 MUTATIONS = 150
@@ -70,7 +70,7 @@ def test_list_offsets_response_is_decoded_as_kio_decodes_it(version: int) -> Non
         data = answer(version, topics, throttle_ms=77)
         result = decoded(version, data)
         assert result is not None
-        assert as_rows(result.answer) == as_kio_has_it(version, read_by_kio(version, data))
+        assert as_rows(result.answer) == rows_from_kio(version, read_by_kio(version, data))
         assert result.answer.throttle_ms == (77 if version >= 2 else 0)
 
 
@@ -85,7 +85,7 @@ def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int
             result, oracle = decoded(version, broken), by_kio(version, broken)
             if result is not None and oracle is not None:
                 read += 1
-                assert as_rows(result.answer) == as_kio_has_it(version, oracle)
+                assert as_rows(result.answer) == rows_from_kio(version, oracle)
     assert read > MUTATIONS // 10
 
 
@@ -118,7 +118,7 @@ def test_list_offsets_decoder_reuses_its_partition_list_if_only_the_offsets_chan
         ]
         data = answer(version, moved, throttle_ms=number)
         result = run_steps_sync(answers.decode(data))
-        assert as_rows(result) == as_kio_has_it(version, read_by_kio(version, data))
+        assert as_rows(result) == rows_from_kio(version, read_by_kio(version, data))
         assert result.throttle_ms == (number if version >= 2 else 0)
         rows.append(result.rows)
     assert rows[1] is rows[2] is rows[3] is rows[4]
@@ -141,7 +141,7 @@ def test_list_offsets_response_that_differs_beyond_offsets_is_fully_decoded(what
         first = run_steps_sync(answers.decode(usual))
     result = run_steps_sync(answers.decode(answer(9, other)))
     assert result.rows is not first.rows
-    assert as_rows(result) == as_kio_has_it(9, read_by_kio(9, answer(9, other)))
+    assert as_rows(result) == rows_from_kio(9, read_by_kio(9, answer(9, other)))
     assert as_rows(run_steps_sync(answers.decode(usual))) == as_rows(first)
 
 

@@ -178,9 +178,9 @@ async def test_error_before_sending_states_that_nothing_was_changed(
     operator = operator_of()
     plan = await operator.plan(change)
 
-    async def nobody() -> ClusterInfo:
+    async def fail_to_connect() -> ClusterInfo:
         raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
 
-    admin.identity = nobody  # type: ignore[method-assign]
+    admin.identity = fail_to_connect  # type: ignore[method-assign]
     with pytest.raises(ConnectError, match=f"^{undone}: one:9092: connect: connection refused$"):
         await operator.apply(plan, typed=plan.confirmation.expected)
