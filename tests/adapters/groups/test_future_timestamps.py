@@ -34,7 +34,9 @@ def test_stuck_group_is_detected_despite_future_timestamps(monkeypatch: pytest.M
     assert [one.kind for one in problems] == [ProblemKind.GROUP_STUCK]
 
 
-def test_group_an_hour_behind_is_detected_despite_future_timestamps(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_with_an_hour_of_lag_is_reported_despite_future_timestamps(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600), ahead_s=86_400)
     late = {tuple(one.kind for one in problems) for at, problems in group.watch(2_000.0) if at > 340}
     assert late == {(ProblemKind.GROUP_BEHIND,)}

@@ -47,7 +47,7 @@ def test_groups_of_a_silent_coordinator_are_kept_and_marked_stale() -> None:
     assert (book.view.stale_coordinators, book.view.faults) == (frozenset(), ())
 
 
-def test_groups_of_a_lost_coordinator_stay_until_other_brokers_are_listed() -> None:
+def test_groups_of_a_lost_coordinator_are_kept_until_the_other_brokers_list_their_groups() -> None:
     book, now = GroupStore(), time.monotonic()
     for broker, groups in ((1, (listed("g"), listed("h"))), (2, ()), (3, ())):
         book.take_list(broker, groups, [1, 2, 3], now)

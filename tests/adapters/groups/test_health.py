@@ -29,7 +29,7 @@ def test_a_stalled_group_is_stuck_within_two_minutes(monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_group_that_stalled_before_startup_is_stuck_since_then(
+def test_group_that_stalled_before_ktui_started_is_reported_with_its_real_stall_time(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(-900))
@@ -164,7 +164,7 @@ def test_a_slow_group_is_a_warning_at_five_minutes_of_lag(monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_group_an_hour_behind_stays_a_warning_when_its_lag_dips(
+def test_group_with_an_hour_of_lag_stays_a_warning_when_its_lag_dips(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600) + 20 * (at // 20 % 2 == 1))
@@ -174,7 +174,7 @@ def test_a_group_an_hour_behind_stays_a_warning_when_its_lag_dips(
 
 
 @pytest.mark.parametrize(("pace", "kinds"), [(1.01, [ProblemKind.GROUP_BEHIND]), (2.0, [])])
-def test_short_group_check_distinguishes_catching_up_from_barely_gaining(
+def test_short_group_check_reports_lag_unless_the_group_is_catching_up_quickly(
     monkeypatch: pytest.MonkeyPatch, pace: float, kinds: list[ProblemKind]
 ) -> None:
     problems, is_known = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 3_600)).status(0.0)
@@ -205,7 +205,7 @@ def test_lagging_group_that_catches_up_is_not_reported_as_a_problem(monkeypatch:
     assert not any(problems for at, problems in group.watch(1_900.0) if at > 100)
 
 
-def test_crash_looping_members_are_stuck_until_one_makes_progress(
+def test_group_with_crash_looping_members_is_stuck_until_it_makes_progress(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Each member runs for twenty seconds per minute and commits nothing."""
@@ -220,7 +220,9 @@ def test_crash_looping_members_are_stuck_until_one_makes_progress(
     assert not any(problems for at, problems in observed if at > 1_530)
 
 
-def test_group_without_members_is_informational_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_never_seen_with_members_gets_an_informational_note_after_an_hour_of_lag(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """The group was never seen with members."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
     observed = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]

@@ -38,7 +38,7 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
         ([], True, None),
     ],
 )
-def test_lag_status_is_evaluated_from_samples(
+def test_lag_samples_are_classified_as_ok_warning_stalled_stopped_or_rewind(
     told: list[Sample], is_held: bool, status: LagStatus | None
 ) -> None:
     assert evaluate_samples(told, is_held=is_held) is status

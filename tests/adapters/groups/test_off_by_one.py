@@ -94,7 +94,7 @@ def test_an_off_by_one_consumer_that_gets_stuck_is_found(group: Group) -> None:
 
 
 @pytest.mark.parametrize(("committed_s", "expected"), [(1, NOTE), (-60, STUCK)])
-def test_offsets_log_shows_whether_the_commits_came_after_the_last_records(
+def test_lag_of_one_is_informational_only_if_the_commit_came_after_the_last_record(
     group: Group, committed_s: int, expected: set[tuple[str, str]]
 ) -> None:
     written_at = group.clock.now
@@ -116,7 +116,7 @@ def test_a_group_that_is_stuck_on_its_last_record_is_critical(
 
 
 @pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
-def test_unproven_consumer_stall_is_a_warning_until_the_next_record_arrives(
+def test_possible_off_by_one_commit_is_a_warning_until_the_offsets_change(
     group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
 ) -> None:
     assert group.stay(600, [(4, 5)]) == MAYBE_STUCK
@@ -131,7 +131,9 @@ def test_skipping_one_of_two_bad_records_is_not_mistaken_for_an_off_by_one_commi
 
 
 @pytest.mark.parametrize(("record_age_s", "is_stuck"), [(301, False), (200, True)])
-def test_group_why_compares_the_last_commits_with_the_last_records(record_age_s: int, is_stuck: bool) -> None:
+def test_lag_of_one_is_diagnosed_as_stuck_only_if_the_record_is_newer_than_the_commit(
+    record_age_s: int, is_stuck: bool
+) -> None:
     moves, record = [OffsetMove(fact_builders.NOW - 300, 4)], fact_builders.unread(4, record_age_s)
     facts = fact_builders.group(
         *(fact_builders.part(index, end=5, moves=moves, unread=record) for index in range(3))

@@ -93,7 +93,9 @@ async def test_groups_are_still_polled_while_many_offsets_logs_are_read(
 
 
 @pytest.mark.parametrize("old_leader_is_up", [True, False])
-async def test_lag_is_read_from_a_leader_that_is_newer_than_the_snapshot(old_leader_is_up: bool) -> None:
+async def test_lag_is_read_from_the_new_leader_when_the_cached_leader_is_outdated(
+    old_leader_is_up: bool,
+) -> None:
     cluster = FakeCluster({TOPIC: [3] * PARTITIONS})
     cluster.failing = {} if old_leader_is_up else {2: NoResponseError("broker 2 is down")}
     cluster.highest = {ApiKey.OFFSET_FETCH: 8, ApiKey.DESCRIBE_GROUPS: 5}

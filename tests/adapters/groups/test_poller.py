@@ -41,7 +41,7 @@ def names(first: int, count: int) -> list[str]:
     return [f"group-{number:05d}" for number in range(first, first + count)]
 
 
-async def test_only_visible_groups_of_ten_thousand_are_described() -> None:
+async def test_only_the_groups_on_screen_are_described_among_ten_thousand() -> None:
     one, two = Coordinator(names(0, 5_000)), Coordinator(names(5_000, 5_000))
     async with watching(one, two) as watch:
         await asyncio.sleep(0)
@@ -147,7 +147,7 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
 
 
 @pytest.mark.parametrize("most_partitions", [5_000, 9])
-async def test_hidden_groups_are_polled_in_the_background(
+async def test_off_screen_groups_are_polled_in_the_background(
     monkeypatch: pytest.MonkeyPatch, most_partitions: int
 ) -> None:
     """Large groups are polled in smaller batches."""
@@ -220,7 +220,7 @@ async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
         await until(lambda: watch.view.readers is None)
 
 
-async def test_the_one_shot_reader_lists_groups_lag_and_consumers() -> None:
+async def test_group_reader_returns_the_group_list_the_lag_and_the_consumers_of_a_topic() -> None:
     readers = frozenset(names(1, 2))
     one, two = Coordinator(names(0, 3), readers=readers), Coordinator(names(3, 2), readers=frozenset())
     async with running(one, two):
@@ -253,7 +253,7 @@ async def test_time_lag_is_read_only_for_the_groups_with_the_most_lag(
         await pool.close()
 
 
-async def test_a_recovered_broker_has_no_faults_for_obsolete_requests() -> None:
+async def test_earlier_group_request_failures_are_cleared_when_the_broker_recovers() -> None:
     async with watching(Coordinator(names(0, 1)), Coordinator([])) as watch:
         for kind in (JobKind.GROUPS, JobKind.ENDS, JobKind.RECORDS, JobKind.READERS):
             watch._handle_job_failed(CoordinatorJob(kind, 2), "connection refused")

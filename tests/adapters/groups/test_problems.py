@@ -112,7 +112,7 @@ def test_group_health_stays_known_when_a_new_group_appears() -> None:
     assert is_known(before, new)
 
 
-def test_hidden_or_stale_groups_make_health_unknown_and_are_listed_once() -> None:
+def test_group_health_is_unknown_if_any_group_data_is_denied_or_stale() -> None:
     well = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
     hidden = replace(detail("hidden"), is_partial=True, reason="needs Describe on Topic")
     assert is_known(view(well))
@@ -132,7 +132,7 @@ def test_lag_of_unknown_age_makes_group_health_unknown() -> None:
     assert not is_known(view(detail("dips", part(status=LagStatus.OK, standing=None, behind_s=None))))
 
 
-def test_a_lower_bound_of_the_time_lag_is_enough_only_while_watching_continues() -> None:
+def test_lower_bound_on_time_lag_makes_group_health_unknown_only_in_a_one_shot_check() -> None:
     group = detail("g", part(status=LagStatus.OK, standing=None, behind_s=40.0, is_behind_at_least=True))
     assert is_known(view(group))
     assert not is_known(view(group, watched_s=40.0))
@@ -150,7 +150,7 @@ def test_only_changed_groups_are_reevaluated() -> None:
     assert all(one is other for one, other in zip(first[:-3], again[:-3], strict=True))
 
 
-def test_a_broker_that_leaves_after_a_group_was_listed_as_stuck_does_not_explain_it() -> None:
+def test_broker_failure_after_a_group_got_stuck_is_not_reported_as_the_cause() -> None:
     detector = ProblemDetector()
     detector.check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
     blocked = cluster(NOW - 610)

@@ -33,7 +33,7 @@ def test_polls_a_minute_apart_give_a_lag_trend() -> None:
     assert shown((0, 0, 100), (400, 0, 4_100)).trend == 10.0
 
 
-def test_partition_that_caught_up_has_a_lag_trend() -> None:
+def test_partition_that_caught_up_has_a_negative_lag_trend() -> None:
     assert shown((0, 0, 600), (60, 600, 600)).trend == -10.0
 
 
@@ -85,7 +85,7 @@ def test_producer_timestamps_do_not_change_the_observed_age_of_an_unread_record(
     [(6, 6, LagStatus.OK), (5, 6, LagStatus.STALLED), (7, 7, LagStatus.STALLED)],
     ids=["maybe a marker", "it once reached the end", "more than a marker"],
 )
-def test_without_read_permission_a_lag_of_one_may_be_a_transaction_marker(
+def test_lag_of_one_that_may_be_a_transaction_marker_is_no_stall_without_read_permission(
     first_end: int, end: int, status: LagStatus
 ) -> None:
     series = LagSeries()
@@ -114,7 +114,7 @@ def test_a_denied_record_fetch_is_retried_rarely(monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.parametrize("place", [6, 7])
-def test_skipped_offsets_are_not_fetched_again_for_time_lag(
+def test_time_lag_fetch_resumes_after_the_transaction_markers_it_already_skipped(
     monkeypatch: pytest.MonkeyPatch, place: int
 ) -> None:
     """A marker at 5 is followed by an open transaction at 6, or by partly read aborted ones."""

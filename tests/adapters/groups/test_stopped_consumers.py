@@ -83,11 +83,11 @@ def test_lost_records_of_a_crashed_group_are_a_separate_problem() -> None:
 
 
 @pytest.mark.parametrize("left_s", [None, 30 * DAY_S])
-def test_abandoned_group_is_merely_informational(left_s: float | None) -> None:
+def test_lag_of_an_abandoned_group_is_only_informational(left_s: float | None) -> None:
     assert kinds(empty(left_s, lost=50_000)) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
 
-def test_lost_records_count_if_the_offsets_log_shows_recent_activity() -> None:
+def test_lost_records_are_critical_only_if_the_group_stopped_recently() -> None:
     unseen = empty(None, lost=7)
     assert kinds(replace(unseen, stopped_at=NOW - HOUR_S)) == [
         (ProblemKind.GROUP_LOSING_RECORDS, Severity.RED)
@@ -140,7 +140,7 @@ def test_configured_lag_limit_applies_to_a_stopped_batch_job(
     )
 
 
-def test_stop_time_of_a_group_is_not_taken_from_its_next_record() -> None:
+def test_stopped_group_problem_has_a_start_time_only_if_the_stop_time_is_known() -> None:
     assert [one.since for one in found(empty(None))] == [None]
     assert [one.since for one in found(replace(empty(None), stopped_at=NOW - 400))] == [NOW - 400]
 
@@ -149,7 +149,7 @@ def test_a_group_that_commits_without_members_has_not_stopped() -> None:
     assert not found(replace(empty(None), stopped_at=NOW - 9))
 
 
-def test_offsets_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups() -> None:
+def test_offsets_log_is_read_for_stuck_groups_before_stopped_groups() -> None:
     turns, order = CommitPatternQueue(), []
     for _ in range(3):
         turns.offer([empty(None), detail("stuck", part())])
@@ -157,7 +157,7 @@ def test_offsets_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_gr
     assert order == ["stuck", "g", None]
 
 
-def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
+def test_deleted_groups_are_dropped_from_the_queue_of_offsets_log_reads() -> None:
     turns = CommitPatternQueue()
     turns.offer(replace(empty(None), name=f"deleted-{number}") for number in range(MAX_STOPPED_GROUPS))
     turns.keep_only({"g"})
@@ -165,7 +165,7 @@ def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
     assert [turns.next(), turns.next()] == ["g", None]
 
 
-def test_a_group_that_an_old_broker_lists_without_a_state_did_not_crash() -> None:
+def test_group_listed_without_a_state_is_not_assumed_to_have_had_members() -> None:
     listed = replace(view(empty(None)).listed[0], state=None)
     assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
     described = GroupReport(GroupDescription("g", "Empty", (), ""), {})

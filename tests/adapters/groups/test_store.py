@@ -124,7 +124,7 @@ def test_lag_becomes_unknown_when_the_end_offset_is_missing() -> None:
     assert book.view.details["g"].reason == "not described"
 
 
-def test_lag_is_kept_until_end_offsets_are_newer_than_the_commit() -> None:
+def test_previous_lag_is_shown_until_end_offsets_are_newer_than_the_commit() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(500)})
     take_ends(book, "g", {("t", 0): (2_000, 1.0)})
@@ -166,7 +166,7 @@ def test_background_commits_are_shown_once_end_offsets_arrive() -> None:
     assert (detail.lag, detail.status, [lag for _, lag in detail.past]) == (5, LagStatus.STOPPED, [5])
 
 
-def test_ten_minutes_of_lag_history_are_kept_for_hidden_groups(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ten_minutes_of_lag_history_are_kept_for_off_screen_groups(monkeypatch: pytest.MonkeyPatch) -> None:
     book, now = GroupStore(), 1_000_000.0
     book.take_list(1, (listed("a", state="Empty"),), [1])
     for minute in range(15):
@@ -314,7 +314,7 @@ def test_time_lag_and_trend_are_reset_after_system_sleep(monkeypatch: pytest.Mon
     assert book.view.details["g"].trend is None
 
 
-def test_consumers_from_a_lost_broker_stay_until_others_are_queried() -> None:
+def test_topic_consumers_of_a_lost_coordinator_are_kept_until_other_brokers_are_queried() -> None:
     readers = TopicConsumerSearch("t")
     for broker, name in ((1, "a"), (2, "b")):
         readers.begin(broker)
@@ -327,7 +327,7 @@ def test_consumers_from_a_lost_broker_stay_until_others_are_queried() -> None:
     assert readers.result({2: 2}).names == {"b"}
 
 
-async def test_group_store_publishes_continuous_updates_periodically() -> None:
+async def test_group_store_publishes_a_burst_of_updates_in_a_few_batches() -> None:
     book, seen = GroupStore(), []
 
     def look(number: int) -> Steps[None]:

@@ -108,7 +108,9 @@ async def test_unread_record_timestamps_are_read_from_legacy_message_formats() -
 @pytest.mark.parametrize(
     ("size", "requests"), [(10, [40]), (16_000, [40, 39]), (50_000, [40, 39] + [1] * 38)]
 )
-async def test_topics_share_a_fetch_unless_their_batches_are_large(size: int, requests: list[int]) -> None:
+async def test_unread_records_of_many_topics_are_read_in_one_fetch_unless_batches_are_large(
+    size: int, requests: list[int]
+) -> None:
     leader = Leader({0: [batch_at(n, 100 + n, size=size) for n in range(40)]})
     topics = TopicMap.of([Topic(f"t{n:02}", None, False, TOPICS.get("t").table) for n in range(40)])
     expected = {PartitionOffset(f"t{n:02}", 0, n): 100 + n for n in range(40)}

@@ -32,7 +32,7 @@ def reading(count: int, sum_ms: int, *more: str) -> BrokerCounters:
         ("jolokia.json", 2409, 33, 138_889),
     ],
 )
-def test_latency_metrics_are_read_in_every_format_and_hidden_without_requests(
+def test_produce_latency_is_parsed_from_every_metrics_exporter_format(
     name: str, count: int, median: int, total: int | None
 ) -> None:
     counters = recorded(name)
@@ -43,7 +43,7 @@ def test_latency_metrics_are_read_in_every_format_and_hidden_without_requests(
     assert (activity.produce_requests, activity.produce_ms) == (0, {})
 
 
-def test_latency_medians_are_labelled_and_a_nan_throttle_time_is_not_throttling() -> None:
+def test_broker_activity_falls_back_to_median_latency_if_the_exporter_has_no_totals() -> None:
     activity = activity_between(recorded("jmx-strimzi-rules.txt"), recorded("jmx-example-rules.txt"), 200)
     assert (activity.uses_medians, activity.produce_ms[Phase.TOTAL]) == (True, 34)
     assert (activity.client_shares, activity.throttled_clients) == ((("shop", 1.0),), ())

@@ -59,7 +59,7 @@ def test_only_brokers_with_evidence_are_diagnosed_as_slow(brokers: Any, expected
         ({"gc_share": 0.4}, Cause.GC, "40%"),
     ],
 )
-def test_each_broker_latency_cause_has_evidence_and_explains_the_waiting_leaders(
+def test_slow_broker_is_diagnosed_with_its_cause_and_evidence(
     values: Any, cause: Cause, evidence: str
 ) -> None:
     verdicts = diagnosed(WAITING, activity(**values), activity())
@@ -74,11 +74,11 @@ def test_latency_diagnosis_lists_what_was_not_checked() -> None:
     assert not_exported.startswith("GC, request handlers, network threads, quotas on broker 1")
 
 
-def test_long_broker_stalls_count_by_their_duration_in_the_latency_diagnosis() -> None:
+def test_rare_long_broker_stalls_dominate_the_measured_response_delay() -> None:
     assert responses(((2.0,) * 10 + (1_500.0,)) * 3, period_s=0.15).delay_ms > 500
 
 
-def test_slow_broker_warning_needs_an_unbroken_minute_and_outlasts_a_short_break() -> None:
+def test_slow_broker_warning_starts_after_a_full_minute_and_survives_a_brief_recovery() -> None:
     tracker, slow, fast = SlowBrokerTracker(), diagnosed(FAST, STALLING), diagnosed(FAST, FAST)
     steps = {0: slow, 58: fast, 60: slow, 119: slow, 120: slow, 125: fast, 130: slow, 150: fast}
     warnings = [tracker.update(verdicts, clock, 1_000 + clock) for clock, verdicts in steps.items()]

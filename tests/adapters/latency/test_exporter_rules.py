@@ -30,7 +30,9 @@ def activity_of(scrape: Callable[[int], list[str]]) -> Activity:
 
 @pytest.mark.parametrize("drift", [1e-5, -1e-5])
 @pytest.mark.parametrize("ratio_suffix", ["_total", "_oneminuterate", ""])
-def test_handler_idle_time_metric_is_recognized_by_its_value(ratio_suffix: str, drift: float) -> None:
+def test_handler_idle_counter_is_distinguished_from_the_idle_ratio_by_its_magnitude(
+    ratio_suffix: str, drift: float
+) -> None:
     activity = activity_of(lambda s: [f"{IDLE} {0.9e9 * s}", f"{IDLE}{ratio_suffix} {0.95 + s * drift}"])
     assert activity.handler_idle == pytest.approx(0.9)
 
@@ -53,7 +55,7 @@ def test_latency_metrics_ignore_control_plane_threads(order: int) -> None:
     assert (activity.handler_idle, activity.network_idle) == pytest.approx((0.02, 0.1))
 
 
-def test_request_count_metric_without_a_suffix_gives_latency_medians() -> None:
+def test_latency_metric_without_a_suffix_or_quantile_is_read_as_the_request_count() -> None:
     activity = activity_of(
         lambda s: [
             f'{TIMES}totaltimems{{quantile="0.99",request="Produce"}} 80.0',
@@ -73,16 +75,14 @@ def test_request_count_metric_without_a_suffix_gives_latency_medians() -> None:
     ],
     ids=["counters", "rates", "explicit-counter"],
 )
-def test_byte_metrics_without_a_suffix_count_only_as_whole_numbers(
+def test_byte_metrics_without_a_suffix_are_read_as_counters_only_if_they_are_integers(
     lines: list[str], expected: int | None
 ) -> None:
     assert parse_prometheus(lines).bytes_in == expected
 
 
 @pytest.mark.parametrize(("has_times", "reason"), [(False, "endpoint"), (True, "too few")])
-def test_latency_diagnosis_blames_the_endpoint_for_unchecked_disk_writes_only_without_timings(
-    has_times: bool, reason: str
-) -> None:
+def test_latency_diagnosis_says_why_disk_writes_were_not_checked(has_times: bool, reason: str) -> None:
     suffixes = ("count", "sum") if has_times else ("count",)
     lines = [
         f'{TIMES}{p}timems_{each}{{request="Produce"}} 5' for p in ("total", "local") for each in suffixes

@@ -55,7 +55,7 @@ def test_measurements_from_before_a_system_sleep_blame_no_broker(monkeypatch: py
 
 
 @pytest.mark.parametrize(("times_ms", "gc_share", "recovers"), [(STALLING, 0, True), (FAST, 0.5, False)])
-def test_only_a_broker_stall_can_recover_while_the_metrics_endpoint_fails(
+def test_metrics_outage_lets_a_stall_warning_clear_but_not_a_gc_warning(
     monkeypatch: pytest.MonkeyPatch, times_ms: tuple[float, ...], gc_share: float, recovers: bool
 ) -> None:
     simulation = Simulation(monkeypatch)

@@ -101,7 +101,7 @@ def test_a_handshake_timeout_does_not_blame_the_credentials(step: ConnectStep) -
     assert "password" not in message
 
 
-def test_silent_plaintext_port_points_to_the_network_before_the_settings() -> None:
+def test_plaintext_timeout_advice_mentions_the_network_before_the_security_protocol() -> None:
     error = ConnectError("b:9092", ConnectStep.PROTOCOL, "no response within 10 s", FailureKind.TIMEOUT)
     message = with_advice(error)
     assert message.index("network") < message.index("security.protocol")

@@ -43,7 +43,7 @@ async def test_an_unreachable_zookeeper_is_reported_once_with_advice() -> None:
     assert message.count("refused") == 1
 
 
-async def test_a_zookeeper_acl_on_brokers_suggests_authentication() -> None:
+async def test_error_for_an_acl_protected_brokers_znode_suggests_zookeeper_authentication() -> None:
     tree = Tree()
     tree.cluster()
     tree.hidden.add("/brokers/ids")
@@ -99,7 +99,7 @@ async def test_a_broker_unregistered_by_ktui_is_not_shown_as_missing(tmp_path: P
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1]
 
 
-async def test_zookeeper_responses_do_not_refresh_a_kraft_cluster() -> None:
+async def test_zookeeper_responses_do_not_update_the_last_response_time_of_a_kraft_cluster() -> None:
     cluster = make_cluster(target("127.0.0.1:1", zookeeper="127.0.0.1:1"))
     assert cluster.zookeeper is not None
     cluster.zookeeper.heard_at = lambda: 7.0  # type: ignore[method-assign]

@@ -146,7 +146,7 @@ async def test_a_snapshot_timeout_names_the_missing_data(is_held: bool) -> None:
     }
 
 
-def test_unread_topics_are_not_treated_as_an_empty_list() -> None:
+def test_topics_that_failed_to_load_raise_an_error_instead_of_appearing_empty() -> None:
     whole = ClusterSnapshot(is_loaded=True)
     assert require_topics(whole) is whole
     late = ClusterSnapshot(faults=(ReadFailure("topics", "cluster", "time ran out", 1.0),))

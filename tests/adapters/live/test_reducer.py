@@ -117,7 +117,7 @@ def test_a_broker_that_leaves_is_missing_since_that_time() -> None:
     assert (back.state, back.since) == (BrokerState.UP, 300)
 
 
-def test_broker_seen_only_in_replica_lists_is_missing_without_a_host_or_start_time() -> None:
+def test_broker_seen_only_in_replica_lists_is_reported_missing_with_an_unknown_host() -> None:
     reducer = TimelineReducer()
     events = [
         BrokersChanged(stamp(), [broker(1), broker(2)]),
@@ -128,7 +128,7 @@ def test_broker_seen_only_in_replica_lists_is_missing_without_a_host_or_start_ti
     assert (missing.state, missing.since, missing.host) == (BrokerState.MISSING, None, None)
 
 
-def test_a_broker_found_missing_by_later_topics_has_no_start_time() -> None:
+def test_missing_broker_discovered_in_later_replica_lists_has_no_outage_start_time() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2)])])
     missing = reducer.apply([TopicsReplaced(stamp(200), [state("a")], is_complete=True)]).broker(3)
@@ -163,7 +163,7 @@ def test_problems_in_the_first_snapshot_have_no_start_time() -> None:
     assert reducer.snapshot.problem_since.get(("a", 0)) is None
 
 
-def test_learning_min_isr_does_not_start_a_problem() -> None:
+def test_problem_revealed_by_first_reading_min_isr_has_no_start_time() -> None:
     reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, isr=(1,)))], is_complete=True)])
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(1, leader=-1, isr=(1,))])])
@@ -211,7 +211,7 @@ def test_the_controller_is_shown_again_after_a_brief_absence() -> None:
     assert reducer.snapshot.controller.id == 2
 
 
-def test_reassignments_from_the_owning_metadata_source_are_not_overridden() -> None:
+def test_reassignments_from_zookeeper_are_not_overridden_by_broker_polls() -> None:
     reducer = loaded("a")
     moving = replace(state("a"), moving=(0,))
     reducer.apply([TopicsReplaced(stamp(source=ZK), [moving], is_complete=True)])
@@ -284,7 +284,7 @@ def test_an_unregistered_broker_without_replicas_is_removed() -> None:
     assert [(b.id, b.state) for b in after.brokers] == [(1, BrokerState.UP), (2, BrokerState.MISSING)]
 
 
-def test_forget_broker_removes_a_missing_broker() -> None:
+def test_missing_broker_can_be_removed_from_the_cluster_state_on_request() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2), broker(3)])])
     two = [BrokersChanged(stamp(200), [broker(1), broker(2)])]
@@ -293,7 +293,7 @@ def test_forget_broker_removes_a_missing_broker() -> None:
     assert [b.id for b in reducer.apply(two).brokers] == [1, 2]
 
 
-def test_a_broker_that_only_replica_lists_named_is_gone_with_its_last_replica() -> None:
+def test_broker_known_only_from_replica_lists_is_removed_with_its_last_replica() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2)])])
     reducer.apply([TopicsReplaced(stamp(), [state("a")], is_complete=True)])

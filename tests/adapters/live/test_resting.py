@@ -125,7 +125,7 @@ async def seconds_until(condition: Callable[[], bool], limit_s: float = 60) -> f
     ],
     ids=["hidden", "visible", "not-a-console", "own-pace"],
 )
-def test_only_hidden_idle_topics_are_polled_every_third_second(
+def test_only_off_screen_idle_topics_are_polled_less_often(
     monkeypatch: pytest.MonkeyPatch, name: str, rests: bool, pace: int, expected: tuple[int, int]
 ) -> None:
     console = Console(monkeypatch, rests=rests)

@@ -17,7 +17,7 @@ from tests.adapters.cluster.histories import history, picture
 
 
 @pytest.mark.parametrize("seed", range(5))
-async def test_snapshots_lack_only_the_unclean_elections_that_the_timeline_detects(seed: int) -> None:
+async def test_command_snapshots_equal_console_snapshots_except_for_unclean_elections(seed: int) -> None:
     maker, reducer = SnapshotPublisher(), TimelineReducer()
     for batch in history(seed):
         maker(batch)

@@ -199,7 +199,7 @@ def test_cluster_state_resyncs_back_off_after_repeated_failures(
         assert 60 <= run_virtual(an_hour(), monkeypatch) <= 70
 
 
-async def test_frozen_objects_do_not_accumulate_after_large_topic_changes() -> None:
+async def test_gc_freeze_count_does_not_grow_after_large_topic_changes() -> None:
     """Frozen objects are never collected, whichever thread created them."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
@@ -257,7 +257,7 @@ class Notes:
         self.told.append(picture)
 
 
-async def test_simultaneous_rates_share_a_cluster_state_and_listeners_get_all_updates() -> None:
+async def test_simultaneous_rate_updates_publish_one_cluster_state_but_all_reach_listeners() -> None:
     states: list[ClusterState] = []
     reported, notes = asyncio.Event(), Notes()
     sink = StatePublisher(lambda cluster_state: (states.append(cluster_state), reported.set())[0])
@@ -282,7 +282,7 @@ def test_cluster_totals_are_precomputed_before_the_state_is_published() -> None:
 
 
 @pytest.mark.parametrize(("is_console", "expected"), [(True, [2, 4]), (False, [1, 2, 3, 4])])
-def test_unchanged_rates_wait_at_most_one_tick_for_a_cluster_state_in_the_console(
+def test_console_publishes_unchanged_rates_only_on_every_second_update(
     monkeypatch: pytest.MonkeyPatch, is_console: bool, expected: list[int]
 ) -> None:
     revisions: list[int] = []

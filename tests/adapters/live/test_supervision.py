@@ -56,7 +56,7 @@ async def test_failing_metadata_source_is_reported_and_restarted(caplog: pytest.
     assert source.runs == 3
 
 
-async def test_a_failed_watch_is_restarted_without_blocking_brokers(
+async def test_crashed_group_poller_is_restarted_and_reported_as_a_non_blocking_failure(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     source = FailingSource(ZeroDivisionError("a bug"))

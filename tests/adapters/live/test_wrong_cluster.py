@@ -133,7 +133,7 @@ def test_cluster_id_mismatch_is_a_critical_problem_until_the_address_is_correcte
 
 
 @pytest.mark.parametrize("expected", [None, "A"])
-def test_the_console_switches_clusters_only_on_request_and_locks_changes(
+def test_console_switches_to_a_replacement_cluster_on_request_and_becomes_read_only(
     forward: SwitchableForward, other: Foreign, expected: str | None
 ) -> None:
     with Live(replace(target(forward.address), expect_cluster_id=expected)) as live:
@@ -148,7 +148,7 @@ def test_the_console_switches_clusters_only_on_request_and_locks_changes(
             live.wait(lambda snapshot: snapshot.cluster_id == "B" and not snapshot.reaches_other_cluster)
 
 
-async def test_an_unattended_reader_follows_a_replaced_cluster(
+async def test_connection_with_follows_replacement_switches_to_the_new_cluster_id(
     forward: SwitchableForward, other: Foreign
 ) -> None:
     async with open_cluster(target(forward.address), follows_replacement=True) as cluster:

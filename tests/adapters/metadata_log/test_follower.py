@@ -52,7 +52,7 @@ def of(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
     return [event for event in events if isinstance(event, kind)]
 
 
-async def test_short_metadata_log_is_read_from_the_start_and_published_complete() -> None:
+async def test_loading_a_short_metadata_log_publishes_all_topics_and_the_controller() -> None:
     following = Following(sample_log_batches())
     await following.load()
     (event,) = of(following.told, TopicsReplaced)
@@ -140,7 +140,7 @@ async def test_metadata_log_follower_skips_an_address_taken_over_by_another_clus
     assert event.controller.endpoint == "quorum:2"
 
 
-async def test_metadata_snapshot_is_read_in_slices_that_end_anywhere() -> None:
+async def test_metadata_snapshot_is_loaded_whatever_the_fetch_chunk_size() -> None:
     records = [topic(), *(partition(index) for index in range(50))]
     for size in (7, 61, 1000, 100_000):
         quorum = Quorum(slice_bytes=size)

@@ -293,7 +293,7 @@ def test_a_metadata_transaction_applies_at_its_end_unless_aborted() -> None:
     assert only(log.append(change(isr=[1])), TopicsReplaced).topics[0].name == "orders"
 
 
-def test_unknown_metadata_records_are_counted_and_critical_ones_make_the_state_inexact() -> None:
+def test_only_critical_unknown_metadata_records_mark_the_metadata_image_as_inexact() -> None:
     log = Log()
     log.raw(batch_bytes([b"\x01\x63\x00\x00", b"\x01\x63\x00\x00"], log.next), 2)
     assert log.image.state.unreadable == {(99, 0): 2}
@@ -309,7 +309,7 @@ def test_metadata_log_changes_to_unknown_topics_are_counted() -> None:
     assert log.image.state.topics.strays == 2
 
 
-def test_newer_metadata_snapshot_is_published_as_a_difference() -> None:
+def test_newer_metadata_snapshot_emits_events_only_for_what_changed() -> None:
     older = Log()
     older.append(topic(), partition(), topic("gone", OTHER), partition(topic_id=OTHER), broker(1))
     older.append(topic("same", b"s" * 16), partition(topic_id=b"s" * 16))

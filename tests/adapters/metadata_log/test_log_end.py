@@ -57,7 +57,9 @@ def test_metadata_log_divergence_drops_uncommitted_batches() -> None:
 
 
 @pytest.mark.parametrize(("end_offset", "epoch"), [(2, 1), (9, 0)])
-def test_divergence_below_applied_batches_means_a_different_metadata_log(end_offset: int, epoch: int) -> None:
+def test_metadata_log_cannot_be_truncated_below_batches_that_were_already_applied(
+    end_offset: int, epoch: int
+) -> None:
     tail = LogTail(0, 0)
     tail.read(batch(0, 4))
     tail.pop_committed(4)

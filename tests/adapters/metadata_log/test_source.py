@@ -178,7 +178,7 @@ async def test_unreadable_metadata_log_is_reloaded_only_on_upgrade_or_refresh(mo
         await until(lambda: len(quorum.sent) > request_count)
 
 
-async def test_static_broker_defaults_apply_beneath_the_metadata_log_configs() -> None:
+async def test_topics_without_metadata_log_configs_use_the_static_broker_defaults() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)

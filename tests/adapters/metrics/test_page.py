@@ -121,7 +121,7 @@ def test_summed_metric_is_omitted_if_any_part_is_unknown() -> None:
     assert not [series for series in found if "sum_lag" in series or "lag_seconds" in series]
 
 
-def test_an_uncommitted_partition_is_minus_one_only_for_kafka_exporter_and_not_summed() -> None:
+def test_partition_without_a_commit_is_exported_as_minus_one_and_left_out_of_summed_lag() -> None:
     new = detail("billing", part(0, 60, 100), part(1, None, 50))
     found = read(page(new))
     assert [series for series, value in found.items() if value == -1 and "billing" in series] == [

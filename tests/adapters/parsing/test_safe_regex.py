@@ -29,7 +29,7 @@ def test_a_runaway_regex_search_times_out(expression: str, text: str) -> None:
         ("|".join(rf"team{number}\..*" for number in range(200)), "orders"),
     ],
 )
-def test_patterns_that_backtrack_catastrophically_in_re_return_a_result(expression: str, text: str) -> None:
+def test_safe_search_finishes_on_patterns_with_catastrophic_backtracking(expression: str, text: str) -> None:
     assert not safe_search(re.compile(expression), text)
 
 
@@ -39,7 +39,7 @@ def test_an_unambiguous_regex_searches_text_of_any_length() -> None:
     assert not safe_search(re.compile(".*refused"), text)
 
 
-def test_safe_search_agrees_with_re_on_random_patterns() -> None:
+def test_safe_search_gives_the_same_result_as_python_re_on_random_patterns() -> None:
     chosen = random.Random(4)
     pieces = [
         ".*", ".*?", ".+", "a", "b+", "(a|bc)*", "[^a]", r"\w", r"\.", "c?", "^", "$", "|", "(?:ab){2}", r"\b", " ",

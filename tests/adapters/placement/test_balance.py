@@ -87,7 +87,7 @@ def test_unreachable_balance_goal_is_reported_with_its_cause(
     assert re.search(why, plan.why or "")
 
 
-def test_reachable_balance_goal_reports_no_cause_and_peak_usage_counts_all_incoming_replicas() -> None:
+def test_reachable_balance_goal_is_planned_without_warnings() -> None:
     plan = plan_balance(NEW_BROKER, EVEN)
     assert (plan.reachable, plan.why, plan.notes) == (True, None, ())
     swap = plan_balance(parse("7@1 5@1 6@2 2@2", 2), EVEN)
@@ -111,7 +111,7 @@ def test_balance_planner_relieves_a_disk_above_the_limit_when_it_cannot_relieve_
     assert not plan_balance(applied(layout, plan), EVEN).moves
 
 
-def test_broker_that_stays_unbalanced_is_reported_and_a_disk_usage_goal_relieves_it() -> None:
+def test_balance_plan_reports_a_broker_that_it_leaves_above_the_mean() -> None:
     layout = parse("800@1 300@2 200@2 100@2", 4)
     plan = plan_balance(layout, EVEN)
     assert not plan.moves

@@ -31,6 +31,6 @@ def test_cordoned_and_offline_log_directories_receive_no_replicas() -> None:
     assert (room.largest, room.take(1)) == (85, "/open")
 
 
-def test_incoming_replicas_reserve_disk_space_and_unknown_disks_have_no_limit() -> None:
+def test_incoming_replicas_reduce_the_free_space_of_a_disk_of_known_size() -> None:
     assert DiskRoom((disk(100, 10),), 0.85, arriving_bytes=30).largest == 45
     assert DiskRoom((LogDirUsage("/data", None, None, None),), 0.85).fits(10**15)

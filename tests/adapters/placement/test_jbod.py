@@ -30,7 +30,7 @@ def broker(number: int, *directories: tuple[int, int]) -> BrokerLayout:
         pytest.param([(300, 600), (300, 200)], None, id="compressed"),
     ],
 )
-def test_jbod_broker_capacity_is_either_correct_or_unknown(
+def test_jbod_capacity_is_inferred_from_log_directories_or_unknown_if_ambiguous(
     directories: list[tuple[int, int]], capacity: int | None
 ) -> None:
     plan = plan_balance(ClusterLayout((broker(1, *directories),), ()), BalanceGoal(below=0.8))

@@ -39,7 +39,7 @@ def check_safety(layout: ClusterLayout, plan: PlacementPlan, limit: float) -> No
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_balance_plan_is_safe_on_disks_that_are_nearly_full(seed: int) -> None:
+def test_balance_plan_keeps_the_disk_limit_and_rack_spread_on_nearly_full_disks(seed: int) -> None:
     layout, random = layout_for(seed, fullness=0.95), Random(seed)
     targets = frozenset(random.sample(range(1, 5), random.choice((0, 0, 2))))
     goal = BalanceGoal(random.choice((None, 0.8)), random.choice((0.6, 0.85)), targets)
@@ -63,7 +63,7 @@ def test_balance_plan_is_deterministic_and_a_second_run_moves_nothing(seed: int)
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_broker_drain_and_a_new_replication_factor_are_safe(seed: int) -> None:
+def test_drain_and_replication_factor_plans_stay_within_the_disk_limit(seed: int) -> None:
     layout = layout_for(seed, fullness=0.1)
     plan = plan_drain(layout, 1)
     check_safety(layout, plan, 0.85)

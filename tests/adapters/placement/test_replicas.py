@@ -71,7 +71,7 @@ def test_broker_drain_without_disk_space_is_refused_until_the_disk_limit_is_rais
     assert afters(plan_drain(layout, 1, limit=0.9)) == [(2,)]
 
 
-def test_on_full_disks_only_new_replicas_need_a_higher_disk_limit() -> None:
+def test_full_disks_block_adding_replicas_but_not_removing_them() -> None:
     layout = parse("45@1,2 45@2,3 45@3,1 1@1", 3, 100)
     assert after_bytes(plan_replication_factor(layout, 1, limit=0.01)) == [46, 45, 45]
     for plan in (partial(plan_replication_factor, layout, 2), partial(plan_drain, layout, 1, {("t", 3)})):
@@ -110,7 +110,7 @@ def test_a_broker_of_unknown_size_is_not_treated_as_empty() -> None:
     assert afters(plan_drain(unreadable(parse("10@1 500@2", 3), 3), 1)) == [(2,)]
 
 
-def test_a_dead_broker_is_drained_by_the_sizes_of_the_other_replicas() -> None:
+def test_draining_a_dead_broker_takes_partition_sizes_from_the_other_replicas() -> None:
     layout = with_broker(parse("50@1,2 9@1 100@3", 4), 1, is_up=False, directories=(), stored_bytes=None)
     plan = plan_drain(with_partition(layout, 1, size=None, state=PartitionState.OFFLINE), 1)
     assert afters(plan)[0] == (4, 2)
@@ -132,7 +132,7 @@ def test_placement_plan_with_too_few_or_unknown_brokers_is_rejected() -> None:
             plan_replication_factor(OFF_3, factor)
 
 
-def test_new_replicas_go_to_other_racks_and_three_over_two_racks_is_no_error() -> None:
+def test_raising_the_replication_factor_spreads_new_replicas_across_racks() -> None:
     assert afters(plan_replication_factor(parse("5@1 9@3,4", 4, racks="aabb"), 2)) == [(1, 3)]
     (after,) = afters(plan_replication_factor(parse("5@1", 4, racks="aabb"), 3))
     assert (after[0], sorted(Counter("aabb"[broker - 1] for broker in after).values())) == (1, [1, 2])
@@ -149,7 +149,7 @@ def test_new_replicas_go_to_other_racks_and_three_over_two_racks_is_no_error() -
     ],
     ids=["crowded rack", "leader stays", "out of sync", "dead leader", "last in sync"],
 )
-def test_replica_removal_prefers_out_of_sync_dead_and_crowded_rack_replicas(
+def test_replicas_that_are_out_of_sync_dead_or_in_a_shared_rack_are_removed_first(
     isr: Replicas, is_up: bool, factor: int, left: Replicas
 ) -> None:
     layout = with_broker(with_partition(parse("5@1,2,3", 3, racks="aab"), 0, isr=isr), 1, is_up=is_up)

@@ -85,7 +85,7 @@ async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyP
     connect.assert_not_called()
 
 
-def test_cluster_list_shows_the_advertised_address_until_one_broker_is_reachable(
+def test_cluster_list_reports_an_unreachable_advertised_address_until_a_broker_responds(
     server: Foreign, knowing: Knowing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The new address alone must trigger a probe: the one that a refresh starts can still use the old address.

@@ -44,7 +44,7 @@ async def connected_poller(
     return poller, events
 
 
-async def test_broker_poll_recovery_keeps_the_connection_that_responded(
+async def test_broker_poll_does_not_authenticate_again_after_recovering_from_a_failure(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def fail(_: Link) -> ClusterDescription:
@@ -63,7 +63,7 @@ async def test_broker_poll_recovery_keeps_the_connection_that_responded(
 
 
 @pytest.mark.parametrize("count", [1, 3])
-async def test_hung_logins_are_not_reported_as_a_cluster_outage(
+async def test_hung_authentication_is_not_reported_as_a_cluster_outage(
     monkeypatch: pytest.MonkeyPatch, count: int
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)

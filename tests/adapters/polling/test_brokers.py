@@ -117,7 +117,7 @@ async def test_a_broker_that_refuses_connections_is_missing_when_no_controller_c
     assert shared.up == [1, 2, 3]
 
 
-async def test_a_broker_that_the_restored_quorum_does_not_fence_is_up_again(
+async def test_unreachable_but_unfenced_broker_counts_as_up_once_the_quorum_is_back(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Broker 2 is alive, but its advertised address refuses our connections, as with a missing port-forward."""
@@ -224,7 +224,7 @@ async def test_other_pollers_are_notified_once_when_the_network_returns(
         ("cluster", "zk", [1, 2, 3]),
     ],
 )
-async def test_a_refusing_broker_is_missing_while_zookeeper_cannot_be_verified(
+async def test_broker_that_refuses_connections_is_missing_while_zookeeper_may_be_down(
     monkeypatch: pytest.MonkeyPatch, failed_at: str | None, zookeeper: str | None, up: list[int]
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:

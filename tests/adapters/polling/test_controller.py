@@ -204,7 +204,9 @@ async def test_failed_quorum_poll_does_not_count_as_a_response(voices: QuorumNod
     assert room.heard_at is None
 
 
-async def test_a_pending_quorum_request_is_not_repeated_and_is_used_later(voices: QuorumNodes) -> None:
+async def test_slow_quorum_request_is_awaited_across_polls_instead_of_being_resent(
+    voices: QuorumNodes,
+) -> None:
     room, events = state(brokers=[1])
     question = ControllerPoller(room)
     held = asyncio.Event()
@@ -300,7 +302,7 @@ async def test_controller_stays_excluded_until_it_reports_the_expected_cluster_i
     assert bool(question.foreign) == bool(room.fault_locations("controllers")) == is_foreign
 
 
-async def test_mismatch_at_a_quorum_leader_address_ends_when_another_controller_leads(
+async def test_cluster_id_mismatch_of_a_quorum_leader_is_cleared_when_another_controller_leads(
     voices: QuorumNodes,
 ) -> None:
     room, _ = state()

@@ -99,7 +99,7 @@ def test_unresponsive_broker_is_not_reported_as_cut_off_from_the_quorum(brokers:
     assert not any(brokers.reported(lambda at: STALE_3))
 
 
-def test_server_that_lists_no_quorum_observers_is_tested_once_and_not_reported_as_cut_off(
+def test_broker_missing_from_the_observers_is_not_cut_off_if_it_can_forward_requests(
     brokers: Brokers,
 ) -> None:
     brokers.forwards = True

@@ -132,7 +132,7 @@ async def test_probed_controllers_are_sorted_by_id(controllers: Controllers) -> 
     assert list(last_probes(events)) == [9, 10, 11]
 
 
-async def test_unchanged_controller_probes_are_published_once_and_a_recovery_gets_a_timestamp(
+async def test_controller_probe_results_are_published_only_when_they_change(
     controllers: Controllers,
 ) -> None:
     room, events = state()
@@ -240,7 +240,9 @@ def test_controller_probe_timeout_reason_omits_the_duration(seconds: str) -> Non
     )
 
 
-async def test_voter_that_the_quorum_leader_lost_is_also_probed(controllers: Controllers) -> None:
+async def test_controllers_are_probed_when_the_quorum_leader_has_not_heard_from_a_voter(
+    controllers: Controllers,
+) -> None:
     question = EachControllerPoller(state()[0])
     first, second, third = quorum_response().quorum.voters
     unheard = replace(second, log_end_offset=None, lag_records=None, caught_up_age_s=None)
@@ -265,7 +267,7 @@ async def test_lost_quorum_majority_is_reported_only_with_evidence(
     assert shared.has_majority is has_majority
 
 
-async def test_a_voter_with_a_new_disk_makes_no_majority_after_the_leader_is_gone(
+async def test_voter_with_a_replaced_disk_does_not_count_toward_the_majority(
     controllers: Controllers,
 ) -> None:
     quorum = replaced_voter().quorum
@@ -283,7 +285,7 @@ async def test_a_voter_with_a_new_disk_makes_no_majority_after_the_leader_is_gon
 
 
 @pytest.mark.parametrize(("fetch_age_s", "queries"), [(60.0, 1), (0.25, 2), (None, 2)])
-async def test_silent_voter_is_queried_once_if_the_leader_does_not_hear_from_it_either(
+async def test_unresponsive_voter_is_not_retried_if_it_also_stopped_fetching_from_the_leader(
     controllers: Controllers, fetch_age_s: float | None, queries: int
 ) -> None:
     poll_state, events = state()

@@ -165,7 +165,7 @@ async def test_hidden_topics_are_counted_when_topics_load_before_brokers(
         ),
     ],
 )
-async def test_an_empty_topic_list_is_not_proof_of_no_topics(
+async def test_empty_topic_list_is_trusted_only_if_log_dirs_show_no_hidden_topics(
     monkeypatch: pytest.MonkeyPatch, there: set[str], disks: AdapterError | None, reason: str | None
 ) -> None:
     """Describe on the cluster does not grant Describe on any topic."""

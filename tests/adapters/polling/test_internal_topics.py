@@ -48,7 +48,7 @@ def target_of(server: Foreign) -> ConnectionConfig:
         pytest.param("3", ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, False, id="enough brokers"),
     ],
 )
-async def test_status_reports_an_internal_topic_problem_only_when_it_is_proven(
+async def test_status_is_critical_if_there_are_too_few_brokers_to_create_the_offsets_topic(
     server: Foreign, capsys: pytest.CaptureFixture[str], factor: str, error: int, is_problem: bool
 ) -> None:
     server.configs["offsets.topic.replication.factor"], server.topic_errors[OFFSETS] = factor, error

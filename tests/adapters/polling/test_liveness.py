@@ -34,7 +34,9 @@ class Brokers:
     [(TIMEOUT, 2, {2}), (REFUSED, 0, {2}), (TIMEOUT, 0, set()), (REJECTED, 0, set()), (None, 2, set())],
     ids=["hung", "dead", "slow-link-or-pause", "rejected-login", "one-timeout"],
 )
-async def test_broker_counts_as_unresponsive_until_it_responds(monkeypatch, error, silence_s, silent) -> None:
+async def test_hung_or_dead_broker_is_marked_unresponsive_and_cleared_when_it_responds(
+    monkeypatch, error, silence_s, silent
+) -> None:
     brokers = Brokers(monkeypatch, error, silence_s)
     for _ in range(4 * ROUTINE_EVERY):
         await brokers.poller.poll()

@@ -61,7 +61,7 @@ async def test_poller_failure_is_reported_again_when_it_becomes_urgent() -> None
     assert events.reasons("certificate") == ["ends in 7 days"] * 2
 
 
-async def test_poller_failures_are_cleared_for_all_but_the_listed_brokers() -> None:
+async def test_clear_faults_except_keeps_only_the_failures_of_the_given_brokers() -> None:
     room, events = state()
     room.set_fault("log dirs", "broker 1", "no answer")
     room.set_fault("log dirs", "broker 2", "no answer")

@@ -57,18 +57,18 @@ def test_release_detection_allows_a_newer_release_to_remove_old_apis_and_version
 
 
 @pytest.mark.parametrize("release", ["3.0", "3.1", "3.2"])
-def test_release_detection_handles_an_early_combined_node_without_describe_quorum(release: str) -> None:
+def test_release_is_detected_for_an_early_combined_node_without_describe_quorum(release: str) -> None:
     """This was observed on Kafka 3.2.3 (KAFKA-13228)."""
     assert infer_release(without(ranges(release, "broker"), 55)) == release
     assert infer_release(without(ranges(release, "broker"), 55, 27)) == KAFKA_COMPATIBLE
 
 
-def test_release_detection_handles_an_old_message_format_that_hides_the_transaction_apis() -> None:
+def test_release_is_detected_when_an_old_message_format_hides_the_transaction_apis() -> None:
     assert infer_release(without(ranges("3.9", "zookeeper"), 22, 24, 25, 26, 27, 28)) == "3.9"
 
 
 @pytest.mark.parametrize(("broker", "controller"), [("3.9", "3.3"), ("4.0", "3.7"), ("4.4", "3.9")])
-def test_release_detection_handles_forwarded_apis_limited_by_an_older_controller(
+def test_broker_release_is_detected_when_an_older_controller_limits_the_forwarded_apis(
     broker: str, controller: str
 ) -> None:
     forwarded = ranges("4.4", "controller").keys() - {1, 17, 18, 32, 36, 60}
@@ -94,7 +94,7 @@ def test_release_detection_reports_no_kafka_release_for_other_servers(
     assert infer_release(offered) == KAFKA_COMPATIBLE
 
 
-def test_release_detection_classifies_old_nodes_and_empty_api_lists() -> None:
+def test_release_is_before_2_4_for_old_apis_and_unknown_for_an_empty_api_list() -> None:
     assert (
         infer_release({0: VersionRange(0, 7), 3: VersionRange(0, 8), 4: VersionRange(0, 2)}) == "before 2.4"
     )

@@ -98,7 +98,7 @@ async def test_zookeeper_mode_brokers_get_small_describe_configs_batches(broker:
     assert [len(batch) for batch in broker.asked] == [ZOOKEEPER_BATCH] * 2
 
 
-async def test_withheld_config_request_ends_the_poll_and_leaves_its_topics_due(
+async def test_config_request_that_was_not_sent_ends_the_poll_and_leaves_its_topics_pending(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     attempts = []
@@ -130,7 +130,9 @@ async def test_a_command_reads_only_min_isr_of_under_replicated_topics(broker: B
     assert broker.keys == {("min.insync.replicas",)}
 
 
-async def test_command_reads_the_configs_of_every_topic_where_min_isr_is_strict(broker: Broker) -> None:
+async def test_command_reads_the_configs_of_all_topics_if_a_broker_is_older_than_kafka_3_7(
+    broker: Broker,
+) -> None:
     """Kafka before 3.7 refuses writes where there are fewer replicas than min.insync.replicas, all in sync or not."""
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
@@ -258,7 +260,7 @@ async def test_a_topic_removed_during_a_request_is_reread_only_if_recreated(
     ("mode", "zookeeper", "reread"),
     [(Mode.ZOOKEEPER, None, [["a"]]), (Mode.ZOOKEEPER, "zk", []), (Mode.KRAFT, None, [])],
 )
-async def test_one_topic_is_reread_as_evidence_that_zookeeper_is_up(
+async def test_config_of_one_topic_is_reread_to_verify_that_zookeeper_is_up(
     broker: Broker,
     monkeypatch: pytest.MonkeyPatch,
     mode: Mode,

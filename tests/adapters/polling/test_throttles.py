@@ -80,7 +80,9 @@ def test_reassignments_are_taken_from_the_metadata_log_when_it_is_live() -> None
         assert room.is_moving is is_moving
 
 
-async def test_reassignments_that_cannot_be_listed_may_be_running(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_reassignments_are_assumed_to_be_running_if_they_cannot_be_listed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def no_answer(_: object) -> None:
         raise NoResponseError("busy")
 

@@ -18,7 +18,9 @@ TOPICS = 200
 
 
 @pytest.mark.parametrize("names_come_first", [True, False])
-async def test_topic_poller_publishes_topic_names_early_on_request(names_come_first: bool) -> None:
+async def test_topic_poller_can_publish_topic_names_in_batches_while_it_parses_metadata(
+    names_come_first: bool,
+) -> None:
     room, events = state()
     heard: list[Collection[str]] = []
 

@@ -55,7 +55,9 @@ class Console:
         return [topic.name for topic in self.reducer.snapshot.topics]
 
 
-async def test_topics_are_kept_when_the_log_was_briefly_live(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_polled_topics_are_kept_after_the_metadata_log_was_briefly_live(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     console = Console(monkeypatch)
     assert await console.shown() == ["orders"]
     console.log_is_live()
@@ -63,7 +65,7 @@ async def test_topics_are_kept_when_the_log_was_briefly_live(monkeypatch: pytest
     assert await console.shown() == ["orders"]
 
 
-async def test_topics_are_kept_when_the_log_was_briefly_live_during_a_poll(
+async def test_polled_topics_are_kept_if_the_metadata_log_was_briefly_live_during_the_poll(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     console = Console(monkeypatch)

@@ -82,7 +82,7 @@ async def polled(stub: Stub) -> AsyncIterator[Told]:
         await pool.close()
 
 
-async def test_polling_stays_within_the_traffic_limit_and_vital_requests_stay_on_time() -> None:
+async def test_polling_stays_within_the_traffic_limit_without_starving_the_broker_poll() -> None:
     stub = Busy()
     async with running(stub), polled(stub):
         began = time.monotonic()

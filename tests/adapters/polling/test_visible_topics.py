@@ -79,7 +79,7 @@ async def test_visible_topics_are_published_when_they_change(monkeypatch: pytest
     assert await harness.see(leader=2) == 1
 
 
-async def test_visible_topics_are_republished_after_a_differing_full_poll(
+async def test_on_screen_topic_is_published_again_after_a_full_poll_overwrote_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     harness = Harness(monkeypatch)
@@ -97,7 +97,7 @@ ALL = (topic("orders", 3), topic("other", 3))
     [T("orders", error=3, id=None), topic("orders", 3, isr=(1,))],
     ids=["not heard of yet", "short ISR"],
 )
-async def test_visible_topic_state_is_replaced_once_the_topic_leaves_the_screen(
+async def test_full_poll_corrects_the_state_of_a_topic_that_has_left_the_screen(
     monkeypatch: pytest.MonkeyPatch, said: T
 ) -> None:
     """The full Metadata response is unchanged, and would not be published by itself."""

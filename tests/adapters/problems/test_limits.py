@@ -44,7 +44,9 @@ def test_ignoring_a_problem_kind_ignores_all_of_its_problems() -> None:
 
 
 @pytest.mark.parametrize(("kind", "in_sync"), [("one-copy", (1,)), ("under-replicated", (1, 2))])
-def test_ignored_problems_are_not_counted_in_the_summary_problem(kind: str, in_sync: tuple[int, ...]) -> None:
+def test_ignored_problems_are_left_out_of_the_count_of_further_problems(
+    kind: str, in_sync: tuple[int, ...]
+) -> None:
     replicas = (1, 2, 3) if len(in_sync) > 1 else in_sync
     names = [f"{prefix}-{number:03}" for prefix in ("audit", "test") for number in range(60)]
     seen = kraft([topic(name, [partition(0, replicas, isr=in_sync)]) for name in names])

@@ -65,7 +65,7 @@ def test_problems_sort_by_severity_then_by_affected_partitions():
     assert [problem.about.broker for problem in view.problems] == [2, 1, None]
 
 
-def test_a_problem_without_a_start_time_uses_first_seen_as_a_lower_bound():
+def test_problem_without_a_start_time_is_dated_from_when_it_was_first_seen():
     book = ProblemTracker()
     unseen = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
     first = book.take([unseen], (), now=10.0)

@@ -78,7 +78,7 @@ def test_reset_or_stale_broker_counters_are_not_used() -> None:
     assert cluster.store.exact.snapshot(cluster.clock + MAX_AGE_S + 1) == {}
 
 
-def test_traffic_of_ktui_itself_is_a_five_second_mean() -> None:
+def test_own_traffic_of_ktui_is_averaged_over_five_seconds() -> None:
     meter = TrafficMeter()
     assert meter.update(0, 0, 100.0) is None
     for second in range(1, 20):

@@ -33,14 +33,14 @@ def test_coarse_rate_history_points_are_means_of_the_fine_points() -> None:
     assert frames.snapshot()[1][-1].at == 1e9 + 600
 
 
-def test_each_rate_history_tier_keeps_at_most_its_point_limit() -> None:
+def test_rate_history_keeps_a_limited_number_of_points_per_resolution() -> None:
     frames = FrameHistory((HistoryTier(1, 3), HistoryTier(10, 4), HistoryTier(30, 5)))
     for second in range(2000):
         pushed(frames, second, [1.0], (3, 4, 5))
     assert [len(kept) for kept in frames.snapshot()] == [3, 4, 5]
 
 
-def test_rate_history_mean_is_known_when_half_of_its_samples_are() -> None:
+def test_downsampled_rate_is_unknown_if_more_than_half_of_its_samples_are_missing() -> None:
     frames = FrameHistory()
     for second in range(21):
         pushed(frames, second, [8.0 if second % 10 < 5 else nan, 8.0 if second % 10 < 4 else nan])
@@ -66,7 +66,7 @@ def test_backfilling_rate_history_leaves_other_points_unchanged() -> None:
     assert tier(frames, 0, slot=3) == [None] * 5 + [2.0]
 
 
-def test_clearing_a_rate_series_clears_it_in_every_history_tier() -> None:
+def test_clearing_a_rate_series_clears_its_history_at_every_resolution() -> None:
     frames = FrameHistory()
     for second in range(12):
         pushed(frames, second, [1.0, 2.0])
@@ -75,7 +75,7 @@ def test_clearing_a_rate_series_clears_it_in_every_history_tier() -> None:
     assert set(tier(frames, 0, slot=1)) == {2.0}
 
 
-def test_coarsest_rate_history_tier_shrinks_first_when_memory_is_short() -> None:
+def test_coarsest_rate_history_is_shortened_first_when_memory_is_low() -> None:
     a_slot = 4
     assert tier_limits(TIERS, 1000, 32_000_000) == (300, 360, 288)
     assert tier_limits(TIERS, 1000, 1000 * a_slot * 700) == (300, 360, 40)
@@ -84,7 +84,7 @@ def test_coarsest_rate_history_tier_shrinks_first_when_memory_is_short() -> None
     assert tier_limits(TIERS, 10**9, 0) == (1, 0, 0)
 
 
-def test_reduced_rate_history_tier_limits_are_applied() -> None:
+def test_rate_history_is_trimmed_to_the_reduced_point_limit_of_each_resolution() -> None:
     frames = FrameHistory()
     for second in range(40):
         pushed(frames, second, [1.0], (20, 2, 0))

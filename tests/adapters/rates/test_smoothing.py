@@ -21,13 +21,15 @@ def test_the_smoothed_rate_is_the_mean_of_the_last_five_seconds() -> None:
     ("before", "after"),
     [(10, 0), (1000, 0), (1000, 2000), (1000, 400), (0, 10), (0, 20_000), (20_000, 9_000)],
 )
-def test_smoothed_rate_shows_a_step_change_with_the_first_whole_sample(before: float, after: float) -> None:
+def test_smoothed_rate_follows_a_large_step_change_within_one_full_sample(
+    before: float, after: float
+) -> None:
     assert shown(*[before] * 9, after).value == after
     between = before + 0.6 * (after - before)
     assert shown(*[before] * 9, between, after).value == pytest.approx(after, rel=0.35, abs=0.1)
 
 
-def test_small_rate_change_moves_the_smoothed_mean() -> None:
+def test_small_rate_change_is_averaged_into_the_smoothed_rate() -> None:
     assert shown(*[1000] * 9, 1400).value == 1080
 
 

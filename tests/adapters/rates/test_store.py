@@ -153,7 +153,7 @@ def test_idle_topics_have_a_zero_rate_until_marked_unknown() -> None:
     assert cluster.tick({}).spark("t", 3) == (0, None, 0)
 
 
-def test_traffic_on_an_idle_topic_is_spread_since_its_last_sample() -> None:
+def test_new_records_on_an_idle_topic_are_averaged_over_the_time_since_its_last_sample() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20, 20)
     track = cluster.tracks.pop("t")
@@ -170,7 +170,7 @@ def test_traffic_on_an_idle_topic_is_spread_since_its_last_sample() -> None:
     assert view.spark("t", 13) == (10, 0, *(pytest.approx(10.0),) * 11)
 
 
-def test_reused_slot_has_no_rate_history_of_the_deleted_topic() -> None:
+def test_new_topic_does_not_inherit_the_rate_history_of_a_deleted_topic() -> None:
     cluster = Cluster(topic("a"))
     cluster.ticks("a", 0, 10, 20)
     del cluster.tracks["a"]
@@ -217,7 +217,7 @@ def test_rate_history_is_shortened_to_fit_memory_and_reports_it() -> None:
     assert Cluster(topic()).ticks("t", 0, 1).shortened is None
 
 
-def test_rate_histories_use_the_resolution_of_their_span_and_a_finer_one_at_the_end() -> None:
+def test_longer_rate_history_is_coarser_but_still_ends_at_the_latest_sample() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", *range(0, 4000, 10))
     minute = view.history("t", 60)
@@ -284,7 +284,7 @@ def test_topic_stop_time_is_not_placed_before_a_period_of_missing_samples() -> N
     assert stop.at >= gap_end
 
 
-def test_rate_snapshots_differ_until_the_last_traffic_has_left_the_chart() -> None:
+def test_idle_rate_snapshots_count_as_unchanged_only_once_the_chart_shows_no_traffic() -> None:
     cluster = Cluster(topic())
     before = cluster.ticks("t", 0, *[10] * 100)
     assert not cluster.ticks("t", 10).is_like(before)

@@ -51,7 +51,7 @@ def test_recording_codec_refuses_a_type_without_an_encoding() -> None:
         to_plain(Sly(b""))
 
 
-def test_recording_codec_writes_replica_sets_as_values() -> None:
+def test_recording_codec_stores_replica_sets_as_broker_ids() -> None:
     tables = [table(2, isr=(3, 1)), b"", table(1, isr=()), table(70, isr=(9, 8, 7))]
     written = to_portable(tables)
     assert sorted(written.sets) == sorted([[1, 2, 3], [3, 1], [9, 8, 7], []])

@@ -94,7 +94,9 @@ def isr(snapshot: ClusterSnapshot, name: str = "orders") -> tuple[int, ...]:
 
 
 @pytest.mark.parametrize("place", ["itself", "the folder around it"])
-def test_a_metadata_log_is_replayed_at_any_time(folder: LogDirectory, place: str) -> None:
+def test_metadata_log_replay_restores_the_cluster_state_at_any_seek_time(
+    folder: LogDirectory, place: str
+) -> None:
     (folder.path.parent / "meta.properties").write_text("version=1\ncluster.id=abc\n")
     player = Player(MetadataLogTape(folder.path if place == "itself" else folder.path.parent))
     assert (player.snapshot.cluster_id, player.snapshot.mode) == ("abc", Mode.KRAFT)
@@ -152,7 +154,9 @@ def test_replay_starts_at_the_oldest_checkpoint_if_the_metadata_log_start_is_gon
     assert len(player.snapshot.topics) == 2
 
 
-def test_checkpoints_are_chapters_with_the_same_state_as_the_metadata_log(folder: LogDirectory) -> None:
+def test_replay_from_a_metadata_checkpoint_gives_the_same_state_as_from_the_log_start(
+    folder: LogDirectory,
+) -> None:
     tape = MetadataLogTape(folder.path)
     assert tape.chapter_at(folder.at) == BEGAN + 40
     from_there = next(iter(tape.steps(BEGAN + 40)))

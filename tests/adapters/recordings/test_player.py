@@ -66,7 +66,9 @@ def test_replay_seek_is_clamped_to_the_recording(studio: Studio, player: Player)
     assert not player.step()
 
 
-def test_replay_play_until_stops_at_the_given_time(studio: Studio, player: Player) -> None:
+def test_playing_a_replay_up_to_a_given_time_shows_the_state_at_that_time(
+    studio: Studio, player: Player
+) -> None:
     at, lived = studio.lived[10]
     player.play_until(at + 0.1)
     assert (player.at, picture(player.snapshot)) == (at + 0.1, lived)

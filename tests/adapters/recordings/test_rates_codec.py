@@ -151,7 +151,7 @@ def test_corrupt_recorded_rates_raise_only_protocol_errors() -> None:
             continue
 
 
-def test_rate_lower_bounds_are_replayed_and_are_unknown_to_an_older_reader() -> None:
+def test_rate_lower_bounds_are_replayed_or_unknown_if_the_recording_lacks_them() -> None:
     cluster = Cluster(topic("t", (1, 2)))
     recorded = Recorded(cluster)
     for second in range(15):

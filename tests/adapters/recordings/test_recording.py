@@ -80,7 +80,9 @@ def test_a_replay_matches_the_live_session(path: Path, studio_of: Callable[..., 
 
 
 @pytest.mark.thorough
-def test_replay_can_start_at_any_recording_chapter(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_replay_can_start_at_any_full_state_in_the_recording(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     studio = studio_of(path)
     studio.seconds(400)
     studio.recorder.close()
@@ -112,7 +114,7 @@ def test_replay_can_start_at_any_recording_chapter(path: Path, studio_of: Callab
         ),
     ],
 )
-def test_length_of_a_recording_chapter_depends_on_its_state_and_changes(
+def test_recorder_writes_the_full_state_less_often_if_it_is_large_or_rarely_changes(
     path, studio_of, monkeypatch, limits, length_s
 ):
     for name, value in limits.items():
@@ -122,7 +124,7 @@ def test_length_of_a_recording_chapter_depends_on_its_state_and_changes(
     assert [end - start for start, end in pairwise(starts)] == [pytest.approx(length_s, abs=2)]
 
 
-def test_a_killed_recorder_loses_only_the_last_frame(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_truncated_recording_loses_only_its_last_write(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(100)
     whole = path.read_bytes()
@@ -148,7 +150,7 @@ def test_a_resumed_recording_is_not_kept_memory_mapped(path: Path, studio_of: Ca
 
 
 @pytest.mark.thorough
-def test_replay_resumes_at_the_next_chapter_after_corruption(
+def test_replay_resumes_at_the_next_full_state_after_corruption(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
     studio = studio_of(path)
@@ -230,7 +232,7 @@ def test_recording_with_a_newer_format_version_is_rejected(
         Recording(path)
 
 
-def test_the_recorder_does_not_overwrite_a_foreign_file(path: Path) -> None:
+def test_recorder_does_not_overwrite_a_file_that_is_not_a_recording(path: Path) -> None:
     path.write_text("my thesis")
     with pytest.raises(ConfigError, match="was not modified"):
         RecordingFile(path, limit_bytes=PLENTY)
@@ -288,7 +290,7 @@ def test_recorder_refuses_to_append_to_a_recording_of_another_cluster(
     assert path.read_bytes() == before
 
 
-def test_a_bounded_recording_drops_its_oldest_chapters(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_size_limited_recording_drops_its_oldest_data(path: Path, studio_of: Callable[..., Studio]) -> None:
     limit = 100_000
     studio = studio_of(path, limit_bytes=limit)
     largest = 0
@@ -306,7 +308,7 @@ def test_a_bounded_recording_drops_its_oldest_chapters(path: Path, studio_of: Ca
     assert [p.name for p in path.parent.iterdir()] == [path.name]
 
 
-def test_a_disk_too_full_to_drop_old_chapters_pauses_recording(
+def test_recording_pauses_while_the_disk_is_too_full_to_trim_the_file(
     path: Path, studio_of: Callable[..., Studio], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     limit = 50_000

@@ -175,7 +175,9 @@ def test_cluster_requests_are_rejected_in_a_replay(watch: Callable[..., Watched]
         watch(is_running=False).feed.submit(work).result(1)
 
 
-def test_the_recorded_response_age_is_replayed(watch: Callable[..., Watched]) -> None:
+def test_replay_reports_the_recorded_time_since_the_last_cluster_response(
+    watch: Callable[..., Watched],
+) -> None:
     watched = watch(is_running=False)
     before, heard_at, after = time.monotonic(), watched.feed.heard_at(), time.monotonic()
     assert heard_at is not None

@@ -100,7 +100,9 @@ def test_replay_seek_publishes_the_snapshot_before_the_timeline() -> None:
     assert len(first.timeline.stories) < len(second.timeline.stories) == len(played.timeline().stories)
 
 
-def test_quick_seek_into_a_corrupt_recording_chapter_uses_the_earlier_state(tmp_path: Path) -> None:
+def test_quick_seek_into_a_corrupt_section_reaches_its_target_and_flags_the_corruption(
+    tmp_path: Path,
+) -> None:
     data, chapter = bytearray(FIRST_RELEASE.read_bytes()), Recording(FIRST_RELEASE).index.chapters[1]
     data[chapter.offset + 100] ^= 0xFF
     (tmp_path / "r").write_bytes(data)

@@ -78,7 +78,7 @@ def test_connector_configs_are_never_recorded():
     assert "config" not in current_schema()["connector"]
 
 
-def test_failure_kinds_are_recorded_as_values_that_the_released_version_reads():
+def test_failure_kinds_unknown_to_the_released_version_are_recorded_as_other():
     released = (
         "other refused timeout denied unsupported sasl ticket keytab service-principal kerberos token token-file "
         "token-endpoint token-scope client-certificate server-certificate login-timeout"

@@ -123,14 +123,14 @@ def test_search_summary_omits_an_offline_partition(monkeypatch: pytest.MonkeyPat
     assert "1 of 2 partitions" in tail_summary(view, StopReason.FAILED)
 
 
-def test_a_search_is_incomplete_until_every_topic_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_is_incomplete_while_one_of_its_topics_is_unread(monkeypatch: pytest.MonkeyPatch) -> None:
     healthy = follow(cluster_with(lambda _: None), SEARCH, monkeypatch)
     pending = TailSnapshot(replace(healthy.spec, topic="u"))
     view = TailSnapshot(replace(healthy.spec, topic="t,u"), topics=(healthy, pending))
     assert summary(view) == (False, [("unread", [])])
 
 
-def test_record_result_reports_a_failure_beside_an_unavailable_partition(
+def test_tail_summary_reports_both_a_denied_read_and_an_offline_partition(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster = cluster_with(take_offline)
@@ -183,7 +183,7 @@ def test_start_offset_outside_the_log_is_reported(
     assert (view.sentence == "All records were read.") == (not kinds)
 
 
-def test_a_start_offset_behind_an_open_transaction_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_start_offset_after_an_open_transaction_is_not_moved_back(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t")
     log.begin_transaction()
@@ -225,7 +225,7 @@ def replayed() -> LogCluster:
         (replace(SEARCH, query=RecordQuery(latest_per_key=True, count_by=())), 12, 10),
     ],
 )
-def test_results_older_than_the_start_time_are_counted(
+def test_tail_summary_counts_the_matches_older_than_the_start_time(
     topics: str, spec: TailSpec, matched: int, older: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     view = read(replayed(), replace(spec, topic=topics, start=Since(NOW_MS)), monkeypatch)
@@ -235,7 +235,9 @@ def test_results_older_than_the_start_time_are_counted(
     assert count["older_than_start"] == older
 
 
-def test_the_console_recounts_older_results_for_a_new_filter(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_count_of_matches_older_than_the_start_time_is_updated_when_the_filter_changes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def run() -> list[str]:
         tail, lines = await start_tail(replayed(), TailSpec("t", Since(NOW_MS))), []
         for text in ("key^=k1", "key^=k1"):

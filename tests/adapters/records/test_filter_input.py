@@ -243,7 +243,7 @@ def test_random_boolean_filter_expressions_evaluate_correctly() -> None:
     assert answers == {True, False}
 
 
-def test_filter_operator_precedence_is_and_then_or_then_space() -> None:
+def test_filter_operator_or_binds_between_explicit_and_implicit_conjunction() -> None:
     one = record(value=VALUE)
     assert parse_filter("amount=294 or amount=1 and amount=2", NOW).matches(one)
     assert not parse_filter("amount=294 or amount=1 amount=2", NOW).matches(one)

@@ -16,14 +16,14 @@ def blocks(nodes: tuple[int, ...] | None, *answering: int) -> tuple[UnsafeReason
     return found.blocks
 
 
-def test_an_eligible_leader_replica_turns_offline_into_rejected_writes() -> None:
+def test_stop_check_predicts_rejected_writes_if_an_eligible_leader_can_take_over() -> None:
     assert blocks((1,), 1, 2, 3) == (
         UnsafeReason(ReasonKind.OFFLINE, 1, (("orders", (1,)),), (2, 3)),
         UnsafeReason(ReasonKind.REFUSES_WRITES, 2, (("orders", (0, 2)),), (2, 3)),
     )
 
 
-def test_an_eligible_leader_replica_must_respond_and_stay_running() -> None:
+def test_stop_check_ignores_eligible_leaders_that_are_unresponsive_or_also_stopping() -> None:
     offline = UnsafeReason(ReasonKind.OFFLINE, 2, (("orders", (0, 1)),), (2, 3))
     assert blocks((1,), 1, 3)[0] == offline
     assert blocks((1, 2), 1, 2, 3)[0].by_topic == (("orders", (0, 1, 2)),)

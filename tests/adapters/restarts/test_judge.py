@@ -219,7 +219,7 @@ def test_controllers_behind_a_firewall_are_not_treated_as_stopped() -> None:
     assert (found.is_away, found.may_stop) == (False, False)
 
 
-def test_safe_to_stop_verdict_counts_the_controllers_that_stay() -> None:
+def test_safe_to_stop_verdict_reports_how_many_healthy_controllers_would_remain() -> None:
     assert verdict(kraft([], quorum=voters(0, 0.1, 9, 0.1, 0.1)), 102).controllers_left == (3, 5)
 
 

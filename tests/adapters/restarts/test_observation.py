@@ -24,7 +24,7 @@ from tests.tui.builders import (
 )
 
 
-def test_displaced_leader_count_includes_only_in_sync_preferred_replicas() -> None:
+def test_leaders_to_elect_are_counted_only_for_in_sync_preferred_replicas() -> None:
     rows = [
         partition(0, (1, 2, 3)),
         partition(1, (1, 2, 3), leader=2),

@@ -82,7 +82,7 @@ def test_node_is_not_safe_to_stop_while_the_quorum_leader_has_lost_its_followers
     assert said(verdict(kraft(HEALTHY, quorum=voters(0, 9, 9)))) == ("block no-majority 102 103",)
 
 
-def test_a_combined_node_that_recovers_its_logs_still_votes() -> None:
+def test_combined_node_with_only_its_broker_role_down_still_counts_as_a_voter() -> None:
     found = verdict(combined(missing={2, 3}, dead={3}), 2)
     assert (found.is_away, said(found)) == (False, ("block no-majority 3",))
     assert not assess_stop(combined(missing={2}), (2, 3)).may_stop
@@ -92,11 +92,11 @@ def test_combined_node_is_treated_as_down_when_both_roles_are_down() -> None:
     assert verdict(combined(missing={3}, dead={3}), 3).is_away
 
 
-def test_a_missing_broker_may_be_a_voter_while_the_quorum_is_unknown() -> None:
+def test_missing_broker_is_not_safe_to_stop_while_the_quorum_is_unknown() -> None:
     assert not verdict(replace(combined(missing={2}), quorum=None, controller=None), 2).may_stop
 
 
-def test_the_only_controller_is_not_stopped_together_with_a_broker() -> None:
+def test_sole_controller_is_not_safe_to_stop_together_with_a_broker() -> None:
     found = verdict(kraft(HEALTHY, quorum=voters(0)), 101, nodes=(1, 101))
     assert said(found) == ("block no-majority",)
 
@@ -117,7 +117,7 @@ def test_safe_to_stop_needs_known_reassignments_only_for_a_broker_with_an_out_of
 
 @pytest.mark.parametrize("nodes", [(1,), (1, 2)])
 @pytest.mark.parametrize("factor", [1, 2, 3, 4])
-def test_safe_to_stop_verdict_without_a_known_min_isr_holds_for_every_min_isr(
+def test_stop_is_allowed_with_an_unknown_min_isr_only_if_it_is_safe_for_every_min_isr(
     factor: int, nodes: tuple[int, ...]
 ) -> None:
     """Any partition that the real value would put in a warning must be in a warning too."""

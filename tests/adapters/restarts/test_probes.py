@@ -111,7 +111,7 @@ async def test_safe_to_stop_reuses_replica_listings_until_they_expire(
     assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
 
 
-async def test_safe_to_stop_needs_fresh_topic_configs_each_time_without_the_zookeeper_option(
+async def test_each_stop_check_verifies_zookeeper_by_reading_topic_configs_from_a_broker(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     checking = check(brokers, 1, known=on_zookeeper())
@@ -129,7 +129,7 @@ async def test_refused_request_does_not_prove_that_zookeeper_is_up(
     assert (await verdict_of(check(brokers, 1, known=on_zookeeper()))).unverified == ("zookeeper",)
 
 
-async def test_a_zookeeper_cluster_without_topics_needs_the_zookeeper_option() -> None:
+async def test_stop_check_needs_a_zookeeper_address_if_the_cluster_has_no_topics() -> None:
     empty = FakeBrokers(dict.fromkeys((1, 2, 3), ()))
     (block,) = (await verdict_of(check(empty, 1, known=zookeeper([])))).blocks
     assert "pass -z" in str(block.detail)
@@ -138,7 +138,7 @@ async def test_a_zookeeper_cluster_without_topics_needs_the_zookeeper_option() -
 @pytest.mark.parametrize(
     ("responds", "error", "answer"), [(True, None, "yes"), (False, None, "no"), (True, "stale", "unknown")]
 )
-async def test_safe_to_stop_reads_zookeeper_directly_with_the_zookeeper_option(
+async def test_stop_check_queries_zookeeper_directly_when_given_its_address(
     brokers: FakeBrokers, configs: Configs, responds: bool, error: str | None, answer: str
 ) -> None:
     async def read() -> None:
@@ -151,7 +151,7 @@ async def test_safe_to_stop_reads_zookeeper_directly_with_the_zookeeper_option(
     assert (found.answer, configs.asked) == (answer, [])
 
 
-async def test_safe_to_stop_detects_a_kraft_migration_without_the_zookeeper_option(
+async def test_stop_check_suggests_bootstrap_controller_during_a_kraft_migration(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")

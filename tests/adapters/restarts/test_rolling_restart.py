@@ -102,7 +102,7 @@ def test_a_restart_between_two_polls_is_detected() -> None:
     )
 
 
-def test_an_earlier_start_time_from_another_source_is_not_a_restart() -> None:
+def test_broker_start_time_that_moves_backwards_does_not_count_as_a_restart() -> None:
     polls = PolledRestart(ONE, TWO)
     assert polls.look(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
@@ -140,7 +140,7 @@ def test_a_broker_restart_after_completion_starts_a_new_rolling_restart() -> Non
     assert polls.restart(TWO).advice is RestartAdvice.DONE
 
 
-def test_a_problem_hidden_during_a_restart_is_not_new_afterwards() -> None:
+def test_existing_problem_that_reappears_after_a_restart_does_not_pause_the_rolling_restart() -> None:
     polls = PolledRestart(ONE, TWO, wrong=["disk-full:1"])
     polls.restart(ONE)
     assert polls.look(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
@@ -217,7 +217,7 @@ def test_the_requested_node_restarts_first_unless_it_is_the_active_controller(
     assert polls.next == first
 
 
-def test_rolling_restart_nodes_wait_for_other_restarts_but_not_for_their_own_batch() -> None:
+def test_node_waits_for_a_stopped_node_unless_both_restart_together() -> None:
     polls = PolledRestart(ONE, TWO, THREE)
     assert not polls.round.should_hold({1, 3})
     away = polls.look(replace(ONE, is_up=False))

@@ -118,7 +118,7 @@ async def test_not_safe_to_stop_verdict_includes_the_estimated_catch_up_time(
     assert [reason.ready_in_s for reason in verdict.blocks] == [20.0]
 
 
-async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() -> None:
+async def test_controller_is_not_safe_to_stop_while_the_quorum_does_not_respond() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     assert not (await check(brokers, 102).check()).may_stop
 
@@ -132,7 +132,7 @@ async def test_newly_discovered_controllers_also_need_two_safe_to_stop_checks() 
     assert blocks(await checker.check(), 102) == []
 
 
-async def test_a_denied_quorum_request_without_a_snapshot_is_permanently_unknown() -> None:
+async def test_stop_verdict_is_permanently_unknown_if_the_quorum_is_denied_and_not_cached() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).check()
@@ -146,7 +146,7 @@ async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
     return brokers.asked.count((1, ApiKey.METADATA))
 
 
-async def test_stale_or_pre_failure_safe_to_stop_verdict_does_not_count_as_confirmation(
+async def test_stop_check_polls_twice_again_after_a_failure_or_a_stale_verdict(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
@@ -161,7 +161,7 @@ async def test_stale_or_pre_failure_safe_to_stop_verdict_does_not_count_as_confi
     assert await count_polls(checker, brokers) == 2
 
 
-async def test_a_combined_node_that_does_not_vote_is_still_known_in_the_fresh_quorum(
+async def test_stop_check_reports_a_combined_node_that_is_not_a_voter(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     fresh = Quorum(1, 7, 5_000, (replica(1), replica(2)), (replica(3),))

@@ -141,7 +141,7 @@ async def test_healthy_topic_has_no_review_finding(case: str) -> None:
 
 
 @pytest.mark.parametrize("case", WASTEFUL)
-async def test_wasteful_topic_has_one_review_finding_and_its_command(case: str) -> None:
+async def test_wasteful_topic_gets_one_review_finding_with_the_command_that_fixes_it(case: str) -> None:
     topic, kind, command = WASTEFUL[case]
     (finding,) = await topic.findings()
     explanation = explain(finding, review_of(finding))
@@ -159,7 +159,7 @@ async def test_wasteful_topic_has_one_review_finding_and_its_command(case: str) 
         ([*OLD, AHEAD, *OLD], True, "Expired records are being kept"),
     ],
 )
-async def test_future_dated_record_counts_as_waste_only_if_it_keeps_expired_records(
+async def test_future_dated_record_counts_as_waste_only_if_it_blocks_deleting_expired_records(
     ages_ms: list[int], is_reclaimable: bool, advice: str
 ) -> None:
     (finding,) = await Simulated([Log(ages_ms)]).findings()
@@ -218,7 +218,7 @@ def test_topic_without_loaded_partitions_has_no_size_in_the_review() -> None:
     assert TopicFacts(topic("orders", 0)).footprint(DiskSizes()).bytes is None
 
 
-async def test_inconclusive_topic_review_search_is_unknown_but_hides_no_future_timestamp() -> None:
+async def test_topic_review_reports_a_future_timestamp_even_if_fetching_is_denied() -> None:
     denied = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
     topic = Simulated([Log(OLD, 7, 2 * MIB, deleted_age_ms=AHEAD)], groups=(), fetch_error=denied)
     assert {finding.kind for finding in await topic.findings()} == {
@@ -230,7 +230,7 @@ async def test_inconclusive_topic_review_search_is_unknown_but_hides_no_future_t
 @pytest.mark.parametrize(
     ("start", "is_denied", "is_unverified"), [(7, True, True), (0, True, False), (7, False, False)]
 )
-async def test_an_idle_topic_on_an_old_broker_is_unverified_if_it_is_trimmed_and_unreadable(
+async def test_idle_finding_on_an_old_broker_is_unverified_if_the_log_is_trimmed_and_read_is_denied(
     start: int, is_denied: bool, is_unverified: bool
 ) -> None:
     error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED") if is_denied else None
@@ -276,6 +276,6 @@ async def test_topic_review_does_not_search_a_failed_topic_again() -> None:
     assert topic.searches == [OffsetSpec.LATEST]
 
 
-async def test_a_topic_that_is_being_written_is_not_offered_as_free_space() -> None:
+async def test_topic_that_receives_writes_is_not_counted_as_reclaimable_space() -> None:
     review = review_of(*await Simulated([Log(FRESH, sizes=GIB)], groups=()).findings())
     assert describe_totals(review, review.findings).endswith("1 finding")

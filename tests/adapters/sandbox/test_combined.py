@@ -34,7 +34,7 @@ def test_sandbox_static_quorum_lists_the_controller_listeners() -> None:
     assert settings["controller.quorum.voters"] == "1@127.0.0.1:20001"
 
 
-def test_a_combined_sandbox_is_resumed_without_the_option(tmp_path: Path) -> None:
+def test_combined_sandbox_stays_combined_when_resumed_with_default_options(tmp_path: Path) -> None:
     state = state_of(SandboxMode.KRAFT, brokers=4, is_combined=True)
     save_state(tmp_path, state)
     assert load_state(tmp_path) == state

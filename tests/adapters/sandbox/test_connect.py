@@ -23,7 +23,7 @@ def state_of(spec: SandboxSpec) -> SandboxState:
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
 
-def test_sandbox_connect_worker_starts_after_the_other_nodes_and_knows_the_brokers(tmp_path: Path) -> None:
+def test_sandbox_connect_worker_is_configured_with_every_broker_address(tmp_path: Path) -> None:
     state = state_of(SandboxSpec(SandboxMode.KRAFT, tmp_path, 2, 1, connect_workers=1))
     worker = state.nodes[-1]
     assert (worker.name, worker.port) == ("connect-1", 20_003)

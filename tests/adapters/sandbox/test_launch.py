@@ -22,7 +22,7 @@ def runtime(version: int = 17, mode: SandboxMode = SandboxMode.KRAFT) -> Runtime
     return Runtime(Java("/java", version, f"java {version}"), mode, (Path("/a.jar"), Path("/b.jar")))
 
 
-def test_sandbox_java_command_has_its_directory_right_before_the_class_path(tmp_path: Path) -> None:
+def test_sandbox_java_command_names_the_directory_class_path_and_config_file(tmp_path: Path) -> None:
     words = server_command(runtime(), tmp_path, BROKER)
     assert words[0] == "/java"
     assert words[-5:] == [
@@ -48,7 +48,7 @@ def test_sandbox_zookeeper_runs_its_own_main_class(tmp_path: Path) -> None:
         ("slf4j-reload4j-1.7.36.jar", "-Dlog4j.configuration="),
     ],
 )
-def test_each_sandbox_logging_binding_gets_its_own_output_flag(
+def test_sandbox_java_command_has_the_logging_flag_for_its_slf4j_binding(
     binding: str, flag: str, tmp_path: Path
 ) -> None:
     words = server_command(replace(runtime(), class_path=(Path("/a.jar"), Path(binding))), tmp_path, BROKER)

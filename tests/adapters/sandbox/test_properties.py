@@ -23,7 +23,7 @@ def named(state: SandboxState, name: str) -> Node:
     return next(node for node in state.nodes if node.name == name)
 
 
-def test_sandbox_kraft_broker_knows_every_controller_and_itself() -> None:
+def test_sandbox_kraft_broker_config_has_its_node_id_and_every_controller_address() -> None:
     state = state_of(SandboxMode.KRAFT)
     settings = read(server_properties(FOLDER, state, named(state, "broker-2")))
     assert settings["process.roles"] == "broker"
@@ -83,7 +83,7 @@ def test_sandbox_user_properties_override_the_defaults() -> None:
     assert settings["delete.topic.enable"] == "false"
 
 
-def test_sandbox_internal_topics_never_want_more_replicas_than_there_are_brokers() -> None:
+def test_sandbox_internal_topic_replication_factor_is_capped_at_the_broker_count() -> None:
     for brokers, replicas in ((1, "1"), (2, "2"), (5, "3")):
         state = state_of(SandboxMode.KRAFT, brokers=brokers)
         settings = read(server_properties(FOLDER, state, state.nodes[0]))

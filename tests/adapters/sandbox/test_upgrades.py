@@ -22,7 +22,7 @@ def values(state: SandboxState, key: str) -> list[str | None]:
     return [read(server_properties(FOLDER, state, node)).get(key) for node in nodes]
 
 
-def test_each_sandbox_node_role_has_its_own_properties_and_keeps_them(tmp_path: Path) -> None:
+def test_sandbox_broker_and_controller_properties_apply_only_to_their_role(tmp_path: Path) -> None:
     roles = {
         "properties": {"a": "all"},
         "broker_properties": {"a": "broker"},
@@ -61,7 +61,7 @@ def test_sandbox_refuses_an_impossible_release_version(mode: SandboxMode, releas
         state_of(mode, release_version=release)
 
 
-def test_sandbox_version_changes_with_the_last_upgraded_node_and_the_quorum_stays_static() -> None:
+def test_sandbox_kafka_version_changes_only_when_the_last_node_is_upgraded() -> None:
     state = state_of(SandboxMode.KRAFT, brokers=1, controllers=1, kafka_version="3.6")
     state = with_node_version(state, state.nodes[0], "4.4.0")
     assert state.kafka_version == "3.6.2"

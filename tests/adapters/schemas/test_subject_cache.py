@@ -101,7 +101,7 @@ async def test_an_ambiguous_schema_id_resolves_to_the_subject_of_the_topic(subje
         }
 
 
-async def test_older_registry_is_queried_for_the_subjects_of_the_topic() -> None:
+async def test_schema_id_is_resolved_through_the_topic_subjects_on_an_older_registry() -> None:
     with StatefulRegistry(CONFLUENT_5_4) as server:
         server.add("orders-value", '"int"')
         met = (server.add("orders-value", ORDER), "orders")

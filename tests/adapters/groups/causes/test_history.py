@@ -23,7 +23,7 @@ def test_group_commit_before_the_first_poll_does_not_count_as_progress() -> None
     assert part.moves == [OffsetMove(11.0, 4)]
 
 
-def test_polled_commits_extend_those_from_the_offsets_log() -> None:
+def test_polled_commits_are_appended_to_the_commits_from_the_offsets_log() -> None:
     part = GroupPartitionHistory(0.0)
     part.take_past([OffsetMove(1.0, 3), OffsetMove(2.0, 3), OffsetMove(3.0, 4)])
     part.take_committed(10.0, 4)

@@ -54,7 +54,7 @@ async def poll_group(broker: Coordinator) -> GroupFacts:
             await pool.close()
 
 
-async def test_a_group_that_purges_consumed_records_has_lost_none(monkeypatch: Any) -> None:
+async def test_purging_consumed_records_is_not_diagnosed_as_record_loss(monkeypatch: Any) -> None:
     monkeypatch.setattr(coordinators, "START", COMMITTED + 3)
     assert [str(one.cause) for one in diagnose_lag(await poll_group(Purging(["g"])))] == ["no-members"]
     causes = {str(one.cause) for one in diagnose_lag(await poll_group(Coordinator(["g"])))}

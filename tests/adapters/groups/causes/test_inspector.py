@@ -118,7 +118,7 @@ async def test_group_inspector_refreshes_its_diagnosis_of_a_transaction_that_sta
 
 
 @pytest.mark.parametrize("aborted", [1, 20])
-async def test_records_after_many_aborted_records_do_not_count_as_consumed_by_the_group(aborted: int) -> None:
+async def test_unread_record_behind_many_aborted_transactions_still_counts_as_lag(aborted: int) -> None:
     cluster = LogCluster()
     (log,) = cluster.create(TOPIC)
     for _ in range(aborted):

@@ -89,7 +89,7 @@ def test_consumer_can_be_stuck_on_its_first_record() -> None:
     assert diagnose_lag(group(part(end=20))) == ()
 
 
-def test_a_new_group_is_judged_by_its_known_commit_interval() -> None:
+def test_new_group_is_not_stuck_within_its_only_observed_commit_interval() -> None:
     """One observed interval gives the group time. An unknown interval is reported."""
     twice = commits(240, 1, 240, NOW - 70)
     new = part(end=400, moves=twice, unread=unread(240, 200))
@@ -213,7 +213,7 @@ def test_group_diagnosis_is_inconclusive_for_a_member_that_rejoined_once() -> No
     assert is_inconclusive(facts)
 
 
-def test_consumer_that_left_twice_gets_time_to_rejoin() -> None:
+def test_consumer_that_left_twice_gets_time_to_rejoin_before_its_group_counts_as_empty() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], []))
     assert diagnose_lag(facts) == ()
@@ -246,7 +246,7 @@ def test_consumers_that_lag_with_one_partition_each_are_diagnosed_as_too_slow() 
     assert (round(found.evidence.written), round(found.evidence.read)) == (100, 10)
 
 
-def test_a_slow_share_group_needs_more_members_than_it_has_partitions() -> None:
+def test_member_count_advised_for_a_slow_share_group_can_exceed_its_partition_count() -> None:
     found = only(group(slow(0, "a"), slow(1, "b"), is_share_group=True))
     assert isinstance(found.evidence, ThroughputEvidence)
     assert (found.cause, found.is_share_group) == (LagCause.TOO_FEW_MEMBERS, True)
@@ -259,7 +259,7 @@ def test_a_share_group_loses_deleted_records_only_if_it_has_lag(lag: int, causes
     assert [found.cause for found in diagnose_lag(facts)] == causes
 
 
-def test_missing_source_topic_is_diagnosed_as_the_only_cause_of_lag_without_observation() -> None:
+def test_missing_source_topic_is_diagnosed_at_once_as_the_only_cause_of_lag() -> None:
     waiting = part(committed=5, end=50, unread=unread(5, 300), owner=None)
     facts = group(waiting, members=(member("app"),), state="NotReady", knows_past=False)
     assert only(facts).cause is LagCause.NO_MEMBERS
@@ -275,7 +275,7 @@ def test_too_few_consumers_are_diagnosed_with_the_needed_count() -> None:
     assert (found.evidence.members, found.evidence.partitions, found.evidence.needed) == (1, 6, 3)
 
 
-def test_group_diagnosis_counts_partitions_that_a_slow_consumer_has_not_reached() -> None:
+def test_backlog_on_partitions_not_yet_consumed_counts_toward_too_few_consumers() -> None:
     read = slow(0, "a", 10, 4)
     waits = [
         part(n, ends=written(10), unread=unread(100, 300), begins_at=100, owner=read.owner) for n in (1, 2)

@@ -10,7 +10,9 @@ from tests.adapters.groups.causes.fact_builders import NOW, commits, group, memb
 
 
 @pytest.mark.parametrize(("watched_s", "told"), [(600, {LagCause.STUCK_RECORD}), (1, set())])
-def test_stuck_consumer_is_not_judged_by_its_earlier_rate(watched_s: int, told: set[LagCause]) -> None:
+def test_stuck_consumer_is_not_diagnosed_as_slow_from_its_earlier_rate(
+    watched_s: int, told: set[LagCause]
+) -> None:
     owner, parts = member("reader", 0, 1, 2), []
     for index in range(3):
         moves = commits(5, 2, for_s=100, until=NOW - 180 - 2 * index)

@@ -7,7 +7,7 @@ from tests.adapters.client.reader_helpers import reader_of
 from tests.support.clusters.log_cluster import LogCluster
 
 
-async def test_reading_unread_group_records_follows_a_log_start_that_has_just_moved() -> None:
+async def test_next_unread_record_is_read_from_the_log_start_if_the_offset_was_deleted() -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t", 1)
     log.append([(None, b"v")] * 8)

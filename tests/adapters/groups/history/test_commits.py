@@ -37,7 +37,7 @@ def test_a_transactional_commit_takes_effect_at_its_marker() -> None:
     assert columns.commits(6) == (Commit(50, 7), Commit(90, 4))
 
 
-def test_a_plain_commit_during_an_open_transaction_wins() -> None:
+def test_plain_commit_is_not_overridden_by_an_earlier_transactional_commit() -> None:
     columns = CommitColumns()
     columns.add(5, 50, 7)
     columns.add(9, 90, 4, written=3)

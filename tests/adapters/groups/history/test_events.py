@@ -38,7 +38,7 @@ def test_group_history_lists_joins_leaves_and_lag_periods() -> None:
     assert events[3].lag == 7
 
 
-def test_group_history_events_before_the_requested_time_are_used_but_not_listed() -> None:
+def test_group_history_lists_only_the_events_after_the_requested_start_time() -> None:
     past = GroupLog("g", generations=GENERATIONS, whole_from=0, read_at=100)
     assert [event.at_ms for event in group_events(GroupHistory(past, 50))] == [60, 80]
     assert group_events(GroupHistory(past, 50))[0].left == (ONE,)

@@ -102,7 +102,7 @@ async def test_group_history_finds_the_start_of_lag_with_few_lookups(monkeypatch
     assert len(made[0].found) < 15
 
 
-async def test_lag_at_the_start_of_the_offsets_log_is_marked_as_starting_earlier(
+async def test_lag_present_at_the_oldest_known_commit_is_marked_as_having_begun_earlier(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Another member commits a few seconds sooner and is healthy."""

@@ -44,7 +44,7 @@ def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[Topi
 
 
 @pytest.mark.parametrize("pieces", [1, 2, 3])
-def test_offsets_log_history_is_complete_from_its_last_missing_range_onward(pieces: int) -> None:
+def test_commit_history_counts_as_complete_only_after_the_last_gap_in_the_offsets_log(pieces: int) -> None:
     """Of older commits, only the newest counts, because it was current at that time."""
     of_others = batch([commit(6, 1, "other")])
     scan, result = read(
@@ -70,7 +70,7 @@ def test_fully_compacted_offsets_log_gives_the_current_commit() -> None:
     assert read(batch([commit(3, 5)]), end=5)[0].whole_from is None
 
 
-def test_a_transactional_commit_counts_from_its_marker() -> None:
+def test_transactional_offset_commit_applies_only_at_its_commit_marker() -> None:
     def inside(at: int, producer: int) -> bytes:
         return batch([commit(at, at)], attributes=TRANSACTIONAL, producer_id=producer)
 

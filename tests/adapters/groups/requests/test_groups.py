@@ -90,7 +90,7 @@ async def test_a_loading_coordinator_raises_an_error() -> None:
 
 
 @pytest.mark.parametrize("version", range(6))
-def test_corrupt_list_groups_response_is_rejected_or_matches_kio(version: int) -> None:
+def test_corrupt_list_groups_response_is_rejected_or_decoded_like_the_kio_library(version: int) -> None:
     rng = random.Random(version)
     data = response(LIST, version, {"groups": [row(f"group-{n}" * n) for n in range(6)]})
     for end in range(len(data)):
@@ -219,7 +219,7 @@ def test_response_in_the_layout_of_another_version_is_not_decoded_as_an_empty_gr
 
 
 @pytest.mark.parametrize("version", range(2, 10))
-def test_corrupt_offset_fetch_response_is_rejected_or_matches_kio(version: int) -> None:
+def test_corrupt_offset_fetch_response_is_rejected_or_decoded_like_the_kio_library(version: int) -> None:
     rng = random.Random(version)
     topics = {"topics": [offsets(name, 5, -1, 7)["topics"][0] for name in ("orders", "payments")]}
     data = response(OFFSETS, version, {"groups": [{"group_id": "a", **topics}]} if version >= 8 else topics)

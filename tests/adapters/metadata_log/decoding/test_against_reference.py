@@ -54,7 +54,7 @@ def apply_events(events: list[ClusterEvent], topics: dict[str, TopicState]) -> N
 
 
 @pytest.mark.parametrize("seed", seeds(8))
-def test_metadata_log_events_add_up_to_the_reference_state_record_by_record(seed: int) -> None:
+def test_metadata_log_events_match_the_reference_implementation_after_every_batch(seed: int) -> None:
     work, plain, image = Workload(seed), ReferenceState(), MetadataImage()
     topics: dict[str, TopicState] = {}
     base = 0

@@ -56,7 +56,7 @@ def test_many_metadata_log_partition_changes_are_bulk_decoded_in_order() -> None
 @pytest.mark.parametrize(
     "more", [{"replicas": [1, 2]}, {"adding": [3]}, {"recovery": 1}, {"isr": [1], "removing": []}]
 )
-def test_metadata_log_partition_change_beyond_leader_and_isr_is_decoded_separately(
+def test_partition_change_to_more_than_leader_and_isr_is_excluded_from_bulk_decoding(
     more: dict[str, Any],
 ) -> None:
     before, after = [change(index, isr=[1]) for index in range(40)], [change(50, isr=[1])]

@@ -58,7 +58,7 @@ class Cluster(FakeLogs):
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_traffic_history_counts_equal_the_records_at_any_resolution(run: Run, seed: int) -> None:
+def test_traffic_history_matches_the_actual_record_counts_at_any_resolution(run: Run, seed: int) -> None:
     rng = random.Random(seed)
     logs = [sorted(rng.choices(range(START - STEP, NOW, 500), k=size)) for size in (0, 1, 5, 30, 200)]
     cluster = Cluster(*logs)
@@ -137,7 +137,7 @@ def test_traffic_history_searches_a_possibly_tiered_topic_only_on_request(
     assert (counts(series), series.doubts) == ([2] * 8, Doubt.NONE if configs else Doubt.UNKNOWN_CONFIG)
 
 
-def test_automatic_traffic_history_queries_share_one_budget_and_stay_coarse(run: Run) -> None:
+def test_automatic_traffic_history_queries_lower_the_resolution_to_fit_a_lookup_budget(run: Run) -> None:
     cluster = Cluster(*[steady()] * 900)
     series = run(cluster.read(is_automatic=True))
     assert (counts(series), series.doubts) == ([1_800] * 8, Doubt.COARSE)

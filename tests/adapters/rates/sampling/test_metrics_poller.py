@@ -28,7 +28,7 @@ def poller_for(brokers: int = 1, voter: int = 101, **config: Any) -> tuple[Any, 
     return poller, readings
 
 
-async def test_slow_metrics_scrape_is_collected_later_and_then_the_endpoint_gets_a_pause(
+async def test_slow_metrics_scrape_finishes_in_a_later_poll_and_delays_the_next_scrape(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(broker_counters, "_POLL_WAIT_S", 0.05)
@@ -42,7 +42,7 @@ async def test_slow_metrics_scrape_is_collected_later_and_then_the_endpoint_gets
     assert poller.wait_s(1) > 0
 
 
-def test_rates_last_until_the_next_metrics_scrape_is_overdue() -> None:
+def test_broker_metrics_rates_stay_valid_until_the_next_scrape_is_overdue() -> None:
     exact = ExactRates()
     for clock in (0, 220):
         exact.update(1, BrokerCounters(bytes_in=clock), clock)
@@ -61,7 +61,7 @@ async def test_idle_time_that_combines_both_request_handler_pools_is_reported_as
 
 
 @pytest.mark.parametrize(("query", "scrapes", "failed"), [("?broker={id}", 2, set()), ("", 0, {1, 2})])
-async def test_one_metrics_url_covers_all_brokers_unless_they_would_share_it(
+async def test_metrics_url_template_is_rejected_if_it_gives_two_brokers_the_same_url(
     query: str, scrapes: int, failed: set[int]
 ) -> None:
     with slow_exporter(0, lambda: IDLE.format("")) as (url, starts):

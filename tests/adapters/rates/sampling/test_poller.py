@@ -104,7 +104,7 @@ async def test_records_written_during_system_sleep_give_no_rate_spike(
         assert max(value or 0 for value in view.spark("a", 10)) < slept_s
 
 
-async def test_rate_sampling_looks_up_moved_leaders_and_only_misses_samples_meanwhile() -> None:
+async def test_rate_sampling_resumes_without_a_spike_after_a_leader_moves() -> None:
     async with watched(topic("a", (1, 2))) as cluster:
         for _ in range(3):
             await cluster.tick(a=5)

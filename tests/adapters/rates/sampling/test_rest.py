@@ -35,7 +35,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
-async def test_rate_sampling_skips_idle_ticks_and_counts_the_first_traffic_in_full(
+async def test_rates_are_not_recomputed_while_idle_but_new_traffic_is_counted_in_full(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with watched(topic("a", (1, 2)), topic("b", (1, 3, -1))) as cluster:

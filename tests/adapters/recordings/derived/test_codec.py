@@ -53,7 +53,7 @@ def counted_keys(player: Player) -> list[str]:
     return [each.key for each in problems.counted_problems if each.about.group or each.about.connector]
 
 
-def test_groups_connectors_and_problems_are_replayed_at_any_time(tmp_path: Path) -> None:
+def test_replay_seek_restores_the_groups_connectors_and_problems_of_that_time(tmp_path: Path) -> None:
     rng, cluster, there = random.Random(3), RecordedCluster(tmp_path / "r"), dict[str, GroupDetail]()
     for second in range(130):
         name = f"group-{rng.randrange(12)}"
@@ -80,7 +80,7 @@ def test_groups_connectors_and_problems_are_replayed_at_any_time(tmp_path: Path)
     assert {ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED} <= kinds
 
 
-def test_recording_chapter_is_replayed_without_earlier_chapters(
+def test_groups_and_connectors_are_restored_without_replaying_from_the_start(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
@@ -98,7 +98,7 @@ def test_recording_chapter_is_replayed_without_earlier_chapters(
     [{"parts": None}, {"parts": ()}, {"seen": None}, {"reason": "not permitted", "is_partial": True}],
     ids=str,
 )
-def test_unknown_group_fields_survive_recording(changed: dict[str, object]) -> None:
+def test_groups_with_missing_data_round_trip_through_the_recording_codec(changed: dict[str, object]) -> None:
     detail = replace(group("g", BEGAN), **changed)  # type: ignore[arg-type]
     again = decode_group(json.loads(json.dumps(encode_group(detail))))
     assert told(groups(again)) == told(groups(detail))

@@ -235,7 +235,9 @@ def test_long_cluster_names_get_valid_distinct_recording_directories(tmp_path: P
     assert (tmp_path / ("x" * 255)).is_dir()
 
 
-def test_recordings_are_located_by_announcement_or_by_setting(tmp_path: Path) -> None:
+def test_recordings_are_found_in_the_configured_directory_or_the_one_a_recorder_announced(
+    tmp_path: Path,
+) -> None:
     name = f"found-{tmp_path.name}"
     folder = cluster_directory(tmp_path, name)
     cluster = cluster_in(folder)
@@ -246,7 +248,7 @@ def test_recordings_are_located_by_announcement_or_by_setting(tmp_path: Path) ->
     assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (folder, None)
 
 
-def test_foreign_files_with_recording_names_are_not_deleted_or_counted(tmp_path: Path) -> None:
+def test_unrelated_files_named_like_recordings_are_not_deleted_or_counted(tmp_path: Path) -> None:
     text, folder, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
     text.write_text("mine" * 50_000)
     folder.mkdir()

@@ -128,7 +128,7 @@ def test_oversized_avro_decimal_is_shown_as_bytes() -> None:
     assert shown(logical("bytes", "decimal", precision=1 << 30, scale=1 << 30), b"9") == "9"
 
 
-def test_avro_decoder_handles_non_finite_floats_and_invalid_utf8() -> None:
+def test_avro_decoder_shows_non_finite_floats_and_invalid_utf8_as_strings() -> None:
     values = [float("nan"), float("inf"), float("-inf"), 0.5]
     assert shown({"type": "array", "items": "double"}, values) == ["NaN", "Infinity", "-Infinity", 0.5]
     read = create_reader(Schema("AVRO", '"string"'))

@@ -152,7 +152,7 @@ def decode_batches(target: ConnectionConfig, *batches: str) -> tuple[list[str | 
 @pytest.mark.parametrize(
     ("values", "logs"), [("x12y", "number == 1"), ("1xy", "number == 0"), ("12", "True")]
 )
-def test_equal_decoder_command_outputs_do_not_hide_a_stray_log_line(
+def test_stray_log_line_is_detected_even_when_decoder_command_outputs_are_identical(
     profile: Profile, values: str, logs: str, reads_ahead: bool
 ) -> None:
     body = f"{logs} and log(); time.sleep(0.03); print(text if text.isdigit() else '', flush=True)"
@@ -186,6 +186,6 @@ def test_decoder_command_crash_keeps_the_values_decoded_before_it(profile: Profi
     assert "status 1 (ValueError" in str(failure)
 
 
-def test_decoder_command_crash_does_not_keep_shifted_values(profile: Profile) -> None:
+def test_decoder_command_output_is_discarded_if_it_crashes_after_a_stray_log_line(profile: Profile) -> None:
     script = LOOP.format(lines="sys.stdin", body="number or log(); print(int(text), flush=True)")
     assert decode_batches(profile(script), "1x2")[0] == [None, None, None]

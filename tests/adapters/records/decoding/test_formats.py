@@ -91,7 +91,7 @@ def test_corrupt_record_data_still_exports_as_json(form: DataFormat) -> None:
         assert json.loads(record_line(each, decoder))["size"] == each.size
 
 
-async def test_explicit_format_overrides_a_schema_prefix_and_large_avro_is_decoded() -> None:
+async def test_explicit_int64_key_format_overrides_an_apparent_schema_id_prefix() -> None:
     schema = {"type": "record", "name": "Scan", "fields": [{"name": "body", "type": "string"}]}
     each = record(0, (987_654_321).to_bytes(8), framed(1, avro(schema, {"body": "x" * (2 << 20)})))
     with StubRegistry() as registry:
@@ -137,7 +137,7 @@ def test_decoding_a_small_value_takes_little_memory(data: bytes) -> None:
 
 
 @pytest.mark.parametrize("card", [["secret"], {0: "secret"}, {"number": "secret"}])
-def test_a_recursive_mask_holds_in_nested_messagepack(card: object) -> None:
+def test_recursive_mask_hides_a_field_in_nested_messagepack(card: object) -> None:
     decoder = Decoder(
         masks=Masks([MaskRule("t", "..number")]), formats=RecordFormats(value=DataFormat.MSGPACK)
     )

@@ -90,7 +90,7 @@ def test_protobuf_json_output_matches_the_protobuf_library(order: Any, read: Any
     assert besides == whole
 
 
-def test_nan_field_masks_and_unknown_any_types_are_decoded(order: Any, read: Any) -> None:
+def test_protobuf_decoder_shows_nan_fieldmask_and_unknown_any_values_as_json(order: Any, read: Any) -> None:
     one = order(id=7, mask={"paths": ["aB", "c"]})
     one.more["n"] = float("nan")
     one.more["l"] = [1, float("-inf"), {"x": float("inf")}]
@@ -106,7 +106,9 @@ def test_nan_field_masks_and_unknown_any_types_are_decoded(order: Any, read: Any
     assert (inner["@type"], inner["id"], inner["until"]) == ("type.googleapis.com/Order", "8", FAR)
 
 
-def test_masks_apply_beside_invalid_values_and_to_undecoded_any_fields(order: Any, read: Any) -> None:
+def test_protobuf_fields_are_masked_even_with_invalid_values_or_unknown_any_types(
+    order: Any, read: Any
+) -> None:
     one = order(card="4711", until={"seconds": 253_402_300_800}, orders=[{"card": "4712"}])
     one.inner.packed.type_url, one.inner.packed.value = "x/shop.Gone", order(card="4713").SerializeToString()
     rules = [MaskRule("t", field) for field in (".card", ".orders[].card", ".inner.packed.card", ".until")]

@@ -82,7 +82,7 @@ async def test_failed_schema_context_lookup_does_not_fall_back_to_another_schema
         assert (reading.is_by_schema, reading.note) == (False, "the registry returned HTTP 503")
 
 
-async def test_lookups_of_false_schema_ids_are_limited_per_topic() -> None:
+async def test_registry_lookups_for_a_topic_stop_after_twenty_unknown_schema_ids() -> None:
     """Custom formats and numbers can look like schema IDs. Other topics are still looked up."""
     with StubRegistry() as stub:
         stub.add(7, '"string"')

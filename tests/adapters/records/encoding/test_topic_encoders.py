@@ -105,7 +105,7 @@ def test_record_encoder_rejects_missing_or_unusable_schemas(stub: StubRegistry) 
         encoders(stub)
 
 
-def test_schemas_with_producer_rules_are_rejected(stub: StubRegistry) -> None:
+def test_schemas_with_data_contract_rules_for_producers_are_rejected(stub: StubRegistry) -> None:
     """The registry does not encrypt or validate records: the producer has to."""
     newest = stub.answers["/subjects/orders-value/versions/latest"]
     encrypt = {"name": "pii", "kind": "TRANSFORM", "mode": "WRITEREAD", "type": "ENCRYPT", "tags": ["PII"]}

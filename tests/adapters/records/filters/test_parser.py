@@ -74,7 +74,7 @@ def test_record_filter_rejects_non_matching_records(text: str) -> None:
     assert not parse_filter(text, NOW).matches(record())
 
 
-def test_filters_handle_null_keys_and_values() -> None:
+def test_null_key_and_value_match_null_filters_but_no_field_filter() -> None:
     bare = record(key=None, value=None, headers=())
     assert parse_filter("key=null tombstone", NOW).matches(bare)
     assert parse_filter("!key*=c", NOW).matches(bare)

@@ -46,7 +46,7 @@ def test_a_trace_id_is_found_in_every_header_format(typed: str, name: str, value
 
 @pytest.mark.parametrize("is_ascii", [False, True])
 @pytest.mark.parametrize("id", ["order-1", "zürich-7", "shop\\7"])
-def test_trace_id_in_a_json_string_is_offered_without_quotes_and_found(id: str, is_ascii: bool) -> None:
+def test_trace_id_in_a_json_string_header_is_extracted_without_its_quotes(id: str, is_ascii: bool) -> None:
     header = ("correlationId", json.dumps(id, ensure_ascii=is_ascii).encode())
     assert list(extract_traces([header])) == [Trace("correlationId", id)]
     assert is_found(id, *header)

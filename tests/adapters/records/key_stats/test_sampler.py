@@ -73,7 +73,7 @@ def numbered(count: int, prefix: bytes = b"k") -> list[bytes]:
     return [b"%s%d" % (prefix, number) for number in range(count)]
 
 
-def test_a_hot_key_gets_its_share_of_the_topic_from_a_small_sample(
+def test_share_of_a_hot_key_is_estimated_accurately_from_a_small_sample(
     cluster: LogCluster, sample: Sample
 ) -> None:
     produce(cluster, mixed(6_000, 0.6))
@@ -148,7 +148,7 @@ def test_key_sizes_and_shares_are_weighted_by_the_writes_to_each_partition(
     assert (stats.max_message_bytes, stats.is_compacted) == (None, None)
 
 
-def test_a_key_with_large_records_keeps_its_share_at_the_byte_limit(
+def test_share_of_a_key_with_large_records_stays_accurate_when_sampling_hits_the_byte_limit(
     cluster: LogCluster, sample: Sample
 ) -> None:
     log = cluster.create(TOPIC)[0]

@@ -7,7 +7,7 @@ import random
 from ktui.adapters.records.key_stats.stretches import MAX_PARTITIONS, plan_stretches
 
 
-def test_key_sample_ranges_stay_within_the_limit_and_their_spans_and_never_overlap() -> None:
+def test_sampled_offset_ranges_stay_within_bounds_and_never_overlap() -> None:
     generator = random.Random(2)
     for _ in range(200):
         sizes = [generator.choice((0, 1, 7, 150, 10**9)) for _ in range(generator.randint(1, 30))]
@@ -21,7 +21,7 @@ def test_key_sample_ranges_stay_within_the_limit_and_their_spans_and_never_overl
         assert sum(sizes) > limit or len(read) == sum(sizes)
 
 
-def test_key_sampling_reads_the_newest_range_of_each_partition_first_and_then_covers_the_span() -> None:
+def test_key_sampling_reads_the_newest_offsets_of_each_partition_before_older_ones() -> None:
     spans = {0: range(10_000), 1: range(1_000_000), 2: range(20_000)}
     plan = plan_stretches(spans, 5_000)
     assert [(partition, offsets.stop) for partition, offsets in plan[:3]] == [

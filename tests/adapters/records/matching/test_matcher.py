@@ -35,7 +35,7 @@ KEYS = [
 
 
 @pytest.mark.parametrize(("write", "text", "is_predicted"), KEYS)
-async def test_key_search_finds_the_key_and_predicts_its_partition_correctly_or_not_at_all(
+async def test_key_search_finds_the_key_and_never_predicts_a_wrong_partition(
     write: Callable[[int], bytes], text: str, is_predicted: bool
 ) -> None:
     run = await search(text, [record(n, write(n)) for n in range(1_020)])
@@ -48,7 +48,7 @@ async def test_key_search_finds_the_key_and_predicts_its_partition_correctly_or_
 
 
 @pytest.mark.parametrize(("write", "text"), [case[:2] for case in KEYS[:7]])
-async def test_a_key_search_still_skips_batches(
+async def test_search_for_an_encoded_key_skips_batches_without_a_match(
     write: Callable[[int], bytes], text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     tested, holds = [], Filter.holds
@@ -80,7 +80,9 @@ async def test_a_search_for_a_number_skips_batches_with_text_keys_of_four_bytes(
     [".payload.name = Ann", ".payload.name != Ann", ".payload.at > 5", ".payload.at != 86400000",
      '.payload.total = "AAAAYag="', ".schema.type = struct", ".payload.name = null", ".payload.x = null", "Decimal"],
 )  # fmt: skip
-async def test_filter_paths_into_a_record_envelope_keep_their_meaning(text: str) -> None:
+async def test_filters_on_connect_envelope_fields_match_the_same_records_in_auto_and_text_format(
+    text: str,
+) -> None:
     records = [record(0, value=ORDER), record(1, value=envelope(1, 1, "Bo"))]
     assert offsets(await search(text, records)) == offsets(await search(text, records, TEXT_FORMATS))
 

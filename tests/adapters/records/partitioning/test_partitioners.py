@@ -147,14 +147,14 @@ def test_random_placement_matches_no_partitioner() -> None:
     assert learner.evidence(b"x").why_all == "no known partitioner matches the 600 sampled keys"
 
 
-def test_key_sampling_slows_down_while_reading() -> None:
+def test_partitioner_detection_samples_fewer_keys_as_more_records_are_read() -> None:
     learner = PartitionerLearner(12)
     assert [learner.claim_samples(3), learner.claim_samples(100)] == [3, 8]
     taken = sum(learner.claim_samples(100) for _ in range(10_000))
     assert 500 + 1_000_000 / 64 - 20 <= taken <= 500 + 1_000_000 / 64 + 20
 
 
-def test_a_contradicting_key_withdraws_the_predicted_partition() -> None:
+def test_partition_prediction_is_dropped_when_a_key_contradicts_the_detected_partitioner() -> None:
     learner = PartitionerLearner(12)
     for key in keys(300):
         learner.observe(partition_for_key("murmur2", key, 12), key)

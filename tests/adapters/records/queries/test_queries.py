@@ -57,7 +57,9 @@ def test_quoted_field_name_in_a_record_query_can_contain_separators() -> None:
 
 @pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
 @pytest.mark.parametrize("fields", [".a,.b.c", "..c,.", ".payload.a"])
-async def test_record_query_reads_batches_like_single_records(fields: str, formats: RecordFormats) -> None:
+async def test_record_query_extracts_the_same_fields_from_a_batch_as_from_a_single_record(
+    fields: str, formats: RecordFormats
+) -> None:
     rng, reader = random.Random(7), FieldReader(parse_fields(fields), Decoder(formats=formats))
     damaged = [value.replace(bytes([rng.choice(value)]), rng.randbytes(1), 1) for value in VALUES[:-1] * 100]
     for value in (None, *VALUES, *damaged):
@@ -81,7 +83,7 @@ async def test_record_query_counts_a_record_once_for_each_distinct_value() -> No
     assert {group.values[0]: group.records for group in counts.groups} == {"1": 2, "2": 1, Absence.MISSING: 1}
 
 
-async def test_record_query_lists_or_collapses_empty_time_intervals() -> None:
+async def test_count_by_time_lists_short_gaps_and_collapses_long_gaps_into_one_row() -> None:
     counts = await count(
         "time:1s", [record(0, at=at) for at in (10**12 + 3_000, -1, 5, 10**12, 10**12 + 999)]
     )
@@ -97,7 +99,9 @@ async def test_one_record_cannot_exceed_the_query_memory_limit(monkeypatch: pyte
         await count(".a[],.b[],.c[]", [record(0, value=value)])
 
 
-def test_only_current_matches_count_against_the_query_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_the_latest_match_per_key_counts_against_the_query_memory_limit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(latest, "MAX_LATEST_BYTES", 10_000)
     records = latest.LatestRecords(keeps_records=True)
     for offset in range(1_000):

@@ -46,7 +46,7 @@ def test_tail_of_a_compacted_log_returns_the_last_n_records(monkeypatch: pytest.
 
 
 @pytest.mark.parametrize(("count", "first"), [(10, 25), (30, 3)])
-def test_tail_of_the_last_n_records_counts_transactions_before_a_plain_record(
+def test_tail_of_the_last_n_records_does_not_count_transaction_markers(
     count: int, first: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = LogCluster()
@@ -60,14 +60,16 @@ def test_tail_of_the_last_n_records_counts_transactions_before_a_plain_record(
     assert ([one.offset for one in view.window], view.is_complete) == (list(range(first, 44, 2)), True)
 
 
-def test_tail_probes_and_reads_a_dense_log_with_one_fetch(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_of_the_last_n_records_needs_one_fetch_if_the_log_has_no_gaps(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster = LogCluster()
     cluster.create("t")[0].append([RECORD] * 30)
     view = read(cluster, last(10), monkeypatch)
     assert (len(view.window), view.is_complete, len(cluster.fetches)) == (10, True, 1)
 
 
-def test_tail_of_the_last_n_records_is_incomplete_if_an_unprobed_partition_has_too_few(
+def test_tail_of_the_last_n_records_reports_a_compacted_partition_that_returned_too_few(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster = LogCluster()

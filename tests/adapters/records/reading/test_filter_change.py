@@ -31,7 +31,7 @@ from tests.support.patience import PATIENCE_S
         ("partition=1", "partition=0-3", False),
     ],
 )
-async def test_a_wider_filter_reports_records_that_were_not_searched(
+async def test_widening_a_tail_filter_warns_that_earlier_records_were_not_searched(
     before: str, after: str, is_told: bool
 ) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter(before, 0)), None)

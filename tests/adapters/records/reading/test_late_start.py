@@ -30,7 +30,7 @@ HOUR_MS = 3_600_000
         (LastRecords(5), 0, 0, False),
     ],
 )
-def test_tail_starts_a_late_partition_at_the_end_offset_it_had_when_the_tail_began(
+def test_tail_reads_the_records_written_while_a_partition_was_unavailable_at_startup(
     fault: str, start: Start, age_ms: int, first: int, has_gap: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def run() -> None:

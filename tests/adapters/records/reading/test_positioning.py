@@ -30,7 +30,7 @@ class OldTopic:
         return dict.fromkeys(leaders, error_for_code(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs=""))
 
 
-async def test_tail_start_time_fails_immediately_if_records_have_no_timestamps() -> None:
+async def test_tail_from_a_start_time_fails_if_records_have_no_timestamps() -> None:
     run = TailContext(TailSpec("old", start=Since(1)), RecordBuffer(1 << 20, None))
     run.cursors[0] = PartitionCursor(0, leader=1)
     await assign_start_offsets(run, OldTopic())  # type: ignore[arg-type]
@@ -69,7 +69,7 @@ async def test_tail_with_a_start_time_reports_partitions_without_timestamps(
 
 
 @pytest.mark.parametrize(("is_denied", "position"), [(False, 1), (True, 3)])
-async def test_tail_start_time_before_a_deleted_segment_is_found_or_unknown(
+async def test_start_time_in_a_deleted_segment_resolves_to_the_log_start_unless_read_is_denied(
     is_denied: bool, position: int
 ) -> None:
     cluster = LogCluster()

@@ -165,7 +165,7 @@ async def test_tail_does_not_wait_for_an_abandoned_fetch() -> None:
     assert (reader.asked, cursor.trouble) == ((), None)
 
 
-async def test_tail_ignores_a_response_for_a_released_partition() -> None:
+async def test_tail_ignores_a_fetch_response_from_the_former_partition_leader() -> None:
     _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     cursor.leader = 2
@@ -175,7 +175,7 @@ async def test_tail_ignores_a_response_for_a_released_partition() -> None:
     assert cursor.position == 0
 
 
-async def test_tail_jobs_from_an_old_generation_deliver_no_records() -> None:
+async def test_tail_discards_records_fetched_before_its_positions_were_reset() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     jobs = reader._process_response(fetch_response(DATA), [cursor])
@@ -252,7 +252,7 @@ async def test_oversized_batch_is_refetched_with_a_larger_limit_in_a_tail() -> N
     assert (ask.max_bytes, ask.epoch) == (cursor.max_bytes, 4)
 
 
-async def test_fetch_bytes_are_shared_among_partitions_with_a_minimum() -> None:
+async def test_fetch_size_is_divided_among_partitions_down_to_a_per_partition_minimum() -> None:
     run, cursor, reader = single_partition_reader()
     reader._fetch_bytes = run.budget.fetch_bytes
     (alone,) = reader._partition_fetches([cursor])

@@ -140,7 +140,7 @@ async def test_the_bandwidth_limiter_waits_to_stay_within_its_budget() -> None:
     assert budget.fetch_bytes == 1 << 14
 
 
-def test_the_throughput_meter_covers_the_last_seconds() -> None:
+def test_throughput_meter_averages_only_the_last_few_seconds() -> None:
     meter = ThroughputMeter()
     assert meter.per_s(0, 0.0) == 0.0
     for tenth in range(0, 100):

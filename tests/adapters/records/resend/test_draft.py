@@ -107,7 +107,7 @@ async def test_resend_keeps_a_renamed_header_as_bytes() -> None:
     assert new.headers == (("m", b"\0\3"),)
 
 
-async def test_resend_sends_the_remaining_one_of_two_similar_long_headers() -> None:
+async def test_deleting_one_of_two_long_headers_with_the_same_name_resends_the_other() -> None:
     headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
     draft = await opened(headers=headers)
     for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
@@ -117,7 +117,7 @@ async def test_resend_sends_the_remaining_one_of_two_similar_long_headers() -> N
 
 
 @pytest.mark.parametrize(("old", "new"), [("194", "294"), ("-0", "0")])
-async def test_resend_edit_that_a_parser_would_not_notice_is_sent(old: str, new: str) -> None:
+async def test_resend_keeps_an_edit_even_if_the_parsed_json_is_unchanged(old: str, new: str) -> None:
     value = '{"a":194,"a":7,"b":-0}'
     edited = changed(await opened(value=value.encode()), "value", old, new)
     assert edited.record is not None
@@ -153,7 +153,9 @@ async def test_resend_edit_is_encoded_with_the_writer_schema(stub: StubRegistry,
     assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
 
 
-async def test_unknown_protobuf_field_marks_the_resend_draft_as_inexact(stub: StubRegistry) -> None:
+async def test_protobuf_value_with_an_unknown_field_is_flagged_as_not_exactly_reencodable(
+    stub: StubRegistry,
+) -> None:
     second_message = b"\x02\x02"
     known = await opened(stub, value=framed(8, second_message + b"\x08\x05"))
     edited = changed(known, "value", "5", "6")

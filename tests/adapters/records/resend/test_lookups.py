@@ -40,7 +40,7 @@ async def test_resend_lookup_does_not_mistake_a_different_record_for_the_origina
 
 
 @pytest.mark.parametrize(("damaged", "written", "is_all"), [(0, 10, True), (1, 10, False), (0, 12, False)])
-async def test_resend_lookup_allows_that_corrupt_batches_and_open_transactions_may_hide_newer_records(
+async def test_search_for_newer_records_is_incomplete_after_a_corrupt_batch_or_open_transaction(
     monkeypatch: pytest.MonkeyPatch, damaged: int, written: int, is_all: bool
 ) -> None:
     @asynccontextmanager

@@ -56,7 +56,7 @@ async def stop(run: SearchContext, handing_on: asyncio.Task[None]) -> None:
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
-async def test_multi_topic_search_holds_records_for_slower_topics_and_flushes_them_on_stop() -> None:
+async def test_multi_topic_search_delays_matches_to_keep_time_order_and_flushes_them_on_stop() -> None:
     run = search()
     a, b, c = run.topics.values()
     handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
@@ -117,7 +117,7 @@ async def test_search_record_limit_applies_to_all_topics_together() -> None:
     assert (run.stopped, run.view().topics_without_matches) == (StopReason.MAX, ())
 
 
-def test_search_time_left_is_estimated_from_the_budget_until_a_rate_is_known() -> None:
+def test_remaining_search_time_is_estimated_from_the_bandwidth_limit_until_a_rate_is_known() -> None:
     assert TailProgress.at_pace(0, 1_000, 50_000_000, 0, 10_000_000).seconds_left == 5
     assert TailProgress.at_pace(500, 1_000, 50_000_000, 10, 10_000_000).seconds_left == 50
     assert TailProgress.at_pace(0, 1_000, None, 0, 10_000_000).seconds_left is None

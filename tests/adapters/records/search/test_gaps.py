@@ -63,7 +63,7 @@ def search(
 
 
 @pytest.mark.parametrize("follows", [False, True])
-def test_search_finds_a_key_outside_its_expected_partition_in_order(
+def test_search_finds_a_key_outside_its_expected_partition(
     monkeypatch: pytest.MonkeyPatch, follows: bool
 ) -> None:
     values, view = search(two_topics(payment_in=OTHER), monkeypatch, follows=follows)

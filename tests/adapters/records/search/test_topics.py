@@ -13,7 +13,7 @@ def test_search_topic_names_and_patterns_match_in_order_without_duplicates() -> 
     assert [is_multi_topic(text) for text in ("orders.eu", "a,b", "a*", "a?")] == [False, True, True, True]
 
 
-def test_internal_topics_are_searched_only_when_they_are_asked_for() -> None:
+def test_internal_topics_match_an_explicit_pattern_but_not_a_bare_wildcard() -> None:
     assert match_topics("*", KNOWN) == ["orders", "orders.eu", "payments"]
     assert match_topics("__*", KNOWN) == ["__consumer_offsets"]
 

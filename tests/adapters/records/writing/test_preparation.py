@@ -34,13 +34,15 @@ def warned_lines(configs: dict[str, str], records: list[NewRecord]) -> list[int]
         ({}, [6]),
     ],
 )
-def test_produce_warns_about_the_first_risky_timestamp(configs: dict[str, str], days: list[int]) -> None:
+def test_produce_warns_about_the_first_timestamp_that_may_expire_or_be_overwritten(
+    configs: dict[str, str], days: list[int]
+) -> None:
     now = round(time.time() * 1000)
     kept = [NewRecord(b"v", timestamp_ms=now - age * 86_400_000, number=age) for age in (0, 6, 8, 30)]
     assert warned_lines(configs, [NewRecord(b"v"), *kept]) == days
 
 
-def test_produce_warns_about_the_first_key_that_could_have_kept_its_partition() -> None:
+def test_produce_warns_about_the_first_keyed_record_that_leaves_its_source_partition() -> None:
     own, other = crc32(b"k") % 6, (crc32(b"k") + 1) % 6
     records = [
         NewRecord(b"v", b"k", number=1, source_partition=own),

@@ -40,7 +40,7 @@ def test_record_size_limit_is_inclusive() -> None:
         )
 
 
-def test_record_size_limit_applies_after_compression_up_to_the_size_that_ktui_can_read_back() -> None:
+def test_compressible_record_may_exceed_the_topic_size_limit_up_to_an_uncompressed_cap() -> None:
     limit = record_size_limit("orders", 1 << 20, otherwise=5)
     limit.check(NewRecord(b"v" * (2 << 20)))
     with pytest.raises(RecordTooLargeError, match="bytes is too large: orders accepts"):

@@ -21,7 +21,7 @@ UNLIMITED = str(2**63 - 1)
         ({"before.max.ms": "10", "type": "LogAppendTime"}, -11, None),
     ],
 )
-def test_record_timestamp_limits_follow_the_broker_rules(
+def test_record_timestamps_are_checked_against_the_message_timestamp_configs(
     configs: dict[str, str], offset_ms: int, violated: str | None
 ) -> None:
     limits = TimestampLimits.from_configs(

@@ -25,7 +25,7 @@ def test_sandbox_ports_lie_below_the_ephemeral_range(tmp_path: Path) -> None:
     assert all(ports.FIRST_PORT <= port <= ports.LAST_PORT for port in chosen)
 
 
-def test_two_sandboxes_share_no_port_also_while_neither_listens(
+def test_two_sandboxes_get_different_ports_even_before_either_listens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(ports, "LAST_PORT", ports.FIRST_PORT + ports._MIN_RANGE_SIZE)
