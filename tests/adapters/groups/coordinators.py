@@ -33,7 +33,7 @@ NO_TAGS: Final = b"\0"
 
 
 class Coordinator(Stub):
-    """A stub broker. `asked_about` counts the groups whose members and offsets were requested."""
+    """A stub broker. `described` and `fetched` count the groups whose members and offsets were requested."""
 
     def __init__(self, names: list[str], *, readers: frozenset[str] | None = None) -> None:
         super().__init__(versions=RANGES)

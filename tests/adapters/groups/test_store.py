@@ -300,7 +300,7 @@ def test_time_lag_and_trend_are_reset_after_system_sleep(monkeypatch: pytest.Mon
     monkeypatch.setattr(time, "time", lambda: clocks[1])
     book, place = GroupStore(), PartitionOffset("t", 0, 5)
 
-    def look(passed_s: float, slept_s: float = 0.0, end: int = 10) -> float | None:
+    def poll(passed_s: float, slept_s: float = 0.0, end: int = 10) -> float | None:
         clocks[0], clocks[1] = clocks[0] + passed_s, clocks[1] + passed_s + slept_s
         take(book, "g", None, {("t", 0): Committed(5)})
         take_ends(book, "g", {("t", 0): (end, clocks[0])})
@@ -308,9 +308,9 @@ def test_time_lag_and_trend_are_reset_after_system_sleep(monkeypatch: pytest.Mon
             book.take_records(["g"], {place: FirstRecord(5, 1_700_000_000_000 - 60_000, 10)})
         return book.view.details["g"].behind_s
 
-    assert look(0) == 60
-    assert look(40) == 100
-    assert look(5, slept_s=8 * 3_600, end=1_000_000) == 8 * 3_600 + 105
+    assert poll(0) == 60
+    assert poll(40) == 100
+    assert poll(5, slept_s=8 * 3_600, end=1_000_000) == 8 * 3_600 + 105
     assert book.view.details["g"].trend is None
 
 
@@ -330,14 +330,14 @@ def test_topic_consumers_of_a_lost_coordinator_are_kept_until_other_brokers_are_
 async def test_group_store_publishes_a_burst_of_updates_in_a_few_batches() -> None:
     book, seen = GroupStore(), []
 
-    def look(number: int) -> Steps[None]:
+    def poll(number: int) -> Steps[None]:
         yield
         yield from book.groups_in_steps(
             {"g": GroupReport(None, {("t", 0): Committed(number)})}, float(number)
         )
         seen.append(book.view.revision)
 
-    await asyncio.gather(*(book.write(look(number)) for number in range(1, 21)))
+    await asyncio.gather(*(book.write(poll(number)) for number in range(1, 21)))
     (part,) = book.view.details["g"].parts or ()
     assert part.committed == 20
     assert 3 <= len(set(seen)) <= 6
@@ -346,17 +346,17 @@ async def test_group_store_publishes_a_burst_of_updates_in_a_few_batches() -> No
 async def test_cancelled_group_store_writer_does_not_delay_other_writers() -> None:
     book = GroupStore()
 
-    def look(number: int) -> Steps[None]:
+    def poll(number: int) -> Steps[None]:
         yield
         yield from book.groups_in_steps(
             {"g": GroupReport(None, {("t", 0): Committed(number)})}, float(number)
         )
 
-    first, second = (asyncio.create_task(book.write(look(number))) for number in (1, 2))
+    first, second = (asyncio.create_task(book.write(poll(number))) for number in (1, 2))
     await asyncio.sleep(0)
     second.cancel()
     await asyncio.wait((first, second))
-    await book.write(look(3))
+    await book.write(poll(3))
     assert [part.committed for part in book.view.details["g"].parts or ()] == [3]
 
 

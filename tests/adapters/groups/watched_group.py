@@ -91,14 +91,14 @@ class WatchedGroup:
         """Yield the problems after each poll."""
         at, is_late = first, False
         while at <= until:
-            yield at, self._look(at, is_close=is_late)
+            yield at, self._poll(at, is_close=is_late)
             is_late = may_be_stuck(self.detail)
             at += PRIORITY_CYCLE_S if is_late else MIN_CYCLE_S
 
     def status(self, at: float, watched_s: float = 30.0) -> tuple[list[Problem], bool]:
         """Return the problems that a command finds in `watched_s` seconds, and whether it knows the group's state."""
         for passed in range(0, round(watched_s) + 1, 5):
-            self._look(at + passed, is_close=True)
+            self._poll(at + passed, is_close=True)
         rules = GroupProblems()
         problems = rules.detect(replace(self._book.view, watched_s=watched_s), ClusterSnapshot())
         return problems, rules.is_known
@@ -107,7 +107,7 @@ class WatchedGroup:
     def detail(self) -> GroupDetail:
         return self._book.view.details["g"]
 
-    def _look(self, at: float, *, is_close: bool) -> list[Problem]:
+    def _poll(self, at: float, *, is_close: bool) -> list[Problem]:
         self.clock.now = now = self._begins + at
         members = tuple(Member(name, None, "c", "h", {KEY[0]: (KEY[1],)}) for name in self._members(at))
         state = "Stable" if members else "Empty"

@@ -61,7 +61,7 @@ def shows_brokers_view(snapshot: ClusterSnapshot) -> bool:
 
 
 @pytest.fixture
-async def elsewhere() -> AsyncIterator[FakeServer]:
+async def other_zookeeper() -> AsyncIterator[FakeServer]:
     """A ZooKeeper that belongs to a different cluster than the brokers."""
     tree = Tree()
     tree.cluster()
@@ -70,17 +70,19 @@ async def elsewhere() -> AsyncIterator[FakeServer]:
         yield server
 
 
-async def test_a_command_refuses_the_zookeeper_of_another_cluster(elsewhere: FakeServer) -> None:
+async def test_a_command_refuses_the_zookeeper_of_another_cluster(other_zookeeper: FakeServer) -> None:
     with Foreign() as brokers:
-        async with open_cluster(target(str(brokers.address), zookeeper=str(elsewhere.ensemble))) as cluster:
+        async with open_cluster(
+            target(str(brokers.address), zookeeper=str(other_zookeeper.ensemble))
+        ) as cluster:
             with pytest.raises(WrongClusterError, match="this ZooKeeper belongs to cluster"):
                 await cluster.snapshot()
 
 
-async def test_the_console_falls_back_to_brokers_for_a_wrong_zookeeper(elsewhere: FakeServer) -> None:
+async def test_the_console_falls_back_to_brokers_for_a_wrong_zookeeper(other_zookeeper: FakeServer) -> None:
     with (
         Foreign() as brokers,
-        Live(target(str(brokers.address), zookeeper=str(elsewhere.ensemble))) as live,
+        Live(target(str(brokers.address), zookeeper=str(other_zookeeper.ensemble))) as live,
     ):
         await asyncio.to_thread(live.wait, shows_brokers_view)
 

@@ -33,11 +33,11 @@ async def test_simultaneous_events_become_one_cluster_state() -> None:
     states: list[ClusterState] = []
     reported = asyncio.Event()
 
-    def on_picture(cluster_state: ClusterState) -> None:
+    def on_state(cluster_state: ClusterState) -> None:
         states.append(cluster_state)
         reported.set()
 
-    sink = StatePublisher(on_picture)
+    sink = StatePublisher(on_state)
     for count in range(1, 4):
         sink([BrokersChanged(stamp(), [broker(i) for i in range(count)])])
     await until(reported)
@@ -88,7 +88,9 @@ class BlockingReducer:
 
 
 @pytest.fixture
-async def beside() -> AsyncIterator[tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer]]:
+async def busy_publisher() -> AsyncIterator[
+    tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer]
+]:
     """A publisher that builds states off the loop, with the first build in progress."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
@@ -100,10 +102,10 @@ async def beside() -> AsyncIterator[tuple[StatePublisher, asyncio.Queue[ClusterS
 
 
 async def test_event_loop_runs_while_a_cluster_state_is_built(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
+    busy_publisher: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
     """Events that arrive meanwhile all go into the next state, so no state is inconsistent."""
-    sink, states, slow = beside
+    sink, states, slow = busy_publisher
     for ids in ((1,), (1, 2, 3), (1, 2, 3, 4)):
         sink([BrokersChanged(stamp(), [broker(each) for each in ids])])
         await asyncio.sleep(0)
@@ -116,9 +118,9 @@ async def test_event_loop_runs_while_a_cluster_state_is_built(
 
 
 async def test_reducer_access_waits_for_the_cluster_state_being_built(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
+    busy_publisher: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
-    sink, states, slow = beside
+    sink, states, slow = busy_publisher
     seen: list[int] = []
     sink.run_with_reducer(lambda: seen.append(len(sink.snapshot().brokers)))
     assert seen == []
@@ -130,10 +132,10 @@ async def test_reducer_access_waits_for_the_cluster_state_being_built(
 
 
 async def test_a_problem_detector_error_affects_only_the_current_state(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
+    busy_publisher: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    sink, states, slow = beside
+    sink, states, slow = busy_publisher
     original_check = sink.problems.check
 
     def fail_once(*seen: object, now: float) -> ProblemsSnapshot:
@@ -186,11 +188,11 @@ def test_cluster_state_resyncs_back_off_after_repeated_failures(
         def fail(events: Sequence[ClusterEvent]) -> ClusterSnapshot:
             raise ZeroDivisionError("a bug")
 
-        def tell_all() -> None:
+        def report_all() -> None:
             calls.append(asyncio.get_running_loop().time())
             sink([BrokersChanged(stamp(), [broker(1)])])
 
-        sink.reducer.apply, sink.on_lost = fail, tell_all  # type: ignore[method-assign]
+        sink.reducer.apply, sink.on_lost = fail, report_all  # type: ignore[method-assign]
         sink([BrokersChanged(stamp(), [broker(1)])])
         await asyncio.sleep(3600)
         return len(calls)
@@ -214,10 +216,10 @@ async def test_gc_freeze_count_does_not_grow_after_large_topic_changes() -> None
 
 
 async def test_failing_listener_does_not_stop_cluster_state_publishing(
-    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
+    busy_publisher: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
     loop_errors: list[dict[str, Any]],
 ) -> None:
-    sink, states, slow = beside
+    sink, states, slow = busy_publisher
 
     def fail_once(cluster_state: ClusterState) -> None:
         sink._on_state = states.put_nowait

@@ -51,7 +51,7 @@ class ReferenceState:
             rows = self.rows[at["topic"]]
             rows[at["partition"]] = _changed(rows[at["partition"]], record)
 
-    def told(self) -> dict[str, dict[int, tuple[object, ...]]]:
+    def partition_rows(self) -> dict[str, dict[int, tuple[object, ...]]]:
         """Return the leader, epoch, replicas, ISR, offline replicas (unreported) and version by topic and partition."""
         return {
             self.names[topic]: {
@@ -82,7 +82,7 @@ def _changed(row: Row, record: Record) -> Row:
     return replace(row, **named)  # type: ignore[arg-type]
 
 
-def told_by(topics: Iterable[TopicState]) -> dict[str, dict[int, tuple[object, ...]]]:
+def partition_rows_of(topics: Iterable[TopicState]) -> dict[str, dict[int, tuple[object, ...]]]:
     """Return the same structure from ktui's tables, omitting partitions that are not loaded."""
     return {
         topic.name: {

@@ -17,7 +17,7 @@ from tests.adapters.polling.poll_states import state as poll_state
 HUNG, LEADER, BROKER = Address("c", 101), Address("c", 102), Address("b", 1)
 
 
-async def no_answer(*_: object) -> None:
+async def no_response(*_: object) -> None:
     raise NoResponseError("no broker tells")
 
 
@@ -42,8 +42,8 @@ async def test_controllers_from_broker_configs_are_added_to_the_configured_ones(
 async def test_configured_controllers_suffice_when_no_broker_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(module, "describe_quorum", no_answer)
-    monkeypatch.setattr(module, "fetch_configured_controllers", no_answer)
+    monkeypatch.setattr(module, "describe_quorum", no_response)
+    monkeypatch.setattr(module, "fetch_configured_controllers", no_response)
     made, _ = poll_state(bootstrap_servers=(BROKER,), bootstrap_controllers=(HUNG,))
     assert await ControllerDirectory(made).find() == [HUNG]
     alone, _ = poll_state(bootstrap_servers=(BROKER,))

@@ -1,4 +1,4 @@
-"""The room on a broker's log directories."""
+"""The free space in a broker's log directories."""
 
 from __future__ import annotations
 

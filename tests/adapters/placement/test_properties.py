@@ -25,7 +25,7 @@ def layout_for(seed: int, fullness: float) -> ClusterLayout:
 
 
 def check_safety(layout: ClusterLayout, plan: PlacementPlan, limit: float) -> None:
-    """Check the replica lists, the figures, and the limit if every copy arrives before any is deleted."""
+    """Check the replica lists, the figures, and the limit if every replica arrives before any is deleted."""
     current = {entry.partition: entry.replicas for entry in layout.partitions}
     received = Counter[int]()
     for move in plan.moves:

@@ -52,7 +52,7 @@ class NowherePool:
         self.learned = brokers
 
 
-class Told(list[ClusterEvent]):
+class EmittedEvents(list[ClusterEvent]):
     """All emitted events, in order."""
 
     def __call__(self, events: Sequence[ClusterEvent]) -> None:
@@ -67,9 +67,9 @@ class Told(list[ClusterEvent]):
 
 def state(
     mode: Mode = Mode.KRAFT, brokers: Sequence[int] = (1, 2, 3), **target: object
-) -> tuple[PollState, Told]:
+) -> tuple[PollState, EmittedEvents]:
     """Return a state that already knows the cluster's mode and brokers."""
-    events, pool = Told(), cast(BrokerPool, NowherePool())
+    events, pool = EmittedEvents(), cast(BrokerPool, NowherePool())
     made = PollState(ConnectionConfig(**target), pool, pool, events, mode)  # type: ignore[arg-type]
     made.brokers = {i: Broker(i, f"host{i}", 9092, None, BrokerState.UP) for i in brokers}
     made.is_kind_told = True

@@ -1,4 +1,4 @@
-"""The broker poll over real connections to stubs whose logins are slow or hang."""
+"""The broker poll over real connections to stubs whose authentication is slow or hangs."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from ktui.adapters.polling import brokers
 from tests.adapters.client.connections.authenticating_cluster import Cluster, login
 from tests.adapters.client.connections.pool_helpers import ask
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE
-from tests.adapters.polling.poll_states import Told, state
+from tests.adapters.polling.poll_states import EmittedEvents, state
 from tests.support.patience import PATIENCE_S
 
 
 async def connected_poller(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
-) -> tuple[brokers.BrokersPoller, Told]:
+) -> tuple[brokers.BrokersPoller, EmittedEvents]:
     for node in cluster.nodes:
         node.answers[ApiKey.METADATA] = b"yes"
     listed = tuple(

@@ -23,7 +23,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.polling import configured_controllers
 from ktui.adapters.polling import controller as module
 from ktui.adapters.polling.controller import ControllerPoller
-from tests.adapters.polling.poll_states import Told, UnconnectedLink, state
+from tests.adapters.polling.poll_states import EmittedEvents, UnconnectedLink, state
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster
 from tests.support.patience import PATIENCE_S
 
@@ -66,11 +66,11 @@ class QuorumNodes:
 
 
 @pytest.fixture
-def voices(monkeypatch: pytest.MonkeyPatch) -> QuorumNodes:
+def quorum_nodes(monkeypatch: pytest.MonkeyPatch) -> QuorumNodes:
     return QuorumNodes(monkeypatch)
 
 
-def controller(events: Told) -> tuple[int, int | None] | str | None:
+def controller(events: EmittedEvents) -> tuple[int, int | None] | str | None:
     event = events.last(ControllerChanged)
     assert isinstance(event, ControllerChanged)
     return (event.controller.id, event.controller.epoch) if event.controller else event.reason
@@ -86,52 +86,52 @@ async def until(fact: Callable[[], bool]) -> None:
 
 
 async def test_the_quorum_leader_is_the_controller_and_is_queried_directly(
-    voices: QuorumNodes,
+    quorum_nodes: QuorumNodes,
 ) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {2: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
+    quorum_nodes.says = {2: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
     await question.poll()
     assert controller(events) == (102, 7)
-    await until(lambda: ADDRESSES[102] in voices.asked)
+    await until(lambda: ADDRESSES[102] in quorum_nodes.asked)
     await asyncio.sleep(0)
-    voices.asked.clear()
+    quorum_nodes.asked.clear()
     await question.poll()
-    assert voices.asked == [ADDRESSES[102]]
+    assert quorum_nodes.asked == [ADDRESSES[102]]
 
 
-async def test_all_nodes_are_queried_when_the_quorum_leader_is_lost(voices: QuorumNodes) -> None:
+async def test_all_nodes_are_queried_when_the_quorum_leader_is_lost(quorum_nodes: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
+    quorum_nodes.says = {1: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
     await question.poll()
-    await until(lambda: ADDRESSES[102] in voices.asked)
+    await until(lambda: ADDRESSES[102] in quorum_nodes.asked)
     await asyncio.sleep(0)
-    voices.says = {ADDRESSES[102]: NoResponseError("gone"), ADDRESSES[101]: quorum_response(101, 8)}
+    quorum_nodes.says = {ADDRESSES[102]: NoResponseError("gone"), ADDRESSES[101]: quorum_response(101, 8)}
     await question.poll()
     assert controller(events) == (101, 8)
 
 
 async def test_pause_between_slow_quorum_polls_does_not_count_as_an_unresponsive_controller(
-    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch
+    quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: quorum_response(102, 7, tells_listeners=False)}
+    quorum_nodes.says = {1: quorum_response(102, 7, tells_listeners=False)}
     await question.poll()
     question._responded_at -= 2 * PATIENCE_S
-    voices.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
+    quorum_nodes.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
     await question.poll()
     assert controller(events) == (102, 7)
 
 
-async def test_quorum_leader_of_an_older_epoch_is_ignored(voices: QuorumNodes) -> None:
+async def test_quorum_leader_of_an_older_epoch_is_ignored(quorum_nodes: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: quorum_response(102, 7, tells_listeners=False)}
+    quorum_nodes.says = {1: quorum_response(102, 7, tells_listeners=False)}
     await question.poll()
-    voices.says = {
+    quorum_nodes.says = {
         1: quorum_response(101, 6, tells_listeners=False),
         2: quorum_response(103, 8, tells_listeners=False),
     }
@@ -141,28 +141,28 @@ async def test_quorum_leader_of_an_older_epoch_is_ignored(voices: QuorumNodes) -
 
 
 async def test_recreated_cluster_may_restart_its_quorum_epochs_after_an_outage(
-    voices: QuorumNodes,
+    quorum_nodes: QuorumNodes,
 ) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: quorum_response(102, 57, tells_listeners=False)}
+    quorum_nodes.says = {1: quorum_response(102, 57, tells_listeners=False)}
     await question.poll()
-    voices.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
+    quorum_nodes.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     for _ in range(3):
         await question.poll()
-    voices.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
+    quorum_nodes.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
     await question.poll()
     assert controller(events) == (101, 1)
 
 
-async def test_new_cluster_id_resets_the_known_quorum_epoch(voices: QuorumNodes) -> None:
+async def test_new_cluster_id_resets_the_known_quorum_epoch(quorum_nodes: QuorumNodes) -> None:
     """No outage lasted long enough to expire the epoch of the old cluster."""
     room, events = state()
     room.cluster_id = "old"
     question = ControllerPoller(room)
-    voices.says = {1: quorum_response(102, 57, tells_listeners=False)}
+    quorum_nodes.says = {1: quorum_response(102, 57, tells_listeners=False)}
     await question.poll()
-    voices.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
+    quorum_nodes.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
     await question.poll()
     assert controller(events) != (101, 1)
     room.cluster_id = "new"
@@ -181,10 +181,10 @@ async def test_new_cluster_id_resets_the_known_quorum_epoch(voices: QuorumNodes)
     ],
 )
 async def test_a_missing_quorum_leader_is_reported_with_its_reason(
-    voices: QuorumNodes, said: AdapterError, reason: str
+    quorum_nodes: QuorumNodes, said: AdapterError, reason: str
 ) -> None:
     room, events = state()
-    voices.says = dict.fromkeys((1, 2, 3), said)
+    quorum_nodes.says = dict.fromkeys((1, 2, 3), said)
     question = ControllerPoller(room)
     for _ in range(3):
         await question.poll()
@@ -194,9 +194,9 @@ async def test_a_missing_quorum_leader_is_reported_with_its_reason(
     assert quorum.quorum is None
 
 
-async def test_failed_quorum_poll_does_not_count_as_a_response(voices: QuorumNodes) -> None:
+async def test_failed_quorum_poll_does_not_count_as_a_response(quorum_nodes: QuorumNodes) -> None:
     room, _ = state()
-    voices.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
+    quorum_nodes.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     question = ControllerPoller(room)
     for _ in range(3):
         await question.poll()
@@ -205,33 +205,33 @@ async def test_failed_quorum_poll_does_not_count_as_a_response(voices: QuorumNod
 
 
 async def test_slow_quorum_request_is_awaited_across_polls_instead_of_being_resent(
-    voices: QuorumNodes,
+    quorum_nodes: QuorumNodes,
 ) -> None:
     room, events = state(brokers=[1])
     question = ControllerPoller(room)
     held = asyncio.Event()
 
     async def describe(link: UnconnectedLink) -> QuorumResponse:
-        voices.asked.append(link.node)
+        quorum_nodes.asked.append(link.node)
         await held.wait()
         return quorum_response(101, 9, tells_listeners=False)
 
     module.describe_quorum = describe  # type: ignore[assignment]
     await question.poll()
     await question.poll()
-    assert voices.asked == [1]
+    assert quorum_nodes.asked == [1]
     held.set()
     await question.poll()
     assert controller(events) == (101, 9)
 
 
-async def test_a_controller_response_is_not_evidence_of_live_brokers(voices: QuorumNodes) -> None:
+async def test_a_controller_response_is_not_evidence_of_live_brokers(quorum_nodes: QuorumNodes) -> None:
     room, events = state()
     question = ControllerPoller(room)
-    voices.says = {1: quorum_response(101, 7), ADDRESSES[101]: quorum_response(101, 8)}
+    quorum_nodes.says = {1: quorum_response(101, 7), ADDRESSES[101]: quorum_response(101, 8)}
     await question.poll()
     assert room.heard_at is not None  # a broker has forwarded the question
-    await until(lambda: ADDRESSES[101] in voices.asked)
+    await until(lambda: ADDRESSES[101] in quorum_nodes.asked)
     await asyncio.sleep(0)
     room.heard_at = None
     await question.poll()
@@ -241,15 +241,15 @@ async def test_a_controller_response_is_not_evidence_of_live_brokers(voices: Quo
 
 @pytest.mark.parametrize("named", [(), (101,), (101, 103)], ids=str)
 async def test_other_controllers_are_found_while_the_quorum_leader_hangs(
-    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch, named: tuple[int, ...]
+    quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch, named: tuple[int, ...]
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
     name = "controller.quorum.voters"
     voters = "101@c:101,102@c:102,103@c:103"
-    voices.settings = {
+    quorum_nodes.settings = {
         name: ConfigValue(name, voters, ConfigSource.STATIC, is_sensitive=False, is_read_only=True)
     }
-    voices.says = {
+    quorum_nodes.says = {
         ADDRESSES[102]: quorum_response(102, 8),
         ADDRESSES[103]: RequestError(6, "NOT_LEADER_OR_FOLLOWER"),
     }
@@ -262,7 +262,7 @@ async def test_other_controllers_are_found_while_the_quorum_leader_hangs(
 
 
 async def test_controllers_of_another_cluster_are_reported_and_ignored(
-    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch
+    quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def cluster_of(link: UnconnectedLink) -> str | None:
         return {ADDRESSES[101]: "theirs", ADDRESSES[102]: "ours"}.get(link.node)  # type: ignore[call-overload]
@@ -270,11 +270,11 @@ async def test_controllers_of_another_cluster_are_reported_and_ignored(
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
     room, events = state(bootstrap_controllers=tuple(ADDRESSES.values()))
     room.cluster_id = "ours"
-    voices.says = {ADDRESSES[101]: quorum_response(101, 99), ADDRESSES[102]: quorum_response(102, 7)}
+    quorum_nodes.says = {ADDRESSES[101]: quorum_response(101, 99), ADDRESSES[102]: quorum_response(102, 7)}
     question = ControllerPoller(room)
     await question.poll()
     assert controller(events) == (102, 7)
-    assert ADDRESSES[101] not in voices.asked
+    assert ADDRESSES[101] not in quorum_nodes.asked
     assert question.foreign.keys() == {ADDRESSES[101]}
     assert events.reasons("controllers") == [
         "this controller belongs to cluster theirs, not ours; check --bootstrap-controller"
@@ -283,7 +283,7 @@ async def test_controllers_of_another_cluster_are_reported_and_ignored(
 
 @pytest.mark.parametrize(("then", "is_foreign"), [("ours", False), ("theirs", True), (None, True)])
 async def test_controller_stays_excluded_until_it_reports_the_expected_cluster_id(
-    voices: QuorumNodes, monkeypatch: pytest.MonkeyPatch, then: str | None, is_foreign: bool
+    quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch, then: str | None, is_foreign: bool
 ) -> None:
     ids = iter(["theirs", then])
 
@@ -294,7 +294,7 @@ async def test_controller_stays_excluded_until_it_reports_the_expected_cluster_i
     monkeypatch.setattr(module, "RECHECK_PERIOD_S", 0.0)
     room, _ = state(bootstrap_controllers=(ADDRESSES[101],))
     room.cluster_id = "ours"
-    voices.says = {1: quorum_response(102, 7)}
+    quorum_nodes.says = {1: quorum_response(102, 7)}
     question = ControllerPoller(room)
     await question.poll()
     assert question.foreign
@@ -303,11 +303,11 @@ async def test_controller_stays_excluded_until_it_reports_the_expected_cluster_i
 
 
 async def test_cluster_id_mismatch_of_a_quorum_leader_is_cleared_when_another_controller_leads(
-    voices: QuorumNodes,
+    quorum_nodes: QuorumNodes,
 ) -> None:
     room, _ = state()
     question = ControllerPoller(room)
-    voices.says = {
+    quorum_nodes.says = {
         1: quorum_response(102, 7),
         ADDRESSES[102]: ClusterMismatchError(str(ADDRESSES[102]), "theirs", "ours"),
     }
@@ -315,7 +315,7 @@ async def test_cluster_id_mismatch_of_a_quorum_leader_is_cleared_when_another_co
     await until(lambda: bool(room.fault_locations("controller address")))
     await question.poll()
     assert room.fault_locations("controller address") == [str(ADDRESSES[102])]
-    voices.says[1] = quorum_response(101, 8)
+    quorum_nodes.says[1] = quorum_response(101, 8)
     await question.poll()
     assert not room.fault_locations("controller address")
 
@@ -331,7 +331,7 @@ async def test_cluster_id_mismatch_of_a_quorum_leader_is_cleared_when_another_co
     ],
 )
 async def test_the_quorum_is_lost_only_without_a_majority(
-    voices: QuorumNodes,
+    quorum_nodes: QuorumNodes,
     monkeypatch: pytest.MonkeyPatch,
     has_majority: bool | None,
     waited_s: float,
@@ -346,7 +346,7 @@ async def test_the_quorum_is_lost_only_without_a_majority(
         NoResponseError("held"),
         quorum_response(*leader, tells_listeners=False),
     ):
-        voices.says, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
+        quorum_nodes.says, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
         await poller.poll()
     cluster.load()
     cluster.tell(*events)
@@ -356,12 +356,12 @@ async def test_the_quorum_is_lost_only_without_a_majority(
     assert any("failover" in (entry.detail or "") for entry in cluster.told) == (len(kinds) == 1)
 
 
-async def test_local_network_outage_is_not_reported_as_a_leaderless_quorum(voices: QuorumNodes) -> None:
+async def test_local_network_outage_is_not_reported_as_a_leaderless_quorum(quorum_nodes: QuorumNodes) -> None:
     poll_state, events = state()
     address = Address("host1", 9092)
     poll_state.pool.learn({1: address})
     poll_state.pool.network.node(address).record_timeout(2)
     poll_state.heard_at = asyncio.get_running_loop().time() - 10
-    voices.says = dict.fromkeys((1, 2, 3), NoResponseError("silent"))
+    quorum_nodes.says = dict.fromkeys((1, 2, 3), NoResponseError("silent"))
     await ControllerPoller(poll_state).poll()
     assert (controller(events), poll_state.has_no_quorum) == (module.NO_NODE_RESPONDING, False)

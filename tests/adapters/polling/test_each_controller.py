@@ -27,7 +27,7 @@ from ktui.adapters.polling.each_controller import (
     short_failure_reason,
 )
 from ktui.adapters.polling.poller import PollState
-from tests.adapters.polling.poll_states import Told, UnconnectedLink, state
+from tests.adapters.polling.poll_states import EmittedEvents, UnconnectedLink, state
 from tests.support.broker_faults import OLD_DISK, replaced_voter
 
 NOW = 1_000.0
@@ -83,7 +83,7 @@ def controllers(monkeypatch: pytest.MonkeyPatch) -> Controllers:
     return Controllers(monkeypatch)
 
 
-def last_probes(events: Told) -> dict[int | None, ControllerProbe]:
+def last_probes(events: EmittedEvents) -> dict[int | None, ControllerProbe]:
     event = events.last(ControllersAsked)
     assert isinstance(event, ControllersAsked)
     return {each.id: each for each in event.controllers}

@@ -58,7 +58,7 @@ class Brokers:
         return LogDirs((), held)
 
 
-class Login:
+class PrincipalView:
     """The cluster as one principal sees it."""
 
     def __init__(self, brokers: Brokers, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -75,7 +75,7 @@ class Login:
     def _take(self, events: Sequence[ClusterEvent]) -> None:
         self.reducer.apply(events)
 
-    async def look(self) -> list[str]:
+    async def poll(self) -> list[str]:
         """Poll, and return the topic names."""
         await self.question.poll()
         return [each.name for each in self.reducer.snapshot.topics]
@@ -85,7 +85,7 @@ class Login:
         return {(fault.what, fault.where): fault.reason for fault in self.reducer.snapshot.faults}
 
     @property
-    def told(self) -> list[str]:
+    def reported(self) -> list[str]:
         stories = self.reducer.timeline.view
         return [
             f"{entry.kind} {entry.topic}"
@@ -96,46 +96,46 @@ class Login:
 
 async def test_a_revoked_permission_is_not_a_topic_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
-    login = Login(brokers, monkeypatch)
-    assert await login.look() == ["orders", "payments"]
+    login = PrincipalView(brokers, monkeypatch)
+    assert await login.poll() == ["orders", "payments"]
     brokers.seen = {"payments"}
-    assert await login.look() == ["payments"]
-    assert login.told == []
+    assert await login.poll() == ["payments"]
+    assert login.reported == []
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
     brokers.seen = {"orders", "payments"}
-    assert await login.look() == ["orders", "payments"]
-    assert (login.told, login.faults) == ([], {})
+    assert await login.poll() == ["orders", "payments"]
+    assert (login.reported, login.faults) == ([], {})
     brokers.there = {"payments"}
-    assert await login.look() == ["payments"]
-    assert login.told == ["topic-deleted orders"]
+    assert await login.poll() == ["payments"]
+    assert login.reported == ["topic-deleted orders"]
 
 
 async def test_a_topic_is_kept_until_a_broker_confirms_its_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
-    login = Login(brokers, monkeypatch)
-    await login.look()
+    login = PrincipalView(brokers, monkeypatch)
+    await login.poll()
     brokers.there, brokers.silence = {"payments"}, NoResponseError("silent")
-    assert await login.look() == ["orders", "payments"]
+    assert await login.poll() == ["orders", "payments"]
     brokers.silence = None
-    assert await login.look() == ["payments"]
-    assert login.told == ["topic-deleted orders"]
+    assert await login.poll() == ["payments"]
+    assert login.reported == ["topic-deleted orders"]
 
 
 async def test_topics_seen_only_in_log_dirs_are_counted_as_hidden(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"a", "b", "c", "orders"}, {"orders"})
-    login = Login(brokers, monkeypatch)
-    assert await login.look() == ["orders"]
+    login = PrincipalView(brokers, monkeypatch)
+    assert await login.poll() == ["orders"]
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 3 more topics"}
     assert login.reducer.snapshot.hides_topics
     brokers.there = {"a", "orders"}
-    await login.look()
+    await login.poll()
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
 
 
 async def test_hidden_topics_are_counted_when_topics_load_before_brokers(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    login = Login(Brokers({"a", "b", "orders"}, {"orders"}), monkeypatch)
+    login = PrincipalView(Brokers({"a", "b", "orders"}, {"orders"}), monkeypatch)
     known, login.state.brokers = login.state.brokers, {}
     login.state.is_oriented.clear()
     reported, sink = asyncio.Event(), login.state.sink
@@ -145,7 +145,7 @@ async def test_hidden_topics_are_counted_when_topics_load_before_brokers(
         reported.set()
 
     login.state.sink = take
-    asking = asyncio.create_task(login.look())
+    asking = asyncio.create_task(login.poll())
     await reported.wait()
     login.state.brokers = known
     login.state.orient()
@@ -169,8 +169,8 @@ async def test_empty_topic_list_is_trusted_only_if_log_dirs_show_no_hidden_topic
     monkeypatch: pytest.MonkeyPatch, there: set[str], disks: AdapterError | None, reason: str | None
 ) -> None:
     """Describe on the cluster does not grant Describe on any topic."""
-    login = Login(Brokers(there, set(), disks), monkeypatch)
-    await login.look()
+    login = PrincipalView(Brokers(there, set(), disks), monkeypatch)
+    await login.poll()
     assert login.faults.get(NO_TOPICS_RETURNED) == reason
     assert login.reducer.snapshot.knows_topics is (reason is None)
 
@@ -181,13 +181,13 @@ async def test_hidden_topics_are_unknown_without_describe_on_the_cluster(
 ) -> None:
     """One of four topics is listed and the log dirs are denied, so the list may be incomplete."""
     refused = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
-    login = Login(Brokers({"a", "b", "c", "orders"}, {"orders"}, refused), monkeypatch)
+    login = PrincipalView(Brokers({"a", "b", "c", "orders"}, {"orders"}, refused), monkeypatch)
     if who_asks == "a console":
         login.question = TopicsPoller(login.state, lambda new, gone, short: None)
         monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", login.brokers.log_dirs)
         with pytest.raises(AuthorizationError):
             await LogDirsPoller(login.state).poll_broker(1)
-    assert await login.look() == ["orders"]
+    assert await login.poll() == ["orders"]
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Cluster to check for hidden topics"}
 
 
@@ -196,22 +196,22 @@ async def test_a_timeout_does_not_mean_that_no_topic_is_hidden(
     monkeypatch: pytest.MonkeyPatch, is_large: bool
 ) -> None:
     brokers = Brokers({"orders", "payroll"}, {"orders"}, NoResponseError("timed out"))
-    login = Login(brokers, monkeypatch)
+    login = PrincipalView(brokers, monkeypatch)
     if is_large:
         monkeypatch.setattr(hidden_topics, "LARGE_METADATA_BYTES", 0)
         login.question.hidden.counts_at_any_size = True
-    await login.look()
+    await login.poll()
     assert login.faults == {HIDDEN_TOPICS: "broker 1 did not list its replicas: timed out"}
     brokers.there, brokers.disks = {"orders"}, None
-    await login.look()
+    await login.poll()
     assert login.faults == {}
 
 
 async def test_known_log_dirs_are_not_requested_again(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"a", "orders"}, {"orders"})
-    login = Login(brokers, monkeypatch)
+    login = PrincipalView(brokers, monkeypatch)
     login.state.on_disk.update({1: {"a", "orders"}, 2: {"orders"}, 3: set()})
-    await login.look()
+    await login.poll()
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
     assert brokers.asked_disks == []
 
@@ -219,12 +219,12 @@ async def test_known_log_dirs_are_not_requested_again(monkeypatch: pytest.Monkey
 async def test_a_large_cluster_is_checked_for_hidden_topics_once_on_demand(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    login = Login(Brokers({"a", "orders"}, {"orders"}), monkeypatch)
+    login = PrincipalView(Brokers({"a", "orders"}, {"orders"}), monkeypatch)
     monkeypatch.setattr(hidden_topics, "LARGE_METADATA_BYTES", 0)
-    await login.look()
+    await login.poll()
     assert not login.brokers.asked_disks
     login.question.hidden.counts_at_any_size = True
     for _ in range(2):
-        await login.look()
+        await login.poll()
         assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
     assert login.brokers.asked_disks == [1, 2, 3]

@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.live import poll_source as module
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling import brokers, mode_and_log_dirs
-from tests.adapters.polling.poll_states import NowherePool, Told
+from tests.adapters.polling.poll_states import EmittedEvents, NowherePool
 
 
 async def test_a_broker_that_refuses_connections_at_startup_is_retried_soon(
@@ -43,7 +43,7 @@ async def test_a_broker_that_refuses_connections_at_startup_is_retried_soon(
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling = PollSource(ConnectionConfig(), pool, pool)
-    polling.state.sink, polling.state.mode, polling.state.is_kind_told = Told(), Mode.KRAFT, True
+    polling.state.sink, polling.state.mode, polling.state.is_kind_told = EmittedEvents(), Mode.KRAFT, True
     await polling.brokers.poll()
     asking = asyncio.create_task(polling.log_dirs.run())
     async with asyncio.timeout(5):

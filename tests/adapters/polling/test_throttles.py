@@ -13,11 +13,11 @@ from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.mode_and_log_dirs import ReassignmentsPoller
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE, THROTTLE_CONFIGS, ThrottlesPoller
-from tests.adapters.polling.poll_states import Told, state
+from tests.adapters.polling.poll_states import EmittedEvents, state
 from tests.tui.builders import kraft, topic
 
 LEADER_RATE, FOLLOWER_RATE = THROTTLE_CONFIGS
-Cluster = tuple[dict[int, str | None], dict[str, str], PollState, Told, ThrottlesPoller]
+Cluster = tuple[dict[int, str | None], dict[str, str], PollState, EmittedEvents, ThrottlesPoller]
 
 
 @pytest.fixture
@@ -83,10 +83,10 @@ def test_reassignments_are_taken_from_the_metadata_log_when_it_is_live() -> None
 async def test_reassignments_are_assumed_to_be_running_if_they_cannot_be_listed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def no_answer(_: object) -> None:
+    async def no_response(_: object) -> None:
         raise NoResponseError("busy")
 
-    monkeypatch.setattr(ReassignmentsPoller, "_link_to_controller", no_answer)
+    monkeypatch.setattr(ReassignmentsPoller, "_link_to_controller", no_response)
     room, _ = state()
     room.is_moving = False
     with pytest.raises(NoResponseError):

@@ -21,7 +21,7 @@ from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling.poller import BURST_WINDOW_S
 from tests.adapters.client.connections.stub import Asked, Stub, running
 from tests.adapters.client.requests.metadata.responses import answer, topic
-from tests.adapters.polling.poll_states import Told
+from tests.adapters.polling.poll_states import EmittedEvents
 
 METADATA, DESCRIBE_CLUSTER = 3, 60
 VERSION = 9
@@ -68,8 +68,8 @@ class Busy(Stub):
 
 
 @asynccontextmanager
-async def polled(stub: Stub) -> AsyncIterator[Told]:
-    events, pool = Told(), BrokerPool([stub.address])
+async def polled(stub: Stub) -> AsyncIterator[EmittedEvents]:
+    events, pool = EmittedEvents(), BrokerPool([stub.address])
     target = ConnectionConfig(bootstrap_servers=(stub.address,), traffic_bytes_per_s=LIMIT)
     source = PollSource(target, pool, pool, with_log_dirs=False, with_rates=False)
     running_source = asyncio.create_task(source.run(events))

@@ -13,7 +13,7 @@ from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
 from tests.adapters.client.requests.metadata.responses import T, answer, topic
-from tests.adapters.polling.poll_states import Told, state
+from tests.adapters.polling.poll_states import EmittedEvents, state
 
 VERSION = 12
 LARGE = 1_000_000
@@ -41,12 +41,12 @@ class Harness:
     def topics(self) -> TopicMap:
         return self.reducer.snapshot.topics
 
-    async def ask_whole(self, *topics: T, brokers: Sequence[int] = (1, 2, 3)) -> None:
+    async def poll_all(self, *topics: T, brokers: Sequence[int] = (1, 2, 3)) -> None:
         self._answer = answer(VERSION, topics, brokers=[(b, f"host{b}", 9092, None) for b in brokers])
         await self.whole.poll()
         self.whole.bytes = LARGE
 
-    async def ask_visible(self, *topics: T) -> None:
+    async def poll_visible(self, *topics: T) -> None:
         self._answer = answer(VERSION, topics)
         await self.visible.poll()
 
@@ -66,7 +66,7 @@ class Harness:
         await self.whole.poll()
 
 
-def topics_in(events: Told) -> int:
+def topics_in(events: EmittedEvents) -> int:
     return sum(len(event.topics) for event in events if isinstance(event, TopicsReplaced))
 
 
@@ -102,18 +102,18 @@ async def test_full_poll_corrects_the_state_of_a_topic_that_has_left_the_screen(
 ) -> None:
     """The full Metadata response is unchanged, and would not be published by itself."""
     harness = Harness(monkeypatch)
-    await harness.ask_whole(*ALL)
-    await harness.ask_visible(said)
+    await harness.poll_all(*ALL)
+    await harness.poll_visible(said)
     before = harness.topics.get("orders")
     assert before is None or before.health.under_replicated == 3
     harness.state.watched = frozenset({"other"})
-    await harness.ask_visible(ALL[1])
-    await harness.ask_whole(*ALL)
+    await harness.poll_visible(ALL[1])
+    await harness.poll_all(*ALL)
     after = harness.topics.get("orders")
     assert after is not None
     assert after.health.under_replicated == 0
     harness.told.clear()
-    await harness.ask_whole(*ALL)
+    await harness.poll_all(*ALL)
     assert topics_in(harness.told) == 0
 
 
@@ -121,9 +121,9 @@ async def test_metadata_from_a_starting_broker_does_not_mark_topics_as_deleted(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     harness = Harness(monkeypatch)
-    await harness.ask_whole(*ALL)
+    await harness.poll_all(*ALL)
     with pytest.raises(NoResponseError, match="still starting"):
-        await harness.ask_whole(brokers=())
+        await harness.poll_all(brokers=())
     assert len(harness.topics) == 2
 
     async def gone(_: object, names: Sequence[str]) -> RawMetadata:
@@ -131,5 +131,5 @@ async def test_metadata_from_a_starting_broker_does_not_mark_topics_as_deleted(
 
     monkeypatch.setattr(missing, "fetch_metadata", gone)
     harness.state.on_disk.update(dict.fromkeys(harness.state.brokers, ()))
-    await harness.ask_whole()
+    await harness.poll_all()
     assert len(harness.topics) == 0

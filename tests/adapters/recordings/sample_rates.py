@@ -13,7 +13,7 @@ def bits(values: array[float]) -> bytes:
     return values.tobytes()
 
 
-def of_picture(snapshot: SeriesSnapshot[Any]) -> Any:
+def comparable_series(snapshot: SeriesSnapshot[Any]) -> Any:
     tiers = [[(f.at, f.clock, bits(f.values)) for f in tier] for tier in snapshot.tiers]
     return dict(snapshot.slots), tiers, bits(snapshot.shown)
 
@@ -29,8 +29,8 @@ def everything(view: RatesSnapshot) -> dict[str, Any]:
             view.began,
             view.stopped,
         ),
-        "topics": of_picture(view.topics),
-        "totals": of_picture(view.totals),
+        "topics": comparable_series(view.topics),
+        "totals": comparable_series(view.totals),
         "partitions": {
             name: [(f.at, f.clock, bits(f.values)) for f in frames]
             for name, frames in view.partitions.items()

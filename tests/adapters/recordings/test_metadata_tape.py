@@ -70,7 +70,7 @@ SHRUNK = change(0, isr=[1, 3])
 
 
 @pytest.fixture
-def folder(tmp_path: Path) -> LogDirectory:
+def log_dir(tmp_path: Path) -> LogDirectory:
     """Three brokers, a topic, broker 2 fenced, a checkpoint, and a second topic in another segment."""
     made = LogDirectory(tmp_path)
     made.elect(101)
@@ -95,10 +95,10 @@ def isr(snapshot: ClusterSnapshot, name: str = "orders") -> tuple[int, ...]:
 
 @pytest.mark.parametrize("place", ["itself", "the folder around it"])
 def test_metadata_log_replay_restores_the_cluster_state_at_any_seek_time(
-    folder: LogDirectory, place: str
+    log_dir: LogDirectory, place: str
 ) -> None:
-    (folder.path.parent / "meta.properties").write_text("version=1\ncluster.id=abc\n")
-    player = Player(MetadataLogTape(folder.path if place == "itself" else folder.path.parent))
+    (log_dir.path.parent / "meta.properties").write_text("version=1\ncluster.id=abc\n")
+    player = Player(MetadataLogTape(log_dir.path if place == "itself" else log_dir.path.parent))
     assert (player.snapshot.cluster_id, player.snapshot.mode) == ("abc", Mode.KRAFT)
     assert len(player.snapshot.topics) == 0
     player.seek(BEGAN + 25)
@@ -114,8 +114,8 @@ def test_metadata_log_replay_restores_the_cluster_state_at_any_seek_time(
     assert player.tape.damage is None
 
 
-def test_metadata_log_replay_starts_at_the_first_broker_registration(folder: LogDirectory) -> None:
-    player = Player(MetadataLogTape(folder.path))
+def test_metadata_log_replay_starts_at_the_first_broker_registration(log_dir: LogDirectory) -> None:
+    player = Player(MetadataLogTape(log_dir.path))
     assert not player.snapshot.brokers
     player.go_to_first_broker()
     assert (player.at, states(player.snapshot)[1]) == (BEGAN + 20, BrokerState.UP)
@@ -135,8 +135,8 @@ def test_metadata_log_without_brokers_is_replayed_from_its_start(tmp_path: Path)
     assert len(player.snapshot.topics) == 1
 
 
-def test_the_timeline_shows_events_from_the_metadata_log(folder: LogDirectory) -> None:
-    player = Player(MetadataLogTape(folder.path))
+def test_the_timeline_shows_events_from_the_metadata_log(log_dir: LogDirectory) -> None:
+    player = Player(MetadataLogTape(log_dir.path))
     player.seek(player.tape.ends_at)
     causes = [s for s in player.timeline() if s.head is not None and s.head.kind is EventKind.BROKER_FENCED]
     (story,) = causes
@@ -144,10 +144,10 @@ def test_the_timeline_shows_events_from_the_metadata_log(folder: LogDirectory) -
 
 
 def test_replay_starts_at_the_oldest_checkpoint_if_the_metadata_log_start_is_gone(
-    folder: LogDirectory,
+    log_dir: LogDirectory,
 ) -> None:
-    (folder.path / f"{0:020}.log").unlink()
-    player = Player(MetadataLogTape(folder.path))
+    (log_dir.path / f"{0:020}.log").unlink()
+    player = Player(MetadataLogTape(log_dir.path))
     assert isr(player.snapshot) == (1, 3)
     assert states(player.snapshot)[2] is BrokerState.FENCED
     player.seek(player.tape.ends_at)
@@ -155,10 +155,10 @@ def test_replay_starts_at_the_oldest_checkpoint_if_the_metadata_log_start_is_gon
 
 
 def test_replay_from_a_metadata_checkpoint_gives_the_same_state_as_from_the_log_start(
-    folder: LogDirectory,
+    log_dir: LogDirectory,
 ) -> None:
-    tape = MetadataLogTape(folder.path)
-    assert tape.chapter_at(folder.at) == BEGAN + 40
+    tape = MetadataLogTape(log_dir.path)
+    assert tape.chapter_at(log_dir.at) == BEGAN + 40
     from_there = next(iter(tape.steps(BEGAN + 40)))
     assert isinstance(from_there, ChapterState)
     whole, part = Player(tape), Player(tape)
@@ -168,30 +168,30 @@ def test_replay_from_a_metadata_checkpoint_gives_the_same_state_as_from_the_log_
     assert states(whole.snapshot) == states(part.snapshot)
 
 
-def test_metadata_checkpoint_without_segments_can_be_replayed(folder: LogDirectory) -> None:
-    for path in folder.path.glob("*.log"):
+def test_metadata_checkpoint_without_segments_can_be_replayed(log_dir: LogDirectory) -> None:
+    for path in log_dir.path.glob("*.log"):
         path.unlink()
-    player = Player(MetadataLogTape(folder.path))
+    player = Player(MetadataLogTape(log_dir.path))
     assert (isr(player.snapshot), player.is_at_end) == ((1, 3), True)
 
 
-def test_partial_last_metadata_log_batch_is_not_corruption(folder: LogDirectory) -> None:
-    data = folder.segment.read_bytes()
+def test_partial_last_metadata_log_batch_is_not_corruption(log_dir: LogDirectory) -> None:
+    data = log_dir.segment.read_bytes()
     for left in (data[:-1], data + b"\0" * 5, data + bytes(1_000)):
-        folder.segment.write_bytes(left)
-        player = Player(MetadataLogTape(folder.path))
+        log_dir.segment.write_bytes(left)
+        player = Player(MetadataLogTape(log_dir.path))
         player.seek(player.tape.ends_at)
         assert isr(player.snapshot) == (1, 3)
         assert player.tape.damage is not None
         assert not player.tape.is_damaged
 
 
-def test_metadata_log_replay_resumes_at_the_next_checkpoint_after_corruption(folder: LogDirectory) -> None:
-    first = folder.path / f"{0:020}.log"
+def test_metadata_log_replay_resumes_at_the_next_checkpoint_after_corruption(log_dir: LogDirectory) -> None:
+    first = log_dir.path / f"{0:020}.log"
     data = bytearray(first.read_bytes())
     data[len(data) // 2] ^= 0xFF
     first.write_bytes(data)
-    tape = MetadataLogTape(folder.path)
+    tape = MetadataLogTape(log_dir.path)
     assert [type(step) for step in tape.steps(0) if isinstance(step, DataLossStep | ChapterState)] == [
         ChapterState, DataLossStep, ChapterState,
     ]  # fmt: skip
@@ -203,27 +203,27 @@ def test_metadata_log_replay_resumes_at_the_next_checkpoint_after_corruption(fol
     assert any(EventKind.GAP in story.counts for story in player.timeline())
 
 
-def test_missing_metadata_log_segment_is_reported(folder: LogDirectory) -> None:
-    folder.roll()
-    folder.append(Record(20, {}))
-    folder.roll()
-    folder.append(topic("third", b"q" * 16))
-    (folder.path / f"{folder.base - 1:020}.log").unlink()
-    player = Player(MetadataLogTape(folder.path))
+def test_missing_metadata_log_segment_is_reported(log_dir: LogDirectory) -> None:
+    log_dir.roll()
+    log_dir.append(Record(20, {}))
+    log_dir.roll()
+    log_dir.append(topic("third", b"q" * 16))
+    (log_dir.path / f"{log_dir.base - 1:020}.log").unlink()
+    player = Player(MetadataLogTape(log_dir.path))
     player.seek(player.tape.ends_at)
     assert len(player.snapshot.topics) == 2
     assert "are missing" in (player.tape.damage or "")
 
 
-def test_truncated_metadata_checkpoint_is_skipped(folder: LogDirectory) -> None:
-    folder.checkpoint(*BROKERS, end=False)
-    tape = MetadataLogTape(folder.path)
+def test_truncated_metadata_checkpoint_is_skipped(log_dir: LogDirectory) -> None:
+    log_dir.checkpoint(*BROKERS, end=False)
+    tape = MetadataLogTape(log_dir.path)
     player = Player(tape)
     player.seek(tape.ends_at)
     assert len(player.snapshot.topics) == 2
-    assert [type(step) for step in tape.steps(folder.at)] == [DataLossStep]
+    assert [type(step) for step in tape.steps(log_dir.at)] == [DataLossStep]
     with pytest.raises(AdapterError, match="checkpoint is truncated"):
-        player._start_at(folder.at)
+        player._start_at(log_dir.at)
 
 
 @pytest.mark.parametrize("names", [[], ["orders-0.log", "x"], [f"{0:020}-{0:010}.checkpoint"]])
@@ -236,28 +236,28 @@ def test_a_directory_without_a_metadata_log_is_rejected(tmp_path: Path, names: l
         MetadataLogTape(tmp_path / "none")
 
 
-def test_metadata_log_without_its_start_or_a_checkpoint_is_rejected(folder: LogDirectory) -> None:
-    (folder.path / f"{0:020}.log").unlink()
-    for path in folder.path.glob("*.checkpoint"):
+def test_metadata_log_without_its_start_or_a_checkpoint_is_rejected(log_dir: LogDirectory) -> None:
+    (log_dir.path / f"{0:020}.log").unlink()
+    for path in log_dir.path.glob("*.checkpoint"):
         path.unlink()
     with pytest.raises(ConfigError, match="no checkpoint for the earlier records"):
-        MetadataLogTape(folder.path)
+        MetadataLogTape(log_dir.path)
 
 
-def test_replay_does_not_modify_the_metadata_log(folder: LogDirectory) -> None:
+def test_replay_does_not_modify_the_metadata_log(log_dir: LogDirectory) -> None:
     def seen() -> list[tuple[str, int, bytes]]:
-        return sorted((p.name, p.stat().st_mtime_ns, p.read_bytes()) for p in folder.path.iterdir())
+        return sorted((p.name, p.stat().st_mtime_ns, p.read_bytes()) for p in log_dir.path.iterdir())
 
     before = seen()
-    player = Player(MetadataLogTape(folder.path))
+    player = Player(MetadataLogTape(log_dir.path))
     player.seek(player.tape.ends_at)
     player.seek(player.tape.begins_at)
     assert seen() == before
 
 
-def test_random_metadata_log_corruption_raises_only_adapter_errors(folder: LogDirectory) -> None:
+def test_random_metadata_log_corruption_raises_only_adapter_errors(log_dir: LogDirectory) -> None:
     rng = random.Random(11)
-    whole: dict[Path, bytes] = {path: path.read_bytes() for path in folder.path.iterdir()}
+    whole: dict[Path, bytes] = {path: path.read_bytes() for path in log_dir.path.iterdir()}
     for _ in range(150):
         path, data = rng.choice(list(whole.items()))
         damaged = bytearray(data)
@@ -265,7 +265,7 @@ def test_random_metadata_log_corruption_raises_only_adapter_errors(folder: LogDi
             damaged[rng.randrange(len(damaged))] = rng.randrange(256)
         path.write_bytes(damaged[: rng.randint(0, len(damaged))] if rng.random() < 0.3 else damaged)
         try:
-            player = Player(MetadataLogTape(folder.path))
+            player = Player(MetadataLogTape(log_dir.path))
             player.seek(player.tape.ends_at)
         except AdapterError:
             pass
@@ -273,12 +273,12 @@ def test_random_metadata_log_corruption_raises_only_adapter_errors(folder: LogDi
             path.write_bytes(data)
 
 
-def test_replayed_topics_match_the_metadata_image(folder: LogDirectory) -> None:
+def test_replayed_topics_match_the_metadata_image(log_dir: LogDirectory) -> None:
     image, emitted = MetadataImage(), dict[str, Any]()
-    for path in sorted(folder.path.glob("*.log")):
+    for path in sorted(log_dir.path.glob("*.log")):
         for batch in iter_log_batches(path.read_bytes()):
             for event in image.apply_batch(batch, seen_at=0.0):
                 emitted.update({each.name: each.table for each in getattr(event, "topics", ())})
-    player = Player(MetadataLogTape(folder.path))
+    player = Player(MetadataLogTape(log_dir.path))
     player.seek(player.tape.ends_at)
     assert {each.name: each.table for each in player.snapshot.topics} == emitted

@@ -88,40 +88,40 @@ class QuietCluster:
         for _ in range(seconds):
             self.studio.now += 1
             offset = int(self.studio.now)
-            self.tell(QuorumObserved(self.stamp, Quorum(101, 1, offset, (), ())))
+            self.emit(QuorumObserved(self.stamp, Quorum(101, 1, offset, (), ())))
             self.studio.recorder.tick(SourceHealth(0.1))
 
     @property
     def stamp(self) -> Stamp:
         return Stamp(SourceName.POLL, self.studio.now)
 
-    def tell(self, *events: object) -> float:
+    def emit(self, *events: object) -> float:
         self.studio.reducer.apply(events)  # type: ignore[arg-type]
         self.studio.recorder.events(events)  # type: ignore[arg-type]
         return self.studio.now
 
     def brokers(self, *ids: int) -> float:
-        return self.tell(BrokersChanged(self.stamp, tuple(map(broker, ids))))
+        return self.emit(BrokersChanged(self.stamp, tuple(map(broker, ids))))
 
     def isr(self, *isr: int, epoch: int) -> float:
         name = self.studio.reducer.snapshot.topics.topic_at(0).name
-        return self.tell(PartitionsChanged(self.stamp, name, (partition(0, isr=isr, epoch=epoch),)))
+        return self.emit(PartitionsChanged(self.stamp, name, (partition(0, isr=isr, epoch=epoch),)))
 
 
 @pytest.fixture
-def story(path: Path) -> Iterator[QuietCluster]:
+def quiet_cluster(path: Path) -> Iterator[QuietCluster]:
     made = QuietCluster(path)
     yield made
     made.studio.file.close()
 
 
-def test_replay_steps_from_one_change_to_the_next(story: QuietCluster, path: Path) -> None:
-    story.brokers(1, 2, 3)
-    story.wait(30)
-    left = story.brokers(1, 3)
-    story.wait(200)
-    back = story.brokers(1, 2, 3)
-    story.wait(5)
+def test_replay_steps_from_one_change_to_the_next(quiet_cluster: QuietCluster, path: Path) -> None:
+    quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.wait(30)
+    left = quiet_cluster.brokers(1, 3)
+    quiet_cluster.wait(200)
+    back = quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.wait(5)
     player = Player(Recording(path))
     player.seek(left - 5)
     moments = []
@@ -138,11 +138,11 @@ def test_replay_steps_from_one_change_to_the_next(story: QuietCluster, path: Pat
     assert "broker 2 missing" not in problem_keys(player.snapshot)
 
 
-def test_replay_step_back_restores_the_rates_of_that_time(story: QuietCluster, path: Path) -> None:
-    left = story.brokers(1, 3)
-    story.wait(5)
-    story.studio.recorder.rates(story.studio.rates.tick({"topic-1": [7]}))
-    story.wait(1)
+def test_replay_step_back_restores_the_rates_of_that_time(quiet_cluster: QuietCluster, path: Path) -> None:
+    left = quiet_cluster.brokers(1, 3)
+    quiet_cluster.wait(5)
+    quiet_cluster.studio.recorder.rates(quiet_cluster.studio.rates.tick({"topic-1": [7]}))
+    quiet_cluster.wait(1)
     player = Player(Recording(path))
     player.seek(left)
     then = player.rates().at
@@ -153,33 +153,35 @@ def test_replay_step_back_restores_the_rates_of_that_time(story: QuietCluster, p
 
 
 def test_replay_step_back_skips_long_idle_periods(
-    story: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
+    quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 20.0)
     monkeypatch.setattr("ktui.adapters.recordings.recorder.MAX_CHAPTER_S", 10.0)
-    story.brokers(1, 2, 3)
-    story.wait(5)
-    left = story.brokers(1, 3)
-    story.wait(200)
+    quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.wait(5)
+    left = quiet_cluster.brokers(1, 3)
+    quiet_cluster.wait(200)
     player = Player(Recording(path))
     player.seek(player.tape.ends_at)
     assert player.step_back()
     assert player.at == left
 
 
-def test_replay_jump_to_the_next_problem_stops_only_at_new_problems(story: QuietCluster, path: Path) -> None:
-    story.brokers(1, 2, 3)
-    story.isr(1, 2, 3, epoch=20)
-    story.wait(100)
-    left = story.brokers(1, 3)
-    story.wait(10)
-    story.isr(1, 3, epoch=21)
-    story.wait(10)
-    story.isr(1, 2, 3, epoch=22)
-    story.brokers(1, 2, 3)
-    story.wait(10)
-    again = story.brokers(1, 2)
-    story.wait(3)
+def test_replay_jump_to_the_next_problem_stops_only_at_new_problems(
+    quiet_cluster: QuietCluster, path: Path
+) -> None:
+    quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.isr(1, 2, 3, epoch=20)
+    quiet_cluster.wait(100)
+    left = quiet_cluster.brokers(1, 3)
+    quiet_cluster.wait(10)
+    quiet_cluster.isr(1, 3, epoch=21)
+    quiet_cluster.wait(10)
+    quiet_cluster.isr(1, 2, 3, epoch=22)
+    quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.wait(10)
+    again = quiet_cluster.brokers(1, 2)
+    quiet_cluster.wait(3)
     player = Player(Recording(path))
     player.seek(left - 50)
 
@@ -242,13 +244,13 @@ def test_unrecorded_period_emits_a_gap_event_in_replay(path: Path, monkeypatch: 
 
 
 def test_distant_seek_does_not_replay_the_whole_recording(
-    story: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
+    quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     warm_s = 120.0
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", warm_s)
     monkeypatch.setattr("ktui.adapters.recordings.recorder.MAX_CHAPTER_S", 60.0)
-    story.brokers(1, 2, 3)
-    story.wait(int(4 * warm_s))
+    quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.wait(int(4 * warm_s))
     recording = Recording(path)
     player, begun = Player(recording), []
     steps = recording.steps
@@ -261,26 +263,26 @@ def test_distant_seek_does_not_replay_the_whole_recording(
 
 def entries(view: TimelineSnapshot) -> list[tuple[object, ...]]:
     """Everything on a timeline, in any order."""
-    of_stories = (story.entry(index) for story in view for index in range(story.size))
-    return sorted((str(e.kind), e.at, e.broker, e.topic, str(e.before), str(e.after)) for e in of_stories)
+    grouped = (group.entry(index) for group in view for index in range(group.size))
+    return sorted((str(e.kind), e.at, e.broker, e.topic, str(e.before), str(e.after)) for e in grouped)
 
 
-def test_the_replayed_timeline_matches_the_live_one(story: QuietCluster, path: Path) -> None:
-    story.brokers(1, 2, 3)
-    story.wait(10)
-    before = len(entries(story.studio.reducer.timeline.view))
-    left = story.brokers(1, 3)
-    story.isr(1, 3, epoch=21)
-    story.wait(10)
-    story.brokers(1, 2, 3)
-    story.isr(1, 2, 3, epoch=22)
-    story.wait(3)
+def test_the_replayed_timeline_matches_the_live_one(quiet_cluster: QuietCluster, path: Path) -> None:
+    quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.wait(10)
+    before = len(entries(quiet_cluster.studio.reducer.timeline.view))
+    left = quiet_cluster.brokers(1, 3)
+    quiet_cluster.isr(1, 3, epoch=21)
+    quiet_cluster.wait(10)
+    quiet_cluster.brokers(1, 2, 3)
+    quiet_cluster.isr(1, 2, 3, epoch=22)
+    quiet_cluster.wait(3)
     player = Player(Recording(path))
     assert entries(player.timeline()) == []
     player.seek(left)
     assert any(each[:3] == ("broker-left", left, 2) for each in entries(player.timeline()))
     player.seek(player.tape.ends_at)
-    lived = entries(story.studio.reducer.timeline.view)
+    lived = entries(quiet_cluster.studio.reducer.timeline.view)
     assert len(lived) > before
     assert [each for each in lived if each[1] >= left] == [  # type: ignore[operator]
         each

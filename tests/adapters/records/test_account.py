@@ -1,4 +1,4 @@
-"""The account of a read names each reason why records may be missing, and every output agrees with it."""
+"""Every output of a tail reports each reason why records may be missing."""
 
 from __future__ import annotations
 

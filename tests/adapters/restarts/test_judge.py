@@ -12,7 +12,7 @@ from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.restarts.judge import assess_stop, combine_verdicts
 from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, UnsafeReason
-from tests.adapters.restarts.verdict_builders import YES, orders, said, verdict, voters
+from tests.adapters.restarts.verdict_builders import YES, orders, reason_summary, verdict, voters
 from tests.tui.builders import broker, kraft, partition, topic, zookeeper
 
 
@@ -42,7 +42,7 @@ def test_safe_to_stop_verdict_follows_from_replicas_isr_and_min_isr(
     replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
 ) -> None:
     brokers = tuple(map(broker, range(1, 6)))
-    assert said(verdict(kraft([orders(replicas, isr, minimum)], brokers=brokers))) == expected
+    assert reason_summary(verdict(kraft([orders(replicas, isr, minimum)], brokers=brokers))) == expected
 
 
 @pytest.mark.parametrize(
@@ -60,18 +60,20 @@ def test_safe_to_stop_verdict_follows_from_replicas_isr_and_min_isr(
 def test_safe_to_stop_requires_a_replica_margin_only_where_the_replication_factor_allows_it(
     replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
 ) -> None:
-    assert said(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
+    assert reason_summary(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
 
 
 def test_before_kafka_3_7_min_isr_is_not_capped_at_the_replication_factor() -> None:
-    assert said(verdict(kraft([orders((1, 2), (2,), 3, strict=True)]))) == YES
-    assert said(verdict(kraft([orders((1, 2), (1, 2), 3, strict=True)]))) == ("warning refuses-writes",)
+    assert reason_summary(verdict(kraft([orders((1, 2), (2,), 3, strict=True)]))) == YES
+    assert reason_summary(verdict(kraft([orders((1, 2), (1, 2), 3, strict=True)]))) == (
+        "warning refuses-writes",
+    )
 
 
 def test_several_brokers_are_assessed_as_stopping_together() -> None:
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2), topic("other", [partition(0, (3,))])])
     together = assess_stop(snapshot, (1, 2))
-    assert [said(each) for each in together.verdicts] == [("block refuses-writes",)] * 2
+    assert [reason_summary(each) for each in together.verdicts] == [("block refuses-writes",)] * 2
     assert not together.may_stop
     assert together.are_together
     assert assess_stop(snapshot, (1,)).may_stop
@@ -82,15 +84,15 @@ def test_safe_to_stop_counts_a_replica_only_if_its_broker_responds() -> None:
     """Broker 3 has crashed, and the metadata still shows it in sync."""
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
     found = verdict(snapshot, answering=(1, 2))
-    assert said(found) == ("block refuses-writes 3", "block unknown 3")
+    assert reason_summary(found) == ("block refuses-writes 3", "block unknown 3")
     assert [reason.unseen for reason in found.blocks] == [None, MissingEvidence.BROKERS]
     gone = replace(snapshot, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
-    assert said(verdict(gone)) == ("block refuses-writes 3",)
+    assert reason_summary(verdict(gone)) == ("block refuses-writes 3",)
 
 
 def test_unrelated_missing_broker_does_not_block_stopping_a_broker() -> None:
     brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
-    assert said(verdict(kraft([orders((1, 2, 3), (1, 2, 3), 2)], brokers=brokers))) == YES
+    assert reason_summary(verdict(kraft([orders((1, 2, 3), (1, 2, 3), 2)], brokers=brokers))) == YES
 
 
 def test_a_broker_that_is_already_down_is_safe_to_stop() -> None:
@@ -98,11 +100,11 @@ def test_a_broker_that_is_already_down_is_safe_to_stop() -> None:
         [orders((1, 2, 3), (2,), 2)], brokers=(broker(1, BrokerState.MISSING), broker(2), broker(3))
     )
     found = verdict(snapshot)
-    assert (found.is_away, said(found)) == (True, YES)
+    assert (found.is_away, reason_summary(found)) == (True, YES)
 
 
 def test_an_unresponsive_broker_may_still_hold_the_last_in_sync_replica() -> None:
-    assert said(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
+    assert reason_summary(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
 
 
 def test_safe_to_stop_reasons_list_all_their_partitions() -> None:
@@ -122,16 +124,16 @@ def test_safe_to_stop_verdict_counts_partitions_left_at_min_isr_or_with_one_repl
 
 def test_a_broker_receiving_a_reassigned_replica_is_not_safe_to_stop() -> None:
     moving = orders((2, 3, 1), (2, 3), 1, moving=(0,))
-    assert said(verdict(kraft([moving]))) == ("block moving",)
-    assert said(verdict(kraft([moving]), 2)) == YES
+    assert reason_summary(verdict(kraft([moving]))) == ("block moving",)
+    assert reason_summary(verdict(kraft([moving]), 2)) == YES
 
 
 def test_safe_to_stop_ignores_topics_that_are_being_deleted() -> None:
-    assert said(verdict(zookeeper([orders((1, 2), (1,), 1, is_deleting=True)]))) == YES
+    assert reason_summary(verdict(zookeeper([orders((1, 2), (1,), 1, is_deleting=True)]))) == YES
 
 
 def test_topics_that_are_not_loaded_block_stopping_a_broker() -> None:
-    assert said(verdict(kraft([], is_loaded=False))) == ("block unknown",)
+    assert reason_summary(verdict(kraft([], is_loaded=False))) == ("block unknown",)
 
 
 @pytest.mark.parametrize(
@@ -149,13 +151,13 @@ def test_topics_that_are_not_loaded_block_stopping_a_broker() -> None:
 def test_safe_to_stop_requires_the_controllers_to_keep_their_majority(
     ages: tuple[float, ...], stopped: int, expected: tuple[str, ...]
 ) -> None:
-    assert said(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
+    assert reason_summary(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
 
 
 def test_two_of_three_controllers_are_never_safe_to_stop_together() -> None:
-    assert said(verdict(kraft([]), 101, nodes=(101, 102))) == ("block no-majority",)
+    assert reason_summary(verdict(kraft([]), 101, nodes=(101, 102))) == ("block no-majority",)
     found = verdict(kraft([], quorum=voters(0, 0.1, 9)), 101, nodes=(101, 102))
-    assert said(found) == ("block no-majority",)
+    assert reason_summary(found) == ("block no-majority",)
 
 
 @pytest.mark.parametrize(("margin", "minimum", "kind"), [(0, 2, "refuses-writes"), (1, 1, "no-margin")])
@@ -164,13 +166,13 @@ def test_safe_to_stop_waits_for_a_replica_only_if_its_return_would_allow_the_sto
 ) -> None:
     """Of four replicas, two are stopped and one is out of sync."""
     four = kraft([orders((1, 2, 3, 4), (1, 2, 3), minimum)], brokers=tuple(map(broker, range(1, 5))))
-    assert said(verdict(four, nodes=(1, 2), margin=margin)) == (f"block {kind} 4",)
+    assert reason_summary(verdict(four, nodes=(1, 2), margin=margin)) == (f"block {kind} 4",)
     three = kraft([orders((1, 2, 3), (1, 2, 3), minimum)])
-    assert said(verdict(three, nodes=(1, 2), margin=margin)) == (f"block {kind}",)
+    assert reason_summary(verdict(three, nodes=(1, 2), margin=margin)) == (f"block {kind}",)
 
 
 def test_unresponsive_brokers_do_not_block_stopping_a_controller() -> None:
-    assert said(verdict(kraft([]), 102, answering=(1, 2))) == YES
+    assert reason_summary(verdict(kraft([]), 102, answering=(1, 2))) == YES
 
 
 def test_safe_to_stop_lists_brokers_first_and_marks_the_active_controller() -> None:
@@ -183,26 +185,26 @@ def test_safe_to_stop_lists_brokers_first_and_marks_the_active_controller() -> N
 def test_safe_to_stop_applies_both_broker_and_controller_checks_to_a_combined_node() -> None:
     quorum = Quorum(1, 7, 500, tuple(QuorumReplica(i, 500, 0, 9 * (i == 3)) for i in (1, 2, 3)), ())
     found = verdict(kraft([orders((1, 2), (1,), 1)], quorum=quorum))
-    assert (found.role, said(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
+    assert (found.role, reason_summary(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
 
 
 def test_no_broker_is_safe_to_stop_without_an_active_controller() -> None:
     silent = ControllerProbe(102, "c:102", False)
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=(silent,))
-    assert said(verdict(snapshot)) == ("block no-majority 102",)
+    assert reason_summary(verdict(snapshot)) == ("block no-majority 102",)
 
 
 def test_an_offline_partition_blocks_stopping_its_other_replicas() -> None:
     offline = topic("orders", [partition(0, (1, 2), (2,), leader=NO_LEADER)])
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
-    assert said(verdict(kraft([offline], brokers=brokers))) == ("block may-be-the-cure 1",)
+    assert reason_summary(verdict(kraft([offline], brokers=brokers))) == ("block may-be-the-cure 1",)
 
 
 def test_a_controller_is_not_safe_to_stop_while_the_quorum_is_unknown() -> None:
     """This happens during an election, just after the active controller was restarted."""
     found = assess_stop(kraft([], quorum=None, controller=None), (102,))
     assert not found.may_stop
-    assert [(each.id, each.role, said(each)) for each in found.verdicts] == [
+    assert [(each.id, each.role, reason_summary(each)) for each in found.verdicts] == [
         (102, NodeRole.CONTROLLER, ("block unknown",))
     ]
 
@@ -210,7 +212,7 @@ def test_a_controller_is_not_safe_to_stop_while_the_quorum_is_unknown() -> None:
 def test_a_missing_active_controller_is_reported_once() -> None:
     probes = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes)
-    assert said(verdict(snapshot, 101)) == ("block no-majority 102",)
+    assert reason_summary(verdict(snapshot, 101)) == ("block no-majority 102",)
 
 
 def test_controllers_behind_a_firewall_are_not_treated_as_stopped() -> None:
@@ -230,7 +232,7 @@ def test_safe_to_stop_marks_the_broker_that_is_the_controller_in_zookeeper_mode(
 def test_safe_to_stop_does_not_wait_for_a_broker_whose_return_would_help_only_some_partitions() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
-    assert said(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
+    assert reason_summary(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
 
 
 def test_combined_safe_to_stop_verdict_mentions_each_partition_once() -> None:

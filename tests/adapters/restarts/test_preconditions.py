@@ -1,4 +1,4 @@
-"""A yes needs every precondition verified. These cases use hand-made snapshots."""
+"""A safe-to-stop verdict needs every precondition verified. These cases use hand-made snapshots."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.restarts.judge import assess_stop
-from tests.adapters.restarts.verdict_builders import orders, said, verdict, voters
+from tests.adapters.restarts.verdict_builders import orders, reason_summary, verdict, voters
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 
 HEALTHY = [orders((1, 2, 3), (1, 2, 3), 2)]
@@ -62,7 +62,7 @@ def test_each_node_role_has_its_own_safe_to_stop_preconditions() -> None:
 def test_broker_is_not_safe_to_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
     down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
     found = verdict(replace(snapshot, faults=(down,)))
-    assert said(found) == ("block no-zookeeper",)
+    assert reason_summary(found) == ("block no-zookeeper",)
     assert found.answer == "no"
 
 
@@ -79,12 +79,12 @@ def test_broker_is_not_safe_to_stop_while_brokers_report_a_dead_controller() -> 
 
 
 def test_node_is_not_safe_to_stop_while_the_quorum_leader_has_lost_its_followers() -> None:
-    assert said(verdict(kraft(HEALTHY, quorum=voters(0, 9, 9)))) == ("block no-majority 102 103",)
+    assert reason_summary(verdict(kraft(HEALTHY, quorum=voters(0, 9, 9)))) == ("block no-majority 102 103",)
 
 
 def test_combined_node_with_only_its_broker_role_down_still_counts_as_a_voter() -> None:
     found = verdict(combined(missing={2, 3}, dead={3}), 2)
-    assert (found.is_away, said(found)) == (False, ("block no-majority 3",))
+    assert (found.is_away, reason_summary(found)) == (False, ("block no-majority 3",))
     assert not assess_stop(combined(missing={2}), (2, 3)).may_stop
 
 
@@ -98,7 +98,7 @@ def test_missing_broker_is_not_safe_to_stop_while_the_quorum_is_unknown() -> Non
 
 def test_sole_controller_is_not_safe_to_stop_together_with_a_broker() -> None:
     found = verdict(kraft(HEALTHY, quorum=voters(0)), 101, nodes=(1, 101))
-    assert said(found) == ("block no-majority",)
+    assert reason_summary(found) == ("block no-majority",)
 
 
 def test_broker_is_not_safe_to_stop_without_replica_lists() -> None:

@@ -1,4 +1,4 @@
-"""The requests behind a yes: replica listings for hidden topics, and a read that proves ZooKeeper is up."""
+"""Safe-to-stop requests: replica listings for hidden topics, and a read that proves ZooKeeper is up."""
 
 from __future__ import annotations
 

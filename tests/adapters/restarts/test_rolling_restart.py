@@ -30,7 +30,7 @@ class PolledRestart:
         self.now = 1_000.0
         self.round = RollingRestart().advance(nodes, wrong, self.now)
 
-    def look(
+    def poll(
         self, *nodes: RestartNodeState, wrong: Collection[str] = (), later_s: float = 1.0
     ) -> RollingRestart:
         self.now += later_s
@@ -39,9 +39,9 @@ class PolledRestart:
         return self.round
 
     def restart(self, node: RestartNodeState) -> RollingRestart:
-        self.look(replace(node, is_up=False))
-        self.look(node)
-        return self.look(node, later_s=SETTLE_TIME_S)
+        self.poll(replace(node, is_up=False))
+        self.poll(node)
+        return self.poll(node, later_s=SETTLE_TIME_S)
 
     @property
     def next(self) -> int | None:
@@ -75,7 +75,7 @@ def test_the_next_restart_waits_until_the_previous_broker_is_in_sync_and_leading
         replace(ONE, leaders_away=2),
         ONE,
     ):
-        stages.append(polls.look(node, later_s=SETTLE_TIME_S).turns[1].stage)
+        stages.append(polls.poll(node, later_s=SETTLE_TIME_S).turns[1].stage)
         assert (polls.round.advice is RestartAdvice.WAIT) == (node is not ONE)
     assert stages == [
         RestartStage.AWAY,
@@ -89,53 +89,53 @@ def test_the_next_restart_waits_until_the_previous_broker_is_in_sync_and_leading
 
 def test_a_restarted_broker_is_not_considered_in_sync_before_the_settle_time() -> None:
     polls = PolledRestart(ONE, TWO)
-    polls.look(replace(ONE, is_up=False))
-    assert polls.look(ONE).turns[1].stage is RestartStage.CATCHING_UP
-    assert polls.look(ONE, later_s=SETTLE_TIME_S - 1).advice is RestartAdvice.WAIT
-    assert polls.look(ONE).advice is RestartAdvice.STOP
+    polls.poll(replace(ONE, is_up=False))
+    assert polls.poll(ONE).turns[1].stage is RestartStage.CATCHING_UP
+    assert polls.poll(ONE, later_s=SETTLE_TIME_S - 1).advice is RestartAdvice.WAIT
+    assert polls.poll(ONE).advice is RestartAdvice.STOP
 
 
 def test_a_restart_between_two_polls_is_detected() -> None:
     polls = PolledRestart(ONE, TWO)
     assert (
-        polls.look(replace(ONE, since=polls.now + 30), later_s=60).turns[1].stage is RestartStage.CATCHING_UP
+        polls.poll(replace(ONE, since=polls.now + 30), later_s=60).turns[1].stage is RestartStage.CATCHING_UP
     )
 
 
 def test_broker_start_time_that_moves_backwards_does_not_count_as_a_restart() -> None:
     polls = PolledRestart(ONE, TWO)
-    assert polls.look(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
+    assert polls.poll(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
 
 def test_active_controller_that_loses_leadership_when_due_to_restart_counts_as_restarted() -> None:
     polls = PolledRestart(*VOTERS)
     polls.restart(VOTERS[0])
     polls.restart(VOTERS[2])
-    round = polls.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
+    round = polls.poll(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert round.turns[102].stage is RestartStage.CATCHING_UP
 
 
 def test_election_before_a_controller_is_due_to_restart_does_not_count_as_its_restart() -> None:
     polls = PolledRestart(*VOTERS)
-    round = polls.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
+    round = polls.poll(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert [turn.node.id for turn in round.in_stages(RestartStage.TO_GO)] == [102, 103, 101]
 
 
 def test_broker_that_was_only_unresponsive_does_not_count_as_restarted() -> None:
     polls, silent = PolledRestart(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
-    assert [polls.look(silent).advice for _ in range(2)] == [RestartAdvice.WAIT] * 2
-    assert polls.look(ONE).turns[1].stage is RestartStage.TO_GO
+    assert [polls.poll(silent).advice for _ in range(2)] == [RestartAdvice.WAIT] * 2
+    assert polls.poll(ONE).turns[1].stage is RestartStage.TO_GO
     for node in (silent, replace(ONE, is_up=False), silent):
-        polls.look(node)
-    assert polls.look(ONE).turns[1].stage is RestartStage.CATCHING_UP, "the cluster missed it in between"
+        polls.poll(node)
+    assert polls.poll(ONE).turns[1].stage is RestartStage.CATCHING_UP, "the cluster missed it in between"
 
 
 def test_a_broker_restart_after_completion_starts_a_new_rolling_restart() -> None:
     polls = PolledRestart(ONE, TWO)
     polls.restart(ONE)
     assert polls.restart(TWO).advice is RestartAdvice.DONE
-    polls.look(replace(ONE, is_up=False, is_only_silent=True))
-    assert polls.look(ONE).advice is RestartAdvice.DONE
+    polls.poll(replace(ONE, is_up=False, is_only_silent=True))
+    assert polls.poll(ONE).advice is RestartAdvice.DONE
     assert (polls.restart(ONE).advice, polls.next) == (RestartAdvice.STOP, 2)
     assert polls.restart(TWO).advice is RestartAdvice.DONE
 
@@ -143,7 +143,7 @@ def test_a_broker_restart_after_completion_starts_a_new_rolling_restart() -> Non
 def test_existing_problem_that_reappears_after_a_restart_does_not_pause_the_rolling_restart() -> None:
     polls = PolledRestart(ONE, TWO, wrong=["disk-full:1"])
     polls.restart(ONE)
-    assert polls.look(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
+    assert polls.poll(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
 
 
 def test_rolling_restart_waits_for_a_broker_that_is_down_at_the_start() -> None:
@@ -157,18 +157,18 @@ def test_restarted_broker_that_goes_down_again_blocks_the_rolling_restart() -> N
     polls = PolledRestart(ONE, TWO)
     polls.restart(ONE)
     assert polls.next == 2
-    assert polls.look(replace(ONE, is_up=False)).advice is RestartAdvice.WAIT
+    assert polls.poll(replace(ONE, is_up=False)).advice is RestartAdvice.WAIT
 
 
 def test_a_new_problem_pauses_the_rolling_restart_until_it_resolves() -> None:
     polls = PolledRestart(ONE, TWO, wrong=["group-stuck:reports"])
     assert polls.round.advice is RestartAdvice.STOP, "it was there before"
     both = ["group-stuck:reports", "disk-full:2"]
-    assert polls.look(wrong=both).advice is RestartAdvice.TROUBLE
+    assert polls.poll(wrong=both).advice is RestartAdvice.TROUBLE
     assert polls.round.troubles == {"disk-full:2"}
-    assert polls.look(wrong=both[:1]).advice is RestartAdvice.STOP
-    assert polls.look().advice is RestartAdvice.STOP
-    assert polls.look(wrong=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
+    assert polls.poll(wrong=both[:1]).advice is RestartAdvice.STOP
+    assert polls.poll().advice is RestartAdvice.STOP
+    assert polls.poll(wrong=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
 
 
 def test_a_broker_that_is_not_safe_to_stop_lets_others_restart_first() -> None:
@@ -191,19 +191,19 @@ def test_no_restart_is_advised_without_a_safe_to_stop_verdict() -> None:
 def test_rolling_restart_does_not_wait_for_an_excluded_node_and_can_include_it_again() -> None:
     polls = PolledRestart(replace(ONE, is_up=False), TWO)
     polls.round = polls.round.toggle_excluded(1, polls.now)
-    assert polls.look().advice is RestartAdvice.STOP
+    assert polls.poll().advice is RestartAdvice.STOP
     polls.restart(TWO)
     assert polls.round.advice is RestartAdvice.DONE
     polls.round = polls.round.toggle_excluded(1, polls.now)
-    assert polls.look().turns[1].stage is RestartStage.AWAY
+    assert polls.poll().turns[1].stage is RestartStage.AWAY
 
 
 @pytest.mark.parametrize(("behind", "left_s"), [(28, None), (14, 10.0), (7, 10 / 3)])
 def test_time_until_in_sync_is_estimated_from_the_catch_up_rate(behind: int, left_s: float | None) -> None:
     polls = PolledRestart(ONE, TWO)
-    polls.look(replace(ONE, is_up=False))
-    polls.look(replace(ONE, behind=28))
-    polls.look(replace(ONE, behind=behind), later_s=10)
+    polls.poll(replace(ONE, is_up=False))
+    polls.poll(replace(ONE, behind=28))
+    polls.poll(replace(ONE, behind=behind), later_s=10)
     assert polls.round.turns[1].remaining_s(polls.now) == (None if left_s is None else pytest.approx(left_s))
 
 
@@ -213,16 +213,16 @@ def test_the_requested_node_restarts_first_unless_it_is_the_active_controller(
 ) -> None:
     polls = PolledRestart(*VOTERS, ONE, TWO, THREE)
     polls.round = replace(polls.round, asked_about=asked_about)
-    polls.look()
+    polls.poll()
     assert polls.next == first
 
 
 def test_node_waits_for_a_stopped_node_unless_both_restart_together() -> None:
     polls = PolledRestart(ONE, TWO, THREE)
     assert not polls.round.should_hold({1, 3})
-    away = polls.look(replace(ONE, is_up=False))
+    away = polls.poll(replace(ONE, is_up=False))
     assert (away.should_hold({3}), away.should_hold({2, 3}), away.should_hold({1, 3})) == (True, True, False)
-    assert polls.look(ONE).should_hold({1, 3})
+    assert polls.poll(ONE).should_hold({1, 3})
 
 
 def test_the_active_controller_waits_while_earlier_nodes_are_not_safe_to_stop() -> None:

@@ -31,7 +31,7 @@ def verdict(snapshot: ClusterSnapshot, node: int = 1, **options: int | Sequence[
     return found
 
 
-def said(found: StopVerdict) -> tuple[str, ...]:
+def reason_summary(found: StopVerdict) -> tuple[str, ...]:
     """Summarize a verdict's reasons in the form `block offline 2`, including the nodes that it waits for."""
     reasons = [("block", reason) for reason in found.blocks] + [
         ("warning", reason) for reason in found.warnings

@@ -68,7 +68,7 @@ class Version:
 
 
 @dataclass
-class Told(Exception):
+class ErrorResponse(Exception):
     """An error response for the client."""
 
     status: int
@@ -141,7 +141,7 @@ class StatefulRegistry:
                 elif found:
                     try:
                         return 200, answer(*found.groups(), query, sent)
-                    except Told as rejection:
+                    except ErrorResponse as rejection:
                         return rejection.status, {"error_code": rejection.code, "message": rejection.message}
         return status, {"error_code": status, "message": message}
 
@@ -199,7 +199,7 @@ class StatefulRegistry:
     def _of(self, name: str, query: dict[str, str]) -> list[Version]:
         found = [version for version in self._seen(query) if version.subject == name]
         if not found:
-            raise Told(404, 40401, f"Subject '{name}' not found.")
+            raise ErrorResponse(404, 40401, f"Subject '{name}' not found.")
         return found
 
     def _numbers(self, name: str, query: dict[str, str]) -> list[int]:
@@ -212,7 +212,7 @@ class StatefulRegistry:
         for version in found:
             if version.number == int(number):
                 return version
-        raise Told(404, 40402, f"Version {number} not found.")
+        raise ErrorResponse(404, 40402, f"Version {number} not found.")
 
     def _by_id(self, number: int, beside: str = "") -> list[Version]:
         """Look up an ID in the first context that has it for this subject (default first), else in the named one."""
@@ -222,7 +222,7 @@ class StatefulRegistry:
         context = min(with_subject, default=named)
         found = [version for version in has_id if version.context == context]
         if not found:
-            raise Told(404, 40403, f"Schema {number} not found")
+            raise ErrorResponse(404, 40403, f"Schema {number} not found")
         return found
 
     def _same(self, name: str, sent: dict[str, Any]) -> Version:
@@ -231,7 +231,7 @@ class StatefulRegistry:
         for version in self._of(name, {}):
             if version.schema == sent:
                 return version
-        raise Told(404, 40403, "Schema not found")
+        raise ErrorResponse(404, 40403, "Schema not found")
 
     def _register(self, name: str, sent: dict[str, Any]) -> dict[str, int]:
         newest = next((version.schema for version in reversed(self.versions) if version.subject == name), {})
@@ -257,13 +257,15 @@ class StatefulRegistry:
         for_good = self.release.deletes_for_good and query.get("permanent") == "true"
         found = [v for v in self._of(name, {"deleted": "true"}) if number in (None, v.number)]
         if not found:
-            raise Told(404, 40402, f"Version {number} not found.")
+            raise ErrorResponse(404, 40402, f"Version {number} not found.")
         if self.release.tells_places and any(self._users(name, version.number) for version in found):
-            raise Told(422, 42206, f"One or more references exist to the schema {{subject={name}}}.")
+            raise ErrorResponse(422, 42206, f"One or more references exist to the schema {{subject={name}}}.")
         if for_good and not all(version.is_deleted for version in found):
-            raise Told(404, 40405, f"Subject '{name}' was not deleted first before being permanently deleted")
+            raise ErrorResponse(
+                404, 40405, f"Subject '{name}' was not deleted first before being permanently deleted"
+            )
         if not for_good and all(version.is_deleted for version in found):
-            raise Told(
+            raise ErrorResponse(
                 404, 40404, f"Subject '{name}' was soft deleted.Set permanent=true to delete permanently"
             )
         for version in found:
@@ -291,7 +293,9 @@ class StatefulRegistry:
             return "NONE"
         if query.get("defaultToGlobal") == "true":
             return self.rules[None]
-        raise Told(404, 40408, f"Subject '{name}' does not have subject-level compatibility configured")
+        raise ErrorResponse(
+            404, 40408, f"Subject '{name}' does not have subject-level compatibility configured"
+        )
 
     def _set_rule(self, name: str | None, sent: dict[str, str]) -> dict[str, str]:
         no_rule = "NONE" if self.release.none_is_no_rule else None

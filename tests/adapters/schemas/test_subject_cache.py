@@ -23,7 +23,7 @@ class Reader:
         self._told = asyncio.Event()
         self.book = SubjectCache(SubjectRegistry(url, 5), self._told.set, clock)
 
-    async def look(self, wish: ShownSubjects) -> None:
+    async def load(self, wish: ShownSubjects) -> None:
         self.book.set_visible(wish)
         while self.book._tasks:
             self._told.clear()
@@ -35,13 +35,13 @@ async def test_failed_schema_registry_refresh_keeps_the_cached_subjects() -> Non
     with StubRegistry() as stub:
         stub.add_subject("a", ORDER)
         reader = Reader(stub.url, lambda: now[0])
-        await reader.look(ShownSubjects(["a"], "a"))
+        await reader.load(ShownSubjects(["a"], "a"))
         book, page = reader.book, SubjectVersion("a", 1)
         subject = book.subjects["a"]
         assert book.pages[page].text.startswith("{")
         now[0] = REFRESH_INTERVAL_S
         stub.answers = dict.fromkeys(stub.answers, 500)
-        await reader.look(ShownSubjects(["a"], "a"))
+        await reader.load(ShownSubjects(["a"], "a"))
         assert (book.subjects["a"], set(book.pages)) == (subject, {page})
         assert (book.names, book.error) == (("a",), "the registry returned HTTP 500")
         assert book.problems == {"a": "the registry returned HTTP 500"}
@@ -52,7 +52,7 @@ async def test_only_visible_subjects_are_requested_from_the_schema_registry() ->
         for name in ("a", "b", "c"):
             stub.add_subject(name, ORDER, rule="FULL")
         reader = Reader(stub.url)
-        await reader.look(ShownSubjects(["a", "b"]))
+        await reader.load(ShownSubjects(["a", "b"]))
         assert sorted(stub.asked) == [
             "/config", "/config/a", "/config/b", "/subjects", "/subjects/a/versions/latest",
             "/subjects/b/versions/latest",
@@ -64,7 +64,7 @@ async def test_schema_version_lists_the_versions_that_reference_it() -> None:
         server.add("item", ORDER)
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
         reader = Reader(server.url)
-        await reader.look(ShownSubjects(["item"], "item"))
+        await reader.load(ShownSubjects(["item"], "item"))
         assert reader.book.pages[SubjectVersion("item", 1)].users == (SubjectVersion("cart", 1),)
 
 
@@ -75,7 +75,7 @@ async def test_schema_ids_are_resolved_within_their_context() -> None:
         server.add("other", '"int"')
         server.versions[-1].id = server.versions[-2].id
         reader = Reader(server.url)
-        await reader.look(ShownSubjects([":.eu:item"], ":.eu:item"))
+        await reader.load(ShownSubjects([":.eu:item"], ":.eu:item"))
         assert reader.book.pages[SubjectVersion(":.eu:item", 1)].users == (SubjectVersion(":.eu:cart", 1),)
 
 
@@ -83,7 +83,7 @@ async def test_a_record_schema_id_resolves_to_its_subject_and_version() -> None:
     with StatefulRegistry(CONFLUENT_7) as server:
         met = (server.add("shop.Order", ORDER), "orders")
         reader = Reader(server.url)
-        await reader.look(ShownSubjects(met=[met, (99, "orders")]))
+        await reader.load(ShownSubjects(met=[met, (99, "orders")]))
         assert reader.book.places == {met: (SubjectVersion("shop.Order", 1),)}
         assert reader.book.problems == {(99, "orders"): "schema 99 is not in the registry"}
 
@@ -94,7 +94,7 @@ async def test_an_ambiguous_schema_id_resolves_to_the_subject_of_the_topic(subje
         ids = {server.add("carts-value", '"int"'), server.add(subject, ORDER)}
         assert ids == {1}
         reader = Reader(server.url)
-        await reader.look(ShownSubjects(met=[(1, "orders"), (1, "carts")]))
+        await reader.load(ShownSubjects(met=[(1, "orders"), (1, "carts")]))
         assert reader.book.places == {
             (1, "orders"): (SubjectVersion(subject, 1),),
             (1, "carts"): (SubjectVersion("carts-value", 1),),
@@ -106,7 +106,7 @@ async def test_schema_id_is_resolved_through_the_topic_subjects_on_an_older_regi
         server.add("orders-value", '"int"')
         met = (server.add("orders-value", ORDER), "orders")
         reader = Reader(server.url)
-        await reader.look(ShownSubjects(met=[met]))
+        await reader.load(ShownSubjects(met=[met]))
         assert reader.book.places == {met: (SubjectVersion("orders-value", 2),)}
 
 
@@ -116,5 +116,5 @@ async def test_a_schema_guid_resolves_through_the_subjects_of_the_topic() -> Non
         server.add("orders-value", ORDER)
         server.guids[str(guid)] = 1
         reader = Reader(server.url)
-        await reader.look(ShownSubjects(met=[(guid, "orders")]))
+        await reader.load(ShownSubjects(met=[(guid, "orders")]))
         assert reader.book.places == {(guid, "orders"): (SubjectVersion("orders-value", 1),)}

@@ -84,16 +84,16 @@ def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) ->
 def test_offsets_log_of_a_stalled_group_is_read_once_and_again_at_high_lag() -> None:
     turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
 
-    def asked(one: GroupDetail) -> str | None:
+    def next_to_read(one: GroupDetail) -> str | None:
         turns.offer([one])
         return turns.next()
 
-    assert asked(detail(LagStatus.OK, 5.0, None)) is None
-    assert [asked(stands), asked(stands)] == ["g", None]
+    assert next_to_read(detail(LagStatus.OK, 5.0, None)) is None
+    assert [next_to_read(stands), next_to_read(stands)] == ["g", None]
     late = replace(stands, parts=(replace((stands.parts or ())[0], behind_s=400.0),))
-    assert [asked(late), asked(late), asked(stands)] == ["g", None, None]
-    assert asked(detail(LagStatus.OK, 5.0, None)) is None
-    assert asked(stands) == "g"
+    assert [next_to_read(late), next_to_read(late), next_to_read(stands)] == ["g", None, None]
+    assert next_to_read(detail(LagStatus.OK, 5.0, None)) is None
+    assert next_to_read(stands) == "g"
 
 
 async def test_unreadable_offsets_log_is_retried_later(monkeypatch: pytest.MonkeyPatch) -> None:

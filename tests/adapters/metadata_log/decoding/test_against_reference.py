@@ -30,7 +30,7 @@ from tests.adapters.metadata_log.reference_log import (
     read_value,
     value_of,
 )
-from tests.adapters.metadata_log.reference_state import ReferenceState, told_by
+from tests.adapters.metadata_log.reference_state import ReferenceState, partition_rows_of
 from tests.adapters.metadata_log.workload import Workload
 
 NOW = 5.0
@@ -70,9 +70,9 @@ def test_metadata_log_events_match_the_reference_implementation_after_every_batc
             (batch.base_offset, batch.last_offset)
         }
         apply_events(events, topics)
-        assert told_by(topics.values()) == plain.told()
+        assert partition_rows_of(topics.values()) == plain.partition_rows()
         assert {name: state.moving for name, state in topics.items() if state.moving} == plain.moving()
-    assert told_by(image.state.topics.by_id.values()) == plain.told()
+    assert partition_rows_of(image.state.topics.by_id.values()) == plain.partition_rows()
     assert image.state.is_exact
     assert image.state.topics.strays == 0
     assert not image.state.unreadable
@@ -91,7 +91,7 @@ def test_metadata_snapshot_gives_the_same_state_however_it_is_split_into_batches
         events = run_steps_sync(image.full_state_events(Stamp(SourceName.METADATA_LOG, NOW)))
         topics: dict[str, TopicState] = {}
         apply_events(events, topics)
-        assert told_by(topics.values()) == plain.told()
+        assert partition_rows_of(topics.values()) == plain.partition_rows()
         assert any(isinstance(event, BrokersChanged) for event in events)
         assert any(isinstance(event, TopicsReplaced) and event.is_complete for event in events)
 
@@ -159,8 +159,8 @@ def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(
                 image.apply_batch(batch, seen_at=NOW)
         plain.replay(start)
         plain.replay(records)
-        reported = told_by(image.state.topics.by_id.values())
-        assert reported == plain.told()
+        reported = partition_rows_of(image.state.topics.by_id.values())
+        assert reported == plain.partition_rows()
         assert image.state.malformed + image.state.unreadable.total() == unreadable
 
 

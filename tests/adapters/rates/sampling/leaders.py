@@ -25,7 +25,7 @@ from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.client.connections.stub import Asked, Stub, running
 from tests.adapters.client.requests.offsets.responses import Row, answer
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.polling.poll_states import Told
+from tests.adapters.polling.poll_states import EmittedEvents
 from tests.support.patience import PATIENCE_S
 
 VERSION = 9
@@ -50,7 +50,7 @@ class Leaders:
     truth: dict[tuple[str, int], int] = field(default_factory=dict)
     """The actual leaders, where they differ from the snapshot."""
     forbidden: set[str] = field(default_factory=set)
-    told: Told = field(default_factory=Told)
+    told: EmittedEvents = field(default_factory=EmittedEvents)
 
     def snapshot(self) -> ClusterSnapshot:
         states = {

@@ -61,7 +61,7 @@ def connectors(*, has_failed: bool) -> ConnectorsSnapshot:
     return ConnectorsSnapshot((replace(sink, group="connect-warehouse", connect="http://worker:8083"),))
 
 
-def told(view: GroupsSnapshot) -> dict[str, Any]:
+def comparable(view: GroupsSnapshot) -> dict[str, Any]:
     """Return a comparable form of a view. Views and details compare by identity."""
     details = [[getattr(one, field.name) for field in fields(one)] for _, one in sorted(view.details.items())]
     heads = (view.is_listed, view.faults, view.stale_coordinators)

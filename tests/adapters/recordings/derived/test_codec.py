@@ -38,11 +38,11 @@ from ktui.adapters.timeline.kinds import EventKind as Happening
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import (
     RecordedCluster,
+    comparable,
     connectors,
     group,
     groups,
     incident,
-    told,
 )
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 
@@ -72,7 +72,7 @@ def test_replay_seek_restores_the_groups_connectors_and_problems_of_that_time(tm
     for at, lived in rng.sample(cluster.lived, 10):
         player.seek(at)
         problems = player.shown.problems()
-        assert told(player.shown.groups()) == told(lived.groups)
+        assert comparable(player.shown.groups()) == comparable(lived.groups)
         assert player.shown.connectors() == lived.connectors
         assert problems is not None
         assert (problems.problems, problems.not_known) == (lived.problems.problems, lived.problems.not_known)
@@ -89,7 +89,10 @@ def test_groups_and_connectors_are_restored_without_replaying_from_the_start(
     player, at = Player(tape), tape.index.chapters[1].at
     player.seek(at)
     lived = dict(cluster.lived)[at]
-    assert (told(player.shown.groups()), player.shown.connectors()) == (told(lived.groups), lived.connectors)
+    assert (comparable(player.shown.groups()), player.shown.connectors()) == (
+        comparable(lived.groups),
+        lived.connectors,
+    )
     assert counted_keys(player) == ["task-failed:warehouse"]
 
 
@@ -101,7 +104,7 @@ def test_groups_and_connectors_are_restored_without_replaying_from_the_start(
 def test_groups_with_missing_data_round_trip_through_the_recording_codec(changed: dict[str, object]) -> None:
     detail = replace(group("g", BEGAN), **changed)  # type: ignore[arg-type]
     again = decode_group(json.loads(json.dumps(encode_group(detail))))
-    assert told(groups(again)) == told(groups(detail))
+    assert comparable(groups(again)) == comparable(groups(detail))
 
 
 def test_ignored_problems_stay_ignored_in_a_replay(tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ from ktui.adapters.sandbox.nodes import ports
 from ktui.adapters.sandbox.state import STATE_FILE
 
 
-def sandbox_folder(parent: Path, name: str) -> Path:
+def sandbox_directory(parent: Path, name: str) -> Path:
     folder = parent / name
     folder.mkdir()
     (folder / STATE_FILE).touch()
@@ -20,7 +20,7 @@ def sandbox_folder(parent: Path, name: str) -> Path:
 
 
 def test_sandbox_ports_lie_below_the_ephemeral_range(tmp_path: Path) -> None:
-    chosen = ports.claim_ports(sandbox_folder(tmp_path, "a"), 6)
+    chosen = ports.claim_ports(sandbox_directory(tmp_path, "a"), 6)
     assert len(set(chosen)) == 6
     assert all(ports.FIRST_PORT <= port <= ports.LAST_PORT for port in chosen)
 
@@ -29,18 +29,18 @@ def test_two_sandboxes_get_different_ports_even_before_either_listens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(ports, "LAST_PORT", ports.FIRST_PORT + ports._MIN_RANGE_SIZE)
-    a, b = sandbox_folder(tmp_path, "a"), sandbox_folder(tmp_path, "b")
+    a, b = sandbox_directory(tmp_path, "a"), sandbox_directory(tmp_path, "b")
     of_a, of_b = ports.claim_ports(a, 80), ports.claim_ports(b, 80)
     assert not set(of_a) & set(of_b)
     (a / STATE_FILE).unlink()
-    assert len(ports.claim_ports(sandbox_folder(tmp_path, "c"), 80)) == 80
+    assert len(ports.claim_ports(sandbox_directory(tmp_path, "c"), 80)) == 80
 
 
 def test_a_sandbox_can_claim_more_ports_and_keep_its_own(tmp_path: Path) -> None:
-    folder = sandbox_folder(tmp_path, "a")
+    folder = sandbox_directory(tmp_path, "a")
     first = ports.claim_ports(folder, 2)
     more = ports.claim_ports(folder, 1, keeps=True)
-    others = ports.claim_ports(sandbox_folder(tmp_path, "b"), 50)
+    others = ports.claim_ports(sandbox_directory(tmp_path, "b"), 50)
     assert len({*first, *more, *others}) == 53
 
 
