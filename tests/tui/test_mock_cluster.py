@@ -82,7 +82,7 @@ def test_unsupported_command_reports_the_missing_kafka_api(shell: Shell, command
     assert shell.run(command, code=code).stderr.count(f"the server does not support {api}") == 1
 
 
-async def test_every_screen_on_a_mock_cluster_works_or_reports_what_is_unsupported(shell: Shell) -> None:
+async def test_screens_on_a_mock_cluster_report_which_kafka_apis_are_unsupported(shell: Shell) -> None:
     expected = {
         "overview": r"Kafka-compatible[\s\S]*does not support listing consumer groups",
         "problems": NOTE,

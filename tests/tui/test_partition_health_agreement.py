@@ -104,7 +104,7 @@ def test_metrics_exporter_reports_the_same_partition_totals_as_status() -> None:
     }  # fmt: skip
 
 
-def test_the_header_counts_the_blocked_partitions_of_all_brokers() -> None:
+def test_header_totals_the_under_min_isr_partitions_across_all_dead_brokers() -> None:
     rows = [partition(index, (1, 2 if index < 4 else 3)) for index in range(7)]
     snapshot = with_dead(kraft([topic("a", rows[:5]), topic("b", [replace(rows[6], index=0)])]), 2, 3)
     header = health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW))
@@ -165,7 +165,7 @@ def test_a_topic_that_is_being_deleted_is_neither_offline_nor_stalled() -> None:
     assert (counts["offline"], counts["stalled"]) == (0, 0)
 
 
-async def test_problems_screen_display_mode_never_hides_a_problem() -> None:
+async def test_problems_screen_lists_all_problems_again_when_it_is_reopened() -> None:
     brokers = (broker(1), broker(2, silent_since=NOW - 20), broker(3))
     async with console(kraft([topic("a", [partition(0, (1, 3))])], brokers=brokers)) as ui:
         await ui.press("5", "tab", "tab")

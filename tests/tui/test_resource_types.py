@@ -59,7 +59,9 @@ def named_in_centre() -> dict[str, set[str]]:
 
 
 @pytest.mark.parametrize(("file", "kind"), list(zip(FILES, KINDS, strict=True)), ids=FILES)
-def test_core_modules_name_no_screen_or_command_of_a_resource_type(file: str, kind: ResourceType) -> None:
+def test_core_modules_do_not_reference_resource_specific_screens_or_commands(
+    file: str, kind: ResourceType
+) -> None:
     own = {f"resources.{file}", *(each.name for each in (*kind.screens, *kind.commands))}
     own |= {
         f".{command.name.replace('-', '_')}"
@@ -73,7 +75,7 @@ def test_every_screen_name_has_a_screen() -> None:
     assert set(ScreenName) <= {screen.name for kind in KINDS for screen in kind.screens}
 
 
-def test_a_generic_key_resolves_to_the_command_of_the_selected_resource() -> None:
+def test_delete_and_edit_keys_resolve_to_the_command_for_the_selected_resource_type() -> None:
     delete, edit = BY_NAME["delete"], BY_NAME["edit-config"]
     assert resolve_command(delete, None) is delete
     assert resolve_command(delete, SelectedGroup("billing")).name == "delete-group"

@@ -8,7 +8,7 @@ SIZE = (80, 24)
 BODY = 23
 
 
-async def test_table_scrolling_does_not_rebuild_rows_that_only_move() -> None:
+async def test_scrolling_a_table_does_not_rebuild_the_rows_that_stay_visible() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table, model = app.table, Numbers(1_000)
@@ -44,7 +44,7 @@ async def test_table_of_a_million_rows_reads_only_the_visible_rows() -> None:
         assert model.row_calls <= 4 * BODY + 4
 
 
-async def test_table_that_grows_again_shows_the_rows_added_meanwhile() -> None:
+async def test_enlarged_table_shows_the_rows_added_while_it_was_small() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = app.table

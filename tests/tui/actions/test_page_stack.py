@@ -24,7 +24,7 @@ def test_back_navigation_returns_through_the_visited_pages() -> None:
     assert not stack.can_go_back
 
 
-def test_starting_a_screen_clears_the_page_stack() -> None:
+def test_opening_a_top_level_screen_clears_the_back_history() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
     stack.start(Location(ScreenName.PROBLEMS))

@@ -66,7 +66,7 @@ def test_command_search_does_not_match_scattered_letters() -> None:
     assert search("  ") == []
 
 
-def test_command_search_finds_a_change_without_a_confirmation_plan_only_by_its_exact_name() -> None:
+def test_command_that_skips_confirmation_is_found_only_by_searching_its_exact_name() -> None:
     assert {each.name for each in COMMANDS if each.skips_plan} == {
         "restart-connector", "pause-connector", "resume-connector",
     }  # fmt: skip

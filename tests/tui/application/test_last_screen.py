@@ -4,7 +4,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_minus_key_toggles_between_two_screens_and_keeps_their_history():
+async def test_minus_key_toggles_between_the_last_two_screens_and_keeps_their_back_history():
     async with console(small()) as running:
         await running.press("3", "enter")
         topic = running.app.page_stack.here

@@ -38,7 +38,7 @@ async def test_a_command_that_needs_an_argument_prefills_the_command_bar() -> No
         assert shown.app.page_stack.here.subject == 2
 
 
-async def test_palette_command_of_another_screen_opens_that_screen_without_running() -> None:
+async def test_palette_switches_to_the_screen_a_command_needs_instead_of_running_the_command() -> None:
     async with console(small()) as shown:
         await shown.press("3", "ctrl+p", *"rewind")
         await shown.until(lambda: "reset the group's offsets (in Groups)" in shown.text)

@@ -15,7 +15,7 @@ def test_lower_bound_rate_fits_the_normal_rate_width_and_has_a_single_prefix_sym
     assert shown == ["≥0", "≥3.4", "≥104", "≥1.5k", "≥12k", "≥250k"]
 
 
-def test_topic_with_traffic_on_its_measured_partitions_is_shown_as_being_written_now() -> None:
+def test_partly_measured_topic_with_traffic_shows_now_as_its_last_write_time() -> None:
     orders = topic("orders", (1, 2))
     cluster = Cluster(orders)
     for second in range(5):

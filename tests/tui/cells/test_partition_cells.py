@@ -46,7 +46,7 @@ def test_offline_replica_is_not_shown_as_up() -> None:
         ((), (5,), "needs broker 5"),
     ],
 )
-def test_offline_partition_cause_does_not_rely_on_a_single_eligible_leader_after_a_crash(
+def test_offline_partition_cause_names_the_eligible_and_last_known_leaders_it_needs(
     eligible: tuple[int, ...], last_known: tuple[int, ...], cause: str
 ) -> None:
     row = partition(0, (4, 5), (), leader=-1)

@@ -51,7 +51,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
 
 
 @pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])
-def test_a_single_cluster_option_starts_with_the_profile_chooser(
+def test_option_that_applies_to_one_cluster_opens_the_profile_chooser_at_startup(
     starting: Starting, words: tuple[str, ...]
 ) -> None:
     assert starting(*words)[0].choose_first() is BY_NAME

@@ -38,7 +38,7 @@ def feed_of(known: KnownClusters, name: str) -> Feed:
     return feed
 
 
-def test_cluster_list_reports_a_cluster_while_others_hang_are_down_or_await_a_secret(
+def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
     knowing: Knowing, tmp_path: Path
 ) -> None:
     os.mkfifo(tmp_path / "never")
@@ -97,7 +97,7 @@ def test_cluster_unlocked_in_a_console_is_locked_again_on_return_to_the_cluster_
         assert (feed.lock.is_locked, cluster.feed) == (True, feed)
 
 
-def test_allow_writes_for_one_cluster_ends_when_another_cluster_is_opened(knowing: Knowing) -> None:
+def test_allow_writes_option_is_revoked_when_another_cluster_is_opened(knowing: Knowing) -> None:
     with Foreign() as server:
         profiles = profile("prod", server.address, 'environment = "production"'), profile("b", server.address)
         known = knowing(*profiles)
@@ -119,7 +119,7 @@ def test_profile_opened_at_another_address_gets_its_own_row_in_the_cluster_list(
         assert list(known.by_name) == ["a", "a at other:1"]
 
 
-def test_the_health_history_of_a_dead_cluster_advances_without_snapshots(
+def test_health_history_keeps_growing_while_a_cluster_is_unreachable(
     knowing: Knowing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
@@ -191,7 +191,9 @@ def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(knowin
     assert other.wait_s == float("inf")
 
 
-def test_allow_writes_at_an_overridden_address_ends_when_another_cluster_is_opened(knowing: Knowing) -> None:
+def test_writable_cluster_at_an_overridden_address_is_unlisted_after_switching_clusters(
+    knowing: Knowing,
+) -> None:
     known = knowing(profile("a", closed_port(), 'environment = "production"'))
     elsewhere = parse_addresses(closed_port(), "brokers")
     typed = replace(

@@ -168,7 +168,7 @@ def test_health_history_does_not_show_a_partly_known_period_as_healthy() -> None
     assert HISTORY_STATES[responding("a", not_known=("groups",)).health] is HealthState.PARTLY_KNOWN
 
 
-def test_watcher_history_extends_the_duration_of_the_current_state() -> None:
+def test_cluster_health_duration_includes_the_history_saved_by_ktui_watch() -> None:
     own = replace(responding("a"), day=day((0.5, 0, HealthState.WELL)))
     assert status_text(own) == "healthy for 30m+"
     assert (
@@ -189,12 +189,12 @@ def test_watcher_history_extends_the_duration_of_the_current_state() -> None:
     assert status_text(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
 
 
-def test_a_problem_missed_by_the_watcher_ends_the_healthy_period() -> None:
+def test_healthy_duration_restarts_after_a_problem_that_ktui_watch_missed() -> None:
     own = replace(responding("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.WELL)))
     assert status_text(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
 
 
-def test_cluster_list_uses_watcher_health_only_until_the_console_has_its_own() -> None:
+def test_cluster_list_uses_health_from_ktui_watch_only_until_it_has_its_own_data() -> None:
     watcher = day((1, 0, HealthState.RED), key=STUCK.key)
     early, late = (replace(responding("a"), day=day((hours, 0, HealthState.WELL))) for hours in (0.01, 1))
     locked_out = ClusterSummary("a", ClusterHealth.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
@@ -212,7 +212,7 @@ def test_cluster_list_uses_watcher_health_only_until_the_console_has_its_own() -
     )
 
 
-def test_a_reconnected_cluster_is_not_healthy_while_a_watcher_reports_a_stuck_group() -> None:
+def test_reconnected_cluster_is_not_healthy_while_ktui_watch_reports_a_stuck_group() -> None:
     back = replace(responding("a"), day=day((1, 0.01, HealthState.BLIND), (0.01, 0, HealthState.WELL)))
     assert (
         merge_watcher_history(back, day((1, 0, HealthState.RED), key=STUCK.key), NOW).health

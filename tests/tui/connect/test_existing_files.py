@@ -40,7 +40,7 @@ def test_config_files_of_other_kafka_tools_fill_the_connect_form(name: str, addr
         "config.providers=vault\nssl.key.location=${vault:kafka:key}",
     ],
 )
-def test_connect_form_takes_only_the_address_from_foreign_or_unusable_settings(
+def test_connect_form_ignores_unrelated_or_unusable_settings_but_keeps_the_address(
     other: str, address: str
 ) -> None:
     assert parse_connection_text(f"KAFKA_BROKERS={address}\n{other}") == {"address": address}

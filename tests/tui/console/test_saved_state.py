@@ -120,7 +120,7 @@ async def test_record_key_typed_in_place_of_a_topic_is_not_saved_in_the_command_
     assert saved == {"tail order*,payments", "chart orders payments"}
 
 
-async def test_quorum_leader_history_does_not_extend_a_term_across_console_downtime():
+async def test_quorum_leader_history_ignores_a_leader_change_saved_by_an_earlier_session():
     stamp = Stamp(SourceName.METADATA_LOG, NOW + 1)
     moved = TimelineEntry(EventKind.CONTROLLER_MOVED, stamp, before=2, after=3, seq=1)
     group = EventGroup(1, moved, (moved,), moved.counts, NOW + 1, NOW + 1)
@@ -133,7 +133,7 @@ async def test_quorum_leader_history_does_not_extend_a_term_across_console_downt
         assert not any(line.split()[:1] == ["3"] and "━" in line for line in running.lines)
 
 
-async def test_topic_history_does_not_claim_to_begin_with_the_current_console_session():
+async def test_topic_history_says_that_it_includes_earlier_console_sessions():
     async with started(loses_broker=True):
         pass
     async with started(HOUR) as running:
@@ -201,13 +201,13 @@ def test_a_brokers_return_is_listed_after_the_events_during_its_outage():
     assert kinds == [EventKind.BROKER_LEFT, EventKind.TOPIC_CREATED, EventKind.BROKER_JOINED]
 
 
-async def test_partition_name_command_is_saved_in_the_command_history():
+async def test_partition_name_typed_as_a_command_is_saved_in_the_command_history():
     async with started() as running:
         await running.command("orders-3")
         assert running.app.state._memory.commands == ["partitions orders-3"]
 
 
-def test_killed_console_leaves_a_gap_in_the_saved_events_without_a_stated_cause():
+def test_time_after_a_console_was_killed_is_listed_as_a_gap_in_the_saved_events():
     killed = run_that_created("a", NOW, NOW + 100, has_ended=False)
     assert summary(join_runs([killed], NOW + 400)) == ["a", "no events were saved for 5m"]
 
@@ -233,7 +233,7 @@ def test_saved_event_files_past_the_size_limit_are_deleted(tmp_path, monkeypatch
     assert len(RunStore(tmp_path, "id").load()) == len(list(tmp_path.glob("*/*"))) == 3
 
 
-def test_a_format_1_file_is_read_completely(tmp_path):
+def test_saved_state_file_in_format_version_1_round_trips_without_loss(tmp_path):
     RunStore(tmp_path, "id").save(Run(NOW, NOW))
     (path,) = tmp_path.glob("*/*.json")
     shutil.copy(FORMAT_1, path)

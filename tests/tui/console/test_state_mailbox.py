@@ -23,7 +23,9 @@ def test_state_mailbox_wakes_its_reader_once_for_many_updates_and_keeps_the_newe
 
 
 @pytest.mark.parametrize("wakes_always", [False, True])
-def test_state_mailbox_ignores_updates_that_differ_only_in_time_by_default(wakes_always: bool) -> None:
+def test_state_mailbox_does_not_wake_its_reader_for_a_timestamp_only_change_by_default(
+    wakes_always: bool,
+) -> None:
     woken: list[int] = []
     crossing = StateMailbox(lambda: woken.append(1), wakes_always=wakes_always)
     first = ClusterState()
@@ -40,7 +42,7 @@ def test_state_mailbox_ignores_updates_that_differ_only_in_time_by_default(wakes
     assert not arrived.is_only_later, "the first of the two was not"
 
 
-def test_a_slow_screen_is_updated_less_often() -> None:
+def test_screen_update_interval_grows_while_rendering_is_slow() -> None:
     gap = UpdateThrottle()
     gap.record_lag(0.01)
     assert gap.seconds == 0

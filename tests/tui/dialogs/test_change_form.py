@@ -53,7 +53,7 @@ def test_change_form_reports_a_validation_error_at_its_field() -> None:
     )
 
 
-def test_change_form_keeps_an_input_per_choice_and_lists_the_suggested_choice_first() -> None:
+def test_offset_reset_form_shows_each_input_only_for_its_reset_strategy() -> None:
     reset = OPERATIONS_BY_NAME["reset-offsets"]
     prompting_form = ChangeForm(
         reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"}

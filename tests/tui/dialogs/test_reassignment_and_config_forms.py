@@ -63,7 +63,7 @@ def test_the_cli_and_the_form_build_the_same_reassignment() -> None:
 @pytest.mark.parametrize(
     ("more", "fault"), [("retention.ms=6", "already specified above"), ("segment.ms", "NAME=VALUE")]
 )
-def test_additional_configs_are_validated_while_they_are_typed(more: str, fault: str) -> None:
+def test_config_form_reports_errors_in_its_additional_configs_field(more: str, fault: str) -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
     assert (
         fault
@@ -80,7 +80,7 @@ def test_config_form_rejects_a_value_when_resetting_a_config() -> None:
     assert form.validation_errors({"key": "retention.ms", "what": SET, "value": "5"}) == {}
 
 
-async def test_a_config_name_prefix_resolves_even_if_the_names_loaded_late(
+async def test_config_form_expands_a_name_prefix_even_if_it_opened_before_the_configs_loaded(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def too_late(*_: Any) -> dict[str, Any]:

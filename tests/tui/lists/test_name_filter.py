@@ -92,7 +92,7 @@ def test_list_title_shows_the_filter_or_its_error() -> None:
     assert NameFilter("").remark == ()
 
 
-def test_the_regex_module_loads_in_the_background_when_a_regex_is_started() -> None:
+def test_typing_the_regex_filter_prefix_imports_the_regex_module_in_the_background() -> None:
     """The import is slow, so it would delay a key press."""
     code = (
         "import sys, threading\n"

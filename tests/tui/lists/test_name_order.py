@@ -9,7 +9,7 @@ from ktui.tui.views.topics.rows import TopicsByName
 from tests.tui.builders import partition, topic
 
 
-def test_count_names_before_returns_the_sorted_insertion_position_of_a_name() -> None:
+def test_sorted_position_of_a_topic_name_is_found_whether_or_not_the_topic_exists() -> None:
     topics = TopicMap.of([topic("b"), topic("d")])
     assert [count_names_before(topics, name) for name in ("a", "b", "c", "d", "e")] == [0, 0, 1, 1, 2]
     assert count_names_before(TopicMap(), "a") == 0

@@ -33,7 +33,7 @@ def test_topics_count_as_interrupted_if_they_had_traffic_until_they_went_offline
     assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
 
 
-async def test_topic_whose_traffic_an_outage_stopped_is_shown_on_the_overview_and_stopped_list() -> None:
+async def test_topic_whose_traffic_stopped_in_an_outage_stays_listed_as_offline() -> None:
     async with console(kraft(TOPICS), size=(120, 40)) as ui:
         await ui.move(RATES)
         assert ui.line_with("Busiest topics")

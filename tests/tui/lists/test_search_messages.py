@@ -63,13 +63,13 @@ def test_incomplete_search_message_says_which_part_of_the_topic_was_searched(sta
     assert (describe_topic_matches(view) or "").startswith(f"Not found in a {part}")
 
 
-def test_console_reports_a_followed_topic_that_it_could_not_fully_search() -> None:
+def test_search_status_names_a_topic_that_was_not_fully_searched() -> None:
     damaged = replace(topic("b", 0, is_read_through=False), state=TailState.WAITING)
     ((message,),) = search_status_lines(search(topic("a", 1), damaged), "^x")
     assert message.text == "Found in 1 of 2 topics; b not fully searched."
 
 
-def test_long_record_search_is_announced_once(
+def test_long_record_search_prints_its_size_and_time_estimate_once(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert describe_search_estimate(replace(LONG, progress=TailProgress(0, 5_000, 2.0, 1))) is None

@@ -28,7 +28,7 @@ class Counted:
         return self._holds(one)
 
 
-def test_the_topic_selector_reevaluates_only_changed_chunks() -> None:
+def test_topic_selector_rechecks_only_the_chunk_of_topics_that_changed() -> None:
     topics = large(2_000, 3).topics
     condition = Counted(lambda one: one.name.endswith("7"))
     kept = TopicSelector(condition)
@@ -39,7 +39,7 @@ def test_the_topic_selector_reevaluates_only_changed_chunks() -> None:
     assert condition.asked == 2_000 + 256
 
 
-def test_topic_selector_reuses_the_chunks_that_match_completely() -> None:
+def test_topic_selector_keeps_a_chunk_of_topics_intact_if_all_of_them_match() -> None:
     topics = large(600, 3).topics
     assert run_steps_sync(TopicSelector(lambda one: True).select(topics)).chunks == topics.chunks
     assert run_steps_sync(TopicSelector(lambda one: False).select(topics)).chunks == ()
@@ -66,7 +66,7 @@ def test_a_partition_selection_maps_rows_to_partitions_and_back() -> None:
         assert index.row_of(absent) is None
 
 
-def test_partition_selector_skips_chunks_that_cannot_match() -> None:
+def test_partition_selector_skips_chunks_of_topics_that_cannot_match() -> None:
     requested: list[str] = []
 
     def pick(one: Topic) -> Iterable[int]:
@@ -93,7 +93,7 @@ def test_partition_selector_stops_scanning_at_the_limit() -> None:
         (BrokerPartitionFilter.OUT_OF_SYNC, [("b", 0)]),
     ],
 )
-def test_the_broker_partition_filter_selects_all_leaders_or_out_of_sync(
+def test_partitions_of_a_broker_can_be_filtered_by_leadership_or_out_of_sync_state(
     ask: BrokerPartitionFilter, expected: list[tuple[str, int]]
 ) -> None:
     topics = TopicMap.of(

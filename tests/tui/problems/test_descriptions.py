@@ -6,7 +6,7 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Pr
 from ktui.tui.problems.descriptions import problem_title
 
 
-def test_a_summary_problem_title_uses_singular_and_plural() -> None:
+def test_problem_title_that_counts_additional_topics_is_pluralized_by_the_count() -> None:
     others = [
         Problem(
             ProblemKind.ONE_COPY,

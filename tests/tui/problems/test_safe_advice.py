@@ -96,7 +96,7 @@ def test_recovery_advice_reports_an_unknown_start_order_when_the_isr_is_empty() 
         ([(1,)], 3, "inspect"),
     ],
 )
-def test_the_suggested_replication_factor_survives_a_restart_and_removes_no_replica(
+def test_suggested_replication_factor_tolerates_a_broker_restart_and_removes_no_replica(
     replicas: list[tuple[int, ...]], min_isr: int, step: str
 ) -> None:
     partitions = [partition(index, some) for index, some in enumerate(replicas)]

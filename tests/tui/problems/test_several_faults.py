@@ -107,7 +107,7 @@ def test_offline_partition_cause_never_asks_to_start_a_running_broker(lose, need
 
 
 @pytest.mark.parametrize("lose", [without_quorum, without_zookeeper])
-def test_a_dead_follower_stalls_writes_while_no_isr_can_shrink(lose) -> None:
+def test_dead_follower_stalls_writes_when_there_is_no_controller_to_shrink_the_isr(lose) -> None:
     snapshot = lose(1, 2)
     assert [health(snapshot, each.name) for each in TOPICS] == [
         "offline",
@@ -125,7 +125,7 @@ def test_a_dead_follower_stalls_writes_while_no_isr_can_shrink(lose) -> None:
     assert summary.stands[-1].startswith("3 offline, 1 stalled")
 
 
-def test_outage_supersedes_the_single_replica_notice() -> None:
+def test_single_replica_notice_is_omitted_for_topics_affected_by_an_outage() -> None:
     keys = problems(cluster(1, 2).reducer.snapshot).by_key
     assert [key for key in keys if key.startswith("one-copy")] == ["one-copy:unaffected"]
 
@@ -171,7 +171,7 @@ def test_recovery_steps_list_the_nodes_that_others_depend_on_first(
     assert shell_step(found.by_key["broker-missing:3"]) == own_step
 
 
-def test_recovery_advice_starts_combined_controllers_in_the_order_of_their_brokers() -> None:
+def test_recovery_advice_starts_combined_nodes_in_the_order_that_is_safe_for_their_brokers() -> None:
     found = problems(without_quorum(1, voters=(1, 2, 3))).by_key
     assert shell_step(found["no-controller"]) == "start broker 3, then broker 2"
     assert shell_step(found["controller-missing:2"]) == "start broker 3 first"
@@ -342,7 +342,7 @@ def test_recovery_advice_does_not_say_to_start_a_node_that_is_already_starting(
 
 
 @pytest.mark.parametrize(("version", "is_at_least"), [("4.1", False), (None, True)])
-def test_hung_broker_problem_has_a_start_time_if_the_broker_responded_before(
+def test_hung_broker_duration_is_a_lower_bound_if_the_broker_never_responded(
     version: str | None, is_at_least: bool
 ) -> None:
     brokers = (up(1), up(2), replace(up(3), version=version, silent_since=START))

@@ -193,7 +193,7 @@ def test_a_bom_and_carriage_return_are_stripped_from_an_environment_password(
     assert password(file, "{ env = 'KAFKA_PASSWORD' }") == "hunter 2 "
 
 
-def test_the_traffic_limit_accepts_a_unit(file: Path) -> None:
+def test_traffic_bytes_per_s_setting_accepts_a_size_with_a_unit(file: Path) -> None:
     assert profile(file, "traffic_bytes_per_s = '1.5 MB'").traffic_bytes_per_s == 1_500_000
 
 
@@ -314,7 +314,9 @@ def test_spaces_and_commas_do_not_disable_a_field_mask(file: Path, written: str)
          "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),
     ],
 )  # fmt: skip
-def test_an_ineffective_client_property_is_reported(file: Path, setting: str, sentence: str) -> None:
+def test_incomplete_or_unsupported_client_property_is_rejected_with_its_line(
+    file: Path, setting: str, sentence: str
+) -> None:
     with pytest.raises(ConfigError) as raised:
         profile(file, f"[profiles.p.client]\nsecurity.protocol = 'SASL_SSL'\n{setting}").security()
     assert sentence in str(raised.value)

@@ -51,7 +51,7 @@ def test_an_unattended_secret_command_has_no_terminal(
         assert (int(session) != os.getsid(0), terminal) == (True, "None")
 
 
-def test_a_failing_secret_command_requires_a_prompt_but_a_missing_command_does_not(tmp_path: Path) -> None:
+def test_secret_command_raises_prompt_required_if_it_fails_but_not_if_it_is_missing(tmp_path: Path) -> None:
     with pytest.raises(PromptRequiredError, match="false exited with code 1"):
         opened(tmp_path, '{ command = ["false"] }')
     with pytest.raises(ConfigError, match="no-such-program") as caught:

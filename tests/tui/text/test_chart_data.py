@@ -33,7 +33,7 @@ def test_a_chart_shows_only_the_busiest_partitions_in_index_order() -> None:
     assert [series.name for series in long.series] == ["payments"]
 
 
-def test_chart_series_follow_the_cluster_topics_or_broker_queried() -> None:
+def test_chart_has_series_for_the_requested_cluster_topics_or_broker() -> None:
     assert [s.name for s in chart_data(ChartQuery(None), busy(), small(), NOW).series] == [
         "cluster", "broker 1", "broker 2",
     ]  # fmt: skip
@@ -85,7 +85,7 @@ def test_each_chart_point_is_the_mean_of_the_preceding_seconds() -> None:
     assert data.series[0].values[-1] == 0.0
 
 
-def test_a_chart_explains_missing_subjects_and_shortened_history() -> None:
+def test_chart_reports_an_unknown_topic_or_broker_and_a_shortened_history() -> None:
     assert "Topic nope does not exist" in chart_data(ChartQuery("nope"), busy(), small(), NOW).empty_text
     assert "Broker 9 was not found" in chart_data(ChartQuery(9), busy(), small(), NOW).empty_text
     kept = chart_data(ChartQuery(None), busy(shortened="Only an hour is kept."), small(), NOW)

@@ -26,7 +26,7 @@ def draw(brokers: Sequence[BrokerUsage], width: int = 65, limit: float = 0.85) -
     return [plain(line).translate(TABLE).rstrip() for line in disk_chart(brokers, limit, width)]
 
 
-def test_disk_chart_draws_each_stage_to_scale_with_its_figures() -> None:
+def test_disk_chart_draws_usage_before_during_and_after_a_reassignment_to_scale() -> None:
     assert draw([usage(2, 0, 50, 40), usage(1, 80, 80, 40, other=10)]) == [
         "BROKER  DISK                      BEFORE        PEAK       AFTER",
         "     1  ::########-------|-..  80Gi  90%!  80Gi  90%!  40Gi  50%",
@@ -75,7 +75,7 @@ def test_disk_chart_narrows_its_bars_to_fit_the_leaders_column() -> None:
     assert set(map(len, rows)) == {71}
 
 
-def test_disk_chart_shows_the_most_concentrated_topic_before_and_after() -> None:
+def test_disk_chart_shows_the_most_unevenly_placed_topic_before_and_after_balancing() -> None:
     before, after = TopicShare("clicks", 1, 24, 144, 16), TopicShare("orders", 7, 5, 36, 4)
     assert [*map(plain, concentration_lines(Concentration(before, after)))][1:] == [
         "before  clicks: 24 of 144 replicas on broker 1, fair share 16",

@@ -54,7 +54,7 @@ def test_a_resolved_outage_summary_includes_its_duration() -> None:
     assert event_group_tone(story) is Tone.NORMAL
 
 
-def test_outage_summary_counts_returning_leaders_once_and_starts_when_the_broker_left() -> None:
+def test_outage_summary_counts_a_leader_that_moves_away_and_back_only_once() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.tell(scripted.topics(without(topic("a"), 2)))
@@ -107,7 +107,7 @@ def test_reassignment_event_with_unknown_target_replicas_lists_none() -> None:
     assert lines == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
 
 
-def test_event_summary_counts_changes_without_a_cause_and_lists_their_topics() -> None:
+def test_event_summary_counts_topics_created_together_and_lists_the_first_names() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load()
     scripted.tell(scripted.topics(*(topic(f"t{number}") for number in range(5))))
@@ -139,7 +139,7 @@ def test_a_config_change_is_summarized_in_printable_text(
     assert said is None or words == said
 
 
-def test_stale_metadata_source_is_named_once_in_its_event() -> None:
+def test_stale_metadata_event_text_does_not_repeat_the_name_of_the_data_source() -> None:
     message = "zookeeper: ZooKeeper does not answer; its data is stale"
     assert (
         describe_entry(TimelineEntry(EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=message))

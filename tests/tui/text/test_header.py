@@ -55,7 +55,7 @@ def test_the_header_shows_a_dead_broker_and_its_impact() -> None:
 
 
 @pytest.mark.parametrize("width", range(50, 120, 3))
-def test_the_header_keeps_health_brokers_and_age_at_every_width(width: int) -> None:
+def test_header_keeps_the_health_broker_count_and_data_age_at_every_width(width: int) -> None:
     line = shown(without_broker_2(small()), width, environment="production")
     for part in ("2/3 brokers", "orders is under min ISR", "live"):
         assert part in line

@@ -16,7 +16,7 @@ def migrating(migration: Migration | None = MIGRATION) -> ClusterSnapshot:
     return replace(small(), mode=Mode.MIGRATING, migration=migration)
 
 
-def test_kraft_migration_lines_show_the_primary_and_dual_write_progress() -> None:
+def test_kraft_migration_status_shows_the_primary_metadata_store_and_dual_write_progress() -> None:
     assert [plain(each) for each in migration_lines(migrating(), NOW)] == [
         "Migrating from ZooKeeper to KRaft: metadata is written to both.",
         "Primary     KRaft (topics, configs and ACLs are copied to ZooKeeper)",

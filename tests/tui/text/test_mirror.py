@@ -13,18 +13,18 @@ HIDDEN = StandbyGroup("hidden", Readiness.UNKNOWN)
 FLOW = Flow("a", "b", True, 0.5, (MirroredTopic("orders", "a.orders", 0, 0.0, 0),), (BILLING,))
 
 
-def test_unknown_groups_are_counted_apart_from_those_that_are_not_ready():
+def test_mirror_summary_counts_groups_of_unknown_failover_readiness_separately():
     assert describe_flow(FLOW).endswith("1 of 1 group ready")
     assert describe_flow(replace(FLOW, groups=(BILLING, HIDDEN))).endswith("1 of 2 groups ready, 1 unknown")
 
 
-def test_a_flow_that_copies_only_heartbeats_does_not_look_healthy():
+def test_mirror_flow_without_mirrored_topics_is_shown_as_a_warning():
     empty = replace(FLOW, topics=(), groups=())
     assert "no topic mirrored" in describe_flow(empty)
     assert (flow_tone(FLOW), flow_tone(empty)) == (Tone.GOOD, Tone.WARN)
 
 
-def test_duplicates_are_an_estimate_without_the_source():
+def test_failover_duplicate_count_is_an_estimate_without_access_to_the_source_cluster():
     alone = replace(FLOW, has_source=False)
     assert group_figures(FLOW, BILLING) == ("1,200", "0")
     assert group_figures(alone, replace(BILLING, missed=None)) == ("~1,200", "?")

@@ -18,13 +18,13 @@ def test_read_failures_with_the_same_cause_share_a_line() -> None:
     ]
 
 
-def test_the_problems_screen_names_the_brokers_that_other_screens_only_count() -> None:
+def test_read_failure_lists_every_affected_broker_only_on_the_problems_screen() -> None:
     failures = [ReadFailure("log dirs", f"broker {n}", "timed out", NOW) for n in range(1, 6)]
     assert "broker 3 and 2 more:" in plain(read_failure_lines(failures, NOW)[0])
     assert "broker 4, broker 5:" in plain(read_failure_lines(failures, NOW, MAX_FAILURE_LINES)[0])
 
 
-def test_a_zookeeper_outage_and_its_consequences_take_one_row() -> None:
+def test_read_failures_caused_by_a_zookeeper_outage_share_one_line() -> None:
     (line,) = map(plain, read_failure_lines((*WITHHELD, *zookeeper_lost().snapshot.faults), NOW))
     assert "10.0.0.21:2181: connect: connection refused" in line
     assert len(line) <= 80

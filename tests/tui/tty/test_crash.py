@@ -43,7 +43,7 @@ def test_a_crash_report_has_the_location_and_type_but_no_values() -> None:
     assert [word for word in (*SECRETS, str(Path.home()), str(ROOT)) if word in text] == []
 
 
-def test_a_crash_report_includes_causes_and_messages_that_are_only_about_code() -> None:
+def test_crash_report_includes_chained_errors_but_omits_messages_that_may_hold_user_data() -> None:
     def broken() -> None:
         try:
             {}["payments-eu"]

@@ -19,7 +19,7 @@ class NotingApp(BaseApp[tuple[bool, bool]]):
         return True
 
 
-def test_ui_thread_priority_is_held_while_its_event_loop_is_busy_and_released_when_idle() -> None:
+def test_ui_thread_has_priority_only_while_its_event_loop_is_busy() -> None:
     app = NotingApp()
     assert app.run(headless=True) == (True, True)
     assert not app.screen_priority.is_taken

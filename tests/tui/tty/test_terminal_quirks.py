@@ -17,7 +17,7 @@ def started(**variables):
     )
 
 
-def test_ctrl_l_erases_a_broadcast_message():
+def test_ctrl_l_redraws_the_screen_over_text_written_by_another_program():
     with started() as terminal:
         terminal.wait_for("Topics  4")
         terminal.broadcast("\x1b[15;1HBroadcast message from root")

@@ -295,7 +295,9 @@ async def test_reassignment_shows_its_plan_before_it_is_applied(stage: Stage) ->
         await ui.until(lambda: "Reassigned 12 partitions." in ui.text)
 
 
-async def test_a_running_reassignment_opens_its_screen_and_is_followed_to_the_end(stage: Stage) -> None:
+async def test_starting_a_reassignment_opens_the_reassignments_screen_and_reports_completion(
+    stage: Stage,
+) -> None:
     slow = SlowCluster(stage.admin)
     async with on_topics(stage) as ui:
         await ui.press("G", "enter", "space")
@@ -414,7 +416,7 @@ async def test_read_only_console_opens_no_topic_change_form(stage: Stage) -> Non
 
 
 @pytest.mark.parametrize("has_finished", [True, False])
-async def test_undo_reports_a_backup_and_deletion_that_did_not_finish(
+async def test_undo_of_a_topic_deletion_says_whether_the_topic_was_backed_up_or_still_exists(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_finished: bool
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))

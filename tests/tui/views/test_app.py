@@ -62,7 +62,7 @@ async def test_tunnel_error_is_shown_when_all_brokers_are_unreachable() -> None:
         assert "bastion" not in ui.text
 
 
-async def test_refresh_switches_clusters_only_while_another_cluster_responds() -> None:
+async def test_refresh_switches_clusters_only_if_the_address_now_belongs_to_another_cluster() -> None:
     cluster = Mock(switch_to_replacement=AsyncMock())
     async with console(small(), cluster=cluster) as ui:
         ui.feed.error = "b1:9092 belongs to cluster B, not A"
@@ -109,9 +109,7 @@ async def test_repeated_message_shows_one_toast() -> None:
         assert ui.text.count("Refreshing.") == 1
 
 
-async def test_requests_withheld_during_a_zookeeper_outage_resume_on_the_retry_command_not_on_refresh() -> (
-    None
-):
+async def test_retry_zookeeper_command_unblocks_suspended_requests_but_refresh_does_not() -> None:
     async with console(small()) as ui:
         cluster_id = ui.app.state.snapshot.cluster_id
         slot = ClusterSlots(cluster_id).for_broker(1)

@@ -51,7 +51,7 @@ async def confirm(ui: Console) -> None:
     await ui.press("enter")
 
 
-async def test_balance_plan_is_charted_and_runs_behind_the_reassignments_screen() -> None:
+async def test_confirmed_balance_runs_in_the_background_and_shows_its_progress() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster) as ui:
@@ -143,7 +143,7 @@ async def test_running_balance_continues_if_a_cluster_switch_is_not_confirmed() 
         await see(ui, "Reassigned 3 partitions.")
 
 
-async def test_an_unfinished_balance_is_announced_and_resumed() -> None:
+async def test_console_offers_to_resume_an_unfinished_balance_and_completes_it() -> None:
     cluster = UnevenCluster()
     change = (await cluster.executor().plan(BalanceDisks())).change
     assert isinstance(change, BalanceDisks)
@@ -181,7 +181,7 @@ async def test_balance_planning_shows_progress_and_escape_stops_it(monkeypatch: 
         has_ended.set()
 
 
-async def test_full_disk_opens_a_balance_plan_with_an_80_percent_limit_even_if_it_is_empty() -> None:
+async def test_balance_started_from_a_full_disk_problem_uses_an_80_percent_disk_limit() -> None:
     cluster = UnevenCluster()
     snapshot = cluster.snapshot()
     sizes = replace(snapshot.sizes, directories={1: (LogDirUsage("/data", None, 100, 8),)})

@@ -13,7 +13,7 @@ from tests.tui.harness import console
 from tests.tui.scripted_feed import SilentPool
 
 
-async def test_max_moves_option_runs_a_broker_drain_in_batches_with_a_banner(
+async def test_max_moves_option_drains_a_broker_in_batches_and_shows_the_progress(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(exit_hooks, "_HOOKS", [])

@@ -45,7 +45,7 @@ async def test_config_is_edited_from_the_broker_screen(stage: Stage) -> None:
         assert "broker 1" in ui.text
 
 
-async def test_cluster_wide_default_is_set_from_one_brokers_config(stage: Stage) -> None:
+async def test_broker_config_form_can_set_the_cluster_wide_default(stage: Stage) -> None:
     stage.little.brokers["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")

@@ -136,5 +136,7 @@ def test_lag_explanations_omit_masked_keys() -> None:
         ),
     ],
 )  # fmt: skip
-def test_lag_diagnosis_without_a_cause_states_its_own_limits(facts: GroupFacts, said: str) -> None:
+def test_lag_diagnosis_describes_what_it_observed_when_it_finds_no_cause(
+    facts: GroupFacts, said: str
+) -> None:
     assert no_cause_message(facts).startswith(said)

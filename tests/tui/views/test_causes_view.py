@@ -151,7 +151,7 @@ async def test_lag_diagnosis_that_blames_a_broker_opens_the_events_screen(
         assert ui.app.page_stack.here.screen == "events"
 
 
-async def test_lag_diagnosis_is_pending_until_the_group_is_found_not_to_lag(
+async def test_pending_lag_diagnosis_ends_when_the_group_turns_out_not_to_be_lagging(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     moving = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 2)
@@ -215,7 +215,7 @@ async def test_lag_diagnosis_explains_a_committed_offset_without_a_record(
         )
 
 
-async def test_lag_diagnosis_shows_a_known_open_transaction_at_once_and_opens_the_producers_tab(
+async def test_lag_diagnosis_immediately_reports_an_already_detected_open_transaction(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     responses[:] = [

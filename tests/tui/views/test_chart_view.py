@@ -43,7 +43,7 @@ async def test_chart_shows_the_cluster_a_broker_or_named_topics() -> None:
         assert "Topic nope does not exist in this cluster." in ui.text
 
 
-async def test_marked_topics_become_pinned_series_of_one_chart() -> None:
+async def test_marked_topics_keep_their_rate_history_and_are_charted_together() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -64,7 +64,7 @@ async def test_marked_topics_become_pinned_series_of_one_chart() -> None:
 
 
 @pytest.mark.thorough
-async def test_charted_topic_stays_pinned_while_the_chart_is_on_the_page_stack() -> None:
+async def test_charted_topic_keeps_its_rate_history_until_the_chart_is_closed() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "c")
         assert ui.feed.pinned == ("payments",)
@@ -87,7 +87,7 @@ async def test_marked_partitions_become_chart_series() -> None:
         assert ui.feed.pinned == ("payments",)
 
 
-async def test_exceeding_the_chart_pin_limit_is_reported_once() -> None:
+async def test_exceeding_the_limit_on_partitions_with_rate_history_is_reported_once() -> None:
     async with console(small()) as ui:
         await ui.move(busy(pins_left_out=7_000))
         await ui.until(lambda: "no history for 7,000 partitions" in ui.text)

@@ -115,7 +115,9 @@ async def test_connectors_stay_listed_while_the_connect_worker_rebalances(
 
 
 @pytest.mark.thorough
-async def test_many_connectors_leave_room_for_the_cause(stub: StubWorker, ui: Console) -> None:
+async def test_failure_cause_stays_visible_with_a_hundred_connectors_listed(
+    stub: StubWorker, ui: Console
+) -> None:
     for number in range(100):
         stub.put(f"c{number}", "RUNNING")
     await go(ui, "connectors", CAUSE)
@@ -163,7 +165,7 @@ async def test_connector_that_fails_again_after_a_restart_is_reported(stub: Stub
     assert "Not done" not in ui.text
 
 
-async def test_connector_pauses_immediately_but_its_deletion_asks_for_the_name(
+async def test_pausing_a_connector_needs_no_confirmation_but_deleting_it_does(
     stub: StubWorker, ui: Console
 ) -> None:
     await go(ui, "connectors", CAUSE)
@@ -199,7 +201,7 @@ async def test_restart_key_works_for_a_connector_listed_below_a_worse_problem(
     assert stub.changes == ["POST /connectors/bad/restart?includeTasks=true&onlyFailed=true"]
 
 
-async def test_restart_is_not_offered_for_a_connector_without_the_key_hint(
+async def test_restart_is_not_offered_for_a_failed_connector_that_cannot_be_restarted(
     stub: StubWorker, ui: Console, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await ui.until(lambda: "press A to restart" in ui.text)
@@ -230,7 +232,7 @@ async def test_connector_tabs_show_trace_topics_offsets_and_masked_config(
 
 
 @pytest.mark.thorough
-async def test_connector_links_to_its_group_and_groups_and_topics_link_back(ui: Console) -> None:
+async def test_shortcut_navigates_between_connectors_and_their_consumer_groups_or_topics(ui: Console) -> None:
     await go(ui, "connector bad", CAUSE)
     await ui.press("C")
     assert ui.app.page_stack.here == Location(ScreenName.GROUP, "connect-bad")

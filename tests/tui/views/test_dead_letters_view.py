@@ -118,7 +118,7 @@ async def test_ordinary_topic_is_not_treated_as_a_dead_letter_topic(
         assert "send back" not in ui.keys
 
 
-async def test_the_value_that_quarkus_copies_into_a_header_is_not_shown(
+async def test_masked_value_does_not_leak_through_a_quarkus_dead_letter_header(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     dead_letters.logs[DLQ, 0].clear()

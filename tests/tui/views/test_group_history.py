@@ -60,7 +60,7 @@ async def test_group_history_shows_when_the_lag_began_and_which_member_left(
 
 
 @pytest.mark.thorough
-async def test_group_history_and_problems_agree_on_when_the_lag_began(
+async def test_group_history_and_problems_screens_show_the_same_lag_duration(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def read(_pool: Any, _topics: Any, _group: str, since_ms: int) -> GroupHistory:

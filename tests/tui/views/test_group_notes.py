@@ -26,7 +26,7 @@ def test_lost_records_warning_reports_the_partitions() -> None:
     ]
 
 
-def test_lost_records_warning_gives_their_minimum_age() -> None:
+def test_lost_records_warning_states_the_minimum_age_of_the_deleted_records() -> None:
     lost = [
         part(0, 5, 100, start=25, lost=20, behind_s=7_200.0),
         part(1, 5, 100, start=6, lost=1, behind_s=600.0),

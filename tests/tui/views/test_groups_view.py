@@ -248,7 +248,7 @@ async def test_partitions_of_the_selected_group_appear_below_a_short_list() -> N
         assert "COMMITTED" in ui.text
 
 
-async def test_empty_group_list_points_to_an_offsets_topic_that_cannot_be_created() -> None:
+async def test_empty_group_list_explains_that_the_offsets_topic_cannot_be_created() -> None:
     fault = ReadFailure(INTERNAL_TOPIC, "__consumer_offsets", "offsets.topic.replication.factor is 4", NOW)
     async with console(replace(small(), faults=(fault,))) as ui:
         await ui.press("6")

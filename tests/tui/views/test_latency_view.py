@@ -39,7 +39,7 @@ async def test_broker_response_times_push_no_column_off_a_narrow_screen() -> Non
         assert before < set(ui.lines[3].split())
 
 
-async def test_slow_broker_warning_suggests_the_diagnosis_command_and_is_superseded_by_an_outage() -> None:
+async def test_slow_broker_problem_disappears_when_the_broker_goes_down() -> None:
     async with console(small()) as ui:
         ui.feed.give(latency=LATENCY)
         assert shell_step(ui.feed.picture.problems.by_key["slow-broker:2"]) == "ktui broker why 2"

@@ -139,7 +139,7 @@ async def test_bulk_change_stops_at_the_first_failure(ui: Console, stage: Stage)
     assert list(stage.users.users) == ["cat"]
 
 
-async def test_outcome_of_a_long_bulk_change_lists_only_the_first_and_last_item_of_each_range(
+async def test_failed_bulk_change_summarizes_completed_and_unattempted_items_as_ranges(
     stage: Stage,
 ) -> None:
     names = [f"user-{number:02}" for number in range(20)]

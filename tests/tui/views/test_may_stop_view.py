@@ -75,7 +75,9 @@ async def test_safe_to_stop_check_opens_on_the_selected_broker(brokers: Brokers)
         assert "Brokers  3 known" in ui.text
 
 
-async def test_no_broker_is_safe_to_stop_while_the_rolling_restart_waits(brokers: Brokers) -> None:
+async def test_next_broker_is_not_safe_to_stop_until_the_restarted_broker_has_settled(
+    brokers: Brokers,
+) -> None:
     away = without_broker_2(small())
     async with opened(away, "g") as ui:
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
@@ -94,7 +96,7 @@ async def test_safe_to_stop_screen_names_the_broker_to_wait_for_when_unsafe(brok
         assert "Broker 2 has been down for 41s. Do not stop another node" in ui.text
 
 
-async def test_safe_to_stop_only_warns_about_an_outage_that_every_restart_would_cause(
+async def test_safe_to_stop_check_warns_that_a_single_replica_partition_would_go_offline(
     brokers: Brokers,
 ) -> None:
     well = small()
@@ -330,7 +332,9 @@ async def test_safe_to_stop_check_opened_while_paused_explains_why_it_waits(brok
 
 
 @pytest.mark.thorough
-async def test_safe_to_stop_checks_the_named_nodes_together_after_a_cluster_change(brokers: Brokers) -> None:
+async def test_safe_to_stop_command_keeps_its_node_arguments_after_a_change_was_applied(
+    brokers: Brokers,
+) -> None:
     async with opened(small()) as ui:
         await ui.press("2", "colon")
         ui.app.state.changes_done += 1

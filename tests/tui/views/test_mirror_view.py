@@ -102,7 +102,9 @@ async def test_mirror_screen_shows_only_the_peer_while_its_own_cluster_is_down(p
         assert set(peer.checked) == {(None, "prod")}
 
 
-async def test_mirror_screen_checks_one_direction_for_a_profile_of_its_own_cluster(peer: Peer) -> None:
+async def test_mirror_screen_checks_only_one_direction_if_both_profiles_are_the_same_cluster(
+    peer: Peer,
+) -> None:
     peer.cluster_id = small().cluster_id
     async with opened("mirror prod", "billing"):
         assert set(peer.checked) == {("prod", "standby")}

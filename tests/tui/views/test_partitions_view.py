@@ -175,7 +175,7 @@ async def test_unloaded_partitions_are_not_shown_as_an_empty_cluster() -> None:
         assert "Nothing has been loaded yet." in ui.text
 
 
-async def test_invisible_topics_are_not_reported_as_healthy() -> None:
+async def test_topics_hidden_by_missing_permissions_are_not_reported_as_healthy() -> None:
     blind = without_broker_2(
         kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     )
@@ -198,7 +198,7 @@ async def test_a_partition_is_found_by_its_name(text):
         assert listed_partitions(ui) == [("orders", 3)]
 
 
-async def test_partition_name_works_as_a_command_and_still_matches_topics():
+async def test_partition_name_typed_as_a_command_lists_that_partition_and_matching_topics():
     async with console(kraft([topic("orders", 6), topic("orders-3x", 2)])) as ui:
         await ui.command("orders-3")
         assert listed_partitions(ui) == [("orders", 3), ("orders-3x", 0), ("orders-3x", 1)]

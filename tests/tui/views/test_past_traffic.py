@@ -88,7 +88,7 @@ async def test_rate_history_backfill_is_drawn_but_never_enters_the_cluster_state
 
 
 @pytest.mark.parametrize("is_slow", [True, False, None])
-async def test_rate_history_backfill_skips_a_broker_that_is_found_slow_after_its_start(
+async def test_rate_history_backfill_skips_a_broker_that_turns_out_to_be_slow(
     is_slow: bool | None,
 ) -> None:
     logs = brokers()

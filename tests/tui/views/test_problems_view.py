@@ -22,7 +22,7 @@ async def test_healthy_cluster_shows_no_problems() -> None:
         assert "open" not in ui.keys
 
 
-async def test_dead_broker_is_one_problem_row_and_tab_lists_its_topics_and_partitions() -> None:
+async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_partition() -> None:
     async with console(small()) as ui:
         await ui.press("5")
         await ui.give(without_broker_2(small()))
@@ -91,7 +91,9 @@ async def test_problem_list_cursor_does_not_move_from_a_resolved_problem_to_an_i
 
 
 @pytest.mark.parametrize(("resolved", "selected"), [("a", "b is offline"), ("b", "no active controller")])
-async def test_problem_list_cursor_moves_to_a_similar_problem_or_else_to_the_worst(resolved, selected):
+async def test_cursor_on_a_resolved_problem_moves_to_the_next_similar_problem_or_the_worst(
+    resolved, selected
+):
     topics = [topic(name, [partition(0, [1, 2, 3], isr)]) for name, isr in (("a", []), ("b", []), ("c", [1]))]
     leaderless = {"controller": None, "has_no_controller": True}
     async with console(kraft(topics, **leaderless)) as ui:
@@ -101,7 +103,7 @@ async def test_problem_list_cursor_moves_to_a_similar_problem_or_else_to_the_wor
         assert selected in ui.line_with("▌")
 
 
-async def test_problems_of_each_kind_have_a_row_and_enter_opens_their_subject() -> None:
+async def test_enter_on_a_controller_or_broker_problem_opens_the_quorum_or_broker_screen() -> None:
     lost = replace(small(), controller=None, controller_reason="no quorum leader", has_no_controller=True)
     late = detail("billing", part(0, 0, 50, status=LagStatus.STALLED, behind_s=900.0))
     async with console(without_broker_2(lost)) as ui:
@@ -175,7 +177,7 @@ async def test_problem_is_snoozed_for_a_given_duration() -> None:
         assert "✕ orders is under min ISR" in ui.header
 
 
-async def test_broker_problem_selects_that_broker_for_changes() -> None:
+async def test_selecting_a_broker_problem_makes_that_broker_the_target_of_commands() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)

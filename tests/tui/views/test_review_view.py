@@ -76,7 +76,7 @@ async def test_topic_review_rescans_only_on_request(reviewer: Reviewer) -> None:
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_topic_review_passes_each_marked_topic_to_a_change_only_once() -> None:
+async def test_topic_with_several_marked_review_findings_is_selected_only_once() -> None:
     async with opened() as ui:
         await ui.press("space", "space", "space")
         selection = ui.app.pages.view.selection_for_command("edit-config")

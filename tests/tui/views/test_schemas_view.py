@@ -52,7 +52,7 @@ async def test_schemas_screen_lists_subjects_and_the_latest_versions_changes() -
 
 
 @pytest.mark.thorough
-async def test_long_schema_can_be_focused_scrolled_and_left() -> None:
+async def test_enter_focuses_a_long_schema_for_scrolling_and_escape_returns_to_the_list() -> None:
     with StubRegistry() as stub:
         stub.add_subject("a", order(*({**CURRENCY, "name": f"field_{number:02}"} for number in range(40))))
         stub.add_subject("b", order())
@@ -145,7 +145,7 @@ async def test_schema_references_are_shown_in_both_directions() -> None:
             await ui.until(lambda: "referenced by version 1 of cart" in ui.text)
 
 
-async def test_schema_subject_shows_the_topic_in_which_a_tail_saw_its_schema() -> None:
+async def test_schema_subject_lists_a_topic_whose_tailed_records_used_its_schema() -> None:
     with StatefulRegistry() as server:
         number = server.add("shop.Order", order())
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:

@@ -17,7 +17,7 @@ def test_advice_for_a_stalled_share_group_points_to_its_lock_duration() -> None:
     assert "share.record.lock.duration.ms" in explain_finding(replace(finding, is_share_group=True), 0)
 
 
-def test_advice_promises_no_reset_policy_for_a_share_group_beyond_the_log_end() -> None:
+def test_advice_for_a_share_group_beyond_the_log_end_does_not_mention_a_reset_policy() -> None:
     finding = Finding(LagCause.BEYOND_END, BeyondEndEvidence(500, 10), "jobs", 0, 500)
     assert "reset policy" in explain_finding(finding, 0)
     assert "reset policy" not in explain_finding(replace(finding, is_share_group=True), 0)

@@ -14,7 +14,7 @@ def test_advice_to_correct_a_streams_source_topic_name_includes_deleting_the_gro
     assert text.index("export") < text.index("delete the group")
 
 
-def test_streams_group_is_reported_without_offsets_unless_some_may_be_hidden() -> None:
+def test_streams_group_shows_no_committed_offsets_only_if_its_offsets_were_fully_read() -> None:
     group = GroupListing("counter", 1, GroupType.STREAMS, "streams", "Empty")
     complete, partial = (GroupDetail("counter", parts=(), is_partial=each) for each in (False, True))
     assert plain(summary_lines(group, complete)[1]) == "no committed offsets"

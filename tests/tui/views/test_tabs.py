@@ -38,7 +38,7 @@ def test_highlighted_tab_matches_the_displayed_resource() -> None:
     assert current_tab((Location("topics"), Location("chart"))) == "topics"
 
 
-def test_tabs_show_whole_words_and_every_key_at_any_width() -> None:
+def test_tab_bar_shows_every_shortcut_and_never_truncates_a_title_at_any_width() -> None:
     tabs = build_tabs({screen.name for screen in NUMBERED}, {}, {})
     keys, titles = {tab.key for tab in tabs}, {tab.title for tab in tabs}
     for width in range(60, 130, 5):
@@ -48,7 +48,7 @@ def test_tabs_show_whole_words_and_every_key_at_any_width() -> None:
             assert {current.title, *keys} <= set(text.split()) <= keys | titles
 
 
-async def test_the_last_tab_lists_every_screen_until_the_user_types() -> None:
+async def test_clicking_the_more_tab_lists_every_screen_until_the_user_types() -> None:
     async with console(small()) as ui:
         await ui.pilot.click("ScreenTabs", offset=(ui.lines[1].index(": more"), 0))
         await ui.until(lambda: "Screens" in ui.text)
@@ -66,7 +66,7 @@ def test_screen_menu_flags_the_screens_that_need_attention() -> None:
     assert max(len(plain(line)) for line in lines) <= 80
 
 
-async def test_digits_and_clicks_choose_screens_from_everywhere() -> None:
+async def test_digit_keys_and_tab_clicks_switch_screens() -> None:
     async with console(small()) as shown:
         for key, title in (("8", ""), ("2", "Brokers"), ("8", ""), ("3", "Topics")):
             await shown.press(key)

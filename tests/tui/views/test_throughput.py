@@ -82,7 +82,7 @@ async def test_topics_sorted_by_rate_keep_their_order_between_periodic_sorts() -
         assert "9.9k" in ui.line_with("orders")
 
 
-async def test_stopped_and_began_commands_list_topics_whose_activity_changed() -> None:
+async def test_topics_that_recently_went_idle_or_became_active_can_be_listed_by_command() -> None:
     view = busy(
         stopped=(ActivityChange("invoices", NOW - 5, 402.0),), began=(ActivityChange("orders", NOW - 9, 0.0),)
     )
@@ -201,7 +201,7 @@ async def test_traffic_is_not_shown_as_zero_when_no_topic_is_visible() -> None:
         assert "0/s" not in ui.header
 
 
-async def test_clock_tick_skips_a_view_that_new_rates_have_just_updated() -> None:
+async def test_periodic_refresh_skips_a_view_that_was_just_redrawn_for_new_rates() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.pass_time(1.0)

@@ -130,7 +130,7 @@ async def test_topic_page_marks_changed_partitions_and_updates_the_health() -> N
         assert sum(line[1:2] == "~" for line in ui.lines) == 6
 
 
-async def test_another_topic_opens_on_the_partitions_tab() -> None:
+async def test_opening_another_topic_resets_the_page_to_the_partitions_tab() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "colon")
         await ui.type("topic payments")

@@ -47,7 +47,7 @@ async def test_unhealthy_internal_topics_are_not_hidden() -> None:
         assert names(ui) == ["__consumer_offsets"]
 
 
-async def test_topics_are_sorted_busiest_first_after_those_that_reject_writes() -> None:
+async def test_topics_that_reject_writes_are_listed_first_followed_by_the_busiest() -> None:
     moving = rates({"payments": (8.0,) * 8, "invoices": (2.0,) * 8, "orders": (0.0,) * 8})
     async with console(small()) as ui:
         await ui.press("3")
@@ -129,7 +129,7 @@ async def test_keys_change_the_topic_sort_column_and_direction() -> None:
         assert names(ui)[-2:] == ["payments", "__consumer_offsets"], "an unknown size stays last"
 
 
-async def test_topic_sort_order_is_held_briefly_unless_topics_are_added() -> None:
+async def test_topic_list_delays_reordering_but_shows_new_topics_immediately() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("3", "s")
@@ -241,7 +241,7 @@ async def test_key_bar_click_opens_the_filter_which_appears_beside_the_title() -
         assert ui.lines[2].startswith("Topics  1 of 5  /pay  esc to clear")
 
 
-async def test_filtered_out_marks_are_ignored_and_a_change_clears_all_marks() -> None:
+async def test_marked_topics_hidden_by_the_name_filter_are_not_selected_for_a_change() -> None:
     async with console(kraft([topic(name) for name in ("a", "b", "old-orders", "orders")])) as ui:
         await ui.press("3", "space", "space", "slash")
         view = ui.app.pages.view

@@ -53,7 +53,7 @@ async def confirm(ui: Console, key: str, plan_text: str, name: str, outcome: str
     await ui.until(lambda: outcome in ui.text)
 
 
-async def test_one_keystroke_opens_the_abort_from_a_hanging_transaction_problem(tmp_path: Path) -> None:
+async def test_hanging_transaction_can_be_aborted_from_the_problems_screen(tmp_path: Path) -> None:
     async with scanned(tmp_path) as (ui, fake):
         await ui.press("5")
         await ui.until(lambda: "Affects  billing" in ui.text)
@@ -68,7 +68,7 @@ async def test_shortcut_suggested_on_the_overview_opens_the_transactions_screen(
         await ui.until(lambda: "open since offset 12" in ui.text)
 
 
-async def test_one_keystroke_opens_producer_fencing_from_a_blocked_group(tmp_path: Path) -> None:
+async def test_producer_that_blocks_a_group_can_be_fenced_from_the_problems_screen(tmp_path: Path) -> None:
     async with scanned(tmp_path) as (ui, _):
         blocked = Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group="billing"), Severity.AMBER)
         assert ui.feed.on_picture is not None

@@ -89,7 +89,7 @@ async def test_finalizing_an_upgrade_shows_its_feature_levels_and_whether_it_is_
         assert ui.text.count("ktui upgrade finalize") == 1
 
 
-async def test_upgrade_readiness_counts_only_the_first_steps_manual_checks(check: Check) -> None:
+async def test_upgrade_readiness_counts_only_the_manual_checks_of_the_first_step(check: Check) -> None:
     check.facts = facts(node(1, level=None), reads_zookeeper=True)
     async with opened("upgrade") as ui:
         assert "Ready for step 1, subject to 1 manual check." in ui.text
@@ -102,7 +102,7 @@ async def test_enter_shows_the_whole_text_of_an_upgrade_finding() -> None:
         await ui.until(lambda: ui.app.has_dialog and "Fix: ktui config set" in ui.text)
 
 
-async def test_enter_on_the_upgrade_screen_plans_to_finalize_the_target_version(
+async def test_enter_on_the_upgrade_screen_requests_a_plan_to_finalize_the_target_version(
     check: Check, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     plan = AsyncMock(side_effect=NoResponseError("no controller responds"))

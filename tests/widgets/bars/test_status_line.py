@@ -39,7 +39,7 @@ def test_wide_status_line_shows_all_segments() -> None:
     ("width", "gone"),
     [(61, []), (60, ["12.4k/s"]), (50, ["12.4k/s", "204"]), (39, ["12.4k/s", "204", "production"])],
 )
-def test_status_segments_with_the_highest_rank_are_dropped_first(width: int, gone: list[str]) -> None:
+def test_narrow_status_line_drops_its_least_important_segments_first(width: int, gone: list[str]) -> None:
     text = plain(arrange(SEGMENTS, width))
     assert len(text) == width
     assert [word for word in ("12.4k/s", "204", "production") if word not in text] == gone

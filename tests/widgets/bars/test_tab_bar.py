@@ -28,11 +28,11 @@ def shown(width: int, current: str | None = "topics") -> str:
         (10, " 2✕ 3 Topic 6!"),
     ],
 )
-def test_the_tab_bar_uses_the_widest_form_that_fits(width: int, text: str) -> None:
+def test_tab_bar_uses_the_longest_titles_that_fit(width: int, text: str) -> None:
     assert shown(width) == text
 
 
-def test_short_tab_titles_leave_room_for_the_counts() -> None:
+def test_tab_bar_shortens_a_title_to_keep_its_count_badge_visible() -> None:
     tabs = (Tab("partitions", "4", "Partitions", "Part", TextRun("2", Tone.WARN)),)
     assert [plain(runs) for _, runs in arrange(tabs, None, 12)] == [" 4 Part 2 "]
 

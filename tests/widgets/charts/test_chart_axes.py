@@ -49,7 +49,7 @@ def test_axis_label_uses_three_significant_digits_and_a_suffix(value: float, tex
         (-40, -10, 3, (-40, -20, 0)),
     ],
 )
-def test_chart_value_ticks_enclose_zero_and_the_values(
+def test_chart_value_axis_spans_zero_and_all_values(
     lowest: float, highest: float, most: int, marks: tuple[float, ...]
 ) -> None:
     assert value_axis_ticks(lowest, highest, most) == pytest.approx(marks)
@@ -79,7 +79,7 @@ def test_chart_time_ticks_are_round_and_limited_in_number(seconds: int, most: in
     assert [tick.label for tick in ticks] == labels
 
 
-def test_chart_time_tick_is_positioned_at_its_label() -> None:
+def test_chart_time_tick_label_matches_the_timestamp_of_the_tick() -> None:
     for tick in time_ticks(NOON + 7.5, NOON + 3_000.2, 9, zone=UTC):
         assert f"{datetime.fromtimestamp(tick.at, UTC):%H:%M:%S}" == f"{tick.label}:00"
 
@@ -103,7 +103,7 @@ def test_chart_hour_ticks_stay_round_across_a_daylight_saving_change() -> None:
     assert [datetime.fromtimestamp(tick.at, BERLIN).hour for tick in days] == [0, 0, 0, 0]
 
 
-def test_chart_time_range_labels_go_from_longest_to_shortest() -> None:
+def test_chart_time_range_has_progressively_shorter_alternative_labels() -> None:
     assert time_range_labels(NOON, NOON + 300, UTC) == (
         "2026-03-28 12:00:00 to 12:05:00 UTC",
         "12:00:00 to 12:05:00 UTC",

@@ -178,7 +178,7 @@ def test_chart_draws_a_single_sample() -> None:
     assert "14:00:00" in shown[-1]
 
 
-def test_chart_draws_only_zero_values_on_the_axis() -> None:
+def test_chart_draws_an_all_zero_series_along_the_zero_line() -> None:
     shown = lines(one(values=(0.0,) * SECONDS))
     assert shown[-3].startswith("   0┤")
     assert set(shown[-3]) & set(BLOCKS)

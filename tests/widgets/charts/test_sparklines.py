@@ -56,7 +56,7 @@ def test_shared_sparkline_scale_makes_rows_comparable() -> None:
     assert render_sparkline((20.0,), 1, top=10.0) == "█"
 
 
-def test_ascii_sparkline_has_a_distinct_character_for_each_meaning() -> None:
+def test_ascii_sparkline_has_distinct_characters_for_zero_gaps_and_each_level() -> None:
     assert render_sparkline((0.0, None, 1.6, 3.3, 5.0, 6.6, 8.3, 10.0), 9, shape=ASCII) == " _ .-=+*#"
 
 
@@ -68,7 +68,7 @@ def test_sparkline_aggregates_excess_samples_by_mean_or_maximum() -> None:
     assert peak((0.0, 8.0, 0.0, 0.0), 2) == 4.0
 
 
-def test_aggregated_sparkline_cells_do_not_change_until_the_newest_is_full() -> None:
+def test_aggregated_sparkline_scrolls_by_whole_cells_without_changing_older_cells() -> None:
     rates = [float(number % 7) for number in range(64)]
     drawn = {
         newest: render_sparkline(

@@ -103,7 +103,7 @@ async def test_confirm_dialog_shrinks_to_fit_a_short_body() -> None:
         assert app.screen.query_one("#box").region.height == 2 + 2 + 3 + 1 + 2
 
 
-async def test_confirm_dialog_kept_open_posts_its_confirmation_once() -> None:
+async def test_confirm_dialog_confirms_only_once_when_enter_is_pressed_twice() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         dialog = app.dialog
@@ -113,7 +113,7 @@ async def test_confirm_dialog_kept_open_posts_its_confirmation_once() -> None:
         assert app.confirmed == [dialog]
 
 
-async def test_confirm_dialog_kept_open_shows_the_status_until_it_is_closed() -> None:
+async def test_confirm_dialog_can_stay_open_to_show_the_progress_and_the_result() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         dialog = app.dialog

@@ -84,7 +84,7 @@ async def test_an_unfocusable_panel_does_not_take_the_focus() -> None:
         assert not panel.has_focus
 
 
-async def test_a_panel_grows_even_if_measured_while_a_layout_was_pending() -> None:
+async def test_text_panel_grows_to_fit_lines_added_while_a_layout_is_pending() -> None:
     panel = LinesPanel(numbered(1))
     panel.styles.height = "auto"
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:

@@ -126,7 +126,7 @@ async def test_a_scrolled_tail_stays_in_place_while_lines_are_added_and_dropped(
         assert app.lines.newer == 0
 
 
-async def test_tail_list_cursor_moves_past_the_end_only_if_no_lines_were_dropped() -> None:
+async def test_scrolled_tail_list_advances_to_newer_lines_only_if_none_were_dropped_in_between() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 10))
         await pilot.press("up")

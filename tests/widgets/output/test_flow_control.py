@@ -23,7 +23,7 @@ def counting(notes: Path, *, answers: bool = True) -> Terminal:
     )
 
 
-def test_a_stalled_terminal_gets_the_newest_frame_when_it_resumes(tmp_path: Path) -> None:
+def test_stalled_terminal_skips_to_the_latest_screen_when_it_resumes(tmp_path: Path) -> None:
     notes = tmp_path / "notes"
     with counting(notes) as terminal:
         terminal.wait_for("0", 30)
@@ -41,7 +41,7 @@ def test_a_stalled_terminal_gets_the_newest_frame_when_it_resumes(tmp_path: Path
 
 
 @pytest.mark.thorough
-def test_a_terminal_that_sends_no_acknowledgements_gets_every_frame(tmp_path: Path) -> None:
+def test_terminal_that_sends_no_acknowledgements_still_receives_screen_updates(tmp_path: Path) -> None:
     with counting(tmp_path / "notes", answers=False) as terminal:
         terminal.wait_for("0", 30)
         terminal.press("c")
@@ -57,7 +57,7 @@ def test_no_terminal_response_is_left_for_the_shell(tmp_path: Path) -> None:
         terminal.wait_for("left: 'nothing'", 30)
 
 
-def test_a_slow_connection_limits_the_frame_size() -> None:
+def test_screen_updates_are_limited_in_size_while_the_connection_is_slow() -> None:
     now = 0.0
     tracker = FrameTracker(lambda: now)
     answers = ((100, 0.05), (4_000, 0.25), (4_000, 0.25), (4_000, 0.051))
@@ -70,7 +70,7 @@ def test_a_slow_connection_limits_the_frame_size() -> None:
     assert frame_limits == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
 
 
-def test_terminal_acknowledgement_covers_earlier_frames_and_a_lost_one_is_not_awaited() -> None:
+def test_output_resumes_when_the_last_update_is_acknowledged_or_the_wait_is_abandoned() -> None:
     tracker = FrameTracker(lambda: 0.0)
     tracker.register_frame(5_000)
     tracker.register_frame(10)

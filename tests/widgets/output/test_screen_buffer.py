@@ -59,7 +59,7 @@ def seen(terminal: Emulator) -> list[tuple[str, ...]]:
     return [terminal.seen(row, column) for row in range(SIZE.height) for column in range(SIZE.width)]
 
 
-def test_screen_diffs_produce_the_same_screen_as_textual() -> None:
+def test_applying_screen_diffs_gives_the_same_screen_as_unmodified_textual_output() -> None:
     dice = random.Random(20)
     console = Console(color_system="truecolor", force_terminal=True)
     for _ in range(40):

@@ -31,7 +31,7 @@ def test_table_column_with_the_highest_drop_rank_is_dropped_first() -> None:
     assert list(widths(25)) == ["name", "state"]
 
 
-def test_table_column_that_reserves_space_is_dropped_before_others_reach_their_minimum() -> None:
+def test_optional_table_column_is_dropped_to_leave_spare_width_for_the_others() -> None:
     columns = (NAME, ColumnSpec("note", "NOTE", 5, rank=1, leaves=6))
     assert widths(10 + GAP + 5 + 6, columns) == {"name": 16, "note": 5}
     assert widths(10 + GAP + 5 + 5, columns) == {"name": 21}
@@ -69,5 +69,5 @@ def test_on_a_very_wide_screen_only_the_last_column_keeps_growing() -> None:
     assert widths(300, columns) == {"name": 95, "rate": 8, "note": 195}
 
 
-def test_a_table_without_columns_or_room_has_an_empty_layout() -> None:
+def test_table_without_columns_or_width_has_an_empty_layout() -> None:
     assert lay_out((), -3) == ()

@@ -8,7 +8,7 @@ from ktui.widgets.text.distinct_names import cut_distinct
 from ktui.widgets.text.fitting import cut, cut_middle, cut_start, text_width
 
 
-def test_name_truncation_changes_only_for_names_that_would_look_alike() -> None:
+def test_truncation_keeps_the_distinguishing_part_of_similar_names() -> None:
     names = [
         "payments.settlement.eu.events.v2",
         "payments.settlement.us.events.v2",

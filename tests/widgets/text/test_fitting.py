@@ -29,7 +29,7 @@ from ktui.widgets.text.fitting import (
         ("日本語", 1, "…"),
     ],
 )
-def test_text_truncation_counts_terminal_cells(text: str, width: int, expected: str) -> None:
+def test_text_truncation_measures_width_in_terminal_cells(text: str, width: int, expected: str) -> None:
     assert cut(text, width) == expected
     assert text_width(cut(text, width)) <= width
 

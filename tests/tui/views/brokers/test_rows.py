@@ -113,7 +113,7 @@ def test_brokers_are_sorted_by_the_chosen_column(sort: tuple[str, bool], order: 
     assert [row.key for row in rows] == order
 
 
-def test_brokers_screen_title_counts_brokers_and_the_controller_line_shows_the_leader() -> None:
+def test_brokers_screen_heading_shows_the_broker_count_and_the_quorum_leader() -> None:
     assert plain(brokers.title(small())) == "Brokers  3 known"
     assert plain(brokers.title(without_broker_2(small()))) == "Brokers  3 known, 1 missing"
     assert plain(brokers.title(kraft([], brokers_loaded=False))) == "Brokers  loading…"

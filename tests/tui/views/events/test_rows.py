@@ -86,7 +86,7 @@ def test_expanded_event_group_lists_its_entries_with_the_cause_first() -> None:
     assert model.count == 2 + view.stories[0].size
 
 
-def test_stale_source_event_includes_the_reason() -> None:
+def test_event_for_stale_zookeeper_data_includes_the_reason() -> None:
     scripted = ScriptedCluster(SourceName.ZOOKEEPER, Mode.ZOOKEEPER)
     scripted.load(topic("a"))
     for reason in ("it does not answer", None):

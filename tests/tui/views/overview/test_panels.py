@@ -222,7 +222,7 @@ def test_broker_panel_shows_leader_counts_and_disk_usage() -> None:
     assert "◆ 2, epoch 12" in lines(broker_panel(facts(zookeeper([])), 60, 12))[-3]
 
 
-def test_narrow_broker_panel_drops_spaces_and_racks_before_words() -> None:
+def test_narrow_broker_panel_fits_its_width_without_truncating_status_text() -> None:
     shown = broker_panel(facts(without_broker_2(small())), 36, 5).rows
     assert "missing 41s   30 out of sync" in plain(shown[1].line)
     assert plain(shown[3].line) == "Controllers ◆ 101 leader ● 102 ● 103"
@@ -365,7 +365,7 @@ def test_overview_chart_never_shows_old_traffic_as_current(recent: float | None)
     assert message_rate_history(later, last_visit)[-1] == (NOW + 35, recent)
 
 
-def test_overview_chart_is_not_rebuilt_once_its_whole_window_is_zero() -> None:
+def test_overview_chart_data_is_reused_while_the_message_rate_stays_at_zero() -> None:
     drawn = message_rate_history(rates({CLUSTER: (0.0,) * 30}, at=NOW), ())
     assert message_rate_history(rates({CLUSTER: (0.0,) * 40}, at=NOW + 10), drawn) is drawn
 
@@ -473,7 +473,7 @@ def test_broker_panel_title_shows_an_unknown_controller_without_the_error_reason
     assert plain(broker_panel(facts(snapshot), 80, 3).title).endswith("controller unknown")
 
 
-def test_overview_events_keep_their_order_and_approximate_marker_when_the_clock_is_set_back() -> None:
+def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:
     scripted = scripted_cluster.ScriptedCluster()
     scripted.load(scripted_cluster.topic("a"))
     for name in ("earlier", "later"):

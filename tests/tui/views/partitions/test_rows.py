@@ -42,7 +42,7 @@ def test_replicas_out_of_sync_are_marked_by_whether_their_broker_is_up() -> None
     assert texts(partition(0, [1, 2, 3], [1]), PartitionRowContext())[3] == "1 2! 3!"
 
 
-def test_leaderless_unloaded_and_unknown_partition_values_look_different() -> None:
+def test_partition_row_distinguishes_no_leader_from_unknown_values() -> None:
     assert texts(partition(0, [1, 2], [], leader=-1))[2] == "none"
     assert texts(UNREAD) == ["orders", "0", "?", "?", "?", "2", "?", "?", "?", "not loaded"]
     assert texts(partition(0, [1], epoch=-1))[6] == "?"
@@ -102,7 +102,7 @@ def test_brokers_are_not_considered_down_before_they_are_loaded() -> None:
     assert BrokerStates.from_brokers([broker(1)], is_loaded=True).is_down(2)
 
 
-def test_partition_rows_index_200_000_partitions_in_both_directions() -> None:
+def test_table_of_200_000_partitions_looks_up_rows_by_position_and_by_key() -> None:
     snapshot = large(66_667, 3)
     model = PartitionRows(AllPartitions(snapshot.topics), CONTEXT)
     assert model.count == 200_001
@@ -138,7 +138,7 @@ def test_sorted_partition_subset_keeps_the_rows_of_a_deleted_topic() -> None:
     assert later.at(row)[0].name == "audit.log"
 
 
-def test_partition_sort_runs_in_slices_and_keeps_the_first_10_000() -> None:
+def test_sorting_many_partitions_runs_incrementally_and_keeps_the_first_10_000() -> None:
     snapshot = kraft(large(5_000, 4).topics)
     run = SlicedRun(
         sort_partitions(AllPartitions(snapshot.topics), snapshot.topics, "leader", is_reversed=True)

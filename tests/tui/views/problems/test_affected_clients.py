@@ -49,7 +49,7 @@ def affected_lines(
     ]
 
 
-def test_blocked_topic_problem_lists_its_producers_and_consumer_groups() -> None:
+def test_problem_that_blocks_writes_names_the_affected_producers_and_consumer_groups() -> None:
     result = affected_lines(
         ProblemSubject(topic="orders"), ProblemKind.PARTITIONS_OFFLINE, ProblemImpact(offline=1)
     )

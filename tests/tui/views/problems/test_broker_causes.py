@@ -18,7 +18,7 @@ async def test_broker_catching_up_is_one_problem_row_with_its_progress_and_topic
         assert "Causes 2 other problems" in ui.text
 
 
-async def test_isolated_broker_problem_names_the_config_to_check_and_is_not_a_read_failure() -> None:
+async def test_problem_for_a_broker_cut_off_from_the_quorum_names_the_config_to_check() -> None:
     faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
     async with console(
         cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=faults)

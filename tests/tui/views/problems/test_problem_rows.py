@@ -30,7 +30,7 @@ def test_narrow_problem_table_keeps_the_essential_columns() -> None:
     ]
 
 
-def test_problem_duration_bars_yield_space_to_a_long_name() -> None:
+def test_problem_table_drops_the_duration_bar_to_fit_a_long_group_name() -> None:
     def cells(group: str) -> dict[str, str]:
         about = ProblemSubject(group=group)
         problem = Problem(

@@ -29,7 +29,7 @@ def texts(lines: tuple[quorum.Line, ...]) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def test_quorum_replica_counts_as_caught_up_by_fetch_age_or_else_by_record_lag() -> None:
+def test_quorum_replica_is_judged_caught_up_by_last_fetch_time_falling_back_to_lag() -> None:
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 5_000, 0.4)) is True
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 0, 60.0)) is False
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 3, None)) is True
@@ -159,7 +159,7 @@ def test_quorum_majority_is_unknown_rather_than_lost_when_voter_lag_is_unknown()
     assert status == TextRun("majority unknown: 1 of 3 confirmed caught up", Tone.WARN)
 
 
-def test_unresponsive_brokers_are_not_shown_as_waiting() -> None:
+def test_quorum_table_shows_unreachable_observers_as_not_responding_or_missing() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     seen = replace(no_quorum().snapshot, faults=(silence,))
     observers = [row for row in quorum.rows(seen, UTC, NOW) if plain(row.cells[1]) == "observer"]

@@ -58,7 +58,7 @@ def test_reassignment_throttle_note_shows_the_lowest_broker_rate() -> None:
     assert throttle_remark(ThrottleStatus({}, ("orders",))) == ()
 
 
-def test_marked_reassignment_has_a_marked_row() -> None:
+def test_reassignment_row_shows_the_mark_set_by_the_user() -> None:
     (row,) = reassignment_rows([move(1)], CopyRateTracker(), frozenset({("orders", 0)}))
     assert row.marked
 

@@ -101,7 +101,7 @@ async def test_ctrl_x_stops_the_tail_from_another_screen_and_it_stays_stopped(ta
 
 
 @pytest.mark.parametrize("text", ["key=c42", "c42", ".amount > 5"])
-async def test_every_tail_filter_searches_the_same_number_of_records(tails, text):
+async def test_filtered_tail_searches_the_last_10_000_records_for_any_kind_of_filter(tails, text):
     async with tail_of(tails) as ui:
         await ui.press("slash")
         await ui.type(text)

@@ -44,7 +44,9 @@ async def test_first_unconsumed_record_stays_selected_while_others_arrive(tails:
 
 
 @pytest.mark.thorough
-async def test_tail_restarts_when_the_committed_offset_has_advanced(tails: Tails) -> None:
+async def test_reopened_tail_of_a_group_restarts_only_if_the_committed_offset_has_advanced(
+    tails: Tails,
+) -> None:
     async with console(small(), cluster=object()) as ui:
         await _open_group(ui)
         await ui.press("t")

@@ -51,7 +51,7 @@ async def test_tail_filters_accumulate_and_are_removed_one_at_a_time(tails: Tail
         assert screen_of(ui).filter_prompt() == "key=a"
 
 
-async def test_count_result_row_opens_exactly_its_records_and_going_back_restores_the_tail(
+async def test_enter_on_a_count_result_lists_the_counted_records_and_escape_restores_the_tail(
     tails: Tails,
 ) -> None:
     async with tail_of(tails) as ui:

@@ -90,7 +90,7 @@ async def test_resend_form_does_not_open_before_the_first_record_is_read(tails: 
 
 
 @pytest.mark.thorough
-async def test_resend_newer_records_warning_applies_only_to_the_original_partition(
+async def test_resend_form_warns_of_newer_records_only_when_sending_to_the_original_partition(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -188,7 +188,7 @@ async def test_resend_cursor_starts_at_a_visible_value(
         assert sent[0].value == b"{%b}" % (before % b"10")
 
 
-async def test_resend_form_cursor_moves_from_the_opening_brace_to_the_end_of_a_long_value(
+async def test_down_key_in_the_resend_form_moves_to_the_end_of_a_long_json_value(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:

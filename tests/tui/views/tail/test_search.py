@@ -20,7 +20,7 @@ FOUND = (record(7), record(7, at=AT_MS + 1_250)._replace(topic="payments"))
 TOPICS = (topic("orders", 1), topic("payments", 1), topic("invoices", 0))
 
 
-async def test_multi_topic_search_shows_topic_time_delta_and_topics_without_matches(tails: Tails) -> None:
+async def test_multi_topic_search_lists_its_matches_and_names_the_topics_without_any(tails: Tails) -> None:
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
         spec = tails.last.spec
         assert (spec.topic, spec.filter.exact_key, spec.start) == ("order*,pay*,invoices", b"c42", EARLIEST)
@@ -77,7 +77,9 @@ def test_masked_key_is_not_offered_as_a_trace_filter() -> None:
     assert not list(trace_filters(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
 
 
-async def test_out_of_order_record_shows_earlier_instead_of_a_negative_delta(tails: Tails) -> None:
+async def test_out_of_order_record_is_labelled_earlier_instead_of_with_a_negative_time_delta(
+    tails: Tails,
+) -> None:
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
         await give(ui, tails.last, FOUND[::-1], topics=TOPICS, places=())
         assert ui.lines[5].startswith("  14:00:00.000  earlier  orders")

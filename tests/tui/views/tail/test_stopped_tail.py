@@ -81,7 +81,7 @@ async def test_filter_and_rate_limit_set_on_a_stopped_tail_apply_when_it_resumes
 
 
 @pytest.mark.thorough
-async def test_from_command_restarts_a_stopped_tail(tails: Tails) -> None:
+async def test_setting_a_start_position_restarts_a_stopped_tail(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 3))
         view = await stop_in_background(ui)

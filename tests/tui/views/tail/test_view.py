@@ -57,7 +57,7 @@ async def test_record_key_search_fits_an_80_by_24_terminal(tails: Tails) -> None
         assert ui.keys.startswith("/ search  b from  f follow  enter open  _ pin  8 topics")
 
 
-async def test_follow_toggle_updates_the_title_in_the_same_frame(tails: Tails) -> None:
+async def test_toggling_follow_mode_updates_the_title_immediately(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 9))
         for word in ("Paused", "following"):
@@ -99,7 +99,7 @@ async def test_record_search_that_finds_nothing_says_how_to_look_further_back(ta
 @pytest.mark.parametrize(
     ("trouble", "expected"), [(None, "Reading…"), ("no leader", "Partition 1 cannot be read: no leader.")]
 )
-async def test_no_matches_message_waits_for_a_partition_without_a_start_offset(
+async def test_search_does_not_report_no_matches_while_a_partition_is_still_unread(
     tails: Tails, trouble: str | None, expected: str
 ) -> None:
     late = PartitionPosition(1, None, None, None, True, trouble=trouble)
@@ -186,7 +186,9 @@ async def test_tail_filter_is_validated_while_typed_and_applied_on_enter(tails: 
         assert tails.last.asked[2:] == [""]
 
 
-async def test_keys_and_commands_set_tail_partitions_rate_limit_and_start(tails: Tails) -> None:
+async def test_keys_and_commands_change_the_partitions_rate_limit_and_start_position_of_a_tail(
+    tails: Tails,
+) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, numbered(0, 3), evidence=EVIDENCE)
         await ui.press("w")

@@ -15,7 +15,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_topic_clients_and_failed_checks_are_shown_only_on_their_own_topic(
+async def test_topic_page_does_not_show_the_clients_of_the_previously_opened_topic(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     snapshot = small()

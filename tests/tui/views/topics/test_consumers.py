@@ -94,7 +94,7 @@ def test_consumer_index_is_rebuilt_only_when_its_inputs_change() -> None:
     assert update_index(book, known, ProblemsSnapshot()).for_topic("payments")[0].problem is None
 
 
-def test_consumer_index_processes_many_groups_in_slices() -> None:
+def test_indexing_many_consumer_groups_runs_incrementally() -> None:
     large = [part(index, 5, 5) for index in range(BATCH_SIZE)]
     known = groups(*(detail(f"g{number}", *large) for number in range(3)))
     book = ConsumerIndexer()
@@ -114,7 +114,7 @@ def test_failed_sink_is_listed_as_a_consumer_even_without_offsets() -> None:
         assert plain(readers.cell(topic("payments"))) == "billing"
 
 
-def test_connect_worker_group_does_not_make_consumers_unknown() -> None:
+def test_connect_worker_group_is_ignored_when_checking_that_all_group_offsets_are_known() -> None:
     known = {"billing": detail("billing", HEALTHY), "connect": GroupDetail("connect")}
     assert has_all_group_offsets(
         view(listed("billing"), listed("connect", protocol="connect"), details=known)

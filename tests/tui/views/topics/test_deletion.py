@@ -69,7 +69,7 @@ def test_topic_deletion_plan_says_no_records_only_for_an_empty_topic() -> None:
     assert not any("written to" in text for text in card(plan(impact=dated)))
 
 
-def test_refused_topic_deletion_plan_promises_no_outcome() -> None:
+def test_refused_topic_deletion_plan_shows_the_reason_instead_of_the_consequences() -> None:
     refused = plan(
         impact=TopicImpact(None, None, is_internal=True),
         refusals=(GuardRefusal(next(iter(GuardName)), "That is protected."),),

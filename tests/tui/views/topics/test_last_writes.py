@@ -67,7 +67,7 @@ async def test_narrow_window_queries_the_last_write_of_the_selected_topic_only(l
         assert leaders.asked == [["audit.log"]]
 
 
-async def test_intermittent_topic_is_queried_alone_at_the_minimum_interval(
+async def test_last_write_queries_for_an_intermittently_idle_topic_are_rate_limited(
     leaders: Leaders,
 ) -> None:
     still = {"payments": (0.0,) * 8, "orders": (0.0,) * 8, "invoices": (0.0,) * 8}
