@@ -28,7 +28,7 @@ _NAMES: Final = {
 _MANNERS: Final = ("bold", "dim", "italic", "underline", "reverse", "strike")
 
 
-class Looks:
+class StyleNames:
     """Names the styles of one theme."""
 
     def __init__(self, theme: Theme) -> None:
@@ -53,11 +53,11 @@ class Looks:
         return " ".join(words)
 
 
-def frame(strips: Sequence[Strip], styles: Looks) -> str:
+def frame(strips: Sequence[Strip], styles: StyleNames) -> str:
     return "\n".join(_lines(strips, styles)) + "\n"
 
 
-def _lines(strips: Iterable[Strip], styles: Looks) -> Iterator[str]:
+def _lines(strips: Iterable[Strip], styles: StyleNames) -> Iterator[str]:
     for strip in strips:
         yield f"|{strip.text.rstrip()}".rstrip()
         runs = "  ".join(_runs(strip, styles))
@@ -65,7 +65,7 @@ def _lines(strips: Iterable[Strip], styles: Looks) -> Iterator[str]:
             yield f"~{runs}"
 
 
-def _runs(strip: Strip, styles: Looks) -> Iterator[str]:
+def _runs(strip: Strip, styles: StyleNames) -> Iterator[str]:
     """Yield the styled runs, merging equal neighbours. Spaces count only if their style is visible."""
     at, begun, last = 0, 0, ""
     for segment in (*strip, None):

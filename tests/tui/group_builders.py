@@ -97,6 +97,6 @@ def view(*groups: GroupListing, **changes: object) -> GroupsSnapshot:
     return GroupsSnapshot(**values)  # type: ignore[arg-type]
 
 
-def readers(*names: str, **changes: object) -> TopicConsumers:
+def topic_consumers(*names: str, **changes: object) -> TopicConsumers:
     values: dict[str, object] = {"asked": 3, "of": 3, "is_complete": True, **changes}
     return TopicConsumers("orders", frozenset(names), **values)  # type: ignore[arg-type]

@@ -24,9 +24,9 @@ class FakeRates(RatesSnapshot):
     bytes_each: Mapping[str | int | ClusterKey, float] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "topics", self._picture())
+        object.__setattr__(self, "topics", self._series_snapshot())
 
-    def _picture(self) -> SeriesSnapshot[str]:
+    def _series_snapshot(self) -> SeriesSnapshot[str]:
         """Return the samples as frames, in which the busiest keys are looked up."""
         names = [key for key in self.samples if isinstance(key, str)]
         count = max((len(self.samples[name]) for name in names), default=0)

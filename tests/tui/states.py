@@ -151,7 +151,7 @@ def _controller_is_lost(scripted: scripted_cluster.ScriptedCluster) -> None:
     scripted.tell(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
 
 
-def _topic_is_made(scripted: scripted_cluster.ScriptedCluster) -> None:
+def _topic_is_created(scripted: scripted_cluster.ScriptedCluster) -> None:
     scripted.tell(scripted.topics(scripted_cluster.topic("invoices")))
 
 
@@ -197,7 +197,7 @@ def healthy() -> State:
         (Location(ScreenName.TOPIC, "orders"), Location(ScreenName.BROKER, 1)),
         _moving("payments", "orders", "audit.log"),
         groups,
-        _history(_topic_is_made, _broker_2_dies, _broker_2_returns),
+        _history(_topic_is_created, _broker_2_dies, _broker_2_returns),
     )
 
 
@@ -206,7 +206,7 @@ def broker_down() -> State:
         without_broker_2(small()),
         _at(ScreenName.PROBLEMS),
         _moving("payments", "orders"),
-        timeline=_history(_topic_is_made, _broker_2_dies),
+        timeline=_history(_topic_is_created, _broker_2_dies),
     )
 
 

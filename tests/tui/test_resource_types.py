@@ -51,7 +51,7 @@ def names_in(path: Path) -> set[str]:
 
 
 @cache
-def named_in_centre() -> dict[str, set[str]]:
+def names_in_core_modules() -> dict[str, set[str]]:
     found = {f"{path.parent.name}/{path.name}": names_in(path) for path in CENTRE}
     return {
         file: names - OF_ALL - KNOWN.get(file, set()) for file, names in found.items() if file not in LISTS
@@ -68,7 +68,7 @@ def test_core_modules_do_not_reference_resource_specific_screens_or_commands(
         for command in kind.commands
         if command.leads and "-" in command.name
     }
-    assert {path: names & own for path, names in named_in_centre().items() if names & own} == {}
+    assert {path: names & own for path, names in names_in_core_modules().items() if names & own} == {}
 
 
 def test_every_screen_name_has_a_screen() -> None:

@@ -12,7 +12,7 @@ from textual.strip import Strip
 
 from ktui.tui.actions.page_stack import Location
 from tests.tui.builders import NOW
-from tests.tui.frames import Looks, frame
+from tests.tui.frames import StyleNames, frame
 from tests.tui.harness import Console, console
 from tests.tui.states import ALL, State
 
@@ -37,16 +37,16 @@ async def test_rendered_screens_match_their_snapshots(
     seen = dict.fromkeys(state.places, "")
     async with console(size=state.sizes[0], **state.settings) as shown:
         await publish(shown, state)
-        styles = Looks(shown.app.current_theme)
+        styles = StyleNames(shown.app.current_theme)
         for columns, rows in shown_at:
             await shown.pilot.resize_terminal(columns, rows)
             for place in state.places:
                 strips = await render_location(shown, place)
-                assert_whole(strips, columns, rows)
+                assert_fills_window(strips, columns, rows)
                 seen[place] += f"{columns}x{rows}\n{frame(strips, styles)}\n"
     found = {str(place.screen): text for place, text in seen.items()}
     if request.config.getoption("--renew-snapshots"):
-        renew(FOLDER / make.__name__, found)
+        write_snapshots(FOLDER / make.__name__, found)
     compare(FOLDER / make.__name__, found, left_out)
 
 
@@ -83,22 +83,22 @@ async def render_location(shown: Console, place: Location) -> list[Strip]:
     return strips
 
 
-def assert_whole(strips: list[Strip], columns: int, rows: int) -> None:
+def assert_fills_window(strips: list[Strip], columns: int, rows: int) -> None:
     """Every line fills the window and no more."""
     assert len(strips) == rows
     assert {strip.cell_length for strip in strips} == {columns}
 
 
-def renew(folder: Path, found: dict[str, str]) -> None:
+def write_snapshots(folder: Path, found: dict[str, str]) -> None:
     folder.mkdir(parents=True, exist_ok=True)
-    for left_over in set(kept(folder)) - set(found):
+    for left_over in set(saved_snapshot_names(folder)) - set(found):
         (folder / f"{left_over}.txt").unlink()
     for name, text in found.items():
         (folder / f"{name}.txt").write_text(text, encoding="utf-8")
 
 
 def compare(folder: Path, found: dict[str, str], left_out: Sequence[tuple[int, int]]) -> None:
-    assert set(found) == set(kept(folder)), f"{folder}: see python3 dev.py snapshots"
+    assert set(found) == set(saved_snapshot_names(folder)), f"{folder}: see python3 dev.py snapshots"
     for name, text in found.items():
         file = folder / f"{name}.txt"
         expected = file.read_text(encoding="utf-8")
@@ -107,7 +107,7 @@ def compare(folder: Path, found: dict[str, str], left_out: Sequence[tuple[int, i
         assert text == expected, f"{file}: if it ought to, run python3 dev.py snapshots"
 
 
-def kept(folder: Path) -> Iterator[str]:
+def saved_snapshot_names(folder: Path) -> Iterator[str]:
     return (file.stem for file in folder.glob("*.txt"))
 
 

@@ -31,8 +31,8 @@ def console() -> Iterator[Terminal]:
         yield terminal
 
 
-def is_whole(columns: int, rows: int, lines: list[str]) -> bool:
-    """Header, tabs, and keys in the last row, none of them wider than the terminal."""
+def is_fully_drawn(columns: int, rows: int, lines: list[str]) -> bool:
+    """Check that the tabs and the key bar are in place, and that no line is wider than the terminal."""
     is_wide = any(len(line) > columns for line in lines)
     return len(lines) == rows and not is_wide and "3 Topic" in lines[1] and "help" in lines[-1]
 
@@ -45,14 +45,14 @@ def test_the_console_survives_resizes_and_suspension_and_exits_on_hangup(console
     for number in range(RESIZES):
         console.resize(40 + number, 10 + number % 50)
     console.resize(101, 31)
-    console.wait_for(lambda lines: is_whole(101, 31, lines), 20)
+    console.wait_for(lambda lines: is_fully_drawn(101, 31, lines), 20)
 
     console.press("ctrl+z")
     wait_until(lambda: is_stopped(console.pid), PROCESS_PATIENCE_S, "it is stopped")
     console.wait_for(lambda _: not console.emulator.is_alternate)
     assert console.emulator.is_cursor_shown
     console.signal(signal.SIGCONT)
-    console.wait_for(lambda lines: is_whole(101, 31, lines) and console.emulator.is_alternate, 20)
+    console.wait_for(lambda lines: is_fully_drawn(101, 31, lines) and console.emulator.is_alternate, 20)
     assert console.shows(TITLE)
     assert console.shows("payments")
     console.press("1")
@@ -77,7 +77,7 @@ def test_the_console_renders_in_256_colours_inside_tmux(tmp_path: Path) -> None:
     subprocess.run([*tmux, "start-server", ";", *settings, *size, " ".join(CONSOLE)], check=True, **run)  # type: ignore[call-overload]
     try:
         lines, until = [""], time.monotonic() + PROCESS_PATIENCE_S
-        while not (is_whole(80, 24, lines) and any(TITLE in line for line in lines)):
+        while not (is_fully_drawn(80, 24, lines) and any(TITLE in line for line in lines)):
             assert time.monotonic() < until, "\n".join(lines)
             shown = subprocess.run([*tmux, "capture-pane", "-p"], check=False, **run)  # type: ignore[call-overload]
             lines = [line.rstrip() for line in shown.stdout.splitlines()]

@@ -1,4 +1,4 @@
-"""The keys of the list of all clusters."""
+"""Keyboard navigation in the cluster list."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which target the next console gets."""
+"""The connection settings that a console gets after switching clusters."""
 
 from __future__ import annotations
 

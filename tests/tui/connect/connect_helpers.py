@@ -14,7 +14,7 @@ from ktui.tui.profiles.config import read_config
 from tests.support.patience import PATIENCE_S
 
 
-def made(tmp_path: Path, text: str = "") -> ConnectApp:
+def make_connect_app(tmp_path: Path, text: str = "") -> ConnectApp:
     file = tmp_path / "config.toml"
     file.write_text(text)
     config = read_config(file)

@@ -23,7 +23,7 @@ from tests.support.network.non_kafka_servers import (
     tls_server,
     web_server,
 )
-from tests.tui.connect.connect_helpers import lines, made, wait_for
+from tests.tui.connect.connect_helpers import lines, make_connect_app, wait_for
 
 
 def underlined(app: App[Any]) -> str:
@@ -33,7 +33,7 @@ def underlined(app: App[Any]) -> str:
 
 
 async def test_start_screen_lists_profiles_first_and_enter_selects_one(tmp_path: Path) -> None:
-    app = made(
+    app = make_connect_app(
         tmp_path, "[profiles.prod]\nbootstrap_servers = 'p:1'\nenvironment = 'production'\nread_only = true"
     )
     async with app.run_test(size=(80, 24)) as pilot:
@@ -47,21 +47,21 @@ async def test_the_cluster_under_the_cursor_is_marked_without_colours(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("NO_COLOR", "1")
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("j")
         assert underlined(app) == "Start a sandbox"
 
 
 async def test_the_start_screen_offers_the_sandbox(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("j", "enter")
     assert app.return_value == RunCommand("sandbox")
 
 
 async def test_quitting_the_start_screen_selects_nothing(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("q")
     assert app.return_value is None
@@ -71,7 +71,7 @@ async def test_connect_form_reports_a_refused_connection_and_keeps_the_input(
     tmp_path: Path,
 ) -> None:
     address = closed_port()
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -83,7 +83,7 @@ async def test_connect_form_reports_a_refused_connection_and_keeps_the_input(
 
 
 async def test_connect_form_asks_only_for_an_address_until_it_detects_tls(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     with tls_server() as server:
         async with app.run_test(size=(80, 24)) as pilot:
             await pilot.press("enter")
@@ -98,7 +98,7 @@ async def test_connect_form_asks_only_for_an_address_until_it_detects_tls(tmp_pa
 
 
 async def test_connect_form_asks_for_a_keystore_password_when_one_is_needed(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -113,7 +113,7 @@ async def test_connect_form_asks_for_a_keystore_password_when_one_is_needed(tmp_
 
 
 async def test_ctrl_n_asks_for_a_profile_name_in_the_connect_form(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -140,7 +140,7 @@ async def test_pasted_properties_file_fills_the_whole_connect_form(tmp_path: Pat
     text = (
         "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SASL_PLAINTEXT\nsasl.username=ops\nsasl.password=x"
     )
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -164,7 +164,7 @@ async def test_pasted_properties_file_fills_the_whole_connect_form(tmp_path: Pat
 async def test_connect_form_never_displays_a_pasted_line_that_contains_a_password(
     tmp_path: Path, text: str, told: str
 ) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -176,7 +176,7 @@ async def test_connect_form_never_displays_a_pasted_line_that_contains_a_passwor
 
 @pytest.mark.thorough
 async def test_connect_form_inserts_a_pasted_partial_address_at_the_cursor(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -191,7 +191,7 @@ async def test_the_address_field_accepts_a_properties_file_path(tmp_path: Path) 
     address = closed_port()
     file = tmp_path / "client.properties"
     file.write_text(f"bootstrap.servers = {address}")
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -206,7 +206,7 @@ async def test_connect_form_reports_a_server_that_is_not_kafka(
     tmp_path: Path, server: Callable[[], LocalServer], told: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     with server() as stranger:
         async with app.run_test(size=(80, 24)) as pilot:
             await pilot.press("enter")
@@ -216,7 +216,7 @@ async def test_connect_form_reports_a_server_that_is_not_kafka(
 
 
 async def test_the_start_screen_help_opens_and_closes(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("?")
         await wait_for(app, pilot, "What you can type or paste as the address")
@@ -232,7 +232,7 @@ async def test_pasted_credentials_are_not_sent_unencrypted_without_confirmation(
 
     monkeypatch.setattr(form, "detect_security", find_entrance)
     text = "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SASL_SSL\nsasl.username=ops\nsasl.password=x"
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -244,7 +244,7 @@ async def test_pasted_credentials_are_not_sent_unencrypted_without_confirmation(
 
 
 async def test_an_error_about_pasted_text_is_not_parsed_as_markup(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")

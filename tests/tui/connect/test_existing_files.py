@@ -12,7 +12,7 @@ from ktui.tui.connect.choices import UseServerConfig
 from ktui.tui.connect.pasted import ConsentRequiredError, parse_connection_text
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.sample_files import PASSWORD, write_samples
-from tests.tui.connect.connect_helpers import made, wait_for
+from tests.tui.connect.connect_helpers import make_connect_app, wait_for
 
 
 @pytest.fixture(autouse=True)
@@ -53,7 +53,7 @@ def test_broker_config_without_an_address_suggests_the_server_config_option(text
 
 
 async def test_pasted_broker_config_fills_the_connect_form_with_a_warning(tmp_path: Path) -> None:
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -80,7 +80,7 @@ async def test_connect_form_shows_the_source_file_and_the_address(
 ) -> None:
     text = f"bootstrap.servers={address}\n{(tmp_path / 'provider-file.properties').read_text()}"
     (tmp_path / "a.b").write_text(text)
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
         await wait_for(app, pilot, "Address *")
@@ -104,7 +104,7 @@ async def test_an_unusable_broker_file_keeps_the_start_screen_open(
     monkeypatch.setattr(
         "ktui.tui.cli.choose_cluster.find_server_configs", lambda: ["server.properties", "quorum"]
     )
-    app = made(tmp_path)
+    app = make_connect_app(tmp_path)
     async with app.run_test(size=(160, 45), notifications=True) as pilot:
         await pilot.press("end", "enter")
         await wait_for(app, pilot, "failed: quorum")

@@ -22,7 +22,7 @@ OK = topic("orders", 2)
 GONE = (broker(1), broker(2, BrokerState.MISSING))
 
 
-def seen(snapshot: ClusterSnapshot, **fields: object) -> HealthIndicator:
+def verdict_for(snapshot: ClusterSnapshot, **fields: object) -> HealthIndicator:
     problems = ProblemDetector().check(snapshot, now=NOW)
     return health_verdict(snapshot, problems, times=TimeFormatter(is_utc=True), now=NOW, **fields)  # type: ignore[arg-type]
 
@@ -65,18 +65,18 @@ def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> HealthIndi
 def test_health_verdict_is_the_worst_known_problem_and_ok_only_if_fully_known(
     snapshot: ClusterSnapshot, words: str, tone: Tone
 ) -> None:
-    run = seen(snapshot).run
+    run = verdict_for(snapshot).run
     assert (run.text, run.tone) == (words, tone)
 
 
 def test_a_stale_or_disconnected_cluster_is_not_ok() -> None:
-    assert seen(small(), silence_s=14.2).words == "STALE 14s"
-    assert seen(ClusterSnapshot(), error="127.0.0.1:1: connect: refused").words == "NOT CONNECTED"
+    assert verdict_for(small(), silence_s=14.2).words == "STALE 14s"
+    assert verdict_for(ClusterSnapshot(), error="127.0.0.1:1: connect: refused").words == "NOT CONNECTED"
 
 
 def test_all_brokers_unreachable_is_reported_with_its_start_time() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
-    verdict = seen(replace(small(), faults=(silence,)), silence_s=61.0)
+    verdict = verdict_for(replace(small(), faults=(silence,)), silence_s=61.0)
     assert (verdict.words, verdict.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
 
 
@@ -108,21 +108,24 @@ def test_informational_problem_does_not_affect_the_health_verdict() -> None:
     assert of([note]).words == "OK"
 
 
-def calm(snapshot: ClusterSnapshot) -> str:
+def no_problems_text(snapshot: ClusterSnapshot) -> str:
     return no_problems_message(snapshot, ProblemDetector().check(snapshot, now=NOW))
 
 
 def test_the_no_problems_message_describes_the_cluster() -> None:
-    assert calm(small()) == "No problems found: 5 topics, 30 partitions, all in sync."
-    assert calm(kraft([])) == "No problems found: the cluster has no topics yet."
+    assert no_problems_text(small()) == "No problems found: 5 topics, 30 partitions, all in sync."
+    assert no_problems_text(kraft([])) == "No problems found: the cluster has no topics yet."
     strayed = kraft([topic("a", [partition(0, [2, 1], leader=1), partition(1, [1, 2])])])
-    assert calm(strayed) == "All in sync, but 1 partition has a non-preferred leader. Press E to elect."
-    assert calm(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
+    assert (
+        no_problems_text(strayed)
+        == "All in sync, but 1 partition has a non-preferred leader. Press E to elect."
+    )
+    assert no_problems_text(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
 
 
 def test_no_problems_message_lists_what_is_unknown() -> None:
     lost = ReadFailure("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
-    assert calm(replace(small(), faults=(lost,))) == (
+    assert no_problems_text(replace(small(), faults=(lost,))) == (
         "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."
     )
 
@@ -131,5 +134,5 @@ def test_the_header_counts_the_offline_partitions_of_all_missing_brokers():
     topics = [
         topic(name, [partition(0, [at], [at], leader=-1)]) for name, at in (("a", 2), ("b", 2), ("c", 3))
     ]
-    header = seen(kraft(topics, brokers=(*GONE, broker(3, BrokerState.MISSING))))
+    header = verdict_for(kraft(topics, brokers=(*GONE, broker(3, BrokerState.MISSING))))
     assert header.words.startswith("3 partitions")

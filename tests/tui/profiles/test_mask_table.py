@@ -24,7 +24,7 @@ def shown(file: Path, masks: str) -> str:
     return decoder.read(json.dumps(RECORD).encode(), "payments-in", RecordPart.VALUE).text
 
 
-def one_way(chance: random.Random) -> str:
+def random_mask(chance: random.Random) -> str:
     """Return a mask for the secret, with its topic and path in a random notation."""
     name = chance.choice(("cardNumber", "CardNumber", "card_number", "CARD-NUMBER"))
     items = chance.choice(("items", "Items", "ITEMS"))
@@ -39,7 +39,7 @@ def one_way(chance: random.Random) -> str:
 def test_record_field_is_masked_regardless_of_how_it_is_written(tmp_path: Path) -> None:
     chance = random.Random(4711)
     for _ in range(150):
-        masks = one_way(chance)
+        masks = random_mask(chance)
         text = shown(tmp_path / "config.toml", masks)
         assert SECRET not in text, masks
         assert "open" in text, masks

@@ -1,4 +1,4 @@
-"""A profile is added without touching what is there."""
+"""Adding a profile preserves the rest of the config file."""
 
 from __future__ import annotations
 

@@ -5,9 +5,9 @@ from ktui.tui.text.chart_marks import timeline_markers
 from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, small
 from tests.tui.rate_builders import busy
-from tests.tui.states import _broker_2_dies, _broker_2_returns, _controller_moves, _history, _topic_is_made
+from tests.tui.states import _broker_2_dies, _broker_2_returns, _controller_moves, _history, _topic_is_created
 
-HISTORY = _history(_topic_is_made, _controller_moves, _broker_2_dies)
+HISTORY = _history(_topic_is_created, _controller_moves, _broker_2_dies)
 
 
 def test_chart_marks_broker_outages_and_controller_changes_but_not_new_topics() -> None:

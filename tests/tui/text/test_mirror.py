@@ -1,4 +1,4 @@
-"""The words for MirrorMaker flows."""
+"""The text that describes MirrorMaker flows."""
 
 from __future__ import annotations
 

@@ -10,7 +10,7 @@ import sys
 from typing import Any
 
 
-def _asks_for_ktui() -> bool:
+def _caller_is_ktui() -> bool:
     return str(sys._getframe(2).f_globals.get("__name__")).startswith("ktui.")
 
 
@@ -22,7 +22,7 @@ class Hidden:
         self._before = getattr(of, name, None)
 
     def __get__(self, instance: Any, owner: type) -> Any:
-        if _asks_for_ktui():
+        if _caller_is_ktui():
             raise AttributeError(self._name)
         if instance is not None and self._name in vars(instance):
             return vars(instance)[self._name]
@@ -37,7 +37,7 @@ def hide_from_imports(module: str, name: str) -> None:
 
     def loaded(wanted: str, *arguments: Any, **options: Any) -> Any:
         names = arguments[2] if len(arguments) > 2 else options.get("fromlist")
-        if wanted == module and name in (names or ()) and _asks_for_ktui():
+        if wanted == module and name in (names or ()) and _caller_is_ktui():
             raise ImportError(f"cannot import name {name!r} from {module!r}")
         return load(wanted, *arguments, **options)
 

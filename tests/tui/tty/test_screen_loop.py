@@ -5,7 +5,7 @@ import asyncio
 from ktui.tui.tty.base_app import BaseApp
 
 
-class NotingApp(BaseApp[tuple[bool, bool]]):
+class PriorityCheckApp(BaseApp[tuple[bool, bool]]):
     """Checks the screen priority while it works, and from another thread while it is idle."""
 
     async def on_mount(self) -> None:
@@ -20,6 +20,6 @@ class NotingApp(BaseApp[tuple[bool, bool]]):
 
 
 def test_ui_thread_has_priority_only_while_its_event_loop_is_busy() -> None:
-    app = NotingApp()
+    app = PriorityCheckApp()
     assert app.run(headless=True) == (True, True)
     assert not app.screen_priority.is_taken

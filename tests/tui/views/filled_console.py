@@ -112,7 +112,7 @@ def _group_history() -> GroupHistory:
 
 
 def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Answer the requests that views send themselves."""
+    """Stub the responses to the requests that views send themselves."""
     moves = tuple(
         ReassignmentProgress(name, 0, 1, (3,), (2,), (1, 2, 3), copied, 5_000)
         for name, copied in (("orders", 100), ("payments", 3_000))
@@ -204,7 +204,7 @@ def _publish_state(ui: Console) -> None:
             groups.listed("billing"),
             groups.listed(sink.name),
             details={"archiver": groups.ARCHIVER, "billing": groups.BILLING, sink.name: sink},
-            readers=groups.readers("archiver", "billing"),
+            readers=groups.topic_consumers("archiver", "billing"),
         ),
         connectors=connect.connectors,
         transactions=_TRANSACTIONS,

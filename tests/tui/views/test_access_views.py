@@ -27,7 +27,7 @@ SetResponse = Callable[[Any], None]
 
 
 @pytest.fixture
-def rules(monkeypatch: pytest.MonkeyPatch) -> SetResponse:
+def set_response(monkeypatch: pytest.MonkeyPatch) -> SetResponse:
     def answer(result: Any) -> None:
         async def fetch(pool: Any) -> Any:
             if isinstance(result, Exception):
@@ -52,8 +52,8 @@ async def go(ui: Console, words: str) -> None:
     await ui.press("enter")
 
 
-async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(rules: SetResponse) -> None:
-    rules(RULES)
+async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(set_response: SetResponse) -> None:
+    set_response(RULES)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "acls")
         await ui.until(lambda: "ACLs  4 of 4" in ui.text)
@@ -64,7 +64,7 @@ async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(rules: 
 
 
 @pytest.mark.parametrize(
-    ("told", "sentence"),
+    ("response", "message"),
     [
         (
             RequestError(54, "SECURITY_DISABLED"),
@@ -77,24 +77,26 @@ async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(rules: 
         ((), "No ACLs. Only super users have access, unless allow.everyone"),
     ],
 )
-async def test_empty_acl_list_explains_the_reason(rules: SetResponse, told: Any, sentence: str) -> None:
-    rules(told)
+async def test_empty_acl_list_explains_the_reason(
+    set_response: SetResponse, response: Any, message: str
+) -> None:
+    set_response(response)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "acls")
-        await ui.until(lambda: sentence in ui.text)
+        await ui.until(lambda: message in ui.text)
 
 
 @pytest.mark.parametrize("where", ["acls", "topic orders"])
 async def test_stale_acls_stay_listed_with_the_age_of_the_read_failure(
-    rules: SetResponse, where: str
+    set_response: SetResponse, where: str
 ) -> None:
-    rules(RULES)
+    set_response(RULES)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, where)
         if where.startswith("topic"):
             await ui.app.show_place(Location(ScreenName.TOPIC, "orders", "access"))
         await ui.until(lambda: "User:alice" in ui.text)
-        rules(AuthorizationError(31, "X", "needs Describe on Cluster"))
+        set_response(AuthorizationError(31, "X", "needs Describe on Cluster"))
         await ui.pass_time(10)
         await ui.until(lambda: "▲ ACLs: needs Describe on Cluster" in ui.text)
         await ui.pass_time(60)
@@ -102,8 +104,10 @@ async def test_stale_acls_stay_listed_with_the_age_of_the_read_failure(
         assert "User:alice" in ui.text
 
 
-async def test_access_tab_shows_each_principals_permissions_and_the_deciding_acl(rules: SetResponse) -> None:
-    rules(RULES)
+async def test_access_tab_shows_each_principals_permissions_and_the_deciding_acl(
+    set_response: SetResponse,
+) -> None:
+    set_response(RULES)
     async with console(small(), cluster=Cluster(), size=(120, 30)) as ui:
         await go(ui, "topic orders")
         await ui.app.show_place(Location(ScreenName.TOPIC, "orders", "access"))
@@ -117,19 +121,19 @@ async def test_access_tab_shows_each_principals_permissions_and_the_deciding_acl
         assert "Super users bypass ACLs" in ui.text
 
 
-async def test_users_and_quotas_screens_list_their_entries(rules: SetResponse) -> None:
-    rules((ScramUser("ann", {"SCRAM-SHA-512": 8192}),))
+async def test_users_and_quotas_screens_list_their_entries(set_response: SetResponse) -> None:
+    set_response((ScramUser("ann", {"SCRAM-SHA-512": 8192}),))
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "users")
         await ui.until(lambda: "SCRAM-SHA-512 (8,192)" in ui.text)
-        rules((Quota({"user": "ann", "client-id": None}, {"producer_byte_rate": 1048576.0}),))
+        set_response((Quota({"user": "ann", "client-id": None}, {"producer_byte_rate": 1048576.0}),))
         await go(ui, "quotas")
         await ui.until(lambda: "user ann, client-id (default)" in ui.text)
         assert "producer rate 1.048576 MB/s" in ui.text
 
 
 async def test_acls_are_not_polled_while_their_screen_is_hidden(
-    rules: SetResponse, monkeypatch: pytest.MonkeyPatch
+    set_response: SetResponse, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     calls: list[int] = []
 

@@ -9,7 +9,7 @@ from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST, GroupIntere
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.resources.groups import SelectedGroup
 from tests.tui.builders import NOW, small
-from tests.tui.group_builders import BILLING, READER, detail, listed, part, readers, view
+from tests.tui.group_builders import BILLING, READER, detail, listed, part, topic_consumers, view
 from tests.tui.harness import Console, console
 
 
@@ -193,15 +193,15 @@ async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
         assert "[groups]" in ui.text
         assert ui.feed.wanted_groups.topic == "orders"
         assert "Checking consumer groups" in ui.text
-        await give(ui, view(readers=readers("billing", is_complete=False, asked=1)))
+        await give(ui, view(readers=topic_consumers("billing", is_complete=False, asked=1)))
         assert "1 of 3 groups checked" in ui.text
         assert ui.line_with("billing").split() == [
             "billing", "Stable", "2", "40s", "100", "-2.0/s", "catching", "up",
         ]  # fmt: skip
         assert ui.feed.wanted_groups.groups == {"billing"}
-        await give(ui, view(readers=readers()))
+        await give(ui, view(readers=topic_consumers()))
         assert "No group that you are authorized to describe consumes this topic" in ui.text
-        await give(ui, view(readers=readers("billing")))
+        await give(ui, view(readers=topic_consumers("billing")))
         await ui.press("enter")
         assert ui.lines[2].startswith("billing")
 
@@ -210,7 +210,7 @@ async def test_groups_tab_counts_only_the_lag_on_its_topic() -> None:
     both = detail("billing", part(0, 0, 7), part(5, 0, 90, topic="payments"))
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "tab")
-        await give(ui, view(readers=readers("billing"), details={"billing": both}))
+        await give(ui, view(readers=topic_consumers("billing"), details={"billing": both}))
         assert ui.line_with("billing").split()[:5] == ["billing", "Stable", "1", "?", "7"]
 
 

@@ -1,4 +1,4 @@
-"""Response times on the Brokers screen, and the ways to a slow broker's diagnosis."""
+"""Response times on the Brokers screen, and navigation to a slow broker's diagnosis."""
 
 from __future__ import annotations
 

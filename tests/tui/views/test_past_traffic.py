@@ -1,4 +1,4 @@
-"""The past in a topic's chart, and the automatic backfill of the Overview chart and the sparklines."""
+"""Past traffic in a topic's chart, and the automatic backfill of the Overview chart and the sparklines."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ EDGE = 20
 
 
 def strip(dice: random.Random, width: int, words: list[str]) -> Strip:
-    """Words and blanks in some styles."""
+    """Return random words and spaces in random styles."""
     segments: list[Segment] = []
     while sum(segment.cell_length for segment in segments) < width:
         segments.append(Segment(dice.choice(words), dice.choice(STYLES)))
@@ -55,7 +55,7 @@ def part(dice: random.Random) -> ChopsUpdate:
     return ChopsUpdate(chops, [(row, start, end)], [[end] for _ in range(SIZE.height)])
 
 
-def seen(terminal: Emulator) -> list[tuple[str, ...]]:
+def visible_cells(terminal: Emulator) -> list[tuple[str, ...]]:
     return [terminal.seen(row, column) for row in range(SIZE.height) for column in range(SIZE.width)]
 
 
@@ -72,7 +72,7 @@ def test_applying_screen_diffs_gives_the_same_screen_as_unmodified_textual_outpu
                 shown.feed(copy.difference().encode())
                 copy.mark_sent()
         shown.feed(copy.difference().encode())
-        assert seen(shown) == seen(written)
+        assert visible_cells(shown) == visible_cells(written)
 
 
 def test_screen_buffer_replaces_half_of_a_wide_character_with_a_space() -> None:

@@ -26,7 +26,7 @@ def times(matrix: tuple[Three, Three, Three], of: Three) -> Three:
     return first, second, third
 
 
-def seen(colour: str, sight: str) -> Three:
+def perceived_colour(colour: str, sight: str) -> Three:
     red, green, blue = (int(colour[at : at + 2], 16) / 255 for at in (1, 3, 5))
     light = times(SIGHTS[sight], (red**2.2, green**2.2, blue**2.2))
     first, second, third = (copysign(abs(cone) ** (1 / 3), cone) for cone in times(TO_CONES, light))
@@ -37,4 +37,8 @@ def seen(colour: str, sight: str) -> Three:
 @pytest.mark.parametrize("sight", SIGHTS)
 def test_chart_series_colours_are_distinguishable_with_colour_blindness(theme: str, sight: str) -> None:
     pairs = combinations(SERIES_COLOURS[theme], 2)
-    assert not [pair for pair in pairs if dist(seen(pair[0], sight), seen(pair[1], sight)) < MIN_DISTANCE]
+    assert not [
+        pair
+        for pair in pairs
+        if dist(perceived_colour(pair[0], sight), perceived_colour(pair[1], sight)) < MIN_DISTANCE
+    ]

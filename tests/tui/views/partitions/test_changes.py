@@ -7,7 +7,7 @@ from ktui.tui.views.partitions.changes import largest_movable_topic
 from tests.tui.builders import kraft, partition, topic, without_broker_2
 
 
-def holding(**topics: tuple[tuple[int, ...], int]) -> ClusterSnapshot:
+def cluster_with_topics(**topics: tuple[tuple[int, ...], int]) -> ClusterSnapshot:
     """Build a three-broker cluster from each topic's replicas and its size on broker 2."""
     made = kraft([topic(name, [partition(0, replicas)]) for name, (replicas, _) in topics.items()])
     return replace(
@@ -16,12 +16,12 @@ def holding(**topics: tuple[tuple[int, ...], int]) -> ClusterSnapshot:
 
 
 def test_reassignment_suggestion_skips_topics_that_no_other_broker_can_take() -> None:
-    cluster = holding(everywhere=((1, 2, 3), 900), images=((1, 2), 50), audit=((2,), 7))
+    cluster = cluster_with_topics(everywhere=((1, 2, 3), 900), images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) == ("images", 50)
     assert largest_movable_topic(without_broker_2(cluster), 2, is_full=True) is None
 
 
 def test_moving_one_topic_off_a_broker_that_could_be_drained_is_suggested_only_if_its_disk_is_full() -> None:
-    cluster = holding(images=((1, 2), 50), audit=((2,), 7))
+    cluster = cluster_with_topics(images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) is None
     assert largest_movable_topic(cluster, 2, is_full=True) == ("images", 50)

@@ -111,7 +111,7 @@ def test_leaderless_quorum_shows_the_state_that_each_controller_reports() -> Non
 
 
 def test_unreachable_voter_is_down_and_the_summary_advises_starting_it() -> None:
-    seen = unheard(small())
+    seen = with_silent_voter(small())
     probes = (
         ControllerProbe(101, "10.0.1.101:9093", True),
         ControllerProbe(103, "10.0.1.103:9093", False, NOW - 24, "connection refused"),
@@ -124,7 +124,7 @@ def test_unreachable_voter_is_down_and_the_summary_advises_starting_it() -> None
     assert message in texts(quorum.summary_lines(seen, UTC, NOW))
 
 
-def unheard(snapshot: ClusterSnapshot) -> ClusterSnapshot:
+def with_silent_voter(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     """Return the snapshot with a voter 103 that has never fetched from the leader."""
     assert snapshot.quorum is not None
     silent = QuorumReplica(103, None, None, None)
@@ -141,7 +141,7 @@ def test_lagging_voters_are_described_with_time_and_record_lag() -> None:
 
 
 def test_voter_that_never_fetched_is_lagging_unless_the_leader_is_new() -> None:
-    gone = unheard(small())
+    gone = with_silent_voter(small())
     assert [*map(quorum_lag.describe_replica_lag, quorum_lag.lagging_voters(gone))] == [
         "103 is not responding"
     ]

@@ -19,7 +19,7 @@ CLUSTER = type("Cluster", (), {"pool": None})()
 
 
 @pytest.fixture
-def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def requested_topics(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     names: list[str] = []
 
     async def read(_: object, topic: Topic, before: object) -> newest.RecentRecords:
@@ -35,7 +35,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
 async def test_record_preview_reads_only_the_topic_on_which_the_cursor_rests(
-    asked: list[str], size: tuple[int, int]
+    requested_topics: list[str], size: tuple[int, int]
 ) -> None:
     async with console(small(), size=size, cluster=CLUSTER, mask_rules=MASKS) as ui:
         await ui.press("3")
@@ -44,7 +44,7 @@ async def test_record_preview_reads_only_the_topic_on_which_the_cursor_rests(
             await ui.press("down")
         await ui.pass_time(1)
         await ui.until(lambda: "c42" in ui.text)
-        assert asked == ["orders"]
+        assert requested_topics == ["orders"]
         assert "from 4 of 6 partitions" in ui.text
         assert "card" in ui.text
         assert "4711" not in ui.text
@@ -53,4 +53,4 @@ async def test_record_preview_reads_only_the_topic_on_which_the_cursor_rests(
         await ui.pass_time(1)
         await ui.until(lambda: "unavailable: " in ui.text)
         await ui.pass_time(2 * PERIOD_S)
-        assert asked == ["orders", "payments"], "a refusal is not asked for again"
+        assert requested_topics == ["orders", "payments"], "a refusal is not asked for again"
