@@ -47,7 +47,7 @@ def text_decisions(tree: ast.AST) -> Iterator[int]:
     "code",
     ['"refused" in str(error)', 'fault.reason.startswith("needs ")', "unavailable_reason != NO_LEADER"],
 )
-def test_lint_for_error_message_matching_detects_each_form(code: str) -> None:
+def test_lint_detects_each_way_of_branching_on_error_message_text(code: str) -> None:
     assert re.search(CANDIDATE, code)
     assert list(text_decisions(ast.parse(code))) == [1]
 

@@ -55,7 +55,7 @@ def test_help_option_loads_few_modules_and_no_heavy_library() -> None:
     assert len(loaded - bare) < HELP_MODULES
 
 
-def test_the_first_frame_is_drawn_before_textual_and_the_kafka_libraries_are_loaded() -> None:
+def test_console_entry_point_imports_neither_textual_nor_the_kafka_libraries() -> None:
     _, loaded = loaded_by(f"import ktui.tui.cli.root, ktui.tui.cli.console\n{REPORT}")
     assert loaded.isdisjoint((*TERMINAL, *KAFKA, "ktui.tui.application.app", "ktui.adapters.live.feed"))
 

@@ -63,7 +63,7 @@ print(troubled is classify, heard[0].category.__name__, heard[0].filename, heard
     )
 
 
-def test_every_released_module_is_imported_and_every_successor_exists() -> None:
+def test_every_released_module_and_its_replacement_can_be_imported() -> None:
     program = """
 import sys
 from importlib import import_module
@@ -115,7 +115,7 @@ print(Lane.READ, At.LATEST.name, list_offsets.__name__, Refused is RequestError)
     assert run(program) == "read LATEST list_offsets True\n"
 
 
-def test_deprecated_method_alias_finds_the_override_of_a_subclass() -> None:
+def test_deprecated_method_alias_calls_the_subclass_override() -> None:
     @method_aliases(wish="retry_now", shut_out="is_locked")
     class Base:
         is_locked = False
@@ -134,7 +134,7 @@ def test_deprecated_method_alias_finds_the_override_of_a_subclass() -> None:
     assert Derived.wish is Derived.retry_now
 
 
-def test_released_members_type_aliases_and_parameters_still_work() -> None:
+def test_members_type_aliases_and_parameters_of_earlier_releases_remain_available() -> None:
     releases = sorted(RELEASED.with_name("released_api").glob("*.json.gz"))
     tool = Path(__file__).parent / "tools" / "released_api.py"
     done = subprocess.run(
@@ -171,7 +171,7 @@ def test_each_override_of_a_renamed_method_runs_once_under_either_name(names) ->
     assert cls().new() == [*reversed(range(len(names.split()))), "base"]
 
 
-def test_a_mixin_overrides_a_renamed_method_and_the_base_keeps_its_subclass_hook() -> None:
+def test_mixin_can_override_a_renamed_method_under_its_old_name() -> None:
     class Mixin:
         def old(self):
             return ["mixin", *super().old()]
@@ -182,7 +182,7 @@ def test_a_mixin_overrides_a_renamed_method_and_the_base_keeps_its_subclass_hook
     assert (Mixed().new(), Mixed().old(), Mixed.label) == (["mixin", "base"], ["mixin", "base"], "kept")
 
 
-def test_an_abstract_method_can_be_implemented_under_its_released_name() -> None:
+def test_abstract_method_can_be_implemented_under_its_old_name() -> None:
     class Custom(Operation):
         def subject(self, change): ...
         def words(self, change): ...
@@ -227,7 +227,7 @@ thread.join()
     run(program)
 
 
-def test_a_renamed_field_keeps_its_keyword_and_its_attribute() -> None:
+def test_old_name_of_a_renamed_field_is_accepted_as_a_keyword_and_an_attribute() -> None:
     @frozen
     class Labelled(Selection):
         label: str = ""
@@ -246,7 +246,7 @@ def test_a_subclass_can_redeclare_a_renamed_field() -> None:
     assert replace(Preselected(thing="a"), is_marked=True).thing == "a"
 
 
-def test_an_operation_can_set_its_class_attributes_under_their_released_names() -> None:
+def test_operation_subclass_can_set_class_attributes_under_their_old_names() -> None:
     class Custom(Operation):
         uses, typed_again, can_be_tried = ("use",), ("NAME", "help"), True
 

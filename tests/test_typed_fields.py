@@ -144,7 +144,9 @@ def test_typed_values_parse_the_same_regardless_of_spacing_and_case(name: str) -
         ("segment.bytes", "1 GiB", "1073741824"), ("cleanup.policy", "compact", "compact"),
     ],
 )  # fmt: skip
-def test_settings_take_durations_and_sizes(name: str, text: str, plain: str) -> None:
+def test_kafka_config_values_with_duration_or_size_units_are_converted_to_numbers(
+    name: str, text: str, plain: str
+) -> None:
     assert to_broker_value(name, text) == plain
     assert parse_configs([f"{name}={text}"]) == {name: plain}
 

@@ -118,7 +118,7 @@ def in_trouble() -> Iterator[list[str]]:
         yield [profile("hung", hung.address), profile("dead", closed_port())]
 
 
-def test_monitoring_twenty_clusters_stay_within_the_cpu_and_memory_limits(
+def test_monitoring_twenty_clusters_stays_within_the_cpu_and_memory_limits(
     twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
 ) -> None:
     reported: set[str] = set()

@@ -107,7 +107,9 @@ def test_console_idle_cpu_time_does_not_exceed_that_of_the_first_release(
     judge(report, f"idle CPU, {screen}", ratio, target=1.0, limit=LIMIT_FACTOR)
 
 
-def test_idle_network_traffic_of_the_overview_screen_is_halved(usages: Usages, report: Report) -> None:
+def test_idle_overview_uses_half_the_network_traffic_of_the_reference_commit(
+    usages: Usages, report: Report
+) -> None:
     current, reference = (usages[version, "overview"].traffic_mb for version in (CURRENT, TRAFFIC_REFERENCE))
     report(f"idle traffic, {CURRENT}", f"{current:.2f} MB per minute")
     report(f"idle traffic, {TRAFFIC_REFERENCE}", f"{reference:.2f} MB per minute")

@@ -116,7 +116,7 @@ def test_metrics_scrape_of_2000_real_groups_is_within_the_time_limits(
 
 
 @BOTH_WAYS
-def test_metrics_scrape_is_within_the_time_limits_while_the_next_page_is_built(
+def test_metrics_scrape_is_within_the_time_limits_while_metrics_are_being_rebuilt(
     report: Report, each: bool
 ) -> None:
     """The cluster is simulated, and each group consumes its own topic."""

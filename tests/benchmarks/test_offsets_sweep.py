@@ -53,7 +53,9 @@ def longest_step(steps: Steps[Any]) -> float:
 
 
 @pytest.mark.parametrize("per_topic", [2, 20, 100])
-def test_offsets_sweep_of_200_000_partitions_is_faster_than_aiokafka(per_topic: int, report: Report) -> None:
+def test_decoding_end_offsets_of_200_000_partitions_is_faster_than_aiokafka(
+    per_topic: int, report: Report
+) -> None:
     what = f"sweep of {PARTITIONS:,} partitions, {per_topic} a topic"
     newest, same = Sweep(NEWEST, per_topic), Sweep(AIOKAFKAS, per_topic)
     first = cpu_ms(newest.run, rounds=1)

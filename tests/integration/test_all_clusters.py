@@ -47,7 +47,9 @@ def listed(*rows: str) -> Callable[[list[str]], bool]:
 
 
 @pytest.mark.kraft
-def test_console_switches_between_the_cluster_list_and_clusters(cluster: Sandbox, tmp_path: Path) -> None:
+def test_console_switches_clusters_from_the_cluster_list_and_locks_production_again(
+    cluster: Sandbox, tmp_path: Path
+) -> None:
     env = configured(
         tmp_path,
         profile("first", cluster.bootstrap_servers, 'environment = "production"'),

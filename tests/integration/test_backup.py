@@ -201,7 +201,7 @@ def test_restore_refuses_records_that_the_inherited_retention_would_delete(real:
     )
 
 
-def test_restore_refuses_expired_records_that_only_a_transaction_marker_kept_on_the_source(
+def test_restore_refuses_expired_records_even_if_the_source_topic_still_holds_them(
     real: Real, file: str
 ) -> None:
     topic, writer = create(real, retention_ms=str(DAY_MS)), producer(real, is_transactional=True)
@@ -321,7 +321,7 @@ def test_an_interrupted_backup_leaves_no_file(real: Real, large: str, tmp_path: 
     assert not any(tmp_path.glob("interrupted*"))
 
 
-def test_restore_refuses_an_active_group_and_advises_on_one_that_joins_later(
+def test_restore_refuses_an_active_group_and_prints_a_fix_if_a_member_joins_midway(
     real: Real, large: str, file: str
 ) -> None:
     copy = f"{large}-copy"

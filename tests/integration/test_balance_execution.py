@@ -142,7 +142,7 @@ def test_partition_balancing_survives_the_death_of_a_broker_and_of_ktui(
 
 
 @pytest.mark.zookeeper
-def test_partition_balancing_survives_a_controller_change_and_kafkas_tool_can_roll_it_back(
+def test_balance_survives_a_controller_failover_and_can_be_rolled_back_with_kafkas_tool(
     tmp_path: Path, report: Report
 ) -> None:
     earlier = {"1 follower.replication.throttled.rate": "900000000"}
@@ -177,7 +177,7 @@ def test_partition_balancing_survives_a_controller_change_and_kafkas_tool_can_ro
 
 
 @pytest.mark.zookeeper
-def test_balancing_works_on_the_oldest_kafka_version_and_reports_waiting_for_a_dead_broker(
+def test_reassignment_on_kafka_2_4_completes_or_reports_waiting_for_a_dead_broker(
     tmp_path: Path,
 ) -> None:
     pace = ("--throttle", "1M", "--max-moves", "1")

@@ -120,7 +120,7 @@ def test_batched_reassignment_reapplies_a_removed_throttle_only_once(own: Real) 
     assert throttles(own) == {}
 
 
-def test_resumed_broker_drain_lists_what_remains_and_its_rollback_command_works(own: Real) -> None:
+def test_resumed_broker_drain_lists_leftover_replicas_and_can_be_rolled_back(own: Real) -> None:
     create(own, "old", [3, 1])
     create(own, "removed", [3, 1])
     with running(own, "reassign", "--from-broker", "3", "--limit", "99.9", *SLOW) as run:

@@ -217,7 +217,7 @@ async def test_cluster_brokers_mode_and_release_are_detected(cluster: Sandbox, p
 
 
 @pytest.mark.kraft
-async def test_describe_quorum_works_through_a_broker_and_the_active_controller(
+async def test_describe_quorum_returns_the_leader_through_a_broker_or_the_active_controller(
     cluster: Sandbox, pool: BrokerPool
 ) -> None:
     assert cluster.bootstrap_controllers is not None

@@ -200,7 +200,7 @@ def test_connector_secrets_appear_in_no_output_or_file(
 
 
 @pytest.mark.matrix
-def test_console_reports_a_dead_connect_worker_and_connector_list_survives_a_hung_worker(
+def test_dead_connect_worker_is_reported_and_a_hung_worker_does_not_block_connector_list(
     connect: WithConnect, console: Terminal
 ) -> None:
     """The tasks of a dead worker stay unassigned while the other workers wait for it."""

@@ -246,7 +246,7 @@ def test_dlq_redrive_keeps_partitions_if_the_destination_topic_never_gained_part
 
 
 @pytest.mark.matrix
-def test_dlq_redrive_after_a_trial_topic_uses_the_partitioner_of_the_destination_topic(
+def test_dlq_redrive_to_a_second_topic_needs_resend_and_uses_that_topics_partitioner(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, scratch, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(3)

@@ -71,7 +71,7 @@ def test_group_changes_are_refused_while_a_member_is_active(group: Group) -> Non
 
 
 @pytest.mark.matrix
-def test_group_delete_needs_confirmation_and_delete_offsets_removes_offsets(group: Group) -> None:
+def test_unconfirmed_group_delete_is_refused_but_confirmed_delete_offsets_succeeds(group: Group) -> None:
     real = group.real
     assert "was not confirmed" in real.refused(3, "group", "delete", group.name)
     assert "you typed" in real.refused(3, "group", "delete", group.name, "--confirm", "other")

@@ -107,9 +107,7 @@ def consumer_of(real: Real, group: str, **more: str) -> Consumer:
 
 
 @pytest.mark.parametrize("group", ["reports", "billing", "größer", "🚚"])
-def test_group_history_finds_commits_in_the_offsets_partition_that_the_coordinator_wrote_to(
-    real: Real, group: str
-) -> None:
+def test_group_history_lists_every_commit_of_a_group_in_order(real: Real, group: str) -> None:
     consumer = consumer_of(real, group)
     for offset in (3, 4, 9):
         consumer.commit(offsets=[TopicPartition("read", 0, offset)], asynchronous=False)

@@ -43,7 +43,7 @@ def write_transactions(group: Group, *are_committed: bool) -> None:
         (producer.commit_transaction if is_committed else producer.abort_transaction)(WITHIN_S)
 
 
-def test_offset_reset_with_skip_passes_the_first_record_after_an_aborted_transaction(group: Group) -> None:
+def test_skip_record_skips_the_first_committed_record_after_an_aborted_transaction(group: Group) -> None:
     write_transactions(group, False, True)
     group.commit({(group.topic, 0): 10})
     words = ("group", "reset-offsets", group.name, "--skip-record", "--topic", f"{group.topic}:0")

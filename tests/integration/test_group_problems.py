@@ -139,7 +139,7 @@ def test_time_lag_of_future_dated_records_counts_from_when_they_were_first_seen(
 
 
 @pytest.mark.matrix
-def test_commits_that_stop_before_the_last_record_of_each_partition_are_reported_as_informational(
+def test_group_that_commits_one_offset_too_low_is_reported_as_off_by_one(
     cluster: Sandbox, feed: Feed, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(lag, "REFETCH_INTERVAL_S", QUICK_S)

@@ -456,7 +456,7 @@ def test_transaction_list_agrees_with_kafkas_find_hanging_and_the_background_sca
     assert [kafka.change(abort_of(row))[0] for row in hanging if row["topic"] == OFFSETS] == [0]
 
 
-def test_transaction_is_completing_or_unknown_in_an_outage_and_hanging_after_unclean_election(
+def test_committed_transaction_is_hanging_after_an_unclean_election_loses_its_marker(
     kafka: Cluster,
 ) -> None:
     sandbox, client = kafka.secured.sandbox, kafka.secured.client

@@ -76,7 +76,7 @@ def interrupt(terminal: Terminal, way: str, message: str) -> None:
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_interrupted_restore_is_reported_and_remembered(
+def test_interrupted_restore_warns_of_missing_records_on_exit_and_on_the_next_attempt(
     real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, way: str
 ) -> None:
     file, target = str(real.state / "topic.gz"), f"{topic}-v2"

@@ -160,7 +160,7 @@ def test_rotated_kerberos_key_causes_one_failure_before_the_new_keytab_is_used(
     assert centre.logins("ops", FAILED) == 1
 
 
-def test_a_rejected_keytab_is_retried_on_request_but_not_by_a_restart(
+def test_rejected_keytab_is_retried_on_sigusr1_but_not_after_a_watcher_restart(
     centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     keytab = centre.keytab_of("stale")

@@ -84,7 +84,9 @@ def test_doctor_reports_no_kafka_version_for_kfake(shell: Shell) -> None:
     assert shell.run("doctor").stdout.count("Kafka-compatible") == 4
 
 
-def test_topic_list_on_kfake_prints_no_line_per_broker(shell: Shell, name: str) -> None:
+def test_topic_list_on_kfake_reports_unavailable_log_dirs_once_for_all_brokers(
+    shell: Shell, name: str
+) -> None:
     done = shell.run("topic list")
     assert done.stdout.splitlines()[1].split()[:3] == ["orders", "3", "3"]
     assert done.stderr.count("log dirs") == (name in ("eventhubs", "msk", "confluent"))
@@ -105,7 +107,7 @@ def test_no_kfake_broker_is_reported_as_safe_to_stop(shell: Shell) -> None:
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
 
-async def test_every_screen_on_kfake_works_or_reports_what_is_unsupported(shell: Shell, name: str) -> None:
+async def test_every_screen_on_kfake_opens_and_names_any_unsupported_feature(shell: Shell, name: str) -> None:
     screens = await visit_every_screen(shell.address, 1, VARIANTS[name].screens)
     assert "OK so far (unknown: " in screens["overview"]
     if name != "confluent":  # A denied request is a failure, because an ACL could allow it.

@@ -52,7 +52,9 @@ async def test_combined_nodes_are_reported_missing_when_their_death_breaks_the_q
         assert real.ktui("status").returncode == 1
 
 
-def test_safe_to_stop_check_needs_the_kraft_quorum_during_a_migration(tmp_path: Path) -> None:
+def test_broker_is_not_safe_to_stop_during_a_migration_if_the_kraft_controller_is_down(
+    tmp_path: Path,
+) -> None:
     patient = {"zookeeper.session.timeout.ms": "10000", **PATIENT}
     with running(
         SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1, properties=patient)

@@ -48,7 +48,7 @@ def is_standby(live: Live) -> bool:
     return detail is not None and detail.standby_of == "a"
 
 
-def test_killed_mirror_maker_is_a_warning_and_its_mirrored_groups_count_as_standbys(
+def test_killed_mirror_maker_is_reported_as_stopped_on_the_target_cluster(
     clusters, tmp_path: Path, monkeypatch
 ):
     monkeypatch.setattr(poller, "PERIOD_S", 1.0)

@@ -354,7 +354,7 @@ def write(real: Real, topic: str, records: list[tuple[bytes, bytes]], first_ms: 
 
 
 @pytest.mark.kraft
-def test_mirror_flow_is_identified_by_its_records_among_flows_with_the_same_topics(pair: TwoProfiles) -> None:
+def test_mirror_status_picks_the_flow_whose_records_match_the_source_cluster(pair: TwoProfiles) -> None:
     """The target also copies `clicks` from `us`, and the source is also copied, further, to `archive`."""
     now_ms, clicks = round(time.time() * 1000), [(b"k", b"v")] * 100
     write(pair.source, "clicks", clicks, now_ms)

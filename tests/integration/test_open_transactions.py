@@ -123,7 +123,7 @@ def test_transaction_is_hanging_if_its_coordinator_never_saw_it_begin(broker: Se
     assert statuses(broker, topic) == ["hanging"]
 
 
-def test_transaction_of_an_unknown_producer_is_hanging_only_if_acls_can_hide_no_transactional_id(
+def test_unknown_producers_transaction_is_hanging_only_if_all_transactional_ids_are_visible(
     broker: Secured, topic: str
 ) -> None:
     def wait_for_guest(status: str, reason: str = "") -> None:

@@ -85,7 +85,7 @@ def test_killed_broker_is_critical_with_its_offline_partitions_until_it_restarts
 
 
 @pytest.mark.matrix
-def test_each_killed_broker_is_reported_until_the_cluster_is_unreachable(
+def test_killed_brokers_are_reported_as_missing_and_the_last_as_cluster_unreachable(
     watcher: Watcher, alone: str
 ) -> None:
     cluster = watcher.real.cluster

@@ -67,7 +67,7 @@ def test_multi_topic_search_finds_keys_and_traces_in_timestamp_order(
     assert f"Topic {gap}x does not exist" in slip.stderr
 
 
-def test_search_reports_no_false_miss_for_a_misplaced_key_or_an_open_transaction(
+def test_search_does_not_report_a_record_as_absent_if_misplaced_or_behind_an_open_transaction(
     cluster: Sandbox, steps: list[str]
 ) -> None:
     first, gap, _ = steps

@@ -146,7 +146,7 @@ class Why:
         return {cause["kind"]: cause["summary"] for cause in self.brokers[broker]["causes"]}
 
 
-def test_idle_consumers_do_not_make_a_broker_look_slow_and_every_metrics_agent_is_read(real: Real) -> None:
+def test_long_polls_of_idle_consumers_do_not_make_a_broker_look_slow(real: Real) -> None:
     real.client.create("quiet", assignment=[[1], [2], [3]])
     settings = {
         "bootstrap.servers": real.cluster.bootstrap_servers,

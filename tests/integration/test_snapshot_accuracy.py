@@ -67,7 +67,7 @@ def classes(snapshot: ClusterSnapshot, name: str) -> dict[int, PartitionClass]:
 
 
 @pytest.mark.both_kinds
-def test_brokers_and_partitions_equal_librdkafkas_also_while_a_broker_is_down(
+def test_brokers_and_partitions_match_librdkafka_before_during_and_after_a_broker_outage(
     healed: Sandbox, topic: str
 ) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
@@ -95,7 +95,9 @@ def test_each_metadata_source_alone_shows_the_same_cluster(cluster: Sandbox, top
 
 
 @pytest.mark.matrix
-def test_partitions_are_classified_as_brokers_fail_and_clear_on_recovery(healed: Sandbox, topic: str) -> None:
+def test_partitions_become_at_min_isr_under_min_isr_or_offline_until_brokers_return(
+    healed: Sandbox, topic: str
+) -> None:
     client = Librdkafka(healed.bootstrap_servers)
     single = f"{topic}-single"
     client.create(single, assignment=[[3]])
@@ -132,7 +134,7 @@ def test_partition_with_a_shrunken_isr_above_min_isr_is_under_replicated(healed:
 
 
 @pytest.mark.kraft
-def test_kraft_controller_is_the_quorum_leader_before_and_after_it_is_killed(healed: Sandbox) -> None:
+def test_reported_controller_matches_the_quorum_leader_across_a_failover(healed: Sandbox) -> None:
     addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     with Live(target(healed.bootstrap_servers)) as live:
 
@@ -154,7 +156,7 @@ def test_kraft_controller_is_the_quorum_leader_before_and_after_it_is_killed(hea
 
 
 @pytest.mark.zookeeper
-def test_zookeeper_controller_is_the_znode_before_and_after_it_is_killed(healed: Sandbox) -> None:
+def test_reported_controller_matches_the_zookeeper_znode_across_a_failover(healed: Sandbox) -> None:
     ensemble = healed.zookeeper
     assert ensemble is not None
     with (

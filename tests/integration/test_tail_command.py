@@ -72,7 +72,7 @@ def test_tail_json_preserves_every_kind_of_record_and_prints_a_summary(
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_tail_returns_the_expected_exit_code_on_an_interrupt_and_a_deleted_or_unknown_topic(
+def test_tail_exits_130_on_an_interrupt_and_1_on_a_deleted_or_unknown_topic(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(2)

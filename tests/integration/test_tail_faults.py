@@ -155,7 +155,9 @@ def test_tail_reads_a_20_mb_record_and_truncates_it_only_while_following(
         assert as_sent(record) in pen.sent
 
 
-def test_tail_handles_empty_logs_and_deleted_records(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_finishes_on_an_empty_topic_and_skips_deleted_offsets(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     empty = read(cluster, whole(new_topic(3, 1)))
     assert (empty.stopped, empty.counts.seen, empty.progress.part) == (StopReason.END, 0, None)
     name = new_topic(1, 1)

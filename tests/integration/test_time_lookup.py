@@ -217,7 +217,7 @@ def logs(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-def test_list_offsets_by_timestamp_misses_matching_records_in_the_test_logs(logs: Logs, name: str) -> None:
+def test_test_data_includes_records_that_kafkas_timestamp_lookup_misses(logs: Logs, name: str) -> None:
     times = range(logs.start_ms, logs.start_ms + RECORDS * STEP_MS, STEP_MS)
     assert any(logs.broker_misses(name, at_ms) for at_ms in times)
 
@@ -286,7 +286,7 @@ async def test_group_history_finds_the_past_end_offsets(logs: Logs) -> None:
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-async def test_traffic_history_counts_the_offsets_between_timestamp_lookups(logs: Logs, name: str) -> None:
+async def test_traffic_history_counts_match_a_full_scan_of_the_log(logs: Logs, name: str) -> None:
     times = sorted({logs.random_time() for _ in range(25)})
     async with open_cluster(target(logs.real.cluster.bootstrap_servers)) as cluster:
         topic = (await cluster.snapshot()).topics.get(name)

@@ -57,7 +57,7 @@ def test_key_sampling_finds_a_hot_key_and_its_partition(real: Real, new_topic: N
 
 
 @pytest.mark.parametrize(("count", "cause"), [(10_000, "none"), (5, "few-keys")])
-def test_key_sampling_reports_equally_busy_keys_only_if_they_are_few(
+def test_key_sampling_blames_evenly_used_keys_for_skew_only_if_there_are_few(
     real: Real, new_topic: NewTopic, count: int, cause: str
 ) -> None:
     topic = new_topic(12, 1)
@@ -67,7 +67,7 @@ def test_key_sampling_reports_equally_busy_keys_only_if_they_are_few(
     assert found["keys"][0]["share"] == pytest.approx(1 / count)
 
 
-def test_key_sampling_handles_an_empty_topic_and_old_records_without_keys(
+def test_key_sampling_finds_nothing_in_an_empty_topic_and_reports_mostly_null_keys(
     real: Real, new_topic: NewTopic
 ) -> None:
     topic = new_topic(3, 1, retention_ms="-1")

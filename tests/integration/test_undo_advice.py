@@ -141,7 +141,9 @@ async def test_undo_command_for_a_quota_keeps_the_earlier_quotas(real: Real, nam
     await check_undo(real, "quota", earlier, change)
 
 
-async def test_undo_command_for_a_second_scram_mechanism_keeps_the_user(real: Real, name: str) -> None:
+async def test_undoing_a_second_scram_credential_keeps_the_users_first_credential(
+    real: Real, name: str
+) -> None:
     earlier, change = (
         SetUser(name, (f"SCRAM-SHA-{bits}",), password=Secret("secret")) for bits in (256, 512)
     )

@@ -345,7 +345,7 @@ def test_forms_without_a_confirmation_dialog_refuse_changes_on_a_cluster_id_mism
     ]
 
 
-def test_a_console_stays_with_its_cluster_when_the_port_forward_changes(crossed: Clusters) -> None:
+def test_console_rejects_another_cluster_when_its_port_forward_is_redirected(crossed: Clusters) -> None:
     crossed.uncross()
     with Terminal(ktui("-b", crossed.a.outer), columns=200, rows=45, keeps_bytes=True) as terminal:
         terminal.wait_for("live", SERVER_PATIENCE_S)

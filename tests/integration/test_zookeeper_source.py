@@ -149,7 +149,7 @@ async def test_cluster_lookup_returns_the_cluster_id_and_brokers_from_znodes(
     assert found.cluster_id
 
 
-async def test_partitions_equal_librdkafkas_from_creation_to_deletion(
+async def test_partitions_match_librdkafka_from_topic_creation_to_deletion(
     healed: Sandbox, told: ObservedSource
 ) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"states-{uuid4().hex[:8]}"
@@ -166,7 +166,7 @@ async def test_partitions_equal_librdkafkas_from_creation_to_deletion(
 
 
 @pytest.mark.matrix
-async def test_controller_and_brokers_match_the_znodes_before_and_after_a_kill(
+async def test_controller_and_brokers_match_the_znodes_across_a_controller_failover(
     healed: Sandbox, told: ObservedSource
 ) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"kill-{uuid4().hex[:8]}"

@@ -27,7 +27,9 @@ AWAY = {
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
-def test_timeline_attributes_following_changes_to_a_broker_failure(source: SourceName) -> None:
+def test_timeline_attributes_leader_and_isr_changes_to_the_preceding_broker_failure(
+    source: SourceName,
+) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3))
@@ -68,7 +70,7 @@ def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() 
     assert [story.head is not None for story in scripted.stories] == [True]
 
 
-def test_timeline_does_not_delay_an_isr_shrink_for_a_burst_from_another_broker() -> None:
+def test_isr_shrink_event_is_not_delayed_by_changes_that_involve_another_broker() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))))
@@ -89,7 +91,7 @@ def test_broker_fencing_is_reported_before_its_effects_in_the_same_batch() -> No
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
 
 
-def test_timeline_event_without_a_cause_is_shown_at_once_and_emitted_later() -> None:
+def test_event_without_a_cause_is_listed_at_once_but_sent_to_listeners_after_a_delay() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
@@ -120,7 +122,7 @@ def test_broker_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> N
     assert {line.split(" ← ")[1] for line in scripted.lines() if "expanded" in line} == {"broker-joined 2"}
 
 
-def test_timeline_holds_replica_recoveries_until_their_broker_returns() -> None:
+def test_isr_expansions_are_not_reported_until_the_brokers_return_is_seen() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -157,7 +159,7 @@ def test_earlier_isr_shrink_joins_the_timeline_event_group_of_the_broker_outage(
     assert counts(story) == {"broker-left": 1, "isr-shrank": 4, "leader-moved": 1}
 
 
-def test_changes_of_another_broker_form_a_separate_timeline_event_group() -> None:
+def test_isr_shrink_unrelated_to_a_broker_outage_forms_its_own_event_group() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
     lagging = topic("b", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))
@@ -274,7 +276,7 @@ def test_unrelated_leader_elections_are_not_attributed_to_the_outage() -> None:
     assert [counts(s) for s in scripted.stories if s.head is None] == [{"leader-moved": 1}]
 
 
-def test_a_controlled_shutdown_keeps_its_leader_moves_in_a_rolling_restart() -> None:
+def test_leader_moves_in_a_rolling_restart_are_attributed_to_the_broker_that_shuts_down() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))

@@ -60,7 +60,7 @@ def test_simultaneous_connector_failures_are_one_timeline_event_group_until_all_
     assert len(scripted.stories) == 1
 
 
-def test_later_connector_failure_is_a_new_timeline_event_group_and_a_new_cause_is_reported() -> None:
+def test_connector_that_fails_later_gets_its_own_event_group() -> None:
     scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))

@@ -105,7 +105,7 @@ def test_a_reassignment_is_the_cause_of_its_isr_changes(source: SourceName) -> N
     assert story.healed_at is not None
 
 
-def test_timeline_combines_polled_metadata_and_the_reassignment_list() -> None:
+def test_reassignment_seen_in_both_metadata_and_the_reassignment_list_is_reported_once() -> None:
     scripted = ScriptedCluster(POLL)
     unknown = replace(A, moving=None)
     scripted.load(unknown, brokers=(1, 2, 3, 4))

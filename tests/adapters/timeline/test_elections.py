@@ -87,7 +87,7 @@ def elect_uncleanly(cluster: ScriptedCluster, before: int, after: int, epoch: in
         pytest.param(1, None, 2, 6, CLEAN, id="min ISR 1 and the last leader"),
     ],
 )
-def test_leader_election_from_an_empty_isr_is_unclean_only_if_provably_ineligible(
+def test_election_from_an_empty_isr_is_unclean_only_if_the_leader_was_provably_ineligible(
     min_isr: int, candidates: LeaderCandidates | None, leader: int, epoch: int, expected: str
 ) -> None:
     cluster = led_by_2(min_isr=min_isr)
@@ -126,7 +126,7 @@ def test_unclean_election_detection_allows_for_an_isr_expansion_missed_by_pollin
         pytest.param((2,), 2, [], id="only replica, after a crash"),
     ],
 )
-def test_severity_of_a_flagged_leader_election_depends_on_the_elected_replica(
+def test_unclean_election_is_critical_only_if_a_stale_replica_was_elected(
     replicas: tuple[int, ...], leader: int, severities: list[str]
 ) -> None:
     def state(leader: int, epoch: int) -> TopicState:
@@ -142,7 +142,7 @@ def test_severity_of_a_flagged_leader_election_depends_on_the_elected_replica(
     assert [problem.severity for problem in unclean(problems(cluster))] == severities
 
 
-def test_unclean_election_problem_outlasts_recovery_until_dismissed_and_returns_with_the_next() -> None:
+def test_unclean_election_problem_stays_until_dismissed_and_reappears_if_another_occurs() -> None:
     cluster, watch, dismissed = led_by_2(), ProblemDetector(), SnoozedProblems()
     watch.unclean.keep_s = inf
     elect_uncleanly(cluster, 2, 3, 6)
@@ -197,7 +197,7 @@ def test_unclean_elections_on_many_topics_are_one_problem_that_excludes_ignored_
     assert (len(found), found["unclean-election:*"]) == (MAX_LISTED_TOPICS + 1, 2)
 
 
-def test_replay_can_start_before_or_after_an_unclean_election() -> None:
+def test_unclean_election_is_still_reported_after_resuming_from_a_checkpoint() -> None:
     def resume(cluster: ScriptedCluster) -> None:
         memory, blobs = cluster.reducer.checkpoint(), list[bytes]()
         events = [decode_event(encode_event(event, blobs), blobs) for event in memory.events]

@@ -48,7 +48,7 @@ def test_config_changes_around_a_clock_step_are_separate_timeline_event_groups()
     assert len(scripted.stories) == 2
 
 
-def test_controller_move_waits_for_its_cause_even_if_its_broker_lagged_long_before() -> None:
+def test_controller_move_is_attributed_to_a_broker_failure_despite_an_old_isr_shrink() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0)), brokers=(1, 2, 3))
     scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 5, "quorum")))
@@ -60,7 +60,7 @@ def test_controller_move_waits_for_its_cause_even_if_its_broker_lagged_long_befo
     assert scripted.lines()[-2:] == ["broker-left 3", "controller-moved 3 → 1 ← broker-left 3"]
 
 
-def test_a_recreated_quorum_is_regained_although_its_epochs_restart_at_1() -> None:
+def test_recreated_quorum_is_reported_as_recovered_although_its_epochs_restart_at_1() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
     scripted.tell(ControllerChanged(scripted.stamp(), Controller(101, 9, "quorum")))
@@ -96,7 +96,7 @@ def test_replaced_cluster_is_a_timeline_discontinuity_and_its_old_brokers_are_no
     assert not any(story.is_open for story in scripted.stories)
 
 
-def test_the_controller_of_a_new_cluster_survives_a_later_report_of_its_id() -> None:
+def test_controller_reported_just_before_a_cluster_id_change_is_kept() -> None:
     scripted = ScriptedCluster(mode=Mode.ZOOKEEPER)
     scripted.load(A)
     scripted.tell(ControllerChanged(scripted.stamp(), Controller(2, None, "metadata")))
@@ -104,7 +104,7 @@ def test_the_controller_of_a_new_cluster_survives_a_later_report_of_its_id() -> 
     assert scripted.reducer.snapshot.controller.id == 2
 
 
-def test_broker_outage_ends_when_only_partitions_that_wait_for_another_broker_remain() -> None:
+def test_outage_of_a_returned_broker_ends_even_if_its_partitions_wait_for_another_broker() -> None:
     scripted, pair = ScriptedCluster(), topic("a", partition(0, 1, replicas=(1, 2), isr=(1, 2)))
     scripted.load(pair)
     scripted.tell(scripted.brokers(2, 3), scripted.topics(without(pair, 1)))
@@ -115,7 +115,7 @@ def test_broker_outage_ends_when_only_partitions_that_wait_for_another_broker_re
     assert {group.broker: group.is_open for group in scripted.stories} == {1: False, 2: True}
 
 
-def test_broker_outage_has_the_time_at_which_the_broker_left() -> None:
+def test_broker_outage_event_group_starts_when_the_broker_left() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
     scripted.tell(scripted.topics(without(A, 2)))

@@ -102,7 +102,7 @@ def test_metadata_source_that_never_delivered_data_is_not_reported_as_stale() ->
     assert scripted.told == []
 
 
-def test_epochs_of_brokers_are_compared_within_one_metadata_source_only() -> None:
+def test_switching_metadata_sources_reports_no_false_broker_restart() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
     scripted.tell(scripted.brokers(up(1, 70), up(2, 71), source=LOG))
@@ -114,7 +114,7 @@ def test_epochs_of_brokers_are_compared_within_one_metadata_source_only() -> Non
     assert scripted.lines()[event_count:] == ["source-stale", "source-resumed"]
 
 
-def test_config_changes_are_reported_by_the_owning_metadata_source() -> None:
+def test_polled_config_changes_are_ignored_once_the_metadata_log_reports_configs() -> None:
     scripted = both(LOG)
     before, after = TopicSettings(min_isr=1), TopicSettings(min_isr=2)
     scripted.tell(SettingsChanged(scripted.stamp(POLL), {"a": before}))
@@ -187,7 +187,7 @@ def test_queued_topic_deletion_is_not_a_timeline_event_when_zookeeper_restarts(
 
 
 @pytest.mark.parametrize("is_queued_at_start", [True, False])
-def test_queued_topic_deletion_has_no_replicas_out_of_sync_and_gets_no_advice(
+def test_topic_queued_for_deletion_counts_as_neither_out_of_sync_nor_single_replica(
     is_queued_at_start: bool,
 ) -> None:
     doomed = topic("doomed", partition(0, 1), replace(partition(1, 2), replicas=(2,), isr=(2,)))

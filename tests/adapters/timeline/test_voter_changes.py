@@ -21,7 +21,7 @@ def events_for(*reports: list[QuorumReplica] | None) -> list[str]:
     return [describe_entry(entry) for entry in scripted.told]
 
 
-def test_a_voter_that_is_replaced_during_an_election_is_removed_and_added() -> None:
+def test_voter_replaced_during_an_election_is_reported_as_removed_and_then_added() -> None:
     assert events_for([replica(2, OLD_DISK)], None, [replica(2, NEW_DISK)]) == [
         f"voter removed, voters 1,2 → 1  controller 2, directory ID {OLD_DISK}",
         f"voter added, voters 1 → 1,2  controller 2, directory ID {NEW_DISK}",

@@ -75,7 +75,7 @@ class Scanner:
 
 
 @pytest.mark.parametrize("pace", [0.25, 1.0])
-def test_transaction_poller_sends_each_broker_two_requests_a_minute_without_suspect_partitions(
+def test_transaction_poller_sends_each_broker_two_requests_per_minute_when_nothing_is_stalled(
     monkeypatch: pytest.MonkeyPatch, pace: float
 ) -> None:
     """A busy producer always has a transaction open, but never the same one twice."""
@@ -97,7 +97,7 @@ def test_transaction_poller_sends_each_broker_two_requests_a_minute_without_susp
 
 
 @pytest.mark.parametrize("denied", [None, ApiKey.DESCRIBE_PRODUCERS, ApiKey.LIST_TRANSACTIONS])
-async def test_transaction_poller_examines_a_busy_cluster_only_once_even_without_a_diagnosis(
+async def test_second_transaction_scan_of_a_busy_cluster_only_lists_offsets(
     monkeypatch: pytest.MonkeyPatch, denied: ApiKey | None
 ) -> None:
     monkeypatch.setattr(poller, "MAX_SUSPECTS", 2)
@@ -112,7 +112,7 @@ async def test_transaction_poller_examines_a_busy_cluster_only_once_even_without
     assert (scanner.requests, scanner.latest.transactions) == ({ApiKey.LIST_OFFSETS: 2}, ())
 
 
-async def test_transaction_behind_an_aborted_transaction_is_examined_at_once() -> None:
+async def test_second_hanging_transaction_on_a_partition_is_found_as_soon_as_the_first_ends() -> None:
     scanner = Scanner()
     scanner.fake.open = {("orders", 0, 7): 12, ("orders", 0, 9): 25}
     await scanner.background()
@@ -157,7 +157,7 @@ async def test_first_transaction_scan_examines_all_partitions_and_later_scans_on
     assert (problem.about.start_offset, problem.effect.held_back, problem.is_at_least) == (35, 5, False)
 
 
-async def test_hanging_transaction_alert_resolves_only_after_a_scan_has_shown_the_topic_clear() -> None:
+async def test_hanging_transaction_alert_resolves_only_after_a_successful_scan_finds_none() -> None:
     scanner = Scanner()
     assert not scanner.has_recovered("orders")
     await scanner.background()

@@ -30,7 +30,7 @@ def test_unread_partitions_summary_has_the_first_partition_and_the_count_of_each
     assert partitions.summarize() == {"refused": (("a", 2), 2), "timed out": (("b", 1), 1)}
 
 
-def test_unread_partition_maps_overlap_only_on_the_same_partition_with_reasons_not_ignored():
+def test_unread_partitions_overlap_only_if_both_have_a_partition_with_an_unignored_error():
     before = unread({("a", 0): "refused", ("a", 1): "no leader"})
     assert unread({("a", 0): "timed out"}).overlaps(before, ignoring=["no leader"])
     for entry in (

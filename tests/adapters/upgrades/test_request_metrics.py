@@ -10,7 +10,7 @@ from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
 
 
-def test_prometheus_samples_count_only_if_they_have_a_version_and_were_served() -> None:
+def test_request_samples_without_a_version_or_with_a_zero_count_are_ignored() -> None:
     text = """\
 kafka_network_requestmetrics_requests_total{request="Produce",version="2"} 5.0
 kafka_network_requestmetrics_requests_total{request="Fetch",version="1"} 0.0

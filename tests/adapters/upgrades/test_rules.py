@@ -113,13 +113,13 @@ def ids(given: UpgradeFacts, target: str = "4.4") -> set[str]:
     return {finding.id for finding in report(given, target).findings}
 
 
-def test_every_upgrade_check_has_a_source_and_a_test_case() -> None:
+def test_every_upgrade_check_cites_a_reference_and_has_a_test_case() -> None:
     assert all(rule.source and rule.effect and rule.fix for rule in RULES)
     assert sorted(rule.id for rule in RULES) == sorted({*BREACHES, *UNCONDITIONAL, "avoid-4.2.0"})
     assert "avoid-4.2.0" in ids(kraft(), "4.2") - ids(kraft(), "4.3")
 
 
-def test_healthy_cluster_has_only_the_unconditional_upgrade_findings() -> None:
+def test_healthy_cluster_gets_only_the_upgrade_findings_that_apply_to_every_cluster() -> None:
     assert ids(zookeeper(snapshot=ClusterSnapshot(topics=TopicMap.of([ORDERS])))) == UNCONDITIONAL
     assert report(zookeeper()).is_ready is report(kraft()).is_ready is True
 
@@ -144,7 +144,7 @@ def test_upgrade_check_detects_each_violated_requirement(rule: str) -> None:
         (kraft(), "3.9", None),
     ],
 )
-def test_first_upgrade_step_follows_from_the_cluster_state(
+def test_upgrade_check_proposes_the_next_step_for_each_cluster_state(
     given: UpgradeFacts, target: str, step: str | None
 ) -> None:
     assert next(iter(report(given, target).steps), None) == step
@@ -202,13 +202,13 @@ def test_upgrade_check_does_not_flag_configs_that_narrowly_meet_the_requirements
     ],
     ids=["unreachable", "different"],
 )
-def test_upgrade_check_considers_every_controller_that_may_lower_min_isr(given: UpgradeFacts) -> None:
+def test_upgrade_check_warns_if_any_controller_may_lower_a_brokers_min_isr(given: UpgradeFacts) -> None:
     finding = report(given).findings[0]
     assert finding.detail == "broker 1 has min.insync.replicas=2, and finalizing may lower it to 1"
     assert finding.fix == "ktui config set --broker-defaults min.insync.replicas=2"
 
 
-def test_upgrade_check_offers_no_min_isr_command_that_would_change_a_broker() -> None:
+def test_upgrade_check_asks_the_user_to_choose_when_brokers_differ_in_min_isr() -> None:
     given = facts(node(1, "3.9", {"min.insync.replicas": "3"}), node(2, "3.9", MIN_ISR_2), node(101))
     assert report(given).findings[0].fix.startswith("Choose one value")
 
@@ -265,7 +265,7 @@ def test_leftover_znode_still_blocks_migration_once_every_broker_has_the_migrati
     assert "migration-znode" in ids(facts(MIGRATING, migration_znode=ZNODE))
 
 
-def test_upgrade_check_sees_a_static_config_value_beneath_a_dynamic_value() -> None:
+def test_upgrade_check_flags_an_invalid_static_config_despite_a_dynamic_override() -> None:
     key = "log.segment.bytes"
     dynamic = configs({key: "67108864"}, ConfigSource.BROKER_DEFAULT)[key]
     config = replace(dynamic, synonyms=(ConfigSynonym(key, "524288 ", ConfigSource.STATIC),))

@@ -45,7 +45,7 @@ def memory(tmp_path: Path) -> WatchStateStore:
     return made
 
 
-def test_three_authentication_attempts_are_shared_across_processes(memory: WatchStateStore) -> None:
+def test_limit_of_three_authentication_attempts_is_shared_across_processes(memory: WatchStateStore) -> None:
     waits = []
     for now in (0, 100, 1_000):
         AuthFailureStore(memory).record_failure(WRONG, "no", 30, now)
@@ -152,7 +152,7 @@ async def test_a_restarted_watcher_keeps_its_authentication_backoff_and_alerts(
 @pytest.mark.parametrize(
     "incomplete", ["security.protocol=SSL", "security.protocol=SASL_PL"], ids=["wrong protocol", "invalid"]
 )
-async def test_a_watcher_that_never_connected_reads_corrected_properties(
+async def test_watcher_that_never_connected_reloads_a_corrected_properties_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, incomplete: str
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)

@@ -41,7 +41,7 @@ def test_health_periods_expire_after_a_day_and_an_ongoing_period_keeps_its_start
 
 
 @pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
-def test_health_history_round_trips_in_a_directory_per_profile(name: str, tmp_path: Path) -> None:
+def test_health_history_is_saved_and_read_back_from_the_profiles_directory(name: str, tmp_path: Path) -> None:
     memory, day = (
         WatchStateStore(name, tmp_path),
         HealthHistory().with_observation(5, HealthState.AMBER, "broker-missing:3", "broker 3"),
@@ -77,7 +77,7 @@ def test_health_history_write_failure_is_reported_until_a_write_succeeds(tmp_pat
     assert memory.failure is None
 
 
-def test_partly_known_health_period_is_kept_unless_shorter_than_a_gap() -> None:
+def test_health_history_omits_brief_periods_of_partly_unknown_health() -> None:
     day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.PARTLY_KNOWN)
     assert day.with_observation(40, HealthState.WELL).stretches == (HealthPeriod(0, 40, HealthState.WELL),)
     day = day.with_observation(100, HealthState.PARTLY_KNOWN).with_observation(130, HealthState.WELL)

@@ -61,7 +61,7 @@ def test_second_outage_fires_an_alert_while_a_broker_is_still_missing() -> None:
     assert downgraded[0].annotations["summary"] == "broker 3 is missing (downgraded to a warning)"
 
 
-def test_a_critical_alert_is_not_downgraded_without_evidence() -> None:
+def test_critical_alert_is_not_downgraded_when_data_is_missing() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(without_broker_3(1), 120)
         assert watcher.show(without_broker_3(1, min_isr=None), 120) == []
@@ -70,7 +70,7 @@ def test_a_critical_alert_is_not_downgraded_without_evidence() -> None:
 
 
 @pytest.mark.parametrize("pattern", ["under-min-isr:test-*", "under-min-isr"])
-def test_ignoring_a_problem_resolves_its_alert_and_clears_the_daily_health_history(pattern: str) -> None:
+def test_ignoring_a_problem_resolves_its_alert_and_records_the_cluster_as_healthy(pattern: str) -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(UNDER_MIN_ISR, 60)
     with ScriptedWatcher(ignore=["under-min-isr:other"], now=watcher.now) as watcher:
@@ -88,7 +88,7 @@ def test_a_day_with_an_unknown_controller_is_not_recorded_as_healthy() -> None:
     assert [one.state for one in read_health_history("prod").stretches] == [HealthState.PARTLY_KNOWN]
 
 
-def test_one_summary_alert_covers_the_groups_beyond_the_first_fifty() -> None:
+def test_stuck_groups_beyond_the_first_fifty_share_one_summary_alert() -> None:
     with ScriptedWatcher() as watcher:
         news = watcher.show(stuck(range(60)), 400)
     assert [one.key for one in news] == [*(f"group-stuck:g{n}" for n in range(50)), "group-stuck:*"]
@@ -115,7 +115,7 @@ def test_a_firing_alert_becomes_critical_although_the_limit_is_reached() -> None
         assert rows(watcher.show(stuck([*range(51), 60]), 60)) == ["firing red group-stuck:g60"]
 
 
-def test_the_summary_alert_is_not_downgraded_while_a_covered_group_is_unknown() -> None:
+def test_summary_alert_is_not_downgraded_while_the_state_of_one_of_its_groups_is_unknown() -> None:
     ambers = stuck(range(50), range(100, 151))
     with ScriptedWatcher() as watcher:
         assert rows(watcher.show(stuck(range(51), range(100, 151)), 400))[-1] == "firing red group-stuck:*"
@@ -123,7 +123,7 @@ def test_the_summary_alert_is_not_downgraded_while_a_covered_group_is_unknown() 
         assert rows(watcher.show(ambers, 100)) == ["resolved red group-stuck:*", "firing amber group-stuck:*"]
 
 
-def test_a_connector_alert_is_not_downgraded_until_its_group_has_been_judged() -> None:
+def test_connector_alert_is_not_downgraded_until_its_groups_lag_status_is_known() -> None:
     """A stuck group turns its connector's alert red, and takes minutes to find again after a restart."""
 
     def sink(severity: Severity, status: LagStatus | None) -> ClusterState:
@@ -141,7 +141,7 @@ def test_a_connector_alert_is_not_downgraded_until_its_group_has_been_judged() -
     assert rows(news) == ["resolved red task-failed:s3", "firing amber task-failed:s3"]
 
 
-async def test_alert_deliveries_do_not_rewrite_the_alert_state_and_survive_a_crash(
+async def test_delivered_alerts_are_journaled_and_not_resent_after_a_crash(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     pager, writes, write = Pager(), list[str](), WatchStateStore.write

@@ -71,7 +71,7 @@ async def test_set_and_removed_configs_are_reported_from_zookeeper(settled: Watc
     assert (event.stamp.happened_at, event.stamp.position) == (node.written_at, node.mzxid)
 
 
-async def test_user_with_only_client_quotas_is_not_a_read_failure(settled: Watched) -> None:
+async def test_empty_user_znode_with_only_per_client_quotas_is_not_a_read_failure(settled: Watched) -> None:
     """In this case Kafka creates the user's znode without data."""
     config(settled.tree, "users/bob/clients/app", {"producer_byte_rate": "1024"}, 9_006)
     config(settled.tree, "topics/orders", {"retention.ms": "7"}, 9_007)

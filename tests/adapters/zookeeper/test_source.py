@@ -103,7 +103,9 @@ async def test_zookeeper_source_reports_a_topic_as_marked_for_deletion_and_then_
     assert not watched.topics["orders"].is_deleting
 
 
-async def test_pending_topic_deletions_in_zookeeper_are_known_exactly_or_not_at_all(watched: Watched) -> None:
+async def test_pending_topic_deletions_are_listed_or_unknown_if_zookeeper_cannot_be_read(
+    watched: Watched,
+) -> None:
     assert await watched.source.pending_deletions() == []
     watched.tree.put("/admin/delete_topics/orders")
     assert await watched.source.pending_deletions() == ["orders"]
@@ -235,7 +237,9 @@ async def test_kraft_controller_in_zookeeper_means_the_cluster_is_migrating(watc
     assert next(event.blocks for event in watched.of(SourceState) if event.what == "authority")
 
 
-async def test_advancing_migration_znode_means_the_cluster_is_migrating(watched: Watched) -> None:
+async def test_advancing_offset_in_the_migration_znode_means_the_cluster_is_migrating(
+    watched: Watched,
+) -> None:
     request_count = watched.session.asked["/migration"]
     watched.tree.put("/migration", {"kraft_metadata_offset": 5, "kraft_controller_id": 3000})
     async with asyncio.timeout(PATIENCE_S):

@@ -53,7 +53,7 @@ def leaders(watched: Watched) -> Collection[int]:
     return [row.leader for topic in watched.topics.values() for row in partitions(topic.table)]
 
 
-async def test_each_znode_tree_has_one_watch_and_an_idle_zookeeper_source_sends_no_requests(
+async def test_idle_zookeeper_source_sends_no_requests_after_setting_its_recursive_watches(
     big: Watched,
 ) -> None:
     request_counts = big.session.asked
@@ -128,7 +128,7 @@ async def test_quickly_recreated_topic_replaces_the_old_topic_in_the_zookeeper_s
     assert big.topics["t000"].id is not None
 
 
-async def test_burst_of_znode_changes_across_a_reconnect_converges(big: Watched) -> None:
+async def test_no_znode_change_is_lost_when_a_reconnect_interrupts_a_burst(big: Watched) -> None:
     session = big.session
     for number in range(TOPICS):
         big.tree.state(f"t{number:03}", 5, 2, [2, 3], epoch=1)
@@ -169,7 +169,7 @@ async def test_topic_deletion_during_a_pending_zookeeper_read_is_not_an_outage(b
     assert set(offline_reports(big, "t000")) == {True}
 
 
-async def test_a_topic_is_not_offline_between_losing_its_deletion_mark_and_disappearing(big: Watched) -> None:
+async def test_leaderless_topic_is_reported_as_being_deleted_until_it_disappears(big: Watched) -> None:
     big.tree.put("/admin/delete_topics/t000")
     await big.until(lambda: big.topics["t000"].is_deleting)
     big.tree.state("t000", 0, -1, [1], epoch=1)

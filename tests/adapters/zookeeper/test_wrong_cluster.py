@@ -7,7 +7,7 @@ from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 
 
-async def test_zookeeper_cluster_id_mismatch_is_reported_as_a_failure_of_all_cluster_data(
+async def test_zookeeper_cluster_id_mismatch_is_reported_with_the_actual_id(
     start: Callable[..., Watched],
 ) -> None:
     watched = start(expected_cluster_id="another")

@@ -131,7 +131,7 @@ async def test_denied_describe_log_dirs_affects_only_disk_usage_and_the_hidden_t
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_describe_log_dirs_denied_after_topics_load_still_affects_the_hidden_topic_check(
+async def test_hidden_topic_check_reports_a_failure_when_describe_log_dirs_is_denied_late(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     ask, counted = LogDirsPoller.poll, asyncio.Event()

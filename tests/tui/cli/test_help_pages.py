@@ -48,7 +48,7 @@ def invocations(line: str) -> list[list[str]]:
     return list(map(shlex.split, found))
 
 
-def test_every_runnable_command_and_no_other_has_its_own_help_examples() -> None:
+def test_help_examples_exist_for_exactly_the_runnable_commands() -> None:
     assert set(EXAMPLES) == {
         path for path, page in PAGES.items() if getattr(page.command, "invoke_without_command", True)
     }
@@ -75,7 +75,7 @@ def test_help_check_detects_a_broken_example(line: str) -> None:
 
 
 @pytest.mark.parametrize("path", PAGES)
-def test_help_has_an_imperative_summary_then_own_options_then_examples(path: str) -> None:
+def test_help_page_shows_an_imperative_summary_then_options_then_examples(path: str) -> None:
     page = PAGES[path]
     summary, text = command_summary(page.command), page.get_help()
     assert summary.split()[0].rstrip(",") in VERBS
@@ -124,7 +124,7 @@ def test_the_man_page_shows_every_example() -> None:
         ("watch {}", "--per-partition", "--each-partition"),
     ],
 )
-def test_command_names_from_earlier_releases_work_like_the_current_names(
+def test_command_names_from_earlier_releases_are_aliases_of_the_current_names(
     line: str, preferred: str, released: str
 ) -> None:
     def parsed(name: str) -> tuple[click.Command, dict[str, Any]]:
@@ -136,7 +136,7 @@ def test_command_names_from_earlier_releases_work_like_the_current_names(
 
 
 @pytest.mark.parametrize("name", ["down", "status"])
-def test_sandbox_creation_options_are_hidden_but_accepted(name: str) -> None:
+def test_other_sandbox_commands_accept_the_options_of_up_but_omit_them_from_help(name: str) -> None:
     text = PAGES[f"sandbox {name}"].get_help()
     assert "--data-dir" in text
     assert "--brokers" not in text

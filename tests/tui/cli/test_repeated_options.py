@@ -92,7 +92,7 @@ def test_every_repeated_option_keeps_both_values_or_is_refused(name: str) -> Non
         "broker may-stop --rack a --rack b",
     ],
 )
-def test_conflicting_option_values_on_the_same_side_of_the_subcommand_are_refused(line: str) -> None:
+def test_option_repeated_with_conflicting_values_is_refused(line: str) -> None:
     with pytest.raises(click.UsageError, match="was specified more than once"):
         parse(line.split())
 

@@ -217,7 +217,7 @@ def test_option_before_a_command_overrides_the_environment(monkeypatch: pytest.M
     assert calls == ["http://r", "http://other"]
 
 
-def test_option_before_a_command_applies_unless_it_is_repeated_after(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_option_after_a_command_overrides_the_same_option_before_it(monkeypatch: pytest.MonkeyPatch) -> None:
     shown: list[dict[str, object]] = []
     monkeypatch.setattr(demo.demo, "callback", lambda **given: shown.append(given))
     command_line().main(["--utc", "--screen", "topics", "demo", "--screen", "brokers"], standalone_mode=False)

@@ -79,7 +79,7 @@ def test_topic_list_takes_five_round_trips(
 @pytest.mark.parametrize(
     ("name", "users", "leaders"), [("audit", [], 1), ("orders", [GROUP], 3)], ids=["unused", "consumed"]
 )
-def test_topic_describe_takes_six_round_trips_with_the_search_for_its_clients(
+def test_topic_describe_takes_six_round_trips_including_the_lookup_of_its_clients(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],

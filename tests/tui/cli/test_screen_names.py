@@ -19,7 +19,7 @@ def test_screen_option_accepts_every_top_level_screen() -> None:
     assert list(SYNONYMS) == [word for screen in TOP_LEVEL for word in screen.words]
 
 
-def test_a_screen_opens_under_the_name_that_the_console_shows() -> None:
+def test_displayed_screen_names_are_accepted_as_the_first_screen_and_in_urls() -> None:
     assert ConsoleSettings("test", first_screen="reassignments").initial_location == Location("moves")
     assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
     assert parse_location("/reassignments") == Location("moves")

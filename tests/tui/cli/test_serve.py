@@ -53,7 +53,7 @@ def test_serve_refuses_a_non_loopback_host_without_allow_remote(arguments: tuple
     assert len(done.stderr.splitlines()) == 1
 
 
-def test_serve_refuses_a_file_that_only_its_own_process_can_read(tmp_path: Path) -> None:
+def test_serve_refuses_a_pipe_as_its_command_config(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe")
     done = run("serve", "-b", "b1:9092", "-c", str(tmp_path / "pipe"))
     assert done.returncode == 2
@@ -128,7 +128,7 @@ def test_serve_refuses_a_textual_serve_version_without_request_check_hooks(
         ConsoleServer("true", host="127.0.0.1").serve()
 
 
-async def test_serve_starts_no_console_without_the_host_check() -> None:
+async def test_serve_forbids_a_websocket_request_that_bypassed_the_host_check() -> None:
     """This holds however a newer textual-serve reaches the handler."""
     server = pytest.importorskip("textual_serve.server")
     from aiohttp import web
@@ -201,7 +201,7 @@ async def test_web_visitor_console_uses_the_same_proxy_and_exposes_no_password()
 
 
 @pytest.mark.thorough
-async def test_web_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) -> None:
+async def test_served_console_never_prompts_for_an_ssh_key_passphrase(tmp_path: Path) -> None:
     """The server's terminal is not prompted either, because it may be unattended."""
     pytest.importorskip("textual_serve")
     if (reason := sshd.skip_reason()) is not None:

@@ -52,7 +52,7 @@ def test_client_properties_supply_the_brokers_only_if_nothing_else_does(
     assert target("-c", "kcat.conf").bootstrap_servers[0].port == 4
 
 
-def test_server_config_gives_each_listener_its_own_security_and_needs_a_flag_for_changes() -> None:
+def test_server_config_uses_each_listeners_security_and_is_read_only_by_default() -> None:
     found = target(*SERVER)
     assert (found.bootstrap_servers, found.bootstrap_controllers[0].port) == (BROKER, 2)
     assert found.security_for_brokers().reread().principal == "User:admin"
@@ -110,7 +110,7 @@ def test_zookeeper_and_controller_addresses_follow_the_migration_phase(
     assert (bool(found.zookeeper), bool(found.bootstrap_controllers)) == expected
 
 
-def test_server_config_omits_zookeeper_kerberos_with_a_notice() -> None:
+def test_server_config_skips_kerberos_for_zookeeper_and_says_so() -> None:
     Path("kafka_server_jaas.conf").write_text("Client { a.Krb5LoginModule required useKeyTab=true; };")
     found = server("zookeeper.connect=[::1]:3")
     assert load_target_zk_config(found).sasl is None
@@ -177,7 +177,7 @@ def test_zookeeper_credentials_that_cannot_be_used_do_not_stop_a_command(
     assert sum("zookeeper-sasl" in note for note in connection_notes(found)) == notes
 
 
-def test_jaas_login_modules_of_one_section_share_their_credentials() -> None:
+def test_plain_authentication_takes_credentials_from_the_scram_module_in_the_same_jaas_section() -> None:
     Path("kafka_server_jaas.conf").write_text(
         f"KafkaServer {{ {MODULES}.scram.ScramLoginModule required username=admin password=secret; "
         f"{MODULES}.plain.PlainLoginModule required user_admin=secret; }};"
@@ -202,7 +202,7 @@ def test_jaas_login_modules_of_one_section_share_their_credentials() -> None:
         ),
     ],
 )
-def test_server_config_errors_give_the_full_key_and_advise_no_edit(
+def test_server_config_error_names_the_property_and_suggests_a_client_file_instead_of_an_edit(
     mechanism: str, setting: str, others: str
 ) -> None:
     setting = f"listener.name.sasl_plaintext.{mechanism}.{setting}"
@@ -214,13 +214,13 @@ def test_server_config_errors_give_the_full_key_and_advise_no_edit(
     assert not any(edit in message for edit in ("Set config.providers", "remove the property"))
 
 
-def test_broker_config_with_a_metrics_reporter_gets_the_server_config_hint() -> None:
+def test_broker_config_passed_as_client_properties_suggests_the_server_config_option() -> None:
     Path("server.properties").write_text("node.id=1\nconfluent.metrics.reporter.security.protocol=SASL_SSL")
     with pytest.raises(ConfigError, match="--server-config"):
         target("-c", "server.properties").security_for_brokers()
 
 
-def test_server_config_error_reports_a_password_generator_as_the_cause() -> None:
+def test_server_config_with_a_keystore_password_generator_is_rejected() -> None:
     with pytest.raises(ConfigError, match=r"ssl\.keystore\.password\.generator: .*-c FILE"):
         server(
             "listeners=SSL://:1 security.inter.broker.protocol=SSL ssl.client.auth=required "

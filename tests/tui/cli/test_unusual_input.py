@@ -115,7 +115,7 @@ def test_produce_reports_why_a_json_line_is_invalid(line: bytes, message: str) -
         JsonLineParser().parse_line(line, 1)
 
 
-def test_produce_writes_suspicious_lines_with_one_warning_of_each_kind(
+def test_produce_warns_once_per_kind_of_missing_or_implausible_json_field(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     parser = build_line_parser(
@@ -155,7 +155,7 @@ async def test_produce_counts_its_lines_on_a_terminal(
     assert capsys.readouterr().err.isspace(), "the line is erased"
 
 
-def test_errors_point_out_a_quoted_version_and_a_no_break_space(tmp_path: Path) -> None:
+def test_file_parse_errors_point_out_a_quoted_version_number_and_a_no_break_space(tmp_path: Path) -> None:
     (file := tmp_path / "plan.json").write_text('{"version": "1", "partitions": []}')
     with pytest.raises(ConfigError, match="Write 1 without quotes"):
         read_reassignment_file(file)

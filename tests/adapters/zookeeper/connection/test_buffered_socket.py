@@ -30,7 +30,7 @@ def test_zookeeper_socket_serves_small_reads_from_one_buffered_read() -> None:
         ahead.close()
 
 
-def test_buffered_zookeeper_frames_are_batched_without_starving_other_sockets() -> None:
+def test_buffered_zookeeper_responses_do_not_starve_other_sockets() -> None:
     ours, theirs = socket.socketpair()
     waiting, asks = socket.socketpair()
     with theirs, waiting, asks:

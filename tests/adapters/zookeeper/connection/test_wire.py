@@ -41,7 +41,7 @@ def test_zookeeper_watch_event_path_is_decoded() -> None:
         decode_watch_path(event[:12], 6)
 
 
-def test_znode_written_at_is_its_mtime_in_seconds() -> None:
+def test_znode_modification_time_is_converted_to_seconds() -> None:
     assert NODES[0].written_at == 1_700_000_000.001
     assert ZNode(b"").written_at is None
 
@@ -76,7 +76,7 @@ def test_zookeeper_get_data_response_is_decoded() -> None:
     assert decode_get_data(got_data(NODES[0])) == NODES[0]
 
 
-def test_znode_children_are_decoded_in_slices() -> None:
+def test_long_list_of_znode_children_can_be_decoded_in_batches() -> None:
     names = [f"topic-{number}" for number in range(25)]
     answer, found, offset = got_names(names), list[str](), 4
     while more := decode_children(answer, offset, 10)[0]:

@@ -126,7 +126,7 @@ def test_older_topic_znode_never_replaces_a_newer_znode(store: TopicStore) -> No
     assert take(store, older).changed == []
 
 
-def test_partition_request_includes_the_topic_znode(store: TopicStore) -> None:
+def test_reading_a_partition_state_also_rereads_its_topic_znode(store: TopicStore) -> None:
     (request,) = store.requests_for_partitions({"orders": {1}, "unknown": {0}})
     assert request.paths() == ["/brokers/topics/orders", "/brokers/topics/orders/partitions/1/state"]
     outcome = store.apply_response(
@@ -135,7 +135,7 @@ def test_partition_request_includes_the_topic_znode(store: TopicStore) -> None:
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
-def test_unrequested_partitions_of_an_expanded_zookeeper_topic_are_reported_as_missing(
+def test_partitions_discovered_in_an_expanded_topic_are_marked_as_still_to_be_read(
     store: TopicStore,
 ) -> None:
     (request,) = store.requests_for_partitions({"orders": {0}})
@@ -195,7 +195,7 @@ def test_topic_without_a_znode_is_reported_as_vanished(store: TopicStore) -> Non
     assert outcome.changed == []
 
 
-def test_zookeeper_topic_store_compares_topic_lists_and_ignores_late_responses_for_removed_topics(
+def test_zookeeper_topic_store_ignores_late_responses_for_removed_topics(
     store: TopicStore,
 ) -> None:
     store.add("single", topic([[3]]))

@@ -200,7 +200,7 @@ def test_if_exists_and_if_not_exists_succeed_without_a_change(admin: FakeAdmin, 
     assert (admin.sent, admin.link.changes) == ([], [])
 
 
-def test_if_exists_flag_hides_no_other_error_and_skips_no_other_topic(admin: FakeAdmin) -> None:
+def test_if_exists_skips_only_missing_topics_and_still_reports_other_errors(admin: FakeAdmin) -> None:
     assert run("topic alter orders --partitions 1 --if-exists") == 1
     assert run("topic delete missing orders --confirm missing --confirm orders --if-exists") == 0
     assert asyncio.run(admin.topic("orders")) is None

@@ -117,7 +117,7 @@ via = "socks5://me:hunter2@gate:1080"
 """
 
 
-def test_doctor_lists_a_profiles_guards_and_warns_about_a_narrow_pattern() -> None:
+def test_doctor_lists_safety_guards_and_warns_about_a_narrow_protected_topic_pattern() -> None:
     rules = (MaskRule("users", ".name"), MaskRule("users", ".mail"))
     target = ConnectionConfig(
         name="a", environment="Prod", protected_topics=("audit*", "payments.*"), mask_rules=rules

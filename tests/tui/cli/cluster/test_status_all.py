@@ -125,7 +125,7 @@ def test_unhealthy_cluster_is_listed_first_and_sets_the_exit_code(tmp_path: Path
     assert "nearly full" in first
 
 
-def test_a_cluster_with_unreachable_advertised_addresses_is_not_reachable(tmp_path: Path) -> None:
+def test_cluster_with_unreachable_advertised_addresses_is_listed_as_unknown(tmp_path: Path) -> None:
     address = closed_port()
     ports = dict.fromkeys((1, 2, 3), int(address.rpartition(":")[2]))
     with Foreign(NOTHING_OPTIONAL, elsewhere=ports) as server:

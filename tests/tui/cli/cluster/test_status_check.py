@@ -44,7 +44,7 @@ def report_for(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
         pytest.param(without_broker_3((1, 3), BrokerState.FENCED), "", 1, id="fenced broker stops writes"),
     ],
 )
-def test_status_check_fails_only_for_listed_problems(
+def test_status_exits_nonzero_exactly_when_it_lists_a_problem(
     snapshot: ClusterSnapshot, ignore: str, code: int, is_strict: bool
 ) -> None:
     check = report_for(snapshot, ignore)

@@ -65,7 +65,7 @@ def test_status_headline_without_problems_lists_what_is_unknown() -> None:
     assert late[0] == "No problems found in the available data; unknown: data that timed out"
 
 
-def test_status_counts_the_problems_that_it_has_no_room_to_list() -> None:
+def test_truncated_status_problem_list_says_how_many_were_omitted() -> None:
     offline = [partition(0, (1, 2, 3), (1, 2), leader=-1)]
     lines = lines_of(kraft([topic(f"t{number:02}", offline) for number in range(30)]), limit=20)
     assert lines[0] == "30 problems, worst first"

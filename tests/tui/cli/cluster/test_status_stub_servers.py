@@ -38,7 +38,7 @@ async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tupl
     return code, document, capsys.readouterr().out
 
 
-async def test_status_reports_a_broker_that_refuses_connections_as_missing_before_the_cluster_does(
+async def test_broker_that_refuses_connections_is_reported_missing_while_still_in_the_metadata(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with refusing(INVALID_REQUEST, elsewhere={2: closed_port}) as server:

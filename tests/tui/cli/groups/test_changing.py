@@ -61,7 +61,7 @@ def test_offset_reset_accepts_zero_as_a_target(given: dict[str, object]) -> None
     assert not has_reset_target(NO_TARGET)
 
 
-def test_offset_reset_requires_exactly_one_target(tmp_path: Path) -> None:
+def test_offset_reset_requires_exactly_one_option_for_the_new_offsets(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("orders,0,1\n")
     for given in ({}, {"to_offset": 0, "to_latest": True}, {"from_file": str(file), "to_offset": 0}):

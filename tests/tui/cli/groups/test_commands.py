@@ -83,7 +83,7 @@ async def test_group_list_prints_one_line_per_group(capsys: pytest.CaptureFixtur
     ]
 
 
-async def test_group_list_json_includes_lag_and_faults(
+async def test_group_list_json_includes_lag_and_read_failures(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))

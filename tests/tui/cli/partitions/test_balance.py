@@ -154,7 +154,7 @@ def test_balance_does_not_report_an_unknown_size_as_zero(cluster: UnevenCluster,
     assert capsys.readouterr().out.endswith("1 partition of 1 topic, size unknown.\n")
 
 
-def test_throttled_and_audited_balance_leaves_nothing_for_a_second_run(
+def test_executed_balance_evens_out_replicas_so_a_second_run_moves_nothing(
     cluster: UnevenCluster, capsys: Capture
 ) -> None:
     rates: set[str] = set()
@@ -202,7 +202,7 @@ def test_an_unfinished_balance_blocks_a_new_one_and_can_be_resumed(
 
 
 @pytest.mark.parametrize("flag", ["--resume", "--cancel"])
-def test_safety_guards_apply_to_an_unfinished_balance(cluster: UnevenCluster, flag: str) -> None:
+def test_read_only_mode_refuses_changes_to_an_unfinished_balance(cluster: UnevenCluster, flag: str) -> None:
     interrupt_a_balance(cluster)
     assert run(flag, "--read-only") == 3
     assert cluster.audit()[-1]["phase"] == "refused"

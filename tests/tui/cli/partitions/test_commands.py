@@ -62,7 +62,7 @@ async def test_reassignment_cancel_skips_partitions_that_are_not_being_reassigne
 
 
 @pytest.mark.parametrize("named", [("orders", "orders:1"), ("orders:1", "orders")])
-async def test_whole_topic_argument_takes_precedence_over_its_partitions(
+async def test_cancel_covers_the_whole_topic_when_both_it_and_a_partition_are_named(
     cluster: InMemoryCluster, named: tuple[str, ...]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}

@@ -24,7 +24,7 @@ def test_demo_incident_begins_a_few_seconds_after_startup() -> None:
     assert any(trouble.startswith("broker 2") for trouble in problem_keys(player.snapshot))
 
 
-async def test_demo_hint_tracks_the_incident_and_its_keys_open_the_problem() -> None:
+async def test_demo_hint_names_the_key_to_press_at_each_stage_of_the_incident() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         assert player is not None
@@ -84,7 +84,7 @@ async def test_demo_suggests_a_filter_that_fits_the_topic() -> None:
         await ui.until(lambda: "/shop/" in ui.text and "laptop" not in ui.text)
 
 
-async def test_demo_file_has_no_records_in_an_ordinary_replay() -> None:
+async def test_tail_is_unavailable_when_the_demo_file_is_opened_as_an_ordinary_replay() -> None:
     async with replay(DEMO) as ui:
         await ui.command("tail payments")
         await ui.until(lambda: "Not available in a replay" in ui.text)

@@ -32,7 +32,7 @@ def test_directory_replay_prints_group_and_connector_problems(
     assert "warehouse" in done.stdout
 
 
-def test_recording_keep_option_is_refused_for_a_single_file(tmp_path: Path) -> None:
+def test_record_keep_option_requires_a_directory(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", "127.0.0.1:1")
     assert (done.returncode != 0, list(tmp_path.iterdir())) == (True, [])
     assert "--keep requires a directory" in done.stderr

@@ -89,7 +89,7 @@ def test_replay_reports_a_time_outside_the_recording(path: Path) -> None:
     assert ", showing 2023-11-14T22:13:21+00:00\n" in done.stdout
 
 
-def test_replay_of_a_metadata_log_directory_suggests_the_option(tmp_path: Path) -> None:
+def test_replay_of_a_metadata_log_directory_suggests_the_metadata_log_option(tmp_path: Path) -> None:
     for folder in (tmp_path, tmp_path / "__cluster_metadata-0"):
         folder.mkdir(exist_ok=True)
     for folder in (tmp_path, tmp_path / "__cluster_metadata-0"):

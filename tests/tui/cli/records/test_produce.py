@@ -87,7 +87,7 @@ async def test_produce_line_numbers_include_skipped_lines() -> None:
     assert [r.number async for r in records if r is not None] == [2, 4]
 
 
-async def test_produce_handles_a_signal_before_the_truncated_last_input_line() -> None:
+async def test_interrupted_produce_discards_a_truncated_last_input_line() -> None:
     loop, chunks, seen = asyncio.get_running_loop(), [b"whole\ntrunc"], []
 
     def read(_: int) -> bytes:

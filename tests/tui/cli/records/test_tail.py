@@ -60,7 +60,7 @@ def test_tail_echoes_each_given_time_with_its_zone() -> None:
     assert list(time_range_notes(spec(start="-5"))) == []
 
 
-def test_tail_options_are_mapped_to_the_read_specification() -> None:
+def test_tail_options_set_the_start_position_filter_and_limits() -> None:
     given = spec(
         key="5",
         key_format="int32",

@@ -67,7 +67,7 @@ def test_omitted_sandbox_options_keep_their_previous_values() -> None:
     assert dict(build_sandbox_spec(SandboxOptions(properties=("d=e = f",))).properties) == {"d": "e = f"}
 
 
-def test_sandbox_kafka_version_is_remembered_and_implies_the_mode() -> None:
+def test_sandbox_kafka_version_is_remembered_and_selects_kraft_or_zookeeper() -> None:
     assert (
         build_sandbox_spec(SandboxOptions(kafka_version="2.4")).mode,
         build_sandbox_spec(SandboxOptions(kafka_version="3.6")).mode,
@@ -105,7 +105,7 @@ def test_running_sandbox_is_selected_by_default() -> None:
     assert find_sandbox_with_node(SandboxOptions(), "broker-1", quiet).status().mode is SandboxMode.ZOOKEEPER
 
 
-def test_node_name_in_both_sandboxes_requires_a_mode() -> None:
+def test_mode_option_is_required_when_both_sandboxes_have_the_named_node() -> None:
     save_sandbox(SandboxMode.KRAFT, running=True)
     save_sandbox(SandboxMode.ZOOKEEPER, running=True)
     with pytest.raises(click.UsageError, match="--mode kraft or --mode zookeeper"):
@@ -119,7 +119,7 @@ def test_node_name_in_both_sandboxes_requires_a_mode() -> None:
     )
 
 
-def test_sandbox_status_down_and_fault_handle_a_missing_sandbox() -> None:
+def test_without_a_sandbox_status_and_down_succeed_but_fault_suggests_starting_one() -> None:
     runner = CliRunner()
     status = runner.invoke(sandbox, ["status"])
     assert (status.exit_code, "No sandbox found" in status.stdout) == (0, True)

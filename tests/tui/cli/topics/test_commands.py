@@ -39,7 +39,7 @@ __all__ = ["stage"]
 ROOT = Path(__file__).resolve().parents[4]
 
 
-async def test_topic_list_json_has_topics_and_faults(
+async def test_topic_list_json_has_topics_and_read_failures(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await list_topics(stage.target, TopicListOptions(as_json=True)) == 0
@@ -69,7 +69,7 @@ async def test_topic_list_json_has_topics_and_faults(
     ]
 
 
-async def test_topic_list_prints_a_table_and_faults_on_standard_error(
+async def test_topic_list_prints_a_table_to_stdout_and_read_failures_to_stderr(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await list_topics(stage.target, TopicListOptions(exclude_internal=True)) == 0
@@ -130,7 +130,7 @@ async def fake_details(pool: object, topics: list[Topic], *, timeout_s: float) -
     return [details] * len(topics)
 
 
-async def test_topic_describe_json_has_partitions_configs_and_faults(
+async def test_topic_describe_json_has_partitions_configs_and_read_failures(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
@@ -303,7 +303,7 @@ async def test_failed_topic_deletion_lists_the_topics_not_attempted(
 
 
 @pytest.mark.parametrize("confirmed", [[], ["a"], ["a", "x"], ["a", "B"]])
-async def test_topic_delete_without_a_terminal_refuses_all_unless_all_are_confirmed(
+async def test_topic_delete_without_a_terminal_deletes_nothing_unless_every_topic_is_confirmed(
     two: Stage, confirmed: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sys, "stdin", io.StringIO(""))

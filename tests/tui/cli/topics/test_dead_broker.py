@@ -46,7 +46,7 @@ async def test_topic_list_and_describe_report_the_same_offline_partitions_as_sta
     assert described["partitions"][index]["offline_replicas"] == [2]
 
 
-async def test_topic_list_warns_that_the_metadata_is_frozen(
+async def test_topic_list_warns_of_frozen_metadata_when_there_is_no_controller(
     target: ConnectionConfig, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     read = OpenCluster.snapshot
@@ -59,7 +59,7 @@ async def test_topic_list_warns_that_the_metadata_is_frozen(
     assert "metadata is frozen" in capsys.readouterr().err
 
 
-async def test_topic_list_of_a_healthy_cluster_waits_for_no_further_check(
+async def test_topic_list_of_a_healthy_cluster_skips_the_broker_reachability_check(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delattr(OpenCluster, "with_reachability")

@@ -55,7 +55,7 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Cap
     return run
 
 
-def test_topic_keys_options_match_the_key_sampler() -> None:
+def test_topic_keys_option_limits_equal_the_key_samplers_constants() -> None:
     """The command does not import these values, because every topic command would then load the record modules."""
     options = {option.name: option for option in commands.show_keys.params}
     assert isinstance(top := options["top"].type, click.IntRange)

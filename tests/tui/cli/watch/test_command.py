@@ -161,7 +161,7 @@ async def test_a_test_alert_goes_once_to_each_receiver(
     assert [one["error"] for one in reported] == ["connection refused", "it exited with status 1"]
 
 
-def test_watch_reports_and_survives_a_dead_cluster_and_a_password_prompt(tmp_path: Path) -> None:
+def test_watch_keeps_running_when_a_cluster_is_unreachable_or_needs_a_password_prompt(tmp_path: Path) -> None:
     at = f'bootstrap_servers = ["{closed_port()}"]'
     login = '{ "security.protocol" = "SASL_SSL", "sasl.username" = "u", "sasl.password" = { prompt = true } }'
     with WatchProcess(
