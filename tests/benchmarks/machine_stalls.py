@@ -27,7 +27,7 @@ class MachineStalls:
     def __enter__(self) -> Self:
         self._watchers = [
             subprocess.Popen([sys.executable, __file__, str(core)], stdout=subprocess.PIPE, text=True)
-            for core in _processors()
+            for core in _cpus()
         ]
         self._stalls: list[Stall] = []
         return self
@@ -38,7 +38,7 @@ class MachineStalls:
         for watcher in self._watchers:
             watcher.terminate()
         self._stalls = joined(
-            stall for watcher in self._watchers for stall in _told(watcher.communicate()[0])
+            stall for watcher in self._watchers for stall in _parse_stalls(watcher.communicate()[0])
         )
 
     def overlaps(self, start: float, end: float) -> bool:
@@ -58,14 +58,14 @@ def joined(stalls: Iterable[Stall]) -> list[Stall]:
     return apart
 
 
-def _told(output: str) -> Iterable[Stall]:
+def _parse_stalls(output: str) -> Iterable[Stall]:
     whole = output[: output.rfind("\n") + 1]  # The probe may be killed in the middle of a line.
     for line in whole.splitlines():
         start, _, end = line.partition(" ")
         yield float(start), float(end)
 
 
-def _processors() -> Iterable[int]:
+def _cpus() -> Iterable[int]:
     return os.sched_getaffinity(0) if sys.platform == "linux" else (0,)
 
 

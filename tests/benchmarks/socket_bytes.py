@@ -23,7 +23,7 @@ class SocketBytes:
         self._pid = str(pid)
         self._known: dict[tuple[str, str], dict[str, int]] = {}
         self._over = threading.Event()
-        self._thread = threading.Thread(target=self._look_on, daemon=True)
+        self._thread = threading.Thread(target=self._keep_sampling, daemon=True)
 
     def __enter__(self) -> Self:
         self._thread.start()
@@ -37,7 +37,7 @@ class SocketBytes:
 
     def moved(self) -> int:
         """Return the bytes sent and received so far."""
-        self._look()
+        self._sample()
         return sum(count for counts in list(self._known.values()) for count in counts.values())
 
     def rate(self, seconds: float) -> float:
@@ -46,11 +46,11 @@ class SocketBytes:
         time.sleep(seconds)
         return (self.moved() - before) / (time.monotonic() - start)
 
-    def _look_on(self) -> None:
+    def _keep_sampling(self) -> None:
         while not self._over.wait(LOOK_S):
-            self._look()
+            self._sample()
 
-    def _look(self) -> None:
+    def _sample(self) -> None:
         assert SS is not None
         output = subprocess.run([SS, "-tinpOH"], capture_output=True, text=True, check=True).stdout
         for line in output.splitlines():

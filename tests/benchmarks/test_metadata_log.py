@@ -215,11 +215,11 @@ def test_fencing_event_precedes_the_partition_events_it_caused(big: Big, report:
     """The controller writes the fencing record seconds after the changes to the broker's partitions."""
     with LineReader(ktui("events", "--json", *big.arguments[:-2])) as reader:
 
-        def tells() -> bool:
+        def reports_events() -> bool:
             big.cluster.create_topic(f"probe-{time.monotonic_ns()}", 1)
             return becomes_true(lambda: reader.documents, 2.0)
 
-        wait_until(tells, 120, "it tells of a topic")
+        wait_until(reports_events, 120, "it tells of a topic")
         start = len(reader.documents)
         share = 0.9 * 3 * big.cluster.partitions / 30
         with _silent(big.cluster, FENCED_FOR_EVENTS):

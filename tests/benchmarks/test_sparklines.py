@@ -54,13 +54,13 @@ def opened() -> tuple[Terminal, float, float]:
     """Open the first chart, and return the terminal and the wall and CPU seconds from the key."""
     terminal = sparking(1)
     terminal.wait_quiet(0.3)
-    before = processor_s(terminal)
+    before = cpu_seconds(terminal)
     pressed_at = terminal.press("c")
     took = terminal.wait_for(AXIS, since=pressed_at)
-    return terminal, took, processor_s(terminal) - before
+    return terminal, took, cpu_seconds(terminal) - before
 
 
-def processor_s(terminal: Terminal) -> float:
+def cpu_seconds(terminal: Terminal) -> float:
     times = psutil.Process(terminal.pid).cpu_times()
     return float(times.user + times.system)
 

@@ -42,9 +42,9 @@ class FakeGroupCluster(KnownBrokers):
 
     def link(
         self, node: int | Address, _lane: Lane, *, timeout_s: float, is_urgent: bool = False
-    ) -> MadeUpBroker:
+    ) -> FakeGroupBroker:
         assert isinstance(node, int)
-        return MadeUpBroker(self, node)
+        return FakeGroupBroker(self, node)
 
     def written(self, topic: str) -> int:
         passed = time.monotonic() - self._began
@@ -87,7 +87,7 @@ class FakeGroupCluster(KnownBrokers):
         return {"name": asked.name, "partitions": rows}
 
 
-class MadeUpBroker:
+class FakeGroupBroker:
     def __init__(self, cluster: FakeGroupCluster, broker: int) -> None:
         self._cluster = cluster
         self._broker = broker

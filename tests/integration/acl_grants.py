@@ -33,7 +33,7 @@ _ALL: Final = AclBindingFilter(
 WITHIN_S: Final = 20.0
 
 
-class Rights:
+class GuestPermissions:
     """The guest's permissions on the cluster and on every topic, group and transactional ID."""
 
     def __init__(self, servers: str) -> None:

@@ -40,18 +40,18 @@ class FaultyGroups:
 
     def stuck(self, kind: Kind = READER) -> ExpectedProblems:
         """Create a group that is stuck at one record."""
-        name, heal = self._stands_at(kind, 7)
+        name, heal = self._stuck_at(kind, 7)
         return ExpectedProblems((f"red group-stuck:{name}",), time.time(), heal, {"records": 13})
 
     def losing(self) -> ExpectedProblems:
         """Create a stopped group whose unread records are deleted by retention."""
-        name, heal = self._stands_at(READER, 7)
+        name, heal = self._stuck_at(READER, 7)
         since = time.time()
         for done in self._admin.delete_records([TopicPartition(name, 1, 12)]).values():
             done.result(SERVER_PATIENCE_S)
         return ExpectedProblems((f"red group-stuck:{name}", f"red group-losing-records:{name}"), since, heal)
 
-    def _stands_at(self, kind: Kind, offset: int) -> tuple[str, Callable[[], None]]:
+    def _stuck_at(self, kind: Kind, offset: int) -> tuple[str, Callable[[], None]]:
         groups = self._groups
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})

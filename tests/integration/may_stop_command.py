@@ -19,7 +19,7 @@ PATIENT: Final = {
 """Longer timeouts. With the sandbox's defaults, a busy machine loses healthy replicas, brokers and elections."""
 
 
-def told(real: Real, *words: str) -> Mapping[int, Any]:
+def stop_verdicts(real: Real, *words: str) -> Mapping[int, Any]:
     """Run the command, and return its verdict for each node."""
     ran = real.ktui("broker", "may-stop", "--json", *words)
     assert ran.stdout, ran.stderr

@@ -138,8 +138,8 @@ class Real:
         }
 
     def wait_for_replicas(self, topic: str, replicas: Mapping[int, set[int]]) -> None:
-        def is_so() -> bool:
+        def is_met() -> bool:
             seen = self.client.topic(topic)
             return {index: set(one.replicas) for index, one in seen.items()} == dict(replicas)
 
-        wait_until(is_so, WITHIN_S, f"{topic} is on {replicas}")
+        wait_until(is_met, WITHIN_S, f"{topic} is on {replicas}")

@@ -113,7 +113,9 @@ def fill(port: int) -> None:
     writer.close()
 
 
-async def told(server: Server, config: str, *, tls: bool = False, wants: str | None = None) -> ObservedSource:
+async def run_source(
+    server: Server, config: str, *, tls: bool = False, wants: str | None = None
+) -> ObservedSource:
     """Run a source with these settings until it has loaded everything, or reports a fault with the wanted text."""
     observed = ObservedSource(f"{HOST}:{server.tls_port if tls else server.port}")
     ensemble = parse_ensemble(f"localhost:{server.tls_port if tls else server.port}", "-z")

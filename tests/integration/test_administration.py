@@ -255,12 +255,12 @@ async def test_planned_topic_changes_are_refused_after_the_topic_is_recreated(re
         before = await operator.admin.topic("anew")
         await asyncio.to_thread(real.client.delete, "anew")
 
-        def made_anew() -> bool:
+        def try_recreate() -> bool:
             with contextlib.suppress(Exception):
                 real.client.create("anew", 2)
             return len(real.client.topic("anew")) == 2
 
-        await asyncio.to_thread(wait_until, made_anew, WITHIN_S, "made anew")
+        await asyncio.to_thread(wait_until, try_recreate, WITHIN_S, "made anew")
         assert before is not None
         await wait_for_new_topic_id(operator, "anew", before.id)
         for plan in plans:

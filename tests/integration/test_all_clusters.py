@@ -37,13 +37,13 @@ ROW: Final = re.compile(r"^[▌ ]([✕▲?○●]) (\S+) ")
 def listed(*rows: str) -> Callable[[list[str]], bool]:
     """Return a check that the list starts with these symbols and names, in this order."""
 
-    def is_so(lines: list[str]) -> bool:
+    def is_met(lines: list[str]) -> bool:
         return [" ".join(found.groups()) for line in lines if (found := ROW.match(line))][
             : len(rows)
         ] == list(rows)
 
-    is_so.__name__ = ", ".join(rows)
-    return is_so
+    is_met.__name__ = ", ".join(rows)
+    return is_met
 
 
 @pytest.mark.kraft

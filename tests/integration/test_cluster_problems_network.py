@@ -72,7 +72,7 @@ def test_unreachable_brokers_are_reported_as_not_responding(
     silent = ("amber broker-not-responding:2", "amber broker-not-responding:3")
     watcher.wait("both are not responding", *silent)
     watcher.check_late_console(*silent, not_known=cut)
-    assert cut <= {*watcher.told()["not_known"]}
+    assert cut <= {*watcher.status_document()["not_known"]}
     for broker in (2, 3):
         doors[broker].send_signal(signal.SIGCONT)
     watcher.wait_for("they are reached again", lambda view: view.is_healthy)

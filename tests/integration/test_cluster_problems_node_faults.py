@@ -194,7 +194,7 @@ def test_quorum_voter_with_a_new_disk_is_reported_as_needing_replacement(
             "it no longer votes",
             lambda view: [each.next for each in view.counted_problems] == [SuggestedAction.REPLACE_VOTER],
         )
-        quorum = watcher.told()["quorum"]
+        quorum = watcher.status_document()["quorum"]
         replicas = (*quorum["voters"], *quorum["observers"])
         assert [each["directory_id"] for each in replicas if each["id"] == 3] == [old, new]
         remove = f"ktui quorum remove 3 --directory-id {old}"

@@ -221,11 +221,11 @@ def change_topics(hands: KeyCounter, real: Real) -> None:
 def is_busiest(topic: str) -> Callable[[list[str]], bool]:
     """Return a check that the topic heads the list of busiest topics."""
 
-    def look(lines: list[str]) -> bool:
+    def is_first(lines: list[str]) -> bool:
         heading = next((at for at, line in enumerate(lines) if "Busiest topics" in line), -2)
         return lines[heading + 1].lstrip("│ ").startswith(topic)
 
-    return look
+    return is_first
 
 
 @contextmanager

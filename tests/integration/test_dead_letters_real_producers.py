@@ -19,7 +19,7 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.tui.actions.permissions import READ_TOPIC, RequiredPermission
-from tests.integration.acl_grants import PRINCIPAL, Rights
+from tests.integration.acl_grants import PRINCIPAL, GuestPermissions
 from tests.integration.connect_worker import WithConnect
 from tests.integration.group_protocol import id_of, port
 from tests.integration.real import Real
@@ -174,7 +174,7 @@ def test_dlq_redrive_plan_warns_without_permission_on_the_transactional_id(secur
             for n in range(60)
         ),
     )
-    Rights(servers).set((READ_TOPIC, RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)))
+    GuestPermissions(servers).set((READ_TOPIC, RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)))
 
     def as_guest(*words: str) -> dict[str, Any]:
         ran = secured.ktui(

@@ -30,12 +30,12 @@ def watching(cluster: Sandbox, client: AdminClient, *more: str) -> Iterator[Line
     extra = ("-z", cluster.zookeeper, *more) if cluster.zookeeper else more
     with LineReader(ktui("events", "--json", "-b", cluster.bootstrap_servers, *extra)) as reader:
 
-        def tells() -> bool:
+        def reports_events() -> bool:
             assert reader.process.poll() is None, "the command ended"
             create(client, f"probe-{uuid.uuid4().hex[:8]}", 1)
             return becomes_true(lambda: reader.documents, 2.0)
 
-        wait_until(tells, WITHIN_S, "it tells of a topic")
+        wait_until(reports_events, WITHIN_S, "it tells of a topic")
         yield reader
 
 

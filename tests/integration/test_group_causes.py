@@ -51,7 +51,7 @@ async def inspected(
         room = asyncio.Semaphore(CONCURRENT_INSPECTIONS)
         found: dict[str, GroupFacts] = {}
 
-        async def look(name: str) -> None:
+        async def inspect_group(name: str) -> None:
             async with room:
                 await asyncio.sleep(ready_at.get(name, 0.0) - time.monotonic())
                 facts = await GroupInspection(
@@ -60,7 +60,7 @@ async def inspected(
                 if not is_left_out(name):
                     found[name] = facts
 
-        await asyncio.gather(*map(look, groups))
+        await asyncio.gather(*map(inspect_group, groups))
     return found
 
 

@@ -45,13 +45,13 @@ class Console:
         return {f"{each.severity} {each.key}": each for each in self._live.feed.picture.problems.problems}
 
     def wait(self, what: str, fact: Callable[[Mapping[str, Problem]], bool]) -> Mapping[str, Problem]:
-        def is_so(_: object) -> bool:
+        def is_met(_: object) -> bool:
             rows = self.rows
             self.said |= rows
             return fact(rows)
 
         try:
-            self._live.wait(is_so, 2 * SERVER_PATIENCE_S)
+            self._live.wait(is_met, 2 * SERVER_PATIENCE_S)
         except AssertionError:
             raise AssertionError(f"{what}: {[*self.rows]}") from None
         return self.rows

@@ -72,7 +72,7 @@ def feed(cluster: Sandbox, hurried: None) -> Feed:
 
 
 @pytest.fixture
-def picture(feed: Feed) -> Iterator[Callable[[], ClusterState]]:
+def latest_state(feed: Feed) -> Iterator[Callable[[], ClusterState]]:
     """Run the feed, and yield a function that returns its latest state."""
     states = [ClusterState()]
     feed.start(states.append)
@@ -92,7 +92,7 @@ def commit(servers: str, name: str, *offsets: int) -> None:
 
 @pytest.mark.matrix
 def test_group_whose_consumers_are_gone_is_reported_as_critical(
-    cluster: Sandbox, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
+    cluster: Sandbox, latest_state: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for module in (health, problems):
         monkeypatch.setattr(module, "FAR_BEHIND_S", QUICK_S)
@@ -102,11 +102,11 @@ def test_group_whose_consumers_are_gone_is_reported_as_critical(
         leave = groups.join(KINDS[0], name)
 
         def is_read() -> bool:
-            detail = picture().groups.details.get(name)
+            detail = latest_state().groups.details.get(name)
             return detail is not None and detail.manned_at is not None and detail.lag is not None
 
         def is_critical() -> bool:
-            problem = picture().problems.by_key.get(f"group-behind:{name}")
+            problem = latest_state().problems.by_key.get(f"group-behind:{name}")
             return problem is not None and (problem.severity, problem.effect.members) == (Severity.RED, 0)
 
         wait_until(is_read, SERVER_PATIENCE_S, "it is seen with a member")
@@ -118,7 +118,7 @@ def test_group_whose_consumers_are_gone_is_reported_as_critical(
 
 @pytest.mark.matrix
 def test_time_lag_of_future_dated_records_counts_from_when_they_were_first_seen(
-    cluster: Sandbox, picture: Callable[[], ClusterState]
+    cluster: Sandbox, latest_state: Callable[[], ClusterState]
 ) -> None:
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()
@@ -130,17 +130,17 @@ def test_time_lag_of_future_dated_records_counts_from_when_they_were_first_seen(
         commit(cluster.bootstrap_servers, name, 1)
 
         def has_age() -> bool:
-            detail = picture().groups.details.get(name)
+            detail = latest_state().groups.details.get(name)
             return detail is not None and detail.behind_s is not None
 
         wait_until(has_age, SERVER_PATIENCE_S, "the time lag is known")
-        detail = picture().groups.details[name]
+        detail = latest_state().groups.details[name]
         assert (detail.lag, detail.status, detail.is_behind_at_least) == (3, LagStatus.STOPPED, True)
 
 
 @pytest.mark.matrix
 def test_group_that_commits_one_offset_too_low_is_reported_as_off_by_one(
-    cluster: Sandbox, feed: Feed, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
+    cluster: Sandbox, feed: Feed, latest_state: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(lag, "REFETCH_INTERVAL_S", QUICK_S)
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
@@ -151,13 +151,15 @@ def test_group_that_commits_one_offset_too_low_is_reported_as_off_by_one(
         feed.look_at_groups(GroupInterest(has_list=True, groups=frozenset({name})))
 
         def is_watched() -> bool:
-            detail = picture().groups.details.get(name)
+            detail = latest_state().groups.details.get(name)
             return detail is not None and detail.lag == 6
 
         wait_until(is_watched, SERVER_PATIENCE_S, "it is watched")
         commit(cluster.bootstrap_servers, name, 4, 4)
         wait_until(
-            lambda: f"group-off-by-one:{name}" in picture().problems.by_key, SERVER_PATIENCE_S, "it is noted"
+            lambda: f"group-off-by-one:{name}" in latest_state().problems.by_key,
+            SERVER_PATIENCE_S,
+            "it is noted",
         )
-        detail = picture().groups.details[name]
+        detail = latest_state().groups.details[name]
         assert (detail.lag, detail.status) == (2, LagStatus.OK)

@@ -19,7 +19,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.tui.actions.permissions import READ_ACCESS, RequiredPermission
 from tests.benchmarks.peers.tools import kafka_tools
-from tests.integration.acl_grants import Rights
+from tests.integration.acl_grants import GuestPermissions
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.integration.single_node import single_node
@@ -232,7 +232,7 @@ def guarded(real: Real) -> None:
 def test_each_share_and_streams_group_command_needs_exactly_its_documented_acls(
     server: Secured, what: str, command: str
 ) -> None:
-    needs, acls = documented_permissions(what), Rights(server.at(PLAINTEXT))
+    needs, acls = documented_permissions(what), GuestPermissions(server.at(PLAINTEXT))
     assert needs
     for missing in needs:
         acls.set(needs - {missing})

@@ -87,7 +87,7 @@ def changed(cut: Cut) -> set[str]:
         "partitions": len(kept) == 4,
         "config": bool(kept) and cut.witness.settings(cut.kept) != {},
     }
-    return {name for name, is_so in seen.items() if is_so}
+    return {name for name, is_met in seen.items() if is_met}
 
 
 def run(cut: Cut, words: str) -> subprocess.CompletedProcess[str]:

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from tests.integration.may_stop_command import named, told
+from tests.integration.may_stop_command import named, stop_verdicts
 from tests.integration.real import Real
 
 pytestmark = pytest.mark.integration
@@ -28,13 +28,13 @@ def real(healed: Sandbox, tmp_path: Path) -> Iterator[Real]:
 
 
 def test_safe_to_stop_check_takes_a_broker_that_has_just_died_into_account(real: Real) -> None:
-    node = told(real, "1")[1]
+    node = stop_verdicts(real, "1")[1]
     assert node["may_stop"], node
     assert {"stop-one-0"} <= named(node, "offline")
     assert {"stop-two-0"} <= named(node, "refuses-writes")
     assert "stop-three-0" not in named(node, "offline", "refuses-writes")
     real.cluster.inject_fault(FaultAction.KILL, "broker-3")
-    node = told(real, "1")[1]
+    node = stop_verdicts(real, "1")[1]
     assert not node["may_stop"]
     assert {"stop-three-0", "stop-two-0"} <= named(node, "refuses-writes")
     assert real.ktui("broker", "may-stop", "1").returncode == 1

@@ -13,7 +13,7 @@ from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-def
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, named, told
+from tests.integration.may_stop_command import PATIENT, named, stop_verdicts
 from tests.integration.real import Real
 from tests.support.clients.client_impact import suffering
 from tests.support.clients.independent import wait_until
@@ -133,7 +133,7 @@ def test_safe_to_stop_check_predicts_the_impact_of_killing_each_broker(five: Rea
         wait_until(
             lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync"
         )
-        node = told(five, str(broker))[broker]
+        node = stop_verdicts(five, str(broker))[broker]
         five.cluster.inject_fault(FaultAction.KILL, f"broker-{broker}")
         wait_until(lambda: broker not in five.client.brokers(), SERVER_PATIENCE_S, f"{broker} is missed")  # noqa: B023
         after = suffering(servers)
@@ -170,7 +170,7 @@ def test_safe_to_stop_check_refuses_the_controller_that_the_majority_needs(
         killed: list[int] = []
         for _ in range((controllers - 1) // 2):
             active = active_controller(real, killed)
-            assert told(real, str(active), "--wait", "2m")[active]["may_stop"]
+            assert stop_verdicts(real, str(active), "--wait", "2m")[active]["may_stop"]
             sandbox.inject_fault(FaultAction.KILL, f"controller-{active}")
             killed.append(active)
             living = next(node for node in range(101, 101 + controllers) if node not in killed)
@@ -178,7 +178,7 @@ def test_safe_to_stop_check_refuses_the_controller_that_the_majority_needs(
                 assert real.ktui("broker", "may-stop", str(living)).returncode == 1
             real.client.create(f"decided-{active}")
         active_controller(real, killed)
-        (block,) = told(real, str(living))[living]["blocks"]
+        (block,) = stop_verdicts(real, str(living))[living]["blocks"]
         assert (block["kind"], block["waits_for"]) == ("no-majority", sorted(killed))
         sandbox.inject_fault(FaultAction.KILL, f"controller-{living}")
         admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
@@ -197,7 +197,9 @@ def active_controller(real: Real, killed: Collection[int]) -> int:
 
     def is_elected() -> bool:
         found[:] = [
-            id for id, node in told(real).items() if node["is_active_controller"] and id not in killed
+            id
+            for id, node in stop_verdicts(real).items()
+            if node["is_active_controller"] and id not in killed
         ]
         return bool(found)
 

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, told
+from tests.integration.may_stop_command import PATIENT, stop_verdicts
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.live import target
@@ -38,7 +38,7 @@ async def test_combined_nodes_are_reported_missing_when_their_death_breaks_the_q
     with running(
         SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", properties=PATIENT, is_combined=True)
     ) as real:
-        nodes = told(real, "--wait", "2m")
+        nodes = stop_verdicts(real, "--wait", "2m")
         assert [(node["role"], node["answer"]) for node in nodes.values()] == [("both", "yes")] * 3
         async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
             await cluster.snapshot()
@@ -48,7 +48,7 @@ async def test_combined_nodes_are_reported_missing_when_their_death_breaks_the_q
             async with asyncio.timeout(SERVER_PATIENCE_S):
                 while [broker.state for broker in cluster.newest().brokers] != expected:  # noqa: ASYNC110
                     await asyncio.sleep(0.1)
-        assert told(real, "3")[3]["answer"] == "no"
+        assert stop_verdicts(real, "3")[3]["answer"] == "no"
         assert real.ktui("status").returncode == 1
 
 
@@ -61,14 +61,14 @@ def test_broker_is_not_safe_to_stop_during_a_migration_if_the_kraft_controller_i
     ) as real:
         real.client.create("orders")
         status = real.cluster.migrate()
-        assert told(real, "1")[1]["unverified"] == ["controller"]
+        assert stop_verdicts(real, "1")[1]["unverified"] == ["controller"]
         direct = ("-z", str(status.zookeeper), "--bootstrap-controller", str(status.bootstrap_controllers))
 
         def is_migrating() -> bool:
             return bool(json.loads(real.ktui("status", "--json", *direct).stdout)["mode"] == "migrating")
 
         wait_until(is_migrating, SERVER_PATIENCE_S, "the KRaft controller has taken over")
-        assert told(real, "1", "--wait", "2m", *direct)[1]["answer"] == "yes"
+        assert stop_verdicts(real, "1", "--wait", "2m", *direct)[1]["answer"] == "yes"
         real.cluster.inject_fault(FaultAction.KILL, "controller-101")
         for options in ((), direct):
-            assert not told(real, "1", *options)[1]["may_stop"]
+            assert not stop_verdicts(real, "1", *options)[1]["may_stop"]

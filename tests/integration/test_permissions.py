@@ -31,7 +31,7 @@ from ktui.tui.actions.permissions import (
     RequiredPermission,
 )
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
-from tests.integration.acl_grants import PRINCIPAL, Rights
+from tests.integration.acl_grants import PRINCIPAL, GuestPermissions
 from tests.integration.balance_runs import MB, PATIENT
 from tests.integration.real import NO_LIMIT
 from tests.integration.secured import PLAINTEXT, Secured
@@ -57,7 +57,7 @@ class Guest:
 
     def __init__(self, secured: Secured) -> None:
         self.secured = secured
-        self.rights = Rights(secured.at(PLAINTEXT))
+        self.rights = GuestPermissions(secured.at(PLAINTEXT))
         self.words = ("SASL", secured.way("guest"))
 
     def run(self, *words: str, typed: str = "") -> tuple[int, str, str]:
@@ -66,7 +66,7 @@ class Guest:
         assert not [secret for secret in self.secured.secrets if secret in ran.stdout + ran.stderr]
         return ran.returncode, ran.stdout, ran.stderr
 
-    def says(self, *words: str) -> str:
+    def output_of(self, *words: str) -> str:
         code, out, err = self.run(*words)
         return out if code == 0 else err
 
@@ -108,11 +108,11 @@ def commit(secured: Secured, group: str) -> None:
 def seen_in(what: str, *words: str) -> Callable[[Guest], str | None]:
     """Return a probe that gives None if the command's output contains `what`, and otherwise its error."""
 
-    def look(guest: Guest) -> str | None:
+    def check_output(guest: Guest) -> str | None:
         code, out, err = guest.run(*words)
         return None if code == 0 and what in out else err or out
 
-    return look
+    return check_output
 
 
 def not_a_fault(what: str) -> Callable[[Guest], str | None]:
@@ -257,7 +257,7 @@ def test_group_on_an_unauthorized_topic_is_not_reported_as_caught_up(guest: Gues
 # Changes
 
 
-def words_of(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[str, ...], str]:
+def change_command(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[str, ...], str]:
     """Return a command that makes this change on an expendable topic or group, and its input."""
     if use.commands == ("config set --broker",):
         return ("config", "set", "--broker", "1", "log.cleaner.backoff.ms=15000"), ""
@@ -311,7 +311,7 @@ def test_each_admin_change_needs_its_documented_permission(
     secured.client.create(spare, 2, 1)
     write(secured, spare)
     commit(secured, spare)
-    words, typed = words_of(name, use, spare)
+    words, typed = change_command(name, use, spare)
     guest.rights.set(MONITORING_PERMISSIONS)
     code, out, err = guest.run(*words, typed=typed)
     assert code == 1, out + err
@@ -385,7 +385,7 @@ def test_partition_balance_needs_exactly_its_documented_permissions(guest_of_two
     assert [seen.replicas for seen in client.topic(TOPIC).values()] == [(1,)] * 4
     guest.rights.set(needs)
     interrupt_a_balance(guest)
-    assert "Cancelled the reassignment" in guest.says("partition", "balance", "--cancel")
+    assert "Cancelled the reassignment" in guest.output_of("partition", "balance", "--cancel")
     interrupt_a_balance(guest)
     code, out, err = guest.run(*BALANCE, "--resume", "--throttle", "50M")
     assert (code, "Reassigned 2 partitions." in out) == (0, True), out + err

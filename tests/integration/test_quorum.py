@@ -20,7 +20,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.tui.actions.permissions import RequiredPermission
 from tests.benchmarks.peers.tools import kafka_tools
-from tests.integration.acl_grants import Rights
+from tests.integration.acl_grants import GuestPermissions
 from tests.integration.real import Real
 from tests.integration.secured import Secured
 from tests.support.clients.independent import wait_until
@@ -179,7 +179,7 @@ def test_each_quorum_command_needs_exactly_its_documented_permission(tmp_path: P
     with running(tmp_path, 1, 3, security=SandboxSecurity.ALL) as real:
         secured, rights = (
             Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path),
-            Rights(real.cluster.bootstrap_servers),
+            GuestPermissions(real.cluster.bootstrap_servers),
         )
         quorum = wait_for_voters(real, {101, 102, 103})
         voter = next(each for each in quorum["voters"] if each["id"] != quorum["leader"])

@@ -187,13 +187,13 @@ def _hang(healed: Sandbox, live: Watched, single: Mapping[int, str]) -> None:
     healed.inject_fault(FaultAction.HANG, "broker-3")
     reported = set[float]()
 
-    def goes_on() -> bool:
+    def keeps_updating() -> bool:
         view = live.rates
         if view.per_s(single[3]) is None and view.per_s(single[1]) == 0:
             reported.add(view.clock)
         return len(reported) > 2
 
-    wait_until(goes_on, 30, "broker 3 has no number, and the others do")
+    wait_until(keeps_updating, 30, "broker 3 has no number, and the others do")
     healed.inject_fault(FaultAction.RESUME, "broker-3")
     wait_until(lambda: live.rates.per_s(single[3]) == 0, 30, "broker 3 answers again")
 

@@ -108,12 +108,12 @@ class Run:
         self._admin = AdminClient({"bootstrap.servers": busy.sandbox.bootstrap_servers, "log_level": 0})
 
     def until_recorded(self, what: str, fact: Callable[[Player], object]) -> None:
-        def is_so(player: Player) -> bool:
+        def is_met(player: Player) -> bool:
             if is_found := bool(fact(player)):
                 self.moments.append((player.at, shown_by(player)))
             return is_found
 
-        until(lambda: self.recorder.shows(is_so), f"not recorded: {what}")
+        until(lambda: self.recorder.shows(is_met), f"not recorded: {what}")
 
     def until_same_as_live(self) -> None:
         def lived() -> dict[str, Any]:
@@ -125,7 +125,7 @@ class Run:
         except AssertionError:
             assert shown_by(end_of(self.recorder.path)) == lived(), self.recorder.said.read_text()
 
-    def harm(self) -> None:
+    def inject_and_recover(self) -> None:
         """Inject a fault into one node, usually a broker, and wait until the cluster has recovered."""
         sandbox, rng = self.busy.sandbox, self._rng
         others = [node.name for node in sandbox.status().nodes if node.name not in NODES]
@@ -148,9 +148,9 @@ class Run:
         self.until_same_as_live()
         time.sleep(QUIET_S)
 
-    def harm_until(self, end: float) -> None:
+    def inject_faults_until(self, end: float) -> None:
         while time.monotonic() < end:
-            self.harm()
+            self.inject_and_recover()
 
     def kill_recorder(self) -> float:
         """Kill the recorder, and return how many seconds of the recording were lost."""
@@ -212,11 +212,11 @@ def test_recording_captures_a_long_run_of_faults(busy: WithConnect, tmp_path: Pa
         run.until_recorded("the task that failed", lambda p: f"task-failed:{LEAKY}" in problems_in(p).by_key)
         began = time.monotonic()
         run.until_recorded("the group that is stuck", has_stuck_group)
-        run.harm_until(began + 0.8 * 60 * MINUTES)
+        run.inject_faults_until(began + 0.8 * 60 * MINUTES)
         memory = psutil.Process(run.recorder.process.pid).memory_info().rss
         lost_s = run.kill_recorder()
         run.recorder = stack.enter_context(recording(sandbox, folder, *busy.at))
-        run.harm_until(began + 60 * MINUTES + LOST_S)
+        run.inject_faults_until(began + 60 * MINUTES + LOST_S)
         run.until_same_as_live()
         lost_s = max(lost_s, run.kill_recorder())
     sandbox.down()

@@ -14,7 +14,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, named, told
+from tests.integration.may_stop_command import PATIENT, named, stop_verdicts
 from tests.integration.real import ROOT, Real
 from tests.support.clients.independent import wait_until
 from tests.support.clients.rolling_restart import ActiveClients
@@ -72,7 +72,7 @@ def test_documented_rolling_restart_causes_no_rejected_writes_but_a_naive_restar
     in_a_ring = [[(index + step) % 5 + 1 for step in range(3)] for index in range(PARTITIONS)]
     five.client.create("orders", assignment=in_a_ring, settings={"min.insync.replicas": "2"})
     five.client.create("alone", assignment=[[2]])
-    nodes = told(five, "--wait", "2m")
+    nodes = stop_verdicts(five, "--wait", "2m")
     offline = frozenset[str]().union(*(named(node, "offline") for node in nodes.values()))
     assert (len(nodes), offline) == (8, {"alone-0"})
     order = sorted(nodes, key=lambda node: (nodes[node]["is_active_controller"], node))

@@ -112,7 +112,7 @@ async def test_zookeeper_accepts_jks_and_pkcs12_keystores(stores: Path, tmp_path
         zookeeper.fill(server.port)
         for name in ("jks-rsa", "pkcs12-java8-ec"):
             lines = VARIANTS[name].properties(stores).replace("\nssl.", "\nzookeeper.ssl.")
-            assert list((await zookeeper.told(server, zookeeper.DIGEST + lines, tls=True)).tables) == [
+            assert list((await zookeeper.run_source(server, zookeeper.DIGEST + lines, tls=True)).tables) == [
                 "orders"
             ]
     finally:

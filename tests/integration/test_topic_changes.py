@@ -74,7 +74,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
 
 
 @pytest.fixture
-def harmed(healed: Sandbox, tmp_path: Path) -> Real:
+def fault_target(healed: Sandbox, tmp_path: Path) -> Real:
     return Real.of(healed, tmp_path)
 
 
@@ -196,19 +196,19 @@ async def test_topic_recreated_between_plan_and_confirmation_is_not_deleted(real
 
 
 @pytest.mark.matrix
-async def test_with_a_broker_down_only_zookeeper_mode_queues_a_topic_deletion(harmed: Real) -> None:
+async def test_with_a_broker_down_only_zookeeper_mode_queues_a_topic_deletion(fault_target: Real) -> None:
     assignment = [[1, 2], [2, 3], [3, 1]]
-    await asyncio.to_thread(lambda: harmed.client.create("stuck", assignment=assignment))
-    await asyncio.to_thread(harmed.cluster.inject_fault, FaultAction.STOP, "broker-2")
+    await asyncio.to_thread(lambda: fault_target.client.create("stuck", assignment=assignment))
+    await asyncio.to_thread(fault_target.cluster.inject_fault, FaultAction.STOP, "broker-2")
     await asyncio.to_thread(
-        wait_until, lambda: harmed.client.brokers() == {1, 3}, WITHIN_S, "broker 2 is gone"
+        wait_until, lambda: fault_target.client.brokers() == {1, 3}, WITHIN_S, "broker 2 is gone"
     )
-    of = target(harmed.cluster.bootstrap_servers)
+    of = target(fault_target.cluster.bootstrap_servers)
     async with open_cluster(of) as cluster:
         await cluster.snapshot()
         admin = BrokerAdmin(cluster.pool)
-        wait_s = WITHIN_S if harmed.cluster.zookeeper is None else 5.0
-        operator = ChangeExecutor(admin, of, paths=harmed.paths, patience=WaitPolicy(wait_s))
+        wait_s = WITHIN_S if fault_target.cluster.zookeeper is None else 5.0
+        operator = ChangeExecutor(admin, of, paths=fault_target.paths, patience=WaitPolicy(wait_s))
         plan = await operator.plan(DeleteTopic("stuck"))
         assert any("roker 2 is down" in warning for warning in plan.warnings), plan.warnings
         outcome = await operator.apply(plan, typed="stuck")
@@ -217,32 +217,32 @@ async def test_with_a_broker_down_only_zookeeper_mode_queues_a_topic_deletion(ha
             return
         assert outcome.state is OutcomeState.QUEUED, outcome
         assert "broker 2 is down" in outcome.sentence
-        again = await asyncio.to_thread(harmed.ktui, "create", "stuck")
+        again = await asyncio.to_thread(fault_target.ktui, "create", "stuck")
         assert (again.returncode, "still being deleted" in again.stderr) == (1, True), again.stderr
-        await asyncio.to_thread(harmed.cluster.inject_fault, FaultAction.RESTART, "broker-2")
+        await asyncio.to_thread(fault_target.cluster.inject_fault, FaultAction.RESTART, "broker-2")
         patience = WaitPolicy(wait_s=WITHIN_S)
         finished = await wait_for_deletion(admin, "stuck", plan.impact.topic_id, [2], patience)
         assert finished.is_gone, finished.reason
 
 
 @pytest.mark.matrix
-async def test_create_topic_finds_the_new_controller_after_a_failover(harmed: Real) -> None:
-    of = target(harmed.cluster.bootstrap_servers)
+async def test_create_topic_finds_the_new_controller_after_a_failover(fault_target: Real) -> None:
+    of = target(fault_target.cluster.bootstrap_servers)
     async with open_cluster(of) as cluster:
         snapshot = await cluster.snapshot()
         operator = ChangeExecutor(
-            BrokerAdmin(cluster.pool), of, paths=harmed.paths, patience=WaitPolicy(WITHIN_S)
+            BrokerAdmin(cluster.pool), of, paths=fault_target.paths, patience=WaitPolicy(WITHIN_S)
         )
         plan = await operator.plan(CreateTopic("moved", 3, 2))
         assert snapshot.controller is not None
         kind = "controller" if plan.mode == SandboxMode.KRAFT else "broker"
         await asyncio.to_thread(
-            harmed.cluster.inject_fault, FaultAction.KILL, f"{kind}-{snapshot.controller.id}"
+            fault_target.cluster.inject_fault, FaultAction.KILL, f"{kind}-{snapshot.controller.id}"
         )
         outcome = await operator.apply(plan)
     assert outcome.topic is not None, outcome
-    assert set(harmed.client.topic("moved")) == {0, 1, 2}
-    harmed.client.delete("moved")
+    assert set(fault_target.client.topic("moved")) == {0, 1, 2}
+    fault_target.client.delete("moved")
 
 
 @pytest.mark.matrix

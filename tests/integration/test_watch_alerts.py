@@ -68,10 +68,10 @@ class Pager:
         return key
 
     def wait(self, status: str, *keys: str) -> None:
-        def have_heard() -> bool:
+        def all_received() -> bool:
             return all((status, key) in hook.told for key in keys for hook in self.hooks.values())
 
-        heard = becomes_true(have_heard, FAR_BEHIND_S + 2 * SERVER_PATIENCE_S)
+        heard = becomes_true(all_received, FAR_BEHIND_S + 2 * SERVER_PATIENCE_S)
         assert heard, (status, keys, [hook.told for hook in self.hooks.values()])
 
     def check(self, report: Report) -> None:

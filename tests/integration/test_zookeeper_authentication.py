@@ -14,7 +14,7 @@ from tests.integration.secured_zookeeper import (
     TLS,
     Server,
     fill,
-    told,
+    run_source,
 )
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.zookeeper]
@@ -39,7 +39,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     ids=["sasl", "digest", "sasl over tls", "digest over tls"],
 )  # fmt: skip
 async def test_authenticated_client_reads_protected_znodes(server: Server, config: str, *, tls: bool) -> None:
-    found = await told(server, config, tls=tls)
+    found = await run_source(server, config, tls=tls)
     assert not found.faults
     assert list(found.tables) == ["orders"]
 
@@ -50,17 +50,17 @@ async def test_authenticated_client_reads_protected_znodes(server: Server, confi
     ids=["nobody", "wrong digest", "a name that the server does not know, whom it lets in as nobody"],
 )
 async def test_znodes_hidden_by_an_acl_are_listed_in_the_error(server: Server, config: str) -> None:
-    found = await told(server, config, wants="hidden by a ZooKeeper ACL")
+    found = await run_source(server, config, wants="hidden by a ZooKeeper ACL")
     assert any("/brokers/" in reason for reason in found.faults.values())
     assert not found.tables
 
 
 async def test_rejected_authentication_is_reported_without_the_password(server: Server) -> None:
-    found = await told(server, LOGIN.replace(PASSWORD, "mistaken"), wants="authentication failed")
+    found = await run_source(server, LOGIN.replace(PASSWORD, "mistaken"), wants="authentication failed")
     assert all("mistaken" not in reason for reason in found.faults.values())
 
 
 async def test_missing_client_certificate_and_tls_on_a_plaintext_port_are_reported(server: Server) -> None:
     alone = "".join(line for line in TLS.splitlines(keepends=True) if "keystore" not in line)
-    await told(server, alone, tls=True, wants="client certificate")
-    await told(server, TLS, wants="perhaps the port does not use TLS")
+    await run_source(server, alone, tls=True, wants="client certificate")
+    await run_source(server, TLS, wants="perhaps the port does not use TLS")

@@ -115,7 +115,7 @@ def ensemble(healed: Sandbox) -> Ensemble:
 
 
 @pytest.fixture
-async def told(ensemble: Ensemble) -> AsyncIterator[ObservedSource]:
+async def loaded_source(ensemble: Ensemble) -> AsyncIterator[ObservedSource]:
     """Yield a source that has loaded the whole cluster."""
     observed = ObservedSource(ZooKeeperSource(ensemble))
     run = asyncio.create_task(observed.source.run(observed.sink))
@@ -150,24 +150,24 @@ async def test_cluster_lookup_returns_the_cluster_id_and_brokers_from_znodes(
 
 
 async def test_partitions_match_librdkafka_from_topic_creation_to_deletion(
-    healed: Sandbox, told: ObservedSource
+    healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"states-{uuid4().hex[:8]}"
     settings = {"min.insync.replicas": "2"}
     await asyncio.to_thread(client.create, name, 12, 3, settings=settings)
-    await told.until(lambda: told.partitions == dict(client.look().partitions))
-    assert told.brokers == client.brokers()
-    await told.until(lambda: told.configs)
-    assert [(event.resource_name, event.changes) for event in told.configs] == [(name, settings)]
-    assert told.topics[name].id is not None
+    await loaded_source.until(lambda: loaded_source.partitions == dict(client.look().partitions))
+    assert loaded_source.brokers == client.brokers()
+    await loaded_source.until(lambda: loaded_source.configs)
+    assert [(event.resource_name, event.changes) for event in loaded_source.configs] == [(name, settings)]
+    assert loaded_source.topics[name].id is not None
     await asyncio.to_thread(client.delete, name)
-    await told.until(lambda: name not in told.topics)
-    assert told.faults == {}
+    await loaded_source.until(lambda: name not in loaded_source.topics)
+    assert loaded_source.faults == {}
 
 
 @pytest.mark.matrix
 async def test_controller_and_brokers_match_the_znodes_across_a_controller_failover(
-    healed: Sandbox, told: ObservedSource
+    healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"kill-{uuid4().hex[:8]}"
     doomed = f"{name}-doomed"
@@ -176,23 +176,23 @@ async def test_controller_and_brokers_match_the_znodes_across_a_controller_failo
     with PlainZooKeeper(str(healed.zookeeper)) as plain:
         before = plain.controller()
         assert before is not None
-        assert told.controller == before
-        assert told.brokers == plain.brokers()
+        assert loaded_source.controller == before
+        assert loaded_source.brokers == plain.brokers()
         await asyncio.to_thread(healed.inject_fault, FaultAction.KILL, f"broker-{before[0]}")
-        await told.until(lambda: (plain.controller() or before)[1] > before[1])
-        await told.until(lambda: told.controller == plain.controller())
-        await told.until(lambda: told.brokers == plain.brokers())
-        assert before[0] not in told.brokers
+        await loaded_source.until(lambda: (plain.controller() or before)[1] > before[1])
+        await loaded_source.until(lambda: loaded_source.controller == plain.controller())
+        await loaded_source.until(lambda: loaded_source.brokers == plain.brokers())
+        assert before[0] not in loaded_source.brokers
 
     def agrees_with_replicas(in_sync: int) -> bool:
-        isr = {len(row.isr) for (topic, _), row in told.partitions.items() if topic == name}
+        isr = {len(row.isr) for (topic, _), row in loaded_source.partitions.items() if topic == name}
         seen = client.look().partitions
-        return isr == {in_sync} and dict(seen).items() <= told.partitions.items()
+        return isr == {in_sync} and dict(seen).items() <= loaded_source.partitions.items()
 
-    await told.until(lambda: agrees_with_replicas(2))
+    await loaded_source.until(lambda: agrees_with_replicas(2))
     await asyncio.to_thread(client.delete, doomed)
-    await told.until(lambda: told.topics[doomed].is_deleting)
-    assert await told.source.pending_deletions() == [doomed]
+    await loaded_source.until(lambda: loaded_source.topics[doomed].is_deleting)
+    assert await loaded_source.source.pending_deletions() == [doomed]
     described = await asyncio.to_thread(
         subprocess.run,
         [*ktui("-z", str(healed.zookeeper)), "topic", "describe", doomed],
@@ -202,35 +202,37 @@ async def test_controller_and_brokers_match_the_znodes_across_a_controller_failo
     )
     assert f"deletion queued: broker {before[0]} is down" in described.stdout
     await asyncio.to_thread(healed.inject_fault, FaultAction.RESTART, f"broker-{before[0]}")
-    await told.until(lambda: doomed not in told.topics)
-    await told.until(lambda: before[0] in told.brokers)
-    await told.until(lambda: agrees_with_replicas(3))
+    await loaded_source.until(lambda: doomed not in loaded_source.topics)
+    await loaded_source.until(lambda: before[0] in loaded_source.brokers)
+    await loaded_source.until(lambda: agrees_with_replicas(3))
     await asyncio.to_thread(client.delete, name)
 
 
 @pytest.mark.matrix
 async def test_hung_zookeeper_makes_the_state_stale_but_not_empty(
-    healed: Sandbox, told: ObservedSource
+    healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
-    before = (told.topics, told.brokers, told.controller)
+    before = (loaded_source.topics, loaded_source.brokers, loaded_source.controller)
     healed.inject_fault(FaultAction.HANG, ZOOKEEPER)
     try:
-        await told.until(lambda: "connection" in told.faults)
-        assert told.faults["connection"].blocks
-        assert (told.topics, told.brokers, told.controller) == before
+        await loaded_source.until(lambda: "connection" in loaded_source.faults)
+        assert loaded_source.faults["connection"].blocks
+        assert (loaded_source.topics, loaded_source.brokers, loaded_source.controller) == before
     finally:
         healed.inject_fault(FaultAction.RESUME, ZOOKEEPER)
-    await told.until(lambda: not told.faults)
+    await loaded_source.until(lambda: not loaded_source.faults)
 
 
-async def test_zookeeper_is_read_again_after_a_restart(healed: Sandbox, told: ObservedSource) -> None:
+async def test_zookeeper_is_read_again_after_a_restart(
+    healed: Sandbox, loaded_source: ObservedSource
+) -> None:
     await asyncio.to_thread(healed.inject_fault, FaultAction.KILL, ZOOKEEPER)
-    await told.until(lambda: "connection" in told.faults)
+    await loaded_source.until(lambda: "connection" in loaded_source.faults)
     await asyncio.to_thread(healed.inject_fault, FaultAction.RESTART, ZOOKEEPER)
-    await told.until(lambda: not told.faults)
+    await loaded_source.until(lambda: not loaded_source.faults)
     name = f"after-{uuid4().hex[:8]}"
     client = await asyncio.to_thread(create_as_soon_as_possible, healed, name)
-    await told.until(lambda: name in told.topics)
+    await loaded_source.until(lambda: name in loaded_source.topics)
     await asyncio.to_thread(client.delete, name)
 
 

@@ -44,12 +44,12 @@ class Watcher:
         """Wait until the problems satisfy the condition, and report any others that appeared meanwhile."""
         began, passed = time.monotonic(), dict.fromkeys([self._rows()])
 
-        def is_so(_: object) -> bool:
+        def is_met(_: object) -> bool:
             passed[self._rows()] = None
             return bool(fact(self.view))
 
         try:
-            self.live.wait(is_so, 1.5 * SERVER_PATIENCE_S)
+            self.live.wait(is_met, 1.5 * SERVER_PATIENCE_S)
         except AssertionError as error:
             way = " → ".join(rows or "nothing" for rows in passed)
             raise AssertionError(f"{what}: {way}, {[*map(row, self.view.problems)]}, {error}") from None
@@ -74,9 +74,9 @@ class Watcher:
 
     def listed(self, *words: str) -> Mapping[str, Any]:
         """Return all problems that `ktui status` lists, by key."""
-        return {each["key"]: each for each in self.told(*words)["wrong"]}
+        return {each["key"]: each for each in self.status_document(*words)["wrong"]}
 
-    def told(self, *words: str) -> Mapping[str, Any]:
+    def status_document(self, *words: str) -> Mapping[str, Any]:
         """Return the JSON document of `ktui status`."""
         servers = self.at or self.real.cluster.bootstrap_servers
         ran = self.real.ktui_at(servers, "status", "--json", *self.where, *words)

@@ -16,7 +16,7 @@ Row = tuple[str, str, int | None, EntryValue, EntryValue]
 
 
 @dataclass
-class MadeUp:
+class RandomCluster:
     """Topics and their partitions. `id` distinguishes topics with the same name."""
 
     random: Random

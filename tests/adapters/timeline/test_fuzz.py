@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
-from tests.adapters.timeline.oracle import MadeUp, Row, differences
+from tests.adapters.timeline.oracle import RandomCluster, Row, differences
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster
 
 WITHOUT_VALUES = {EventKind.TOPIC_CREATED, EventKind.TOPIC_DELETED, EventKind.TOPIC_RECREATED}
@@ -28,7 +28,7 @@ def row(entry: TimelineEntry) -> Row:
 @pytest.mark.parametrize("seed", range(12))
 def test_timeline_reports_every_change_once_with_its_old_and_new_value(source: SourceName, seed: int) -> None:
     random = Random(f"{source} {seed}")
-    cluster, scripted = MadeUp(random), ScriptedCluster(source)
+    cluster, scripted = RandomCluster(random), ScriptedCluster(source)
     for number in range(6):
         cluster.create(f"t{number}")
     scripted.load(*map(cluster.state, cluster.topics), brokers=cluster.brokers)

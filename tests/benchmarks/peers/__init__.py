@@ -1,1 +1,1 @@
-"""ktui beside what people use today: on the same clusters, in one run, each figure in turn with the others'."""
+"""Compares ktui with other Kafka tools, which take turns on the same clusters in one run."""

@@ -1,4 +1,4 @@
-"""Measure ktui beside other tools: `python3 dev.py bench-peers --help`."""
+"""Compare ktui with other tools: `python3 dev.py bench-peers --help`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Final
 
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers import commands, consoles, exporters, least, many, remote
-from tests.benchmarks.peers.curves import CURVES, picture
+from tests.benchmarks.peers.curves import CURVES, chart_svg
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.places import PLACES, READY_S, Place
 from tests.benchmarks.peers.table import lines, with_figures
@@ -26,7 +26,7 @@ FIGURES: Final = ROOT / "docs" / "benchmarks.json"
 
 
 def main() -> None:
-    """Measure place by place; the table comes last."""
+    """Measure on each cluster, and then print the tables."""
     given = _arguments()
     began = time.monotonic()
 
@@ -54,7 +54,7 @@ def main() -> None:
 
 
 def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Callable[[str], None]) -> None:
-    """Everything that this cluster can show."""
+    """Run every measurement that applies to this cluster."""
     figures.begin(place)
     runs = 5 if place.is_small else 3
     if place.rtt_s:
@@ -86,12 +86,12 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Call
 
 
 def write(measured: Path) -> None:
-    """Put the figures and their pictures into the manual."""
+    """Write the results and their charts into the manual."""
     document = json.loads(measured.read_text("utf-8"))
     FIGURES.write_text(measured.read_text("utf-8"), "utf-8")
     PAGE.write_text(with_figures(PAGE.read_text("utf-8"), document), "utf-8")
     for curve in CURVES:
-        (ROOT / "screenshots" / f"{curve.file}.svg").write_text(picture(document, curve), "utf-8")
+        (ROOT / "screenshots" / f"{curve.file}.svg").write_text(chart_svg(document, curve), "utf-8")
 
 
 def _arguments() -> argparse.Namespace:

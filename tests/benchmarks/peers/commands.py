@@ -1,4 +1,4 @@
-"""Commands that end: the whole cluster, a key among a million records, a dead address, the true controller."""
+"""Measures one-shot commands: cluster status, key search, a dead bootstrap server and controller lookup."""
 
 from __future__ import annotations
 
@@ -25,18 +25,18 @@ WANTED: Final = "customer-last"
 """The key of the last record of a topic, and of no other."""
 FOUND: Final = f'{WANTED}.*"amount": 12345'
 VALUE: Final = b'{"amount": 12345, "state": "delivered", "note": "%s"}' % (b"nothing that matters " * 21)
-"""Five hundred bytes, as JSON of some fields has."""
+"""A JSON value of about 500 bytes."""
 NO_PAUSES: Final = (
     "-X queued.min.messages=1000000 -X queued.max.messages.kbytes=1000000 -X fetch.wait.max.ms=10"
 )
-"""By its defaults kcat waits for a second whenever its queue is full, and for half of one at the end."""
+"""By default, kcat waits a second whenever its queue is full, and half a second at the end."""
 QUESTIONS: Final = 10
 KILLED: Final = 1
-"""The first of the addresses that tools are given."""
+"""The broker that is first in the bootstrap list."""
 
 
 def listings(tools: Mapping[str, Tool], place: Place, *, is_whole: bool) -> dict[str, Command]:
-    """Each must tell of all partitions. Where a broker may be missing, `ktui status` may end with 1."""
+    """Return each tool's command to list all partitions. Unless `is_whole`, `ktui status` may exit 1."""
     ours = (*tools["ktui"].words, "status", *place.address_words)
     found = {"ktui": Command(ours, f"^Partitions +{place.partitions} in", codes=(0,) if is_whole else (0, 1))}
     others = {
@@ -58,7 +58,7 @@ def whole_cluster(tools: Mapping[str, Tool], place: Place, figures: Figures, run
 
 
 def fill(servers: str, topic: str, partitions: int, records: int) -> None:
-    """With ten thousand keys, and the wanted one at the end."""
+    """Create a topic with ten thousand keys, and the wanted key in its last record."""
     Librdkafka(servers).create(topic, partitions, 1)
     producer = Producer({
         "bootstrap.servers": servers, "linger.ms": 50, "batch.size": 100_000, "acks": 1, "log_level": 0,
@@ -85,13 +85,13 @@ def tail(tool: Tool, place: Place, topics: str, *options: str, times: int = 1) -
 
 
 def kcat_and_grep(tool: Tool, place: Place, topics: Sequence[str]) -> Command:
-    """All topics at once."""
+    """Return a command that searches all topics in parallel."""
     kcat = f"{shlex.join(tool.words)} -C -b {place.servers} -o beginning -e -q -K : {NO_PAUSES}"
     return Command(at_once(f"{kcat} -t {topic} | grep ^{WANTED}:" for topic in topics), FOUND, len(topics))
 
 
 def search(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
-    """Nobody knows that the key comes only once, so all has to be read."""
+    """Time a key search. No tool knows that the key occurs only once, so none can stop early."""
     fill(place.servers, SEARCHED, 3, RECORDS)
     commands = {"ktui": tail(tools["ktui"], place, SEARCHED, "--all-partitions")}
     if "kcat" in tools:
@@ -108,7 +108,7 @@ def search(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int)
 
 
 def dead_address(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
-    """The first broker that they are told of is dead; the others serve."""
+    """Time the listings while the first bootstrap server is down."""
     place.kill(KILLED)
     try:
         in_turn(listings(tools, place, is_whole=False), figures, "dead_address", runs)
@@ -117,10 +117,12 @@ def dead_address(tools: Mapping[str, Tool], place: Place, figures: Figures, runs
 
 
 def controller(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
-    """Ten questions; the truth is what the quorum, or ZooKeeper, says at the same moment."""
+    """Count how many of ten queries return the controller that the quorum or ZooKeeper reports."""
     questions: dict[str, Callable[[], int | None]] = {
-        "ktui": lambda: _asked(tools["ktui"], ("status", "--json", *place.address_words))["controller"]["id"],
-        "kcat": lambda: _asked(tools["kcat"], ("-L", "-J", "-b", place.servers))["controllerid"],
+        "ktui": lambda: _json_output(tools["ktui"], ("status", "--json", *place.address_words))["controller"][
+            "id"
+        ],
+        "kcat": lambda: _json_output(tools["kcat"], ("-L", "-J", "-b", place.servers))["controllerid"],
     }
     for name, ask in questions.items():
         if name in tools:
@@ -128,7 +130,7 @@ def controller(tools: Mapping[str, Tool], place: Place, figures: Figures) -> Non
             figures.note("controller", name, right)
 
 
-def _asked(tool: Tool, words: Words) -> Any:
+def _json_output(tool: Tool, words: Words) -> Any:
     env = {**os.environ, "PYTHONPATH": str(ROOT / "src")}
     done = subprocess.run([*tool.words, *words], env=env, capture_output=True, check=False, timeout=WAIT_S)
     return json.loads(done.stdout)

@@ -1,4 +1,4 @@
-"""Consoles in a terminal of their own: how soon they show something, what they cost, how they answer."""
+"""Measures the startup time, resource use and key latency of consoles, each in its own terminal."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from tests.support.clients.independent import time_listing, wait_until
 from tests.support.programs.terminal import NeverShown, Terminal
 
 WAIT_S: Final = 60.0
-"""A console that shows nothing by then is not waited for any longer."""
+"""The timeout for a console's first row."""
 SETTLED_S: Final = 10.0
 FREE_S: Final = 300.0
 IDLE_S: Final = 20.0
@@ -38,13 +38,13 @@ KEYS: Final = 60
 BETWEEN_KEYS_S: Final = (0.1, 0.4)
 DEATH_S: Final = 45.0
 MOST_MB: Final = 6_000.0
-"""A console that takes more is ended, before the machine is."""
+"""A console that uses more is killed, before the machine runs out of memory."""
 SEEN_TO_DIE: Final = 3
 
 
 @dataclass(frozen=True, slots=True)
 class Console:
-    """How a tool is started on its list of topics, and how one of its whole rows reads."""
+    """The arguments that open a tool's topic list, and the patterns of its rows."""
 
     words: Callable[[Place], tuple[str, ...]]
     whole_row: str
@@ -70,11 +70,11 @@ CONSOLES: Final[Mapping[str, Console]] = {
         r"{topic} *┃ *{rows}┃ *3┃ *\d+┃ *[1-9]\d*┃",
     ),
 }
-"""kaskade asks anew as often as it can."""
+"""kaskade uses its shortest refresh interval."""
 
 
 class Bounds:
-    """Ends a console that takes too long, or more memory than a machine should give."""
+    """Kills a console that exceeds the time or memory limit."""
 
     def __init__(self, terminal: Terminal) -> None:
         self.reason: str | None = None
@@ -105,7 +105,7 @@ class Bounds:
 
 @contextmanager
 def opened(tool: Tool, place: Place) -> Iterator[Terminal]:
-    """With a home of its own, so that nothing is left behind and nothing of before is read."""
+    """Open a console with a temporary home directory, so that runs share no state."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as home:
         settings = Path(home, ".config", "kafui", "config.yaml")
         settings.parent.mkdir(parents=True)
@@ -123,7 +123,7 @@ def opened(tool: Tool, place: Place) -> Iterator[Terminal]:
 
 
 def measure(tools: Sequence[Tool], place: Place, figures: Figures, runs: int) -> None:
-    """All that shows on one cluster; consoles that cannot show it are told so once."""
+    """Measure the consoles on one cluster, skipping those that failed on a smaller cluster."""
     spared = [tool for tool in tools if figures.has_failed_below(place.partitions, "first_row", tool.name)]
     for tool in spared:  # The broker would work for minutes on what such a console leaves behind.
         figures.note("first_row", tool.name, "not tried")
@@ -142,7 +142,7 @@ def measure(tools: Sequence[Tool], place: Place, figures: Figures, runs: int) ->
 
 
 def _first_rows(tools: Sequence[Tool], place: Place, figures: Figures, runs: int) -> list[Tool]:
-    """In turn, so that a busy moment meets all of them; the first round is not counted."""
+    """Time the first row in turns, after a warm-up round, and return the tools that showed it."""
     frames: dict[str, list[float]] = {tool.name: [] for tool in tools}
     taken: dict[str, list[float]] = {tool.name: [] for tool in tools}
     able = list(tools)
@@ -171,7 +171,7 @@ def _first_rows(tools: Sequence[Tool], place: Place, figures: Figures, runs: int
 
 
 def _is_free(servers: str) -> bool:
-    """Whether the broker answers again: it goes on working for consoles that have been ended."""
+    """Return whether the broker responds again. It keeps processing the requests of killed consoles."""
     try:
         time_listing(servers)
     except subprocess.SubprocessError:
@@ -184,7 +184,7 @@ def _has_words(lines: Sequence[str]) -> bool:
 
 
 def until_first_row(tool: Tool, place: Place, terminal: Terminal) -> float:
-    """Seconds from the start of the process to the bytes that showed it."""
+    """Return the seconds from the start of the process to its first topic row."""
     pattern = _pattern(CONSOLES[tool.name].whole_row, place)
     return terminal.wait_for(
         lambda lines: any(pattern.search(line) for line in lines), WAIT_S, since=terminal.started_at
@@ -205,7 +205,7 @@ def _memory_mb(pid: int) -> float:
 
 
 def _idle_percent(pid: int) -> float:
-    """Of a usual core, so that figures of several machines can be compared."""
+    """Return the idle CPU use as a percentage of a typical core, so that machines can be compared."""
 
     def spent() -> float:
         return sum(sum(process.cpu_times()[:2]) for process in _family(pid))
@@ -218,7 +218,7 @@ def _idle_percent(pid: int) -> float:
 
 
 def _keys(terminal: Terminal) -> list[float]:
-    """At moments of no pattern, over more than two refreshes of each; seconds to the first byte of the answer."""
+    """Press keys at random times over more than two refreshes, and return the seconds to each first byte."""
     chance = random.Random(1)
     answers = []
     for number in range(KEYS):
@@ -229,7 +229,7 @@ def _keys(terminal: Terminal) -> list[float]:
 
 
 def _death(tools: Sequence[Tool], place: Place, figures: Figures) -> None:
-    """All of them look on while one broker is killed."""
+    """Kill a broker while all consoles are open, and time how soon each shows the failure."""
     with ExitStack() as stack:
         terminals = {tool.name: stack.enter_context(opened(tool, place)) for tool in tools}
         for tool in tools:

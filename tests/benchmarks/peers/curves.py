@@ -1,4 +1,4 @@
-"""How a figure grows with the cluster, as a picture: one line a tool, both axes logarithmic."""
+"""Charts a result against cluster size, with one line per tool and logarithmic axes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ COLOURS: Final = {
 }
 FONT: Final = "system-ui, 'Segoe UI', Helvetica, Arial, sans-serif"
 CLOSEST: Final = 16
-"""Between the names of two lines that end beside each other."""
+"""The minimum distance between the labels of two lines."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +46,7 @@ Points = list[tuple[float, float]]
 
 @dataclass(frozen=True, slots=True)
 class _Axis:
-    """From a value to its place, by whole powers of ten."""
+    """A logarithmic axis that spans whole powers of ten."""
 
     low: int
     high: int
@@ -68,7 +68,7 @@ class _Axis:
 
 
 def series(document: Mapping[str, Any], row: str) -> dict[str, Points]:
-    """Partitions and value by tool, of the clusters in KRaft, which have all sizes."""
+    """Return each tool's (partitions, value) points for the KRaft clusters, which cover all sizes."""
     found: dict[str, Points] = {}
     for place in document["places"].values():
         if place["mode"] == "kraft":
@@ -78,8 +78,8 @@ def series(document: Mapping[str, Any], row: str) -> dict[str, Points]:
     return {tool: sorted(found[tool]) for tool in COLUMNS if tool in found}
 
 
-def picture(document: Mapping[str, Any], curve: Curve) -> str:
-    """A whole SVG document that needs nothing from elsewhere."""
+def chart_svg(document: Mapping[str, Any], curve: Curve) -> str:
+    """Return the chart as a self-contained SVG document."""
     drawn = series(document, curve.row)
     points = [point for line in drawn.values() for point in line]
     across = _Axis.over([x for x, _ in points], LEFT, WIDTH - RIGHT)
@@ -109,7 +109,7 @@ def _grid(across: _Axis, up: _Axis) -> Iterator[str]:
 
 
 def _lines(drawn: Mapping[str, Points], across: _Axis, up: _Axis) -> Iterator[str]:
-    """The names stand at the ends of their lines, and apart from each other."""
+    """Yield each tool's line with a label at its end, keeping the labels apart."""
     taken: list[float] = []
     for tool, points in sorted(drawn.items(), key=lambda item: up.at(item[1][-1][1])):
         places = [(across.at(x), up.at(y)) for x, y in points]

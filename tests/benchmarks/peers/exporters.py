@@ -1,4 +1,4 @@
-"""What Prometheus waits for the metrics of 200 groups, and what the exporter costs meanwhile."""
+"""Measures each exporter's scrape time, CPU use and memory with 200 groups."""
 
 from __future__ import annotations
 
@@ -33,11 +33,11 @@ WRITTEN: Final = 10
 _LAG: Final = re.compile(r'^kafka_consumergroup_lag\{(.*consumergroup="group-.*)\} (\S+)$', re.MULTILINE)
 
 Lags = dict[frozenset[str], float]
-"""By labels, which each exporter writes in an order of its own."""
+"""Lag by set of labels, because exporters order their labels differently."""
 
 
 def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
-    """One exporter after the other; each answer must have the true lag of each group in each partition."""
+    """Measure the exporters in turn. Every scrape must have the true lag of each group and partition."""
     truth = make_groups(place)
     for tool in (tools[name] for name in ("ktui", "kafka_exporter") if name in tools):
         with _started(tool, place) as (process, port):
@@ -47,7 +47,7 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
 
 
 def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] | None:
-    """From its first right answer on; None where one is wrong."""
+    """Return the costs after the first correct scrape, or None if a scrape is wrong."""
     if not becomes_true(
         lambda: answers(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_ANSWER_S
     ):
@@ -73,7 +73,7 @@ def lags(page: str) -> Lags:
 
 
 def make_groups(place: Place) -> Lags:
-    """Each has an offset in each partition of one topic; returns their lag."""
+    """Create groups that each have offsets on all partitions of one topic, and return their lag."""
     assert place.sandbox is not None
     commit(place.sandbox, "group-000", place.first_topic, {0: 0})  # waits for the topic of the offsets
     settings: dict[str, Any] = {"bootstrap.servers": place.servers, "log_level": 0}

@@ -1,4 +1,4 @@
-"""What was measured, as a document that others can read: by place, row and tool."""
+"""Stores the results as a JSON document, by cluster, row and tool."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ LEAST: Final = "baseline"
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One thing that was measured; less is better, unless it is a count of right answers."""
+    """One measurement. Lower is better, unless it counts correct responses."""
 
     name: str
     unit: str
@@ -66,10 +66,10 @@ ROWS: Final = {
 
 
 class Figures:
-    """All of a run; kept in a file after each, so that a run that breaks off leaves what it has."""
+    """The results of a run. They are saved after each measurement, so an aborted run keeps them."""
 
     def __init__(self, path: Path, tools: Mapping[str, str], *, keeps_others: bool) -> None:
-        """`tools`: what was measured by its version, or why it was not. `keeps_others`: figures of other clusters."""
+        """`tools` has each tool's version, or why it was skipped. `keeps_others` keeps other clusters' results."""
         self._path = path
         self._rows: dict[str, dict[str, Value]] = {}
         before = json.loads(path.read_text("utf-8")) if keeps_others and path.exists() else {}
@@ -81,7 +81,7 @@ class Figures:
         }
 
     def begin(self, place: Place) -> None:
-        """What is noted next was measured there."""
+        """Start recording results for this cluster."""
         self._rows = {}
         self.document["places"][place.name] = {
             "mode": place.mode.value,
@@ -90,12 +90,12 @@ class Figures:
         }
 
     def has_failed_below(self, partitions: int, row: str, tool: str) -> bool:
-        """Whether it was tried on a smaller cluster and gave no figure."""
+        """Return whether the tool failed this measurement on a smaller cluster."""
         smaller = (one["rows"] for one in self.document["places"].values() if one["partitions"] < partitions)
         return any(isinstance(rows.get(row, {}).get(tool), str) for rows in smaller)
 
     def note(self, row: str, tool: str, value: Value | Iterable[float]) -> None:
-        """Numbers of several rounds count by their median."""
+        """Save a result, or the median of several rounds."""
         if not isinstance(value, (str, float, int)):
             value = statistics.median(value)
         kept = value if isinstance(value, str) else round(float(value), 3)
@@ -113,7 +113,7 @@ def _merge_versions(earlier: Mapping[str, str], current: Mapping[str, str]) -> d
 
 
 def machine() -> dict[str, Any]:
-    """What the figures depend on."""
+    """Describe the machine that runs the benchmarks."""
     return {
         "cores": os.cpu_count(),
         "system": f"{platform.system()} {platform.machine()}",

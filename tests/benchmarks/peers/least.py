@@ -1,4 +1,4 @@
-"""The least that a figure can be: the time to receive the same bytes from the same servers and throw them away."""
+"""Measures baselines: the time to receive the same bytes from the same servers and discard them."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ PARTITIONS_A_TOPIC: Final = 20
 
 
 def of_state(tool: Tool, place: Place, figures: Figures, runs: int) -> None:
-    """Of the whole cluster, as `ktui status` reads it."""
+    """Compare `ktui status` with its baseline."""
     status = listings({tool.name: tool}, place, is_whole=False)[tool.name]
     _beside_least(status, place, figures, "connected", runs)
 
 
 def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
-    """Of the same in ZooKeeper, as the console reads it."""
+    """Compare the console's initial load from ZooKeeper with its baseline."""
 
     async def load(config: ZkConfig = NO_ZK_CONFIG) -> float:
         async with loaded_source(place.coordinators, config) as (_, seconds):
@@ -52,7 +52,7 @@ def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
 
 
 def of_search(tool: Tool, place: Place, figures: Figures, runs: int) -> None:
-    """Of all records that were searched."""
+    """Compare a key search of all partitions with its baseline."""
     _beside_least(tail(tool, place, SEARCHED, "--all-partitions"), place, figures, "search_connected", runs)
 
 
@@ -73,7 +73,7 @@ def _beside_least(command: Command, place: Place, figures: Figures, row: str, ru
 
 
 def _until_connecting(words: Sequence[str], place: Place) -> float:
-    """Seconds from the start of the same command to its first connection."""
+    """Return the seconds from the start of the command to its first connection."""
     with black_hole() as server:
         addresses = (place.servers, place.coordinators)
         elsewhere = [server.address if word in addresses else word for word in words]
@@ -92,7 +92,7 @@ def _until_connecting(words: Sequence[str], place: Place) -> float:
 
 
 def of_offsets(figures: Figures) -> None:
-    """A round over the end offsets of 200,000 partitions: the same answers read, and only received."""
+    """Compare decoding the end offsets of 200,000 partitions with only receiving them."""
     sweep = Sweep(NEWEST, PARTITIONS_A_TOPIC)
     sweep.run()
     sweep.run()
@@ -107,7 +107,7 @@ def of_offsets(figures: Figures) -> None:
 
 
 def received(answers: Sequence[bytes]) -> float:
-    """Seconds to take them from a socket."""
+    """Return the seconds that it takes to read these responses from a socket."""
     source, sink = socket.socketpair()
     with source, sink:
         sending = threading.Thread(target=source.sendall, args=(b"".join(answers),))

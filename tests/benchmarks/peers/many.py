@@ -1,4 +1,4 @@
-"""One question for many: a key in twelve topics, and the state of twenty clusters."""
+"""Measures a key search in twelve topics, and the status of twenty clusters."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ CLUSTERS: Final = 20
 
 
 def topics(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
-    """The key is in each topic once. Beside kcat ktui reads all partitions too."""
+    """Search for a key that is in each topic once. For the comparison with kcat, ktui reads all partitions."""
     for topic in TOPICS:
         fill(place.servers, topic, PARTITIONS, RECORDS // len(TOPICS))
     commands = {"ktui": tail(tools["ktui"], place, "step-*", "--all-partitions", times=len(TOPICS))}
@@ -33,7 +33,7 @@ def topics(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int)
 
 
 def clusters(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
-    """All profiles name this cluster; each has connections of its own. kcat asks all at once."""
+    """Query one cluster through twenty profiles with separate connections. kcat runs in parallel."""
     partitions = len(Librdkafka(place.servers).look().partitions)
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         config = Path(folder, "ktui", "config.toml")

@@ -1,4 +1,4 @@
-"""The clusters on which all are measured, from two hundred topics to a million partitions."""
+"""The benchmark clusters, from two hundred topics to a million partitions."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ READY_S: Final = 180
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A running cluster, and how each tool is told where it is."""
+    """A running cluster and its addresses."""
 
     name: str
     mode: SandboxMode
@@ -38,7 +38,7 @@ class Place:
     coordinators: str
     """KRaft controllers, or ZooKeeper."""
     sandbox: Sandbox | None = None
-    """Of real brokers, which can be killed."""
+    """Set if the brokers are real, and so can be killed."""
     rtt_s: float = 0.0
     """The round-trip time to simulate."""
 
@@ -48,7 +48,7 @@ class Place:
 
     @property
     def address_words(self) -> tuple[str, ...]:
-        """For ktui: it reads ZooKeeper where there is one, and the metadata log where polling would be slow."""
+        """ktui's connection options: ZooKeeper if there is one, and the metadata log if polling would be slow."""
         if self.mode is SandboxMode.ZOOKEEPER:
             return ("-z", self.coordinators)
         if self.partitions >= LOG_FROM:
@@ -69,12 +69,12 @@ class Place:
 
 
 LOG_FROM: Final = 1_000_000
-"""Partitions from which ktui is told to follow the metadata log, as its manual advises."""
+"""The partition count from which ktui follows the metadata log, as its manual advises."""
 
 
 @contextmanager
 def small(mode: SandboxMode) -> Iterator[Place]:
-    """Three real brokers."""
+    """Start three real brokers."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         sandbox = Sandbox(SandboxSpec(mode, Path(folder) / "data", controllers=1), is_guarded=True)
         try:
@@ -117,7 +117,7 @@ def remote(rtt_s: float) -> Iterator[Place]:
 
 @contextmanager
 def big(name: str, topics: int, rows: int) -> Iterator[Place]:
-    """A real controller and one real broker; the partitions stand on brokers that are made up."""
+    """Start a real controller and one real broker, with the partitions on simulated brokers."""
     with BigCluster(topics, rows, session_timeout_s=20.0) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(
@@ -136,7 +136,7 @@ def big(name: str, topics: int, rows: int) -> Iterator[Place]:
 
 @contextmanager
 def only_zookeeper(topics: int, rows: int) -> Iterator[Place]:
-    """A real ZooKeeper with what a controller writes, and no broker: only ktui can read it."""
+    """Start a real ZooKeeper with a cluster's znodes but no broker, which only ktui can read."""
     with BigZooKeeper(topics, rows) as servers:
         yield Place(
             f"{servers.total:,} partitions in ZooKeeper",

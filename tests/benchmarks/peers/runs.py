@@ -1,4 +1,4 @@
-"""A command is timed only if it ends with the right code and prints the right answer."""
+"""Times commands, and accepts a timing only if the exit code and the output are correct."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ from tests.support.programs.terminal import ROOT
 
 WAIT_S: Final = 180.0
 ONCE_S: Final = 10.0
-"""What takes longer is measured once."""
+"""A command that takes longer is measured only once."""
 
 Words = tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Command:
-    """Its answer is right if it prints the pattern `answer` so many `times` and ends with one of `codes`."""
+    """A command that must print the pattern `answer` exactly `times` times, and exit with one of `codes`."""
 
     words: Words
     answer: str
@@ -39,21 +39,21 @@ class Command:
 
 @dataclass(frozen=True, slots=True)
 class Ran:
-    """A process that gave the right answer."""
+    """The time and memory that a process used."""
 
     seconds: float
     memory_mb: float
 
 
 def at_once(lines: Iterable[str]) -> Words:
-    """Runs these lines of the shell side by side, each into a file of its own; fails if any part of one fails."""
+    """Return a command that runs shell lines in parallel, each into its own file, and fails if any fails."""
     # Without the subshell, `wait` ignores `pipefail` for a pipeline that has already ended.
     started = "".join(f"( {line} ) >{number} & all+=($!); " for number, line in enumerate(lines))
     return "bash", "-o", "pipefail", "-c", started + 'for one in "${all[@]}"; do wait "$one" || exit; done'
 
 
 def run(command: Command) -> Ran | str:
-    """What it took, or why that does not count."""
+    """Run a command, and return its cost or the reason why it failed."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         code, ran = _timed(command.words, Path(folder))
         printed = "".join(file.read_text(errors="replace") for file in sorted(Path(folder).iterdir()))
@@ -91,7 +91,7 @@ def _timed(words: Words, folder: Path) -> tuple[int, Ran]:
 def in_turn(
     commands: Mapping[str, Command], figures: Figures, row: str, runs: int, *, memory_row: str | None = None
 ) -> None:
-    """The first round is not counted. A tool that fails once has no figure."""
+    """Time the commands in turns, after a warm-up round. A tool that fails once gets no timing."""
     taken: dict[str, list[Ran]] = {name: [] for name in commands}
     for turn in range(runs + 1):
         for name, before in tuple(taken.items()):

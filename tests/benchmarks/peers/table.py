@@ -1,4 +1,4 @@
-"""The figures of a run as tables, and the part of the manual that holds them."""
+"""Formats the results as tables for the manual."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ END: Final = "<!-- end of the figures -->"
 
 
 def lines(document: Mapping[str, Any]) -> Iterator[str]:
-    """What was measured where, and one table a cluster, as Markdown that can also be read as it is."""
-    yield from _told_first(document)
+    """Yield an introduction and one aligned Markdown table per cluster."""
+    yield from _introduction(document)
     for name, place in sorted(document["places"].items(), key=lambda item: item[1]["partitions"]):
         rows = place["rows"]
         tools = [tool for tool in COLUMNS if any(tool in values for values in rows.values())]
@@ -33,8 +33,8 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
                 yield "|" + "|".join("-" * (width + 2) for width in widths) + "|"
 
 
-def _told_first(document: Mapping[str, Any]) -> Iterator[str]:
-    """Where and when, and with what."""
+def _introduction(document: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the date, the machine and the tool versions."""
     machine, tools = document["machine"], document["tools"]
     slower = machine["slower_than_a_usual_core"]
     speed = f"{slower:.2g} times slower" if slower > 1 else f"{1 / slower:.2g} times faster"
@@ -62,7 +62,7 @@ def _cell(values: Mapping[str, Value], name: str, row: Row) -> str:
 
 
 def best(values: Mapping[str, Value], row: Row) -> str | None:
-    """Who is first among two or more tools; what is only received is not a tool."""
+    """Return the best of two or more tools, or None. The baseline is not a tool."""
     numbers = {name: value for name, value in values.items() if not isinstance(value, str) and name != LEAST}
     if len(values.keys() - {LEAST}) < 2 or not numbers:
         return None
@@ -71,14 +71,14 @@ def best(values: Mapping[str, Value], row: Row) -> str | None:
 
 
 def written(value: float) -> str:
-    """Two digits that say something, and no more than are known."""
+    """Format a number with up to two decimals, and fewer for larger values."""
     if value == int(value) or abs(value) >= 100:
         return f"{value:,.0f}"
     return f"{value:.1f}" if abs(value) >= 10 else f"{value:.2f}"
 
 
 def with_figures(page: str, document: Mapping[str, Any]) -> str:
-    """The page with these figures in place of those that it has."""
+    """Return the page with its results replaced by these."""
     head, _, rest = page.partition(BEGIN)
     _, _, tail = rest.partition(END)
     return head + BEGIN + "\n" + "\n".join(lines(document)).rstrip() + "\n\n" + END + tail

@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.benchmarks.peers.curves import CURVES, picture, series
+from tests.benchmarks.peers.curves import CURVES, chart_svg, series
 from tests.benchmarks.peers.figures import LEAST, ROWS
 from tests.benchmarks.peers.table import BEGIN, END, best, lines, with_figures, written
 
@@ -91,6 +91,6 @@ def test_new_benchmark_results_replace_the_previous_ones() -> None:
 @pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.row)
 def test_benchmark_chart_has_a_line_for_each_tool(curve: Any) -> None:
     drawn = series(DOCUMENT, curve.row)
-    root = ElementTree.fromstring(picture(DOCUMENT, curve))
+    root = ElementTree.fromstring(chart_svg(DOCUMENT, curve))
     lines_drawn = [one for one in root.iter() if one.get("fill") == "none"]
     assert len(lines_drawn) == len(drawn) >= 2

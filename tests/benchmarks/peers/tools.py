@@ -1,4 +1,4 @@
-"""Who is measured: what is on PATH, and what can be installed as a package beside this checkout."""
+"""Finds the tools to compare on PATH, or installs them beside this checkout."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ _TOOLS_JAR: Final = LockedJar(
 
 
 class Missing(Exception):
-    """A tool cannot be measured here; says why."""
+    """A tool is unavailable. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class Tool:
-    """A program that is there, and the words that start it."""
+    """An installed program and the command that starts it."""
 
     name: str
     version: str
@@ -47,7 +47,7 @@ class Tool:
 
 
 def found(say: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
-    """What can be measured by name; and of each its version, or why it cannot."""
+    """Return the available tools by name, and each tool's version or the reason why it is unavailable."""
     tools = {"ktui": Tool("ktui", __version__, (sys.executable, "-m", "ktui"))}
     versions = {"ktui": __version__}
     for name, find in _OTHERS.items():
@@ -82,7 +82,7 @@ def _kafui(say: Callable[[str], None]) -> Tool:
 
 
 def _version_of(program: str) -> str:
-    """`kafui 0.1.33 (commit …)`; `dev` where it was built by hand."""
+    """Parse the version from `kafui 0.1.33 (commit …)`. A source build prints `dev`."""
     output = subprocess.run([program, "version"], capture_output=True, text=True, check=False).stdout.split()
     version = output[1] if len(output) > 1 else "of an unknown version"
     return "built from source" if version == "dev" else version

@@ -21,7 +21,7 @@ TYPED = ConnectionConfig(bootstrap_servers=(Address("other", 9092),))
 
 
 @pytest.fixture
-def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker | None]:
+def picker_for(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker | None]:
     """Return a function that starts a console with the given arguments and returns its picker, which picks
     TYPED."""
     form = SimpleNamespace(run=lambda: UseTarget(TYPED), failure=None)
@@ -47,9 +47,9 @@ def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker | Non
 
 
 def test_safety_guards_of_the_first_cluster_also_apply_to_a_manually_entered_cluster(
-    ask_of: Callable[..., ClusterPicker | None],
+    picker_for: Callable[..., ClusterPicker | None],
 ) -> None:
-    ask = ask_of("--read-only", "--expect-cluster-id", "abc")
+    ask = picker_for("--read-only", "--expect-cluster-id", "abc")
     assert ask is not None
     chosen = ask(None)
     assert chosen.bootstrap_servers == TYPED.bootstrap_servers
@@ -57,9 +57,9 @@ def test_safety_guards_of_the_first_cluster_also_apply_to_a_manually_entered_clu
 
 
 def test_live_metadata_log_applies_to_a_manually_entered_cluster_only_when_requested(
-    ask_of: Callable[..., ClusterPicker | None],
+    picker_for: Callable[..., ClusterPicker | None],
 ) -> None:
-    asks = [ask_of("--live-log"), ask_of()]
+    asks = [picker_for("--live-log"), picker_for()]
     assert [ask(None).live_log for ask in asks if ask is not None] == [True, False]
 
 
@@ -76,12 +76,12 @@ expect_cluster_id = "of prod"
 
 @pytest.mark.parametrize("typed", ["--allow-writes", "--expect-cluster-id=abc", "--live-log"])
 def test_options_for_one_cluster_do_not_carry_over_to_the_next(
-    ask_of: Callable[..., ClusterPicker | None], typed: str, monkeypatch: pytest.MonkeyPatch
+    picker_for: Callable[..., ClusterPicker | None], typed: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     file = user_config_path("ktui", appauthor=False) / "config.toml"
     file.parent.mkdir(parents=True)
     file.write_text(CONFIG)
-    ask = ask_of(typed)
+    ask = picker_for(typed)
     assert ask is not None
     left = ConnectionConfig(bootstrap_servers=(Address("one", 9092),))
     typed_cluster = ask(left)
@@ -96,7 +96,7 @@ def test_options_for_one_cluster_do_not_carry_over_to_the_next(
 
 
 def test_browser_session_cannot_switch_clusters(
-    ask_of: Callable[..., ClusterPicker | None], monkeypatch: pytest.MonkeyPatch
+    picker_for: Callable[..., ClusterPicker | None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
-    assert ask_of("--read-only") is None
+    assert picker_for("--read-only") is None

@@ -137,16 +137,16 @@ async def test_hidden_topic_check_reports_a_failure_when_describe_log_dirs_is_de
     ask, counted = LogDirsPoller.poll, asyncio.Event()
     original_check = HiddenTopics.check
 
-    async def look_first(self, *args):
+    async def check_first(self, *args):
         await original_check(self, *args)
         counted.set()
 
-    async def ask_later(self):
+    async def poll_later(self):
         await counted.wait()
         await ask(self)
 
-    monkeypatch.setattr(HiddenTopics, "check", look_first)
-    monkeypatch.setattr(LogDirsPoller, "poll", ask_later)
+    monkeypatch.setattr(HiddenTopics, "check", check_first)
+    monkeypatch.setattr(LogDirsPoller, "poll", poll_later)
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await read_snapshot(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
