@@ -24,10 +24,10 @@ from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.recordings.derived.recorded_cluster import (
     RecordedCluster,
+    comparable,
     connectors,
     group,
     groups,
-    told,
 )
 
 MIDNIGHT: Final = 1_700_006_400.0
@@ -65,11 +65,11 @@ def test_recording_files_rotate_hourly_and_replay_spans_them(tmp_path: Path) -> 
     player = Player(DirectoryTape(tmp_path))
     for at, lived in (*cluster.lived, *reversed(cluster.lived)):
         player.seek(at)
-        assert told(player.shown.groups()) == told(lived.groups)
+        assert comparable(player.shown.groups()) == comparable(lived.groups)
     player.seek(player.tape.ends_at)
     assert [story.entry(0).kind for story in player.timeline()] == [EventKind.CONNECTOR_FAILED]
     alone = Player(Recording(list_recordings(tmp_path)[1].path))
-    assert told(alone.shown.groups()) == told(dict(cluster.lived)[MIDNIGHT].groups)
+    assert comparable(alone.shown.groups()) == comparable(dict(cluster.lived)[MIDNIGHT].groups)
 
 
 def test_recording_retention_keeps_two_weeks_and_leaves_other_files_alone(tmp_path: Path) -> None:
@@ -133,7 +133,7 @@ def test_truncated_newest_recording_file_is_replayed_up_to_the_cut(tmp_path: Pat
         player.seek(player.tape.ends_at)
         last = max((at for at, size in sizes.items() if at >= MIDNIGHT and size <= cut), default=MIDNIGHT)
         assert (player.at, player.tape.damage) == (last, None)
-        assert told(player.shown.groups()) == told(dict(cluster.lived)[last].groups)
+        assert comparable(player.shown.groups()) == comparable(dict(cluster.lived)[last].groups)
 
 
 def test_restarted_recorder_continues_and_the_missing_period_is_reported(tmp_path: Path) -> None:
@@ -153,7 +153,7 @@ def test_recordings_stay_in_order_when_the_clock_is_set_back_between_two_recorde
         cluster.close()
     player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
-    assert told(player.shown.groups()) == told(cluster.picture.groups)
+    assert comparable(player.shown.groups()) == comparable(cluster.picture.groups)
 
 
 @pytest.mark.parametrize("harm", ["deleted", "overwritten"])
@@ -167,7 +167,7 @@ def test_lost_recording_file_is_reported_and_the_others_are_replayed(tmp_path: P
         middle.write_text("something else")
     player = Player(tape)
     player.play_until(tape.ends_at)
-    assert told(player.shown.groups()) == told(cluster.picture.groups)
+    assert comparable(player.shown.groups()) == comparable(cluster.picture.groups)
     assert gaps(player) == [f"{middle.name} cannot be read"]
     assert middle.name in (tape.damage or "")
 
@@ -201,7 +201,7 @@ def test_a_full_disk_is_reported_and_recording_resumes(
     cluster.close()
     player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
-    assert (told(player.shown.groups()), len(gaps(player))) == (told(cluster.picture.groups), 1)
+    assert (comparable(player.shown.groups()), len(gaps(player))) == (comparable(cluster.picture.groups), 1)
 
 
 def test_an_invalid_recording_directory_is_rejected(tmp_path: Path) -> None:
