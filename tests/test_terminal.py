@@ -69,7 +69,7 @@ def test_stalled_or_slow_test_terminal_blocks_the_program_and_loses_no_output() 
         terminal.wait_quiet(0.2)
         assert terminal.bytes_received - before <= 1 << 16
         terminal.slow_down(200_000)
-        terminal.go_on()
+        terminal.resume()
         terminal.wait_for("end")
         assert terminal.bytes_received >= 300_000
 

@@ -50,7 +50,7 @@ class FlappingFeed(ScriptedFeed):
         states: list[ClusterState] = []
         self.on_picture = states.append
         for snapshot in snapshots():
-            self.give(snapshot)
+            self.publish(snapshot)
         freeze_loaded_objects()
         self._states = cycle(states)
         self._publish(states[-1])

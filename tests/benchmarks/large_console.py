@@ -25,7 +25,7 @@ class LargeFeed(ScriptedFeed):
         super().start(*listeners)
         snapshot, generator = large(10_000, 20), random.Random(1)
         by_topic = {topic.name: generator.randrange(1 << 40) for topic in snapshot.topics}
-        self.give(replace(snapshot, sizes=sizes(by_topic)))
+        self.publish(replace(snapshot, sizes=sizes(by_topic)))
         freeze_loaded_objects()
 
 

@@ -75,7 +75,7 @@ def big(request: pytest.FixtureRequest) -> Iterator[Big]:
     with BigCluster(topics, partitions) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(
-            lambda: len(client.look(60).partitions) == cluster.partitions, 120, "all partitions are told"
+            lambda: len(client.metadata(60).partitions) == cluster.partitions, 120, "all partitions are told"
         )
         yield Big(cluster, f"{topics:,} x {partitions}", is_told_only=partitions < 20)
 

@@ -31,16 +31,16 @@ async def test_first_page_of_500_connectors_is_shown_within_a_second(state: str,
         async with console(small(), size=(120, 40), first_screen="connectors") as ui:
             stub.goes_on.clear()
             worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=10)
-            watch = ConnectorPoller(worker, lambda view: ui.feed.give(connectors=view))
+            watch = ConnectorPoller(worker, lambda view: ui.feed.publish(connectors=view))
             running = asyncio.create_task(watch.run())
-            while not stub.asked:  # noqa: ASYNC110 - the stub has no event to wait for
+            while not stub.received:  # noqa: ASYNC110 - the stub has no event to wait for
                 await asyncio.sleep(0.001)
             answered_at = time.monotonic()
             stub.goes_on.set()
             await ui.until(lambda: "c000" in ui.text and "500 of 500" in ui.text)
             took_s = time.monotonic() - answered_at
             running.cancel()
-        assert len(stub.asked) == (1 if state == "RUNNING" else 2), (
+        assert len(stub.received) == (1 if state == "RUNNING" else 2), (
             "one question for all, and one for their class"
         )
     report(

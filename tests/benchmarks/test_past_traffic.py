@@ -140,7 +140,9 @@ def test_rate_history_backfill_does_not_delay_the_first_row_of_200_000_partition
     with BigCluster(2_000, 100, session_timeout_s=60) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(
-            lambda: len(client.look(60).partitions) == cluster.partitions, 300, "all partitions are listed"
+            lambda: len(client.metadata(60).partitions) == cluster.partitions,
+            300,
+            "all partitions are listed",
         )
         ratio = first_row_ratio(cluster.bootstrap_servers, "topic-000000", tmp_path)
     judge(report, "first row of 200,000 partitions", ratio, target=1.1, limit=1.25)

@@ -33,7 +33,7 @@ def press_keys(terminal: Terminal, first_row: int = FIRST_ROW) -> list[float]:
     seconds = []
     for key, row in (("j", first_row + 1), ("k", first_row)) * (KEYS // 2):
         seconds.append(
-            terminal.answer(key, lambda lines, row=row: lines[row].startswith(SELECTED_MARK), 30)[1]
+            terminal.press_and_wait(key, lambda lines, row=row: lines[row].startswith(SELECTED_MARK), 30)[1]
         )
         time.sleep(KEY_GAP_S)
     return seconds
@@ -41,11 +41,11 @@ def press_keys(terminal: Terminal, first_row: int = FIRST_ROW) -> list[float]:
 
 def press_keys_in_map(terminal: Terminal) -> list[float]:
     """Time the same keys inside the map, and return to the table."""
-    terminal.answer("\t", lambda lines: any("All topics on" in line for line in lines), 30)
+    terminal.press_and_wait("\t", lambda lines: any("All topics on" in line for line in lines), 30)
     seconds = press_keys(
         terminal, next(row for row, line in enumerate(terminal.screen_text()) if "all topics" in line)
     )
-    terminal.answer("\t", lambda lines: any("Placement" in line for line in lines), 30)
+    terminal.press_and_wait("\t", lambda lines: any("Placement" in line for line in lines), 30)
     return seconds
 
 
@@ -54,7 +54,7 @@ def measure(variant: str, cpu_file: Path) -> dict[str, list[float]]:
     with Terminal(command, columns=160, rows=45, env={"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}"}) as terminal:
         terminal.wait_for("200,000 partitions", 120)
         terminal.wait_quiet(2)
-        terminal.answer("2", lambda lines: FIRST_HOST in lines[FIRST_ROW], 30)
+        terminal.press_and_wait("2", lambda lines: FIRST_HOST in lines[FIRST_ROW], 30)
         terminal.wait_for("all topics" if variant == "map" else "Broker 1", 30)
         terminal.wait_quiet(1)
         assert terminal.shows("Placement") == (variant == "map")

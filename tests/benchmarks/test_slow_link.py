@@ -25,7 +25,7 @@ TITLES: Final = {key: SCREENS[key] for key in "23451"}
 ROUNDS: Final = 4
 PAUSE_S: Final = 1.0
 """The time that a user spends reading between two keys."""
-ANSWER_S: Final = 0.5
+RESPONSE_TIMEOUT_S: Final = 0.5
 
 
 def waits(terminal: SlowTerminal) -> list[float]:
@@ -63,7 +63,7 @@ def test_console_key_presses_stay_responsive_over_a_slow_network(report: Report)
         finally:
             is_over.set()
             changing.join()
-    limit = f"< {ANSWER_S * 1000:.0f} ms"
+    limit = f"< {RESPONSE_TIMEOUT_S * 1000:.0f} ms"
     report("screen by a key over 20 kB/s", describe_times(still), limit)
     report("the same, all of the cluster changing at 1 Hz", describe_times(moving), limit)
-    assert max(*still, *moving) < ANSWER_S
+    assert max(*still, *moving) < RESPONSE_TIMEOUT_S

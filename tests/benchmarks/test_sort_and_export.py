@@ -39,7 +39,7 @@ class Keyboard:
 
     def jump(self) -> float:
         key = next(self._keys)
-        _, seconds = self.terminal.answer(
+        _, seconds = self.terminal.press_and_wait(
             key, lambda lines: lines[FIRST_ROW if key == "g" else -2].startswith(SELECTED_MARK), 30
         )
         time.sleep(KEY_GAP_S)
@@ -51,7 +51,9 @@ def sort(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
     seconds = []
     for _ in range(KEYS // 2):
         title = keyboard.terminal.screen_text()[2]
-        seconds.append(keyboard.terminal.answer("s", lambda lines, title=title: lines[2] != title, 30)[1])
+        seconds.append(
+            keyboard.terminal.press_and_wait("s", lambda lines, title=title: lines[2] != title, 30)[1]
+        )
         seconds.append(keyboard.jump())
     return seconds
 
@@ -61,7 +63,7 @@ def export(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
     keyboard.terminal.press(":", "export csv")
     keyboard.terminal.wait_for("export csv", 30)
     keyboard.terminal.wait_quiet(0.5)
-    seconds = [keyboard.terminal.answer("enter", lambda lines: "enter run" not in lines[-1], 30)[1]]
+    seconds = [keyboard.terminal.press_and_wait("enter", lambda lines: "enter run" not in lines[-1], 30)[1]]
     while not keyboard.terminal.shows("Written to"):
         seconds.append(keyboard.jump())
     (path,) = directory.glob("*.csv")

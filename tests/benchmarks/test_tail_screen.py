@@ -86,7 +86,7 @@ def key_latencies(terminal: Terminal) -> list[tuple[float, float]]:
     took = []
     for number in range(KEYS):
         words = "Paused" if number % 2 == 0 else "following"
-        took.append(terminal.answer("f", words, 5))
+        took.append(terminal.press_and_wait("f", words, 5))
         time.sleep(0.13)
     return took
 
@@ -139,7 +139,7 @@ def test_tail_loses_no_record_on_a_slow_or_stalled_terminal(
             time.sleep(STALLED_S)
         resident = resident_mb(terminal.pid)
         total = total_of(producers, kind)
-        terminal.go_on()
+        terminal.resume()
         caught_up = settled(terminal, total, 60)
         terminal.wait_for("following", 10)
         answered = terminal.wait_for("Paused", 5, since=terminal.press("f"))

@@ -90,12 +90,12 @@ def test_incremental_event_grouping_finishes_within_100_ms_of_the_end_of_a_chang
         scripted.now += SLICE_S
         started = time.perf_counter()
         is_last = first + size >= len(after)
-        scripted.tell(
+        scripted.apply(
             scripted.topics(*after[first : first + size]), *([scripted.brokers(1, 3)] if is_last else ())
         )
         scripted.reducer.settle()
         took.append(time.perf_counter() - started)
-    (story,) = scripted.stories
+    (story,) = scripted.event_groups
     report(
         f"{each} partitions a topic: 100,000 changes in {len(took)} slices, after the last one",
         f"{1000 * took[-1]:.0f} ms",

@@ -86,7 +86,7 @@ def fill(servers: str) -> None:
 
 
 def is_there(client: Librdkafka) -> bool:
-    partitions = client.look(60).partitions.values()
+    partitions = client.metadata(60).partitions.values()
     return len(partitions) >= TOPICS * ROWS and all(
         seen.leader >= 0 and len(seen.isr) == REPLICAS for seen in partitions
     )

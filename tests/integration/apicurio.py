@@ -75,7 +75,7 @@ def apicurio(folder: Path) -> Iterator[Apicurio]:
             cwd=folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
         )  # fmt: skip
     try:
-        wait_until(lambda: process.poll() is not None or registry.answers(), START_S, "the registry answers")
+        wait_until(lambda: process.poll() is not None or registry.answers(), START_S, "the registry responds")
         assert process.poll() is None, (folder / "registry.log").read_text()[-2_000:]
         yield registry
     finally:

@@ -77,7 +77,7 @@ def throttles(real: Real) -> dict[str, str]:
     """Return the throttle configs of all brokers and topics, as librdkafka reads them."""
     on_topics = {
         f"{topic} {key}": value
-        for topic in real.client.look().topics
+        for topic in real.client.metadata().topics
         for key, value in real.client.settings(topic).items()
         if "throttled" in key
     }

@@ -225,7 +225,7 @@ def healed(cluster: Sandbox) -> Iterator[Sandbox]:
 def emptied(healed: Sandbox) -> Sandbox:
     """A healed cluster without the topics of earlier tests, whose replicas would change the impact of a fault."""
     client = Librdkafka(healed.bootstrap_servers)
-    for topic in client.look().topics:
+    for topic in client.metadata().topics:
         if not topic.startswith("__"):
             client.delete(topic)
     return healed

@@ -67,7 +67,7 @@ class Group:
         finally:
             consumer.close()
             wait_until(self.is_empty, WITHIN_S, "the member has left")
-        raise AssertionError(f"nothing was read of partition {partition}")
+        raise AssertionError(f"no records were consumed from partition {partition}")
 
     def is_empty(self) -> bool:
         described = self.admin.describe_consumer_groups([self.name])[self.name].result(WITHIN_S)

@@ -33,7 +33,7 @@ with socket.create_server(("127.0.0.1", int(sys.argv[1])), backlog=100) as liste
 
 
 @contextmanager
-def by_hand(
+def run_custom_broker(
     cluster: Sandbox,
     broker: int,
     properties: Mapping[str, str] | None = None,
@@ -70,8 +70,8 @@ def cut_off(cluster: Sandbox, broker: int, folder: Path) -> Iterator[ExitStack]:
                 way = Forwarder(f"{HOST}:{node.port}", port=_listening_in(network, node.port))
                 (to_controllers if node.role is Role.CONTROLLER else doors).enter_context(way)
         cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
-        network.door(own, "forward", str(own))
-        with by_hand(cluster, broker, inside=network.inside):
+        network.expose_port(own, "forward", str(own))
+        with run_custom_broker(cluster, broker, inside=network.inside):
             yield to_controllers
 
 

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 
 AGREE_S: Final = 180.0
 
@@ -24,7 +24,7 @@ def log_target(sandbox: Sandbox) -> ConnectionConfig:
 
 
 def is_followed(snapshot: ClusterSnapshot) -> bool:
-    return is_whole(snapshot) and "metadata-log" in snapshot.sources and not faults_of(snapshot)
+    return is_fully_loaded(snapshot) and "metadata-log" in snapshot.sources and not faults_of(snapshot)
 
 
 def faults_of(snapshot: ClusterSnapshot) -> list[str]:

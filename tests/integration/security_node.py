@@ -98,7 +98,7 @@ def running(
             server.wait()
 
 
-async def until_it_answers(node: Node, server: subprocess.Popen[bytes]) -> None:
+async def wait_until_responding(node: Node, server: subprocess.Popen[bytes]) -> None:
     pool = node.pool("PLAINTEXT", "")
     last: AdapterError | None = None
     started = time.monotonic()
@@ -110,7 +110,7 @@ async def until_it_answers(node: Node, server: subprocess.Popen[bytes]) -> None:
         except AdapterError as error:
             last = error
             await asyncio.sleep(0.1)
-    pytest.fail(f"the node does not answer: {last}")
+    pytest.fail(f"the node does not respond: {last}")
 
 
 async def ask(pool: BrokerPool) -> None:

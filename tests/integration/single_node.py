@@ -37,7 +37,7 @@ class SingleNode:
     outer_port: int
     """The port that the `outer` listener binds to."""
     login: str
-    keeper: str
+    zookeeper_address: str
     """The controller's address, or ZooKeeper's."""
 
     @property
@@ -85,14 +85,14 @@ def single_node(
         if mode is SandboxMode.KRAFT:
             format_with_users(runtime, config)
         else:
-            keeper = folder / "zookeeper.properties"
-            keeper.write_text(properties_text(_zookeeper(folder, ports)), encoding="ascii")
+            zookeeper_config = folder / "zookeeper.properties"
+            zookeeper_config.write_text(properties_text(_zookeeper(folder, ports)), encoding="ascii")
             stack.enter_context(
-                running(runtime, keeper, folder / "zookeeper.log", main=ZOOKEEPER, inside=inside)
+                running(runtime, zookeeper_config, folder / "zookeeper.log", main=ZOOKEEPER, inside=inside)
             )
         stack.enter_context(running(runtime, config, folder / "server.log", inside=inside))
         if network is not None:
-            network.door(ports["INTERNAL"], "forward", str(ports["INTERNAL"]))
+            network.expose_port(ports["INTERNAL"], "forward", str(ports["INTERNAL"]))
         _wait(node.inner)
         yield node
 
@@ -106,7 +106,7 @@ def _wait(address: str) -> None:
         except KafkaException:
             return False
 
-    wait_until(answers, START_S, "the broker answers")
+    wait_until(answers, START_S, "the broker responds")
 
 
 def _broker(folder: Path, ports: Mapping[str, int], advertised: Mapping[str, int]) -> dict[str, str]:

@@ -186,7 +186,7 @@ async def test_deleting_several_topics_requires_confirming_their_count_and_saves
         # The definition makes the same topic again.
         again = load_definition(outcome.saved_to[0])
         assert (await operator.apply(await operator.plan(again))).is_done
-    left = {name for name in real.client.look().topics if name.startswith("many")}
+    left = {name for name in real.client.metadata().topics if name.startswith("many")}
     assert left == {"many1", "many3"}
     assert [len(one.replicas) for one in real.client.topic("many1").values()] == [2, 2]
     for name in left:
@@ -219,14 +219,14 @@ async def test_safety_guards_block_every_kind_of_topic_change(
         await asyncio.to_thread(lambda: real.client.create("kept", assignment=[[1, 2]]))
         await asyncio.to_thread(real.client.create, "kept_too")
         await asyncio.to_thread(real.produce, "kept", 5)
-    before = {place: seen.replicas for place, seen in real.client.look().partitions.items()}
+    before = {place: seen.replicas for place, seen in real.client.metadata().partitions.items()}
     async with real.operator(**given) as operator:
         for change in CHANGES:
             plan = await operator.plan(change)
             with pytest.raises(GuardError) as caught:
                 await operator.apply(plan, typed=plan.confirmation.expected)
             assert caught.value.guard is guard
-    assert {place: seen.replicas for place, seen in real.client.look().partitions.items()} == before
+    assert {place: seen.replicas for place, seen in real.client.metadata().partitions.items()} == before
     assert real.client.settings("kept") == {}
     assert real.bounds("kept") == (0, 5)
 

@@ -131,7 +131,7 @@ def test_console_deletes_marked_topics_and_recreates_a_deleted_topic(real: Real)
         terminal.press("ctrl+u")
         answer(terminal, "Each topic's definition is saved", "delete 2 topics", "Deleted 2 topics")
         wait_until(lambda: not real.client.topic("batch.1"), WITHIN_S, "it is gone")
-        assert set(real.client.look().topics) & {"batch.1", "batch.2", "batch.kept"} == {"batch.kept"}
+        assert set(real.client.metadata().topics) & {"batch.1", "batch.2", "batch.kept"} == {"batch.kept"}
 
         go(terminal, "recreate batch.2", has("batch.2", "compact"))
         terminal.press("ctrl+s")

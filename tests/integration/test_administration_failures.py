@@ -178,7 +178,7 @@ def test_topic_policy_violation_shows_the_message_of_the_policy(mode: SandboxMod
         assert "settings are kept in git" in real.refused(
             1, "config", "set", "--broker", "1", "log.retention.ms=5000000"
         )
-        assert real.client.look().topics == frozenset()
+        assert real.client.metadata().topics == frozenset()
         assert all(line["outcome"] == "refused" for line in real.audit() if line["phase"] == "result")
         with Terminal(ktui("-b", node.outer), columns=80, rows=24, env=real.env) as terminal:
             terminal.wait_for("● OK", 60)
@@ -187,7 +187,7 @@ def test_topic_policy_violation_shows_the_message_of_the_policy(mode: SandboxMod
             terminal.type("new")
             terminal.press("ctrl+s")
             terminal.wait_for("platform team", 30)
-        assert real.client.look().topics == frozenset()
+        assert real.client.metadata().topics == frozenset()
 
 
 @MODES
@@ -253,11 +253,13 @@ def test_exceeded_controller_mutation_quota_is_reported(mode: SandboxMode, tmp_p
         asyncio.run(set_mutation_quota(sandbox.bootstrap_servers))
 
         def is_used_up() -> bool:
-            ran = real.ktui("topic", "create", f"some{len(real.client.look().topics)}", "--partitions", "5")
+            ran = real.ktui(
+                "topic", "create", f"some{len(real.client.metadata().topics)}", "--partitions", "5"
+            )
             return ran.returncode == 1 and "controller_mutation_rate" in ran.stderr
 
         wait_until(is_used_up, WITHIN_S, "the quota is used up")
-        before = real.client.look().topics
+        before = real.client.metadata().topics
         refusal = real.refused(1, "topic", "alter", "some0", "--partitions", "9")
         assert "controller mutation quota" in refusal
         with by_keyboard(real, "some0") as terminal:
@@ -270,7 +272,7 @@ def test_exceeded_controller_mutation_quota_is_reported(mode: SandboxMode, tmp_p
             # The dry run may already report the quota, and then there is nothing to confirm.
             if not terminal.shows("controller mutation quota"):
                 confirm(terminal, "yes", "controller mutation quota")
-        assert real.client.look().topics == before
+        assert real.client.metadata().topics == before
         assert len(real.client.topic("some0")) == 5
     finally:
         sandbox.down(deletes_data=True)

@@ -413,7 +413,7 @@ def test_no_topic_is_deleted_if_one_was_written_to_after_its_backup(real: Real) 
     change = DeleteTopics(tuple(DeleteTopic(name, backup_directory=real.state) for name in (first, second)))
     with pytest.raises(GuardError, match=f"{first}.*Records were written"):
         apply_with_fault(real, change, f"Verifying the backup of {second}", lambda: real.produce(first, 1))
-    assert real.client.look().topics >= {first, second}
+    assert real.client.metadata().topics >= {first, second}
 
 
 def test_an_open_transaction_fails_the_backup_and_the_deletion(real: Real, file: str) -> None:

@@ -43,7 +43,7 @@ Assignment = Mapping[tuple[str, int], tuple[int, ...]]
 
 
 def assignment(real: Real) -> Assignment:
-    return {key: seen.replicas for key, seen in real.client.look().partitions.items()}
+    return {key: seen.replicas for key, seen in real.client.metadata().partitions.items()}
 
 
 def replicas_on_disk(real: Real, broker: int) -> dict[str, int]:

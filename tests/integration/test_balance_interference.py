@@ -48,7 +48,7 @@ def own(three_brokers: Real, tmp_path: Path) -> Iterator[Real]:
     yield real
     if journals(real):
         real.ktui("partition", "balance", "--cancel")
-    for topic in real.client.look().topics:
+    for topic in real.client.metadata().topics:
         real.client.delete(topic)
     if real.throttles():
         real.done("partition", "reassignments", "--clear-throttle")

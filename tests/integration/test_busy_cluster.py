@@ -19,7 +19,7 @@ from tests.support.clients.independent import Librdkafka
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.unhealthy_groups import UnhealthyGroups, healthy
 from tests.support.figures import Report
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -56,7 +56,7 @@ def replace_members(groups: UnhealthyGroups, is_over: Event) -> int:
 def watch(cluster: Sandbox, stood: dict[str, float]) -> None:
     """Record for how many seconds each problem is shown."""
     with Live(target(cluster.bootstrap_servers)) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         began = before = time.monotonic()
         while (now := time.monotonic()) - began < 60 * MINUTES:
             for problem in live.feed.picture.problems.counted_problems:

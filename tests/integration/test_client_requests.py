@@ -164,7 +164,7 @@ async def test_client_metadata_equals_librdkafkas_at_every_version(
             brokers = {broker.id: f"{broker.host}:{broker.port}" for broker in answer.header.brokers}
             return ObservedCluster(brokers, seen_partitions(answer))
 
-        await until_equal(read_metadata, Librdkafka(cluster.bootstrap_servers).look)
+        await until_equal(read_metadata, Librdkafka(cluster.bootstrap_servers).metadata)
         assert (topic, 5) in (await read_metadata()).partitions
 
 
@@ -199,7 +199,7 @@ async def test_metadata_for_named_topics_has_authorized_operations_and_errors(
 async def test_cluster_brokers_mode_and_release_are_detected(cluster: Sandbox, pool: BrokerPool) -> None:
     response = await describe_cluster(any_broker(pool), include_operations=True)
     assert {b.id: f"{b.host}:{b.port}" for b in response.brokers} == dict(
-        Librdkafka(cluster.bootstrap_servers).look().brokers
+        Librdkafka(cluster.bootstrap_servers).metadata().brokers
     )
     assert AclOperation.CREATE in (response.operations or ())
     versions = await api_versions(any_broker(pool))

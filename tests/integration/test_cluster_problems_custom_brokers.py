@@ -18,7 +18,7 @@ from ktui.adapters.sandbox.layout import new_id
 from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
 from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
 from ktui.tui.views.problems.details import offers_unclean_election
-from tests.integration.custom_broker import by_hand, cut_off
+from tests.integration.custom_broker import cut_off, run_custom_broker
 from tests.integration.secured import Secured
 from tests.integration.watching import Watcher, row, watching, watching_brokers
 from tests.support.clients.independent import wait_until
@@ -77,7 +77,7 @@ def test_failed_log_directory_is_reported_as_the_cause_of_offline_and_under_repl
         format_like(first, second)
     both = {"log.dirs": f"{first},{second}"}
     wrong = f"red log-directory-failed:3:{second}"
-    with by_hand(cluster, 3, both):
+    with run_custom_broker(cluster, 3, both):
         watcher.wait("a broker has two disks")
         client.create("there", assignment=SPREAD * [[3]])
         client.create("also-there", assignment=SPREAD * [[1, 3]])
@@ -104,7 +104,7 @@ def test_failed_log_directory_is_reported_as_the_cause_of_offline_and_under_repl
         watcher.check_late_console(wrong)
     shutil.rmtree(second, ignore_errors=True)  # the broker has created a new directory
     pulled_out.rename(second)
-    with by_hand(cluster, 3, both):
+    with run_custom_broker(cluster, 3, both):
         watcher.wait("it is back")
 
 
@@ -142,7 +142,7 @@ def test_mixed_broker_versions_are_reported_until_they_match(
     with _up(spec) as cluster:
         for watcher in watching_brokers(cluster, tmp_path, report):
             level = {"inter.broker.protocol.version": older} if mode is SandboxMode.ZOOKEEPER else {}
-            with by_hand(cluster, 2, level, version=newer):
+            with run_custom_broker(cluster, 2, level, version=newer):
                 view = watcher.wait_for("versions differ", lambda view: "versions-differ" in view.by_key)
                 assert not view.counted_problems
                 assert newer in str(view.by_key["versions-differ"].reason)

@@ -49,7 +49,7 @@ def watcher(
             cluster = Sandbox.at(place)
             for node in cluster.status().nodes:
                 if node.role is Role.BROKER:
-                    doors[node.id] = network.door(node.port, "forward", str(node.port))
+                    doors[node.id] = network.expose_port(node.port, "forward", str(node.port))
             yield from watching_brokers(cluster, tmp_path, report)
         finally:
             run("down", "--delete")

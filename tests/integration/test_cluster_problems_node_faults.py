@@ -20,11 +20,11 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
-from tests.integration.custom_broker import by_hand
+from tests.integration.custom_broker import run_custom_broker
 from tests.integration.watching import Watcher, watching_brokers
 from tests.support.clients.independent import becomes_true, quorum_leader, wait_until
 from tests.support.figures import Report
-from tests.support.live import Live, is_whole
+from tests.support.live import Live, is_fully_loaded
 from tests.support.network.non_kafka_servers import Forwarder
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess, Webhook
@@ -66,8 +66,8 @@ def observed(spec: SandboxSpec, report: Report) -> Iterator[tuple[Watcher, Webho
 
 def only_alert(hook: Webhook, key: str) -> Mapping[str, Any]:
     """Wait for an alert, check that it is the only one so far, and return its labels and annotations."""
-    assert becomes_true(lambda: hook.told, LONGEST_PENDING_S + SERVER_PATIENCE_S)
-    assert hook.told == [("firing", key)]
+    assert becomes_true(lambda: hook.alerts, LONGEST_PENDING_S + SERVER_PATIENCE_S)
+    assert hook.alerts == [("firing", key)]
     (alert,) = hook.posted[0].document["alerts"]
     return {**alert["labels"], **alert["annotations"]}
 
@@ -155,7 +155,7 @@ def test_a_broker_with_an_empty_disk_and_a_new_address_is_reported(tmp_path: Pat
         old = stored_directory_id(real.cluster, "broker-2")
 
         with Live(replace(watcher.of, live_log=True)) as logged:
-            logged.wait(lambda snapshot: is_whole(snapshot) and "metadata-log" in snapshot.sources)
+            logged.wait(lambda snapshot: is_fully_loaded(snapshot) and "metadata-log" in snapshot.sources)
             real.cluster.replace_disk("broker-2", changes_port=True)
             port = real.cluster.inject_fault(FaultAction.RESTART, "broker-2").nodes[1].port
             logged.wait(
@@ -246,7 +246,9 @@ def test_a_broker_that_is_cut_off_from_the_quorum_is_not_shown_as_up(
     with started(spec) as cluster, ExitStack() as to_controller, ExitStack() as running:
         controller = str(cluster.bootstrap_controllers)
         path = to_controller.enter_context(Forwarder(controller))
-        running.enter_context(by_hand(cluster, 1, {"controller.quorum.voters": f"101@{path.address}"}))
+        running.enter_context(
+            run_custom_broker(cluster, 1, {"controller.quorum.voters": f"101@{path.address}"})
+        )
         watcher, hook, process = running.enter_context(observing(cluster, report))
         # `status` starts at the stale broker. If that is the only one, nothing else can name the controller.
         watcher.at = cluster.bootstrap_servers.split(",")[0]
@@ -296,4 +298,4 @@ def test_rolling_restart_and_a_failover_raise_no_broker_problem(tmp_path: Path, 
         assert "controller-missing" in kinds
         assert kinds.isdisjoint({"broker-cut-off", "broker-disk-replaced", "broker-flapping"})
         assert actions.isdisjoint({"restart-broker", "replace-voter", "check-quorum-access"})
-        assert hook.told == []
+        assert hook.alerts == []

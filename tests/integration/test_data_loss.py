@@ -301,9 +301,9 @@ def test_topic_review_fix_for_an_unused_topic_deletes_only_that_topic(
     ages_s = [40 * DAY_S] if kind == "idle" else []
     writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, ages_s)
     writer.topic(f"{topic}-2", ages_s=[0])
-    others = real.client.look().topics - {topic}
+    others = real.client.metadata().topics - {topic}
     follow(real, review(real, topic, kind), "--confirm", topic)
-    assert real.client.look().topics == others
+    assert real.client.metadata().topics == others
     assert real.bounds(f"{topic}-2") == (0, 1)
 
 

@@ -21,7 +21,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -124,7 +124,7 @@ def test_unclean_election_predicts_the_actual_record_loss(healed: Sandbox, tmp_p
         real.client.create(topic, assignment=[[2, 3]], settings={"min.insync.replicas": "1"})
         real.produce(topic, 10)
     with Live(target(healed.bootstrap_servers)) as console:
-        console.wait(is_whole)
+        console.wait(is_fully_loaded)
         for group, topic, offset in (("ahead", read, 25), ("behind", read, 5), ("bogus", seen, 9_000)):
             commit(real, group, topic, offset)
         healed.inject_fault(FaultAction.STOP, "broker-3")

@@ -17,7 +17,7 @@ import pytest
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from tests.integration.real import ROOT
 from tests.support.figures import Report
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
@@ -96,7 +96,7 @@ def test_filling_disk_is_a_warning_then_critical_until_space_is_freed(
             report(what, f"{time.monotonic() - began:.1f} s")
             return live.feed.picture.problems.counted_problems
 
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         wait_for("well at first")
         disk.fill(0.9)
         (amber,) = wait_for("a disk is used by 90%", "amber")

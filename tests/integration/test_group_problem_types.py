@@ -23,7 +23,7 @@ from tests.integration.real import Real
 from tests.support.clients.readers import KINDS
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -60,7 +60,7 @@ class Console:
 @pytest.fixture
 def console(healed: Sandbox) -> Iterator[Console]:
     with Live(target(healed.bootstrap_servers)) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         made = Console(live)
         made.wait("nothing at first", lambda rows: not _about_groups(rows))
         yield made

@@ -113,7 +113,7 @@ def leave_behind(real: Real, topics: Collection[RandomTopic]) -> None:
 
 def is_settled(real: Real, topics: Collection[RandomTopic]) -> bool:
     """Return whether exactly the replicas that are not held back are in sync."""
-    seen = real.client.look().partitions
+    seen = real.client.metadata().partitions
     return all(
         seen[topic.name, index].isr == {one for one in replicas if (index, one) not in topic.held_back}
         for topic in topics
@@ -186,7 +186,7 @@ def test_safe_to_stop_check_refuses_the_controller_that_the_majority_needs(
         with pytest.raises(KafkaException) as refused:
             futures["undecided"].result()
         assert refused.value.args[0].code() in (KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT)
-        assert "undecided" not in real.client.look().topics
+        assert "undecided" not in real.client.metadata().topics
     finally:
         sandbox.down(deletes_data=True, at_once=True)
 

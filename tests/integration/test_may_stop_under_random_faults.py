@@ -180,9 +180,9 @@ def heal(sandbox: Sandbox) -> None:
     def is_in_sync() -> bool:
         if len(client.brokers()) < sandbox.status().broker_count:
             return False
-        seen = client.look().partitions.values()
+        seen = client.metadata().partitions.values()
         return all(each.leader >= 0 and each.isr == set(each.replicas) for each in seen)
 
     wait_until(is_in_sync, 2 * SERVER_PATIENCE_S, "every replica is in sync again")
-    for topic in client.look().topics:
+    for topic in client.metadata().topics:
         client.delete(topic)

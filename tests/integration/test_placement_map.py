@@ -53,7 +53,7 @@ async def agreed_map(pilot: Pilot[None], client: Librdkafka, up: set[int]) -> di
     """Wait until exactly these brokers are up and lead, and the screen matches the metadata. Return the map."""
     deadline = asyncio.get_running_loop().time() + SERVER_PATIENCE_S
     while True:
-        seen = await asyncio.to_thread(client.look)
+        seen = await asyncio.to_thread(client.metadata)
         drawn, expected = drawn_cells(pilot), {name: expected_cells(seen, name) for name in ASSIGNMENTS}
         is_settled = set(seen.brokers) == up and all(
             each.isr == up for each in seen.of_topic("replicated").values()

@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 IDLE_S = 8.0
@@ -33,7 +33,7 @@ def test_idle_console_sends_only_a_few_small_requests_per_second(cluster: Sandbo
     client = Librdkafka(cluster.bootstrap_servers)
     client.create("questions-idle", 6, 3)
     with Live(target(cluster.bootstrap_servers)) as live:
-        live.wait(lambda snapshot: len(snapshot.topics) > 0 and is_whole(snapshot))
+        live.wait(lambda snapshot: len(snapshot.topics) > 0 and is_fully_loaded(snapshot))
         rates = live.feed.cluster.poll.rates
         wait_until(lambda: rates.knows_what_moves, SERVER_PATIENCE_S, "the first questions are over")
         requests, size, at = _traffic(live)

@@ -56,7 +56,7 @@ def test_killed_broker_is_critical_with_its_offline_partitions_until_it_restarts
     watcher: Watcher, alone: str
 ) -> None:
     """Other tests' topics may also have partitions only on this broker."""
-    cluster, partitions = watcher.real.cluster, watcher.real.client.look().partitions
+    cluster, partitions = watcher.real.cluster, watcher.real.client.metadata().partitions
     lost = [topic for (topic, _), seen in partitions.items() if seen.replicas == (3,)]
     killed_at = time.time()
     cluster.inject_fault(FaultAction.KILL, "broker-3")

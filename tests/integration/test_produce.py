@@ -113,7 +113,7 @@ def test_produce_errors_have_a_message_and_exit_code_and_create_no_topic(own_top
         assert (done.returncode, message in done.stderr) == (code, True), done.stderr
         assert "Traceback" not in done.stderr
     assert [stored.value for stored in own_topic.read()] == [b"a"]
-    assert "never-there" not in Librdkafka(own_topic.cluster.bootstrap_servers).look().topics
+    assert "never-there" not in Librdkafka(own_topic.cluster.bootstrap_servers).metadata().topics
     audit = (own_topic.state / "ktui" / "audit.jsonl").read_text()
     assert [json.loads(line)["outcome"] for line in audit.splitlines() if '"result"' in line] == [
         "not sent", "refused", "incomplete",

@@ -10,7 +10,7 @@ from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 
 SOON_S = 20.0
 HEALED_S = 60.0
@@ -25,7 +25,7 @@ def wait_for(live: Live, fact: Callable[[ProblemsSnapshot], object], within_s: f
 @pytest.mark.kraft
 def test_quorum_loss_reports_the_missing_controllers_and_clears_on_restart(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
         healed.inject_fault(FaultAction.KILL, "controller-102")
         view = wait_for(live, lambda view: "controller-missing:102" in view.by_key, SOON_S)
@@ -51,7 +51,7 @@ def test_quorum_loss_reports_the_missing_controllers_and_clears_on_restart(heale
 @pytest.mark.zookeeper
 def test_zookeeper_outage_is_reported_and_clears_on_restart(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
         healed.inject_fault(FaultAction.KILL, "zookeeper-1")
         view = wait_for(live, lambda view: view.counted_problems, SOON_S)

@@ -27,7 +27,7 @@ from tests.integration.produced_topics import read_topic
 from tests.integration.rate_watching import Watched, watch
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.steady_producer import Acknowledged, SteadyProducers
-from tests.support.live import is_whole, target
+from tests.support.live import is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 RATES: Final = {"slow": 10.0, "medium": 1_000.0, "fast": 20_000.0}
@@ -71,7 +71,7 @@ def test_message_rates_count_every_produced_record_and_return_to_zero(
     """The console is checked exactly, and a concurrent command's measurement roughly."""
     rates = {names[speed]: RATES[speed] for speed in ("slow", "medium")}
     with watch(cluster) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         live.wait_for_rates(list(rates))
         with SteadyProducers(cluster.bootstrap_servers, SHORT_S + SLACK_S, rates) as producers:
             found, _ = asyncio.run(_measured(cluster, SHORT_S))
@@ -95,7 +95,7 @@ def test_steady_message_rates_are_accurate_and_their_start_and_end_are_detected(
     """Both the console and a concurrent ten-second measurement by a command are checked."""
     rates = {names[speed]: rate for speed, rate in RATES.items()}
     with watch(cluster) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         live.wait_for_rates(list(names.values()))
         with (
             SteadyProducers(cluster.bootstrap_servers, SECONDS, rates) as producers,
@@ -173,7 +173,7 @@ def test_hung_and_killed_brokers_leave_rate_gaps_only_on_their_own_topics(
     for broker, name in single.items():
         client.create(name, assignment=[[broker]])
     with watch(healed) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         live.wait_for_rates([names["medium"], *single.values()])
         _hang(healed, live, single)
         _kill(healed, live, names["medium"], single[1])
@@ -236,7 +236,7 @@ def test_log_truncation_and_topic_recreation_cause_no_negative_rate_or_spike(clu
     settings = {"cleanup.policy": "compact,delete", "segment.ms": "1000", "retention.ms": "1000"}
     client.create(name, 2, 3, settings=settings)
     with watch(cluster) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         live.wait_for_rates([name])
         _write_in_transactions(cluster.bootstrap_servers, name, 8)
         _delete_records(cluster.bootstrap_servers, name)
@@ -271,7 +271,7 @@ def test_log_compaction_does_not_affect_message_rates(cluster: Sandbox) -> None:
         return len(read_topic(cluster.bootstrap_servers, name)) < written / 2
 
     with watch(cluster) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         live.wait_for_rates([name])
         wait_until(is_compacted, 60, "most records are compacted away")
         wait_until(lambda: live.rates.per_s(name) == 0, 30, "all is still")

@@ -32,7 +32,7 @@ from tests.support.clients.independent import (
 )
 from tests.support.clients.steady_producer import SteadyProducers
 from tests.support.figures import Report
-from tests.support.live import Live, is_whole
+from tests.support.live import Live, is_fully_loaded
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.watch import Watch
 
@@ -115,7 +115,7 @@ def test_dead_and_hung_brokers_leave_rate_gaps_without_delaying_other_samples(
     for broker, name in names.items():
         client.create(name, assignment=[[broker]])
     with watch_rates(healed) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         live.wait_for_rates(list(names.values()))
         with SteadyProducers(healed.bootstrap_servers, 4, dict.fromkeys(names.values(), 100.0)):
             wait_until(lambda: live.rates.topics.slots.keys() >= set(names.values()), 30, "all move")

@@ -43,7 +43,7 @@ from tests.adapters.connectors.stub_worker import StubWorker
 from tests.integration.recording_helpers import PLANTED, essence, target_of, unpacked
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
-from tests.support.live import Live, is_whole
+from tests.support.live import Live, is_fully_loaded
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
 
@@ -72,14 +72,16 @@ def until(fact: Callable[[], bool], within_s: float = SERVER_PATIENCE_S) -> None
         time.sleep(POLL_S)
 
 
-def until_same(recorder: Recorder, live: Live, fact: Callable[[ClusterSnapshot], bool] = is_whole) -> None:
+def until_same(
+    recorder: Recorder, live: Live, fact: Callable[[ClusterSnapshot], bool] = is_fully_loaded
+) -> None:
     """Wait until the recorded state equals the live state."""
     try:
         until(lambda: recorder.has(lambda s: fact(s) and essence(s) == essence(live.snapshot)))
     except AssertionError:
         recorded, lived = essence(end_of(recorder.path).snapshot), essence(live.snapshot)
         differing = {key: (recorded[key], lived[key]) for key in lived if recorded[key] != lived[key]}
-        pytest.fail(f"{recorder.said.read_text()}; recorded and live differ: {differing}")
+        pytest.fail(f"{recorder.stderr_path.read_text()}; recorded and live differ: {differing}")
 
 
 def plant(sandbox: Sandbox, folder: Path) -> Path:
@@ -131,9 +133,9 @@ def test_recording_of_a_killed_recorder_is_complete_and_has_no_secret(
         return any(broker.id == 2 and broker.state is BrokerState.MISSING for broker in snapshot.brokers)
 
     with LiveWithHistory(target_of(healed, live_log=not healed.zookeeper)) as live:
-        live.wait(is_whole, SERVER_PATIENCE_S)
+        live.wait(is_fully_loaded, SERVER_PATIENCE_S)
         with recording(healed, path, *more) as recorder:
-            until(lambda: recorder.has(is_whole))
+            until(lambda: recorder.has(is_fully_loaded))
             if healed.zookeeper is None:
                 set_secrets(healed, "-again")
             healed.inject_fault(FaultAction.KILL, "broker-2")
@@ -160,10 +162,10 @@ def check_appending(sandbox: Sandbox, path: Path) -> None:
     """Check that a second recorder appends to the file and ends cleanly on SIGTERM."""
     before = Recording(path).begins_at
     with recording(sandbox, path) as again:
-        until(lambda: "appending to" in again.said.read_text())
+        until(lambda: "appending to" in again.stderr_path.read_text())
         until(lambda: Recording(path).index.chapters[-1].at > before)
         assert again.end(signal.SIGTERM) == 143
-        assert "recorded for 0:0" in again.said.read_text()
+        assert "recorded for 0:0" in again.stderr_path.read_text()
     tape = Recording(path)
     assert [chapter.begins_anew for chapter in tape.index.chapters].count(True) == 2
     assert (tape.begins_at, tape.damage) == (before, None)
@@ -208,7 +210,7 @@ def test_console_records_groups_and_connectors_into_a_recording_directory(
 def test_replaying_a_nodes_metadata_log_gives_the_live_state(cluster: Sandbox) -> None:
     """The logs of a controller and a broker are read while they are still being written."""
     with Live(target_of(cluster)) as live:
-        live.wait(is_whole, SERVER_PATIENCE_S)
+        live.wait(is_fully_loaded, SERVER_PATIENCE_S)
         for node in ("controller-101", "broker-1"):
             folder = cluster.status().data_dir / "data" / node
 
@@ -232,8 +234,8 @@ def test_recording_matches_the_live_state_after_two_minutes_of_faults(
 ) -> None:
     """Faults from other tests count. More are injected only if the recording is still too short."""
     with LiveWithHistory(target_of(healed)) as live:
-        live.wait(is_whole, SERVER_PATIENCE_S)
-        until(lambda: cluster_recorder.has(is_whole))
+        live.wait(is_fully_loaded, SERVER_PATIENCE_S)
+        until(lambda: cluster_recorder.has(is_fully_loaded))
         inject_faults_for(CI_S - seconds_of(cluster_recorder.path), healed, live, cluster_recorder)
         until(lambda: seconds_of(cluster_recorder.path) >= CI_S)
         until_same(cluster_recorder, live)
@@ -256,7 +258,9 @@ def inject_faults_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Re
             time.sleep(rng.uniform(1, 12))
         for done in admin.create_topics([NewTopic(f"long-{number}", 3, 3)]).values():
             done.exception(SERVER_PATIENCE_S)
-        live.wait(lambda s: is_whole(s) and not s.topics.health.under_replicated, 2 * SERVER_PATIENCE_S)
+        live.wait(
+            lambda s: is_fully_loaded(s) and not s.topics.health.under_replicated, 2 * SERVER_PATIENCE_S
+        )
         until_same(recorder, live)
 
 

@@ -31,7 +31,7 @@ from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
 from tests.integration.recording_helpers import PLANTED, essence, target_of, unpacked
 from tests.support.figures import Report
-from tests.support.live import Live, is_whole
+from tests.support.live import Live, is_fully_loaded
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
 
@@ -123,7 +123,7 @@ class Run:
         try:
             self.until_recorded("what is live", lambda player: shown_by(player) == lived())
         except AssertionError:
-            assert shown_by(end_of(self.recorder.path)) == lived(), self.recorder.said.read_text()
+            assert shown_by(end_of(self.recorder.path)) == lived(), self.recorder.stderr_path.read_text()
 
     def inject_and_recover(self) -> None:
         """Inject a fault into one node, usually a broker, and wait until the cluster has recovered."""
@@ -144,7 +144,9 @@ class Run:
             self.busy.ask(f"/connectors/{FAILING_SINK}/restart?includeTasks=true", method="POST")
         for done in self._admin.create_topics([NewTopic(f"long-{self.faults}", 3, 3)]).values():
             done.exception(SERVER_PATIENCE_S)
-        self.live.wait(lambda s: is_whole(s) and not s.topics.health.under_replicated, 3 * SERVER_PATIENCE_S)
+        self.live.wait(
+            lambda s: is_fully_loaded(s) and not s.topics.health.under_replicated, 3 * SERVER_PATIENCE_S
+        )
         self.until_same_as_live()
         time.sleep(QUIET_S)
 

@@ -104,4 +104,4 @@ def pids(real: Real) -> set[int]:
 
 
 def all_in_sync(real: Real) -> bool:
-    return all(len(seen.isr) == len(seen.replicas) for seen in real.client.look().partitions.values())
+    return all(len(seen.isr) == len(seen.replicas) for seen in real.client.metadata().partitions.values())

@@ -30,7 +30,7 @@ from tests.integration.security_node import (
     refusal,
     running,
     server_properties,
-    until_it_answers,
+    wait_until_responding,
 )
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -52,7 +52,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     )
     format_with_users(runtime, config)
     with running(runtime, config, folder / "server.log") as server:
-        asyncio.run(until_it_answers(Node(ports), server))
+        asyncio.run(wait_until_responding(Node(ports), server))
         yield Node(ports)
 
 

@@ -28,7 +28,7 @@ from tests.integration.security_node import (
     refusal,
     running,
     server_properties,
-    until_it_answers,
+    wait_until_responding,
 )
 from tests.support.keytool_stores import PASSWORD, VARIANTS, create_stores
 from tests.tui.cli.ktui_runner import ktui
@@ -60,7 +60,7 @@ def node(stores: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nod
     runtime = Runtime(find_java(), SandboxMode.KRAFT, class_path(RELEASES[SandboxMode.KRAFT], lambda _: None))
     format_with_users(runtime, config)
     with running(runtime, config, directory / "server.log") as server:
-        asyncio.run(until_it_answers(Node(ports), server))
+        asyncio.run(wait_until_responding(Node(ports), server))
         yield Node(ports)
 
 

@@ -256,11 +256,11 @@ def test_a_broker_that_stays_slow_is_alerted_and_recorded(real: Real, tmp_path: 
         recording(real.cluster, tmp_path / "slow.ktui") as recorder,
     ):
         with slowed(real, 3):
-            wait_until(lambda: ("firing", key) in hook.told, 400, "the alert")
+            wait_until(lambda: ("firing", key) in hook.alerts, 400, "the alert")
             assert recorder.shows(lambda player: key in player.shown.problems().by_key)
             assert "slow-broker" not in real.done("status", "--json")
-        wait_until(lambda: ("resolved", key) in hook.told, 400, "the recovery")
-    assert [each for each in hook.told if "slow" in each[1]] == [("firing", key), ("resolved", key)]
+        wait_until(lambda: ("resolved", key) in hook.alerts, 400, "the recovery")
+    assert [each for each in hook.alerts if "slow" in each[1]] == [("firing", key), ("resolved", key)]
 
 
 def test_latency_diagnosis_identifies_the_slowed_broker_in_at_least_18_of_20_trials(

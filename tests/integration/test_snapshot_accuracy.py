@@ -21,7 +21,7 @@ from tests.support.clients.independent import (
     quorum_leader,
     wait_until,
 )
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 Partitions = dict[tuple[str, int], ObservedPartition]
@@ -56,7 +56,7 @@ def agrees(live: Live, seen: ObservedCluster) -> bool:
 
 def wait_until_agreed(live: Live, cluster: Sandbox) -> None:
     client = Librdkafka(cluster.bootstrap_servers)
-    wait_until(lambda: agrees(live, client.look()), 30, "the picture equals librdkafka's")
+    wait_until(lambda: agrees(live, client.metadata()), 30, "the picture equals librdkafka's")
 
 
 def classes(snapshot: ClusterSnapshot, name: str) -> dict[int, PartitionClass]:
@@ -71,7 +71,7 @@ def test_brokers_and_partitions_match_librdkafka_before_during_and_after_a_broke
     healed: Sandbox, topic: str
 ) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         wait_until_agreed(live, healed)
         assert {broker.id for broker in live.snapshot.brokers} == {1, 2, 3}
         healed.inject_fault(FaultAction.KILL, "broker-2")
@@ -89,7 +89,7 @@ def test_each_metadata_source_alone_shows_the_same_cluster(cluster: Sandbox, top
         pytest.skip("a KRaft cluster has no ZooKeeper")
     of = target(cluster.bootstrap_servers) if way == "brokers" else target(zookeeper=cluster.zookeeper)
     with Live(of) as live:
-        snapshot = live.wait(is_whole)
+        snapshot = live.wait(is_fully_loaded)
         wait_until_agreed(live, cluster)
         assert snapshot.mode is (Mode.ZOOKEEPER if cluster.zookeeper else Mode.KRAFT)
 
@@ -102,7 +102,7 @@ def test_partitions_become_at_min_isr_under_min_isr_or_offline_until_brokers_ret
     single = f"{topic}-single"
     client.create(single, assignment=[[3]])
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
-        live.wait(lambda s: is_whole(s) and not classes(s, topic) and s.topics.get(single) is not None)
+        live.wait(lambda s: is_fully_loaded(s) and not classes(s, topic) and s.topics.get(single) is not None)
         every = range(6)
         healed.inject_fault(FaultAction.KILL, "broker-3")
         live.wait(lambda s: classes(s, topic) == dict.fromkeys(every, PartitionClass.AT_MIN_ISR), 40)
@@ -125,7 +125,7 @@ def test_partition_with_a_shrunken_isr_above_min_isr_is_under_replicated(healed:
     client = Librdkafka(healed.bootstrap_servers)
     client.create(name, 2, 3, settings={"min.insync.replicas": "1"})
     with Live(target(healed.bootstrap_servers)) as live:
-        live.wait(lambda s: is_whole(s) and s.topics.get(name) is not None)
+        live.wait(lambda s: is_fully_loaded(s) and s.topics.get(name) is not None)
         healed.inject_fault(FaultAction.KILL, "broker-1")
         live.wait(lambda s: classes(s, name) == dict.fromkeys(range(2), PartitionClass.UNDER_REPLICATED), 40)
         healed.inject_fault(FaultAction.RESTART, "broker-1")
@@ -181,7 +181,7 @@ def test_reported_controller_matches_the_zookeeper_znode_across_a_failover(heale
 @pytest.mark.kraft
 def test_brokers_are_still_polled_without_a_quorum_leader(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
-        first = live.wait(is_whole).controller
+        first = live.wait(is_fully_loaded).controller
         assert first is not None
         others = [
             node
@@ -198,7 +198,7 @@ def test_brokers_are_still_polled_without_a_quorum_leader(healed: Sandbox) -> No
 
 def test_hung_broker_does_not_delay_updates_from_other_brokers(healed: Sandbox, topic: str) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         healed.inject_fault(FaultAction.HANG, "broker-1")
         live.wait(lambda s: s.broker(1).state is BrokerState.MISSING, 30)  # type: ignore[union-attr]
         assert {2, 3} <= up(live.snapshot)

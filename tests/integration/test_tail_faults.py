@@ -230,7 +230,7 @@ def test_tail_creates_no_group_offset_or_topic(cluster: Sandbox, new_topic: Call
         pen.write(b"%d" % number, b"v")
     pen.flush()
     admin, oracle = client(cluster), Librdkafka(cluster.bootstrap_servers)
-    topics = oracle.look().topics
+    topics = oracle.metadata().topics
     with Watched(cluster, TailSpec(name, EARLIEST, Filter())) as watched:
         watched.wait(lambda view: view.counts.matched == 30)
         during = admin.list_consumer_groups(request_timeout=10).result(20).valid
@@ -243,5 +243,5 @@ def test_tail_creates_no_group_offset_or_topic(cluster: Sandbox, new_topic: Call
         committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group.group_id)])
         offsets = committed[group.group_id].result(20).topic_partitions
         assert name not in {one.topic for one in offsets or ()}
-    wait_until(lambda: oracle.look().topics - {"__consumer_offsets"} <= topics, 10, "no topic was added")
-    assert f"{name}-absent" not in oracle.look().topics
+    wait_until(lambda: oracle.metadata().topics - {"__consumer_offsets"} <= topics, 10, "no topic was added")
+    assert f"{name}-absent" not in oracle.metadata().topics

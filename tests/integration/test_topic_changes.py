@@ -57,7 +57,7 @@ class Real:
 
     def replicas(self) -> dict[tuple[str, int], tuple[int, ...]]:
         """Return the replicas of every partition according to librdkafka."""
-        return {key: seen.replicas for key, seen in self.client.look().partitions.items()}
+        return {key: seen.replicas for key, seen in self.client.metadata().partitions.items()}
 
     def audit(self) -> list[dict[str, object]]:
         path = self.state / "ktui" / "audit.jsonl"
@@ -175,7 +175,7 @@ def test_topic_list_and_describe_match_librdkafka(real: Real) -> None:
     assert [(p["earliest"], p["latest"]) for p in topic["partitions"]] == [(0, 0)] * 3
     assert set(topic["configs"][0]) == {"name", "value", "source", "sensitive"}
     listed = json.loads(real.ktui("list", "--json").stdout)["topics"]
-    assert {one["name"] for one in listed} == real.client.look().topics
+    assert {one["name"] for one in listed} == real.client.metadata().topics
     assert next(one for one in listed if one["name"] == "seen")["size_bytes"] in (0, None)
     real.client.delete("seen")
 
@@ -258,6 +258,6 @@ def test_querying_a_topic_never_auto_creates_it(mode: SandboxMode, tmp_path: Pat
             assert real.ktui(*words).returncode == 1
         made = real.ktui("create", "ghost2", "--validate-only")
         assert made.returncode == 0, made.stderr
-        assert real.client.look().topics == frozenset()
+        assert real.client.metadata().topics == frozenset()
     finally:
         sandbox.down(deletes_data=True)

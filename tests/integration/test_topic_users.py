@@ -87,7 +87,7 @@ def target(source: Real, tmp_path_factory: pytest.TempPathFactory) -> Iterator[R
 def word_counts(real: Real, directory: Path) -> Iterator[None]:
     """Run an application under each protocol, and wait until they have processed new records."""
     for protocol in PROTOCOLS:
-        if f"{protocol}-words" not in real.client.look().topics:
+        if f"{protocol}-words" not in real.client.metadata().topics:
             real.client.create(f"{protocol}-words")
         real.produce(f"{protocol}-words", RECORDS)
     program = str(ROOT / "tests/support/WordCount.java")

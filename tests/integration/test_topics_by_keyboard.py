@@ -43,7 +43,7 @@ class WatchedCluster:
         return Terminal(command, columns=100, rows=34)
 
     def topics(self) -> frozenset[str]:
-        return self.client.look().topics
+        return self.client.metadata().topics
 
 
 @pytest.fixture(scope="module", params=KINDS)

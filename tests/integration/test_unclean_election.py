@@ -19,7 +19,7 @@ from ktui.adapters.timeline.kinds import LEADER_KINDS
 from ktui.tui.cells.partition_cells import BrokerStates, describe_cause
 from tests.integration.real import Real
 from tests.integration.watching import row
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.views.topic.sample_history import history
 
@@ -72,7 +72,7 @@ def test_every_metadata_source_reports_an_unclean_election(healed: Sandbox, tmp_
     with ExitStack() as stack:
         consoles = [stack.enter_context(Live(each)) for each in (polled, pushed)]
         for console in consoles:
-            console.wait(is_whole)
+            console.wait(is_fully_loaded)
         wait_for_isr(consoles, 2, 3)
         real.produce(LOSSY, 10)
         healed.inject_fault(FaultAction.STOP, "broker-3")

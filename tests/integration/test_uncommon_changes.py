@@ -100,7 +100,7 @@ def test_commands_assign_replicas_drain_a_broker_and_elect_all_preferred_leaders
     real.client.create("placed2")
     confirmed = ("--confirm", "placed", "--confirm", "placed2")
     real.done("topic", "delete", "placed", "placed2", *confirmed)
-    wait_until(lambda: not {"placed", "placed2"} & real.client.look().topics, WITHIN_S, "both are gone")
+    wait_until(lambda: not {"placed", "placed2"} & real.client.metadata().topics, WITHIN_S, "both are gone")
 
 
 @pytest.mark.kraft

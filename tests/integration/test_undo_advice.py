@@ -85,7 +85,7 @@ async def test_undo_command_for_topic_creation_spares_a_topic_with_a_similar_nam
 ) -> None:
     Writer(real).topic(f"{name}-v1", ages_s=[0])
     follow(real, await apply(real, CreateTopic(f"{name}.v1", 1, 1)))
-    wait_until(lambda: f"{name}.v1" not in real.client.look().topics, SERVER_PATIENCE_S, "it is deleted")
+    wait_until(lambda: f"{name}.v1" not in real.client.metadata().topics, SERVER_PATIENCE_S, "it is deleted")
     assert real.bounds(f"{name}-v1") == (0, 1)
 
 

@@ -85,7 +85,7 @@ def finalize_the_migration_too_early(cluster: Upgrading) -> None:
     ].result()
 
     def is_known_to(broker: str) -> bool:
-        return "after" in Librdkafka(cluster.address(broker)).look().topics
+        return "after" in Librdkafka(cluster.address(broker)).metadata().topics
 
     wait_until(partial(is_known_to, "broker-1"), SERVER_PATIENCE_S, "the KRaft broker knows the topic")
     replica = cluster.sandbox.status().data_dir / "data" / "broker-2" / "after-0"

@@ -143,7 +143,7 @@ def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         node = stack.enter_context(single_node(mode, folder, tls, outer_host=NAMES[0], network=network))
         words = ["-b", node.outer, "-c", str(config)]
         if mode is SandboxMode.ZOOKEEPER:
-            words += ["-z", node.keeper.replace("127.0.0.1", NAMES[1])]
+            words += ["-z", node.zookeeper_address.replace("127.0.0.1", NAMES[1])]
         yield Far(network, gate, node, tuple(words), gate.via)
 
 
@@ -156,7 +156,7 @@ def far(request: pytest.FixtureRequest, by_ssh: Far) -> Far:
     if request.param == "socks5":
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
-        network.door(port, "socks")
+        network.expose_port(port, "socks")
         return replace(by_ssh, via=f"socks5://127.0.0.1:{port}")
     return by_ssh
 
@@ -253,4 +253,4 @@ def test_zookeeper_host_name_is_resolved_through_the_ssh_tunnel(cluster: Sandbox
                 env={**os.environ, "PYTHONPATH": f"{ROOT}/src"}, capture_output=True, text=True, check=False,
             )  # fmt: skip
             assert "3 of 3 up" in done.stdout, done.stderr
-        assert "keeper.invalid" in {host for host, _ in proxy.asked}
+        assert "keeper.invalid" in {host for host, _ in proxy.received}

@@ -50,7 +50,7 @@ class Outage:
 
 
 def wait_for(pager: Webhook, status: str, key: str) -> None:
-    wait_until(lambda: (status, key) in pager.told, SERVER_PATIENCE_S, f"the pager gets {status} {key}")
+    wait_until(lambda: (status, key) in pager.alerts, SERVER_PATIENCE_S, f"the pager gets {status} {key}")
 
 
 async def test_alertmanager_pages_separately_for_a_second_missing_broker(tmp_path: Path) -> None:
@@ -79,4 +79,4 @@ async def test_alert_resolution_survives_a_restart_of_alertmanager(
         with alertmanager_with(config, tmp_path, port):
             await outage.deliver()
             wait_for(pager, "resolved", "broker-missing:3")
-    assert pager.told == [("firing", "broker-missing:3"), ("resolved", "broker-missing:3")]
+    assert pager.alerts == [("firing", "broker-missing:3"), ("resolved", "broker-missing:3")]

@@ -69,21 +69,21 @@ class Pager:
 
     def wait(self, status: str, *keys: str) -> None:
         def all_received() -> bool:
-            return all((status, key) in hook.told for key in keys for hook in self.hooks.values())
+            return all((status, key) in hook.alerts for key in keys for hook in self.hooks.values())
 
         heard = becomes_true(all_received, FAR_BEHIND_S + 2 * SERVER_PATIENCE_S)
-        assert heard, (status, keys, [hook.told for hook in self.hooks.values()])
+        assert heard, (status, keys, [hook.alerts for hook in self.hooks.values()])
 
     def check(self, report: Report) -> None:
         late = {
-            (name, key): hook.posted[hook.told.index(("firing", key))].at - due_at
+            (name, key): hook.posted[hook.alerts.index(("firing", key))].at - due_at
             for name, hook in self.hooks.items()
             for key, due_at in self.due_at.items()
         }
         for (name, key), late_s in late.items():
             report(f"{key} at {name}", f"hold {late_s:+.1f} s", f"< +{SLACK_S:.0f} s")
         once = sorted((status, key) for key in self.due_at for status in ("firing", "resolved"))
-        assert [sorted(hook.told) for hook in self.hooks.values()] == [once] * len(self.hooks)
+        assert [sorted(hook.alerts) for hook in self.hooks.values()] == [once] * len(self.hooks)
         assert {where: late_s for where, late_s in late.items() if late_s >= SLACK_S} == {}
 
 
@@ -236,7 +236,7 @@ def test_watcher_restart_does_not_reset_the_authentication_backoff(tmp_path: Pat
         file.write_text(right.replace(read_passwords(secured.folder, secured.saved)[ADMIN], "wrong"))
         words = ("-b", way.bootstrap_servers, "-c", str(file))
         with Webhook() as hook, WatchProcess(tmp_path / "home", *words, "--alert", hook.url) as watch:
-            wait_until(lambda: hook.told and refusals() >= 2, SERVER_PATIENCE_S, "it says that it is blind")
+            wait_until(lambda: hook.alerts and refusals() >= 2, SERVER_PATIENCE_S, "it says that it is blind")
             for _ in range(RESTARTS):
                 retry_count = watch.printed.count("will retry authentication later")
                 kill_and_start(watch)
@@ -249,8 +249,8 @@ def test_watcher_restart_does_not_reset_the_authentication_backoff(tmp_path: Pat
                 )
             assert refusals() == 2
             file.write_text(right)
-            wait_until(lambda: len(hook.told) > 1, 2 * SERVER_PATIENCE_S, "the corrected file is taken")
-            assert hook.told == [("firing", BLIND), ("resolved", BLIND)]
+            wait_until(lambda: len(hook.alerts) > 1, 2 * SERVER_PATIENCE_S, "the corrected file is taken")
+            assert hook.alerts == [("firing", BLIND), ("resolved", BLIND)]
             assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
     finally:
         secured.sandbox.down(deletes_data=True)

@@ -155,7 +155,7 @@ async def test_partitions_match_librdkafka_from_topic_creation_to_deletion(
     client, name = Librdkafka(healed.bootstrap_servers), f"states-{uuid4().hex[:8]}"
     settings = {"min.insync.replicas": "2"}
     await asyncio.to_thread(client.create, name, 12, 3, settings=settings)
-    await loaded_source.until(lambda: loaded_source.partitions == dict(client.look().partitions))
+    await loaded_source.until(lambda: loaded_source.partitions == dict(client.metadata().partitions))
     assert loaded_source.brokers == client.brokers()
     await loaded_source.until(lambda: loaded_source.configs)
     assert [(event.resource_name, event.changes) for event in loaded_source.configs] == [(name, settings)]
@@ -186,7 +186,7 @@ async def test_controller_and_brokers_match_the_znodes_across_a_controller_failo
 
     def agrees_with_replicas(in_sync: int) -> bool:
         isr = {len(row.isr) for (topic, _), row in loaded_source.partitions.items() if topic == name}
-        seen = client.look().partitions
+        seen = client.metadata().partitions
         return isr == {in_sync} and dict(seen).items() <= loaded_source.partitions.items()
 
     await loaded_source.until(lambda: agrees_with_replicas(2))

@@ -66,7 +66,7 @@ class Upgrading:
     def wait_until_in_sync(self) -> None:
         client = self.client
         wait_until(
-            lambda: all(seen.isr == {*seen.replicas} for seen in client.look().partitions.values()),
+            lambda: all(seen.isr == {*seen.replicas} for seen in client.metadata().partitions.values()),
             SERVER_PATIENCE_S,
             "all replicas are in sync",
         )

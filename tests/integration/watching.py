@@ -17,7 +17,7 @@ from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.integration.real import Real
 from tests.support.figures import Report
-from tests.support.live import Live, is_whole, target
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 SLACK_S: Final = 2.0
@@ -121,7 +121,7 @@ def watching(
     """Watch a healthy cluster, for use in fixtures."""
     kind = "ZooKeeper" if cluster.zookeeper else "KRaft"
     with Live(of) as live:
-        live.wait(is_whole)
+        live.wait(is_fully_loaded)
         made = Watcher(live, Real.of(cluster, state), report, kind, of, where)
         made.wait("nothing at first")
         yield made

@@ -36,7 +36,7 @@ class Live:
         self.snapshot, self.rates, self.timeline = ClusterSnapshot(), EMPTY_RATES, EMPTY_TIMELINE
         self.count = 0
         self.on_state: Callable[[ClusterState], None] = lambda state: None
-        self._came = threading.Condition()
+        self._updated = threading.Condition()
 
     def __enter__(self) -> Self:
         self.feed.start(self._take)
@@ -49,10 +49,10 @@ class Live:
 
     def _take(self, picture: ClusterState) -> None:
         self.on_state(picture)
-        with self._came:
+        with self._updated:
             self.snapshot, self.rates, self.timeline = picture.snapshot, picture.rates, picture.timeline
             self.count += 1
-            self._came.notify_all()
+            self._updated.notify_all()
 
     def wait(self, fact: Callable[[ClusterSnapshot], bool], within_s: float = 20.0) -> ClusterSnapshot:
         """Return the first snapshot that satisfies the condition.
@@ -61,16 +61,16 @@ class Live:
         """
         within_s = patient(within_s)
         until = time.monotonic() + within_s
-        with self._came:
+        with self._updated:
             while not fact(self.snapshot):
-                if not self._came.wait(until - time.monotonic()) and not fact(self.snapshot):
+                if not self._updated.wait(until - time.monotonic()) and not fact(self.snapshot):
                     raise AssertionError(
-                        f"not so within {within_s} s: {_short(self.snapshot)}; {self.feed.last_error()}"
+                        f"condition not met within {within_s} s: {_short(self.snapshot)}; {self.feed.last_error()}"
                     )
             return self.snapshot
 
 
-def is_whole(snapshot: ClusterSnapshot) -> bool:
+def is_fully_loaded(snapshot: ClusterSnapshot) -> bool:
     """Return whether the brokers, the controller, and the topics with their configs are all loaded."""
     return (
         snapshot.is_loaded

@@ -80,7 +80,7 @@ class Watched:
     def __init__(self, cluster: Sandbox, spec: TailSpec) -> None:
         self._feed = Feed(target(cluster.bootstrap_servers))
         self._spec = spec
-        self._came = threading.Condition()
+        self._updated = threading.Condition()
         self.views = 0
         self.view = TailSnapshot(spec)
 
@@ -99,27 +99,27 @@ class Watched:
         self._feed.stop()
 
     def _take(self, view: TailSnapshot) -> None:
-        with self._came:
+        with self._updated:
             self.view = view
             self.views += 1
-            self._came.notify_all()
+            self._updated.notify_all()
 
     def wait(
         self, fact: Callable[[TailSnapshot], object], within_s: float = SERVER_PATIENCE_S
     ) -> TailSnapshot:
         within_s = patient(within_s)
         until = time.monotonic() + within_s
-        with self._came:
+        with self._updated:
             while not fact(self.view):
-                if not self._came.wait(until - time.monotonic()) and not fact(self.view):
-                    raise AssertionError(f"not so within {within_s} s: {told(self.view)}")
+                if not self._updated.wait(until - time.monotonic()) and not fact(self.view):
+                    raise AssertionError(f"condition not met within {within_s} s: {describe_view(self.view)}")
             return self.view
 
     def ended(self) -> TailSnapshot:
         return self.wait(lambda view: view.stopped is not None)
 
 
-def told(view: TailSnapshot) -> str:
+def describe_view(view: TailSnapshot) -> str:
     return f"{view.state} {view.sentence} {view.counts} {view.evidence} {view.places} {view.notes}"
 
 

@@ -49,7 +49,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         return future
 
 
-def _at_once(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
+def _run_inline(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
     del name
     future: asyncio.Future[T | Exception] = asyncio.get_running_loop().create_future()
     try:
@@ -78,7 +78,7 @@ def run_virtual(work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -
     try:
         with monkeypatch.context() as patch:
             patch.setattr(time, "monotonic", loop.time)
-            patch.setattr(daemon_thread, "start", _at_once)
+            patch.setattr(daemon_thread, "start", _run_inline)
             return loop.run_until_complete(_alone(work))
     finally:
         loop.close()

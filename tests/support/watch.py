@@ -72,7 +72,9 @@ class Watch(Generic[T]):
                 left = until - time.monotonic()
                 if left <= 0:
                     newest = self._answers[-1] if self._answers else None
-                    raise AssertionError(f"nobody said so within {within_s} s; the newest answer: {newest}")
+                    raise AssertionError(
+                        f"no matching response within {within_s} s; the latest response: {newest}"
+                    )
                 self._changed.wait(left)
 
     def _run(self, who: str, question: Callable[[], T | None]) -> None:

@@ -32,7 +32,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect import sample_connectors
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.recordings.payloads import payloads
-from tests.support.live import is_whole, target
+from tests.support.live import is_fully_loaded, target
 
 FILE: Final = Path(__file__).parents[2] / "adapters" / "recordings" / "demo.ktui"
 FOLDER: Final = Path("/tmp/ktui-demo")
@@ -255,7 +255,7 @@ async def until(fact: Callable[[], bool]) -> None:
         if fact():
             return
         await asyncio.sleep(STEP_S)
-    raise TimeoutError("what was waited for did not come")
+    raise TimeoutError("the condition was not met in time")
 
 
 async def record(sandbox: Sandbox, admin: AdminClient, path: Path) -> None:
@@ -297,7 +297,7 @@ async def recorded(
     file = RecordingFile(path, limit_bytes=LIMIT_BYTES)
     async with recording_session(cluster, file, name) as session:
         await session.connect()
-        await until(lambda: is_whole(session.snapshot) and bool(session.snapshot.sizes.by_topic))
+        await until(lambda: is_fully_loaded(session.snapshot) and bool(session.snapshot.sizes.by_topic))
         await asyncio.sleep(warm_up_s)
         recording = asyncio.create_task(session.record(lambda: None))
         yield session

@@ -26,7 +26,7 @@ from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.profiles.config import read_config
 from tests.support.clients.dead_letters import Written, spring_headers, write
 from tests.support.clients.independent import Librdkafka
-from tests.support.live import is_whole, target
+from tests.support.live import is_fully_loaded, target
 from tests.support.network.non_kafka_servers import closed_port
 
 FOLDER: Final = Path(__file__).parents[2] / "screenshots"
@@ -129,7 +129,7 @@ async def photograph(sandbox: Sandbox, work: Callable[[Studio], Awaitable[None]]
     app = KtuiApp(feed, ConsoleSettings(name="sandbox", connection_words=("-b", "localhost:9092")), zone=UTC)
     async with app.run_test(size=SIZE) as pilot:
         studio = Studio(app, pilot)
-        await studio.until(is_whole)
+        await studio.until(is_fully_loaded)
         await asyncio.sleep(TRAFFIC_S)
         await work(studio)
     feed.stop()

@@ -27,7 +27,7 @@ def run(screen: str) -> None:
         class MovingFeed(ScriptedFeed):
             def start(self, *listeners: Any) -> None:
                 super().start(*listeners)
-                self.give(next(snapshots))
+                self.publish(next(snapshots))
 
         feed = MovingFeed()
         app = KtuiApp(
@@ -36,7 +36,7 @@ def run(screen: str) -> None:
             clock=feed.clocks.wall,
             monotonic=feed.clocks.monotonic,
         )
-    signal.signal(signal.SIGUSR1, lambda *_: feed.give(next(snapshots)))
+    signal.signal(signal.SIGUSR1, lambda *_: feed.publish(next(snapshots)))
     app.run()
     terminal.leave(app.return_code or 0)
 

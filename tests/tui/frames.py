@@ -25,7 +25,7 @@ _NAMES: Final = {
     "rule": "border-blurred",
     "selected": "primary-muted",
 }
-_MANNERS: Final = ("bold", "dim", "italic", "underline", "reverse", "strike")
+_TEXT_STYLES: Final = ("bold", "dim", "italic", "underline", "reverse", "strike")
 
 
 class StyleNames:
@@ -45,7 +45,7 @@ class StyleNames:
         text, page = (
             None if c is None or c.triplet is None else c.triplet.hex for c in (style.color, style.bgcolor)
         )
-        words = [manner for manner in _MANNERS if getattr(style, manner)]
+        words = [manner for manner in _TEXT_STYLES if getattr(style, manner)]
         if text not in (None, self._plain[0]):
             words.insert(0, self._names.get(str(text), str(text)))
         if page not in (None, self._plain[1]):

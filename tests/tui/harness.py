@@ -68,14 +68,14 @@ class Console:
         await self.type(text)
         await self.press("enter")
 
-    async def give(self, snapshot: ClusterSnapshot) -> None:
-        self.feed.give(snapshot)
+    async def publish(self, snapshot: ClusterSnapshot) -> None:
+        self.feed.publish(snapshot)
         await self.settle()
 
     async def move(self, rates: RatesSnapshot, seconds: float = 1.0) -> None:
         """Advance the clock and publish new rates."""
         self.feed.clocks.passed += seconds
-        self.feed.give(rates=rates)
+        self.feed.publish(rates=rates)
         await self.pass_time(0)
 
     async def settle(self) -> None:
@@ -124,5 +124,5 @@ async def console(
         running = Console(app, feed, pilot)
         await running.until(lambda: feed.on_picture is not None)
         if snapshot is not None:
-            await running.give(snapshot)
+            await running.publish(snapshot)
         yield running

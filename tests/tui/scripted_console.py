@@ -17,7 +17,7 @@ class OneStateFeed(ScriptedFeed):
 
     def start(self, *listeners: Any) -> None:
         super().start(*listeners)
-        self.give(small())
+        self.publish(small())
 
 
 if __name__ == "__main__":

@@ -39,10 +39,10 @@ class ScriptedFeed:
         self.on_picture: StateCallback | None = None
         self.say: Callable[[str], None] = lambda message: None
         self.screen = ScreenPriority()
-        self.looked_at: frozenset[str] = frozenset()
+        self.visible_topics: frozenset[str] = frozenset()
         self.pinned: tuple[str, ...] = ()
         self.refreshes = 0
-        self.wishes = 0
+        self.retries = 0
         self.login_waits_s = 0.0
         self.paces: list[float] = []
         self.heard: float | None = None
@@ -55,10 +55,10 @@ class ScriptedFeed:
     def start(self, on_picture: StateCallback, say: Callable[[str], None]) -> None:
         self.on_picture, self.say = on_picture, say
 
-    def give(self, snapshot: ClusterSnapshot | None = None, **parts: Any) -> None:
+    def publish(self, snapshot: ClusterSnapshot | None = None, **parts: Any) -> None:
         """Publish a new snapshot, or other parts of the cluster state."""
         assert self.on_picture is not None
-        self.hear()
+        self.mark_response()
         state = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
         self._problems.slow_brokers = state.latency.slow_brokers
         problems = self._problems.check(
@@ -67,7 +67,7 @@ class ScriptedFeed:
         self.picture = replace(state, problems=problems)
         self.on_picture(self.picture)
 
-    def hear(self) -> None:
+    def mark_response(self) -> None:
         """Simulate a response that changes nothing."""
         self.heard = self.clocks.monotonic()
 
@@ -75,7 +75,7 @@ class ScriptedFeed:
         self.stopped = True
 
     def look_at(self, topics: Collection[str]) -> None:
-        self.looked_at = frozenset(topics)
+        self.visible_topics = frozenset(topics)
 
     def pin(self, topics: Sequence[str]) -> None:
         self.pinned = tuple(topics)
@@ -84,7 +84,7 @@ class ScriptedFeed:
         self.refreshes += 1
 
     def retry_now(self) -> None:
-        self.wishes += 1
+        self.retries += 1
 
     def login_wait_s(self) -> float:
         return self.login_waits_s

@@ -48,13 +48,13 @@ class ScriptedTail:
 
     def __init__(self, spec: TailSpec, on_view: OnView) -> None:
         self.spec = spec
-        self.asked: list[Any] = []
+        self.received: list[Any] = []
         self.is_stopped = False
         self.neighbours: tuple[Record, ...] | AdapterError = ()
         self._on_view = on_view
         self.view = TailSnapshot(spec)
 
-    def give(self, records: Sequence[Record] = (), *, first: int = 0, **changes: Any) -> None:
+    def publish(self, records: Sequence[Record] = (), *, first: int = 0, **changes: Any) -> None:
         """Publish a new snapshot. Counts that are not given are derived from the records."""
         count = len(records) + first
         counts = changes.pop("counts", None) or TailCounts(
@@ -68,20 +68,20 @@ class ScriptedTail:
     def want(self, spec: TailSpec) -> None:
         before, self.spec = self.spec, spec
         if spec.filter is not before.filter:
-            self.asked.append(spec.filter.text)
+            self.received.append(spec.filter.text)
             self.view = replace(self.view, filter_revision=self.view.filter_revision + 1)
         if spec.begun != before.begun:
-            self.asked.append(spec.start)
+            self.received.append(spec.start)
             self.view = replace(self.view, filter_revision=self.view.filter_revision + 1)
         if spec.reads_all_partitions != before.reads_all_partitions:
-            self.asked.append(spec.reads_all_partitions)
+            self.received.append(spec.reads_all_partitions)
         if spec.bytes_per_s != before.bytes_per_s:
-            self.asked.append(spec.bytes_per_s)
+            self.received.append(spec.bytes_per_s)
 
     def around(
         self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
     ) -> Future[tuple[Record, ...]]:
-        self.asked.append((partition, offset, before, after))
+        self.received.append((partition, offset, before, after))
         future: Future[tuple[Record, ...]] = Future()
         if isinstance(self.neighbours, AdapterError):
             future.set_exception(self.neighbours)

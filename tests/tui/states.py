@@ -123,8 +123,8 @@ def _history(*steps: Callable[[scripted_cluster.ScriptedCluster], None]) -> Time
 
 
 def _broker_2_dies(scripted: scripted_cluster.ScriptedCluster) -> None:
-    scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(
         scripted.topics(
             *(scripted_cluster.without(scripted_cluster.topic(name), 2) for name in ("orders", "payments"))
         )
@@ -133,26 +133,26 @@ def _broker_2_dies(scripted: scripted_cluster.ScriptedCluster) -> None:
 
 def _broker_2_returns(scripted: scripted_cluster.ScriptedCluster) -> None:
     """Bring broker 2 back as the leader of its former partitions."""
-    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.apply(scripted.brokers(1, 2, 3))
     rows = [
         replace(row, leader_epoch=row.leader_epoch + 2, version=row.version + 2) for row in partitions(_TABLE)
     ]
-    scripted.tell(scripted.topics(*(scripted_cluster.topic(name, *rows) for name in ("orders", "payments"))))
+    scripted.apply(scripted.topics(*(scripted_cluster.topic(name, *rows) for name in ("orders", "payments"))))
 
 
 def _controller_moves(scripted: scripted_cluster.ScriptedCluster) -> None:
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(101, 7, "quorum")))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(101, 7, "quorum")))
     scripted.wait(60)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(102, 8, "quorum")))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(102, 8, "quorum")))
 
 
 def _controller_is_lost(scripted: scripted_cluster.ScriptedCluster) -> None:
     scripted.now = NOW - 12
-    scripted.tell(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
+    scripted.apply(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
 
 
 def _topic_is_created(scripted: scripted_cluster.ScriptedCluster) -> None:
-    scripted.tell(scripted.topics(scripted_cluster.topic("invoices")))
+    scripted.apply(scripted.topics(scripted_cluster.topic("invoices")))
 
 
 def _recorded(file: Path, after_s: float) -> State:

@@ -31,6 +31,6 @@ async def test_brokers_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> 
 
 async def test_broker_state_column_fits_the_cordoned_marker_beside_the_response_times() -> None:
     async with console(SNAPSHOT, first_screen="brokers") as ui:
-        ui.feed.give(latency=LatencySnapshot({1: BrokerLatency(1)}))
+        ui.feed.publish(latency=LatencySnapshot({1: BrokerLatency(1)}))
         await ui.until(lambda: "RESPONSE" in ui.text)
         assert "up, cordoned" in ui.text

@@ -54,7 +54,7 @@ async def publish(shown: Console, state: State) -> None:
     """Publish the state through the feed and advance the clock."""
     feed = shown.feed
     feed.clocks.passed = state.now - NOW
-    feed.give(
+    feed.publish(
         state.snapshot,
         rates=state.rates,
         groups=state.groups,

@@ -235,7 +235,7 @@ def test_a_controlled_shutdown_in_the_timeline_marks_the_outage_as_planned(befor
     scripted = ScriptedCluster(LOG)
     scripted.load(topic("a"), brokers=())
     for state in (BrokerState.UP, before, BrokerState.FENCED):
-        scripted.tell(scripted.brokers(up(1, 10), up(2, 11, state), up(3, 12)))
+        scripted.apply(scripted.brokers(up(1, 10), up(2, 11, state), up(3, 12)))
         scripted.wait(1)
     gone = replace(cluster_state(scripted.reducer.snapshot), timeline=scripted.reducer.timeline.view)
     (seen,) = problem_sightings(gone, lambda _: {})

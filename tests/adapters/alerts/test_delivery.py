@@ -167,7 +167,7 @@ async def test_a_webhook_receives_each_change_once_and_in_order_after_an_outage(
     hook.status = 200
     await scenario.deliver(receiver)
     await scenario.deliver(receiver)
-    assert hook.told == [
+    assert hook.alerts == [
         ("firing", "a"),
         ("resolved", "a"),
         ("firing", "b"),

@@ -21,7 +21,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
-AUTHORITY = CERTIFICATES / "authority.pem"
+CA_FILE = CERTIFICATES / "authority.pem"
 PREFIX = "org.apache.kafka.common.security"
 PLAIN = f'{PREFIX}.plain.PlainLoginModule required username="alice" password="hunter2";'
 SCRAM = f'{PREFIX}.scram.ScramLoginModule required username="alice" password="hunter2";'
@@ -193,10 +193,8 @@ def test_trailing_whitespace_in_a_password_is_trimmed_as_in_java() -> None:
 
 
 def test_keystore_format_is_detected_by_content_not_by_type(tmp_path: Path) -> None:
-    security = read(
-        "security.protocol=SSL", f"ssl.truststore.location={AUTHORITY}", "ssl.truststore.type=JKS"
-    )
-    assert security.tls.trusted == AUTHORITY.read_text(encoding="ascii")
+    security = read("security.protocol=SSL", f"ssl.truststore.location={CA_FILE}", "ssl.truststore.type=JKS")
+    assert security.tls.trusted == CA_FILE.read_text(encoding="ascii")
     other = tmp_path / "x.bcfks"
     other.write_bytes(b"something else")
     assert "is a BCFKS store" in error_of(
@@ -205,7 +203,7 @@ def test_keystore_format_is_detected_by_content_not_by_type(tmp_path: Path) -> N
 
 
 def test_inline_pem_on_one_line_is_accepted() -> None:
-    trusted = AUTHORITY.read_text(encoding="ascii")
+    trusted = CA_FILE.read_text(encoding="ascii")
     client = (CERTIFICATES / "client.pem").read_text(encoding="ascii")
     chain, key = client.split("-----BEGIN PRIVATE KEY-----")
     security = read(

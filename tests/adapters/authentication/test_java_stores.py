@@ -245,7 +245,7 @@ async def test_registries_and_connect_workers_use_the_java_keystores(server: ssl
     security = parse_security(VARIANTS["jks-ec-key-password"].properties(), "client.properties")
     target = ConnectionConfig((Address("127.0.0.1", 1),), security=security)
     with serving(server) as web:
-        web.answers.update({"/subjects": b'["a"]', "/": b'{"kafka_cluster_id": "id"}'})
+        web.responses.update({"/subjects": b'["a"]', "/": b'{"kafka_cluster_id": "id"}'})
         url = f"https://127.0.0.1:{web.server_port}"
         assert SubjectRegistry(url, PATIENCE_S, None, target.trust(url)).names() == ("a",)
         worker = ConnectWorker(parse_web_address(url, ""), timeout_s=PATIENCE_S, tls=target.trust(url))

@@ -15,10 +15,10 @@ from ktui.adapters.authentication.key_stores import StorePurpose, read_pem_store
 from ktui.adapters.common.errors import ConfigError
 
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
-AUTHORITY: Final = (CERTIFICATES / "authority.pem").read_text(encoding="ascii")
+CA_FILE: Final = (CERTIFICATES / "authority.pem").read_text(encoding="ascii")
 CLIENT: Final = (CERTIFICATES / "client.pem").read_text(encoding="ascii")
 KEY_BEGINS: Final = CLIENT.index("-----BEGIN PRIVATE KEY-----")
-DER: Final = ssl.PEM_cert_to_DER_cert(AUTHORITY)
+DER: Final = ssl.PEM_cert_to_DER_cert(CA_FILE)
 
 
 def openssl(*words: str, given: bytes) -> bytes:
@@ -30,16 +30,14 @@ def test_truststore_certificates_are_read_the_same_in_any_encoding_and_line_endi
     file = tmp_path / "ca.cer"
     for _ in range(60):
         text = (
-            chance.choice(("", "subject=Müller\n", "\n \n"))
-            + AUTHORITY
-            + chance.choice(("", "\n\n", "# end"))
+            chance.choice(("", "subject=Müller\n", "\n \n")) + CA_FILE + chance.choice(("", "\n\n", "# end"))
         )
         text = text.replace("\n", chance.choice(("\n", "\r\n", "\r", " \n")))
         encoding = chance.choice(("utf-8", "utf-8-sig", "utf-16", "latin-1"))
         file.write_bytes(text.encode(encoding))
-        assert read_pem_store(str(file), "x", StorePurpose.TRUST) == AUTHORITY, (encoding, text)
+        assert read_pem_store(str(file), "x", StorePurpose.TRUST) == CA_FILE, (encoding, text)
     file.write_bytes(DER)
-    assert read_pem_store(str(file), "x", StorePurpose.TRUST) == AUTHORITY
+    assert read_pem_store(str(file), "x", StorePurpose.TRUST) == CA_FILE
 
 
 @pytest.mark.parametrize(
@@ -47,9 +45,9 @@ def test_truststore_certificates_are_read_the_same_in_any_encoding_and_line_endi
     [
         (b"", StorePurpose.TRUST, "is empty"),
         (b"\n", StorePurpose.IDENTITY, "is empty"),
-        (AUTHORITY.split("\n", 1)[1].encode(), StorePurpose.TRUST, "the -----BEGIN …----- line is missing"),
-        (AUTHORITY.encode("utf-16-le"), StorePurpose.TRUST, "is saved as UTF-16; save it as UTF-8"),
-        (AUTHORITY.encode(), StorePurpose.IDENTITY,
+        (CA_FILE.split("\n", 1)[1].encode(), StorePurpose.TRUST, "the -----BEGIN …----- line is missing"),
+        (CA_FILE.encode("utf-16-le"), StorePurpose.TRUST, "is saved as UTF-16; save it as UTF-8"),
+        (CA_FILE.encode(), StorePurpose.IDENTITY,
          "a certificate but no private key; the PEM file must contain"),
         (CLIENT[KEY_BEGINS:].encode(), StorePurpose.IDENTITY, "no certificate found, only PRIVATE KEY"),
         (CLIENT[KEY_BEGINS:].encode(), StorePurpose.TRUST, "no certificate found, only PRIVATE KEY"),
@@ -75,7 +73,7 @@ def error_of(folder: Path, data: bytes, role: StorePurpose) -> str:
 
 
 def test_suggested_openssl_command_produces_a_readable_keystore(tmp_path: Path) -> None:
-    pem, folder = AUTHORITY.encode(), tmp_path / "Application Support"
+    pem, folder = CA_FILE.encode(), tmp_path / "Application Support"
     folder.mkdir()
     for data in (
         openssl("x509", "-trustout", given=pem),
@@ -85,7 +83,7 @@ def test_suggested_openssl_command_produces_a_readable_keystore(tmp_path: Path) 
         message = error_of(folder, data, StorePurpose.TRUST)
         command = shlex.split(message[message.index("(openssl") + 1 : message.index(".pem)") + 4])
         subprocess.run(command, check=True, capture_output=True, cwd=tmp_path)
-        assert read_pem_store(str(tmp_path / command[-1]), "x", StorePurpose.TRUST) == AUTHORITY
+        assert read_pem_store(str(tmp_path / command[-1]), "x", StorePurpose.TRUST) == CA_FILE
     key = openssl("pkey", "-outform", "DER", given=CLIENT.encode())
     assert "is a DER private key; convert it (openssl pkey -inform DER" in error_of(
         tmp_path, key, StorePurpose.IDENTITY

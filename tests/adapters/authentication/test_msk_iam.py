@@ -61,7 +61,7 @@ def aws_credentials(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def stub() -> Stub:
-    return Stub(answers={HANDSHAKE: offers("OAUTHBEARER", "AWS_MSK_IAM"), AUTHENTICATE: verdict()})
+    return Stub(responses={HANDSHAKE: offers("OAUTHBEARER", "AWS_MSK_IAM"), AUTHENTICATE: verdict()})
 
 
 async def token_sent(properties: str) -> str:
@@ -73,7 +73,7 @@ async def token_sent(properties: str) -> str:
                 node.address, timeout_s=30
             )
         ).abort()
-    match = re.search(rb"auth=Bearer ([\w-]+)\x01\x01", node.asked[-1].tail)
+    match = re.search(rb"auth=Bearer ([\w-]+)\x01\x01", node.received[-1].tail)
     assert match is not None
     return base64.urlsafe_b64decode(match[1] + b"=" * (-len(match[1]) % 4)).decode()
 

@@ -17,7 +17,7 @@ CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 MODULE = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
 KEYS = "sasl.oauthbearer"
 START = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n"
-AUTHORITY = CERTIFICATES / "authority.pem"
+CA_FILE = CERTIFICATES / "authority.pem"
 
 
 async def token(endpoint: type[TokenEndpoint], *lines: str) -> str:
@@ -29,7 +29,7 @@ async def token(endpoint: type[TokenEndpoint], *lines: str) -> str:
 
 @pytest.mark.parametrize(
     ("options", "setting"),
-    [(f' ssl.truststore.type="PEM" ssl.truststore.location="{AUTHORITY}"', ""), ("", AUTHORITY)],
+    [(f' ssl.truststore.type="PEM" ssl.truststore.location="{CA_FILE}"', ""), ("", CA_FILE)],
 )
 async def test_a_token_endpoint_with_a_private_ca_is_trusted(
     options: str, setting: str, monkeypatch: pytest.MonkeyPatch
@@ -68,7 +68,7 @@ async def test_a_signed_assertion_replaces_the_client_secret(
     (tmp_path / "a.jwt").write_text("signed\n")
     with another_endpoint() as endpoint:
         assert await token(endpoint, f"{KEYS}.assertion.file={tmp_path / 'a.jwt'}", more) == "t1"
-        ((authorization, body),) = endpoint.asked
+        ((authorization, body),) = endpoint.received
     assert authorization is None
     assert dict(urllib.parse.parse_qsl(body.decode())) == sent
 

@@ -90,7 +90,7 @@ class FakeAdmin:
     takes_effect: bool = True
     other_views: list[TopicDescription | None] = field(default_factory=list)
     """The metadata of brokers that lag behind."""
-    look_error: AdapterError | None = None
+    describe_error: AdapterError | None = None
     sent: list[object] = field(default_factory=list)
     granted: dict[tuple[SubjectKind, str], frozenset[AclOperation]] = field(default_factory=dict)
     """The permissions that a broker reports. Missing entries are not reported."""
@@ -115,8 +115,8 @@ class FakeAdmin:
         return self.granted.get((kind, name))
 
     async def topic(self, name: str) -> TopicDescription | None:
-        if self.look_error is not None:
-            raise self.look_error
+        if self.describe_error is not None:
+            raise self.describe_error
         return self.topics.get(name)
 
     async def describe_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:

@@ -35,7 +35,7 @@ class InMemoryCluster:
     """The overrides of each group, or None if the brokers are too old for group configs."""
     moving: dict[tuple[str, int], tuple[tuple[int, ...], tuple[int, ...]]] = field(default_factory=dict)
     """The adding and removing replicas of each reassignment."""
-    looks: int = 0
+    reassignment_polls: int = 0
     """The number of requests that listed the reassignments."""
     registered: set[int] = field(default_factory=lambda: {1, 2, 3, 9})
     first: int = 0
@@ -56,7 +56,7 @@ class InMemoryCluster:
 
     refusing: dict[str, int] = field(default_factory=dict)
     """The error code that a config change returns, by topic."""
-    untold: set[str] = field(default_factory=lambda: {"sasl.password"})
+    sensitive_configs: set[str] = field(default_factory=lambda: {"sasl.password"})
     """Configs whose values are hidden."""
     read_only: set[str] = field(default_factory=lambda: {"node.id"})
 
@@ -118,9 +118,9 @@ class InMemoryCluster:
         configs = [
             {
                 "name": name,
-                "value": None if name in self.untold else value,
+                "value": None if name in self.sensitive_configs else value,
                 "config_source": source,
-                "is_sensitive": name in self.untold,
+                "is_sensitive": name in self.sensitive_configs,
                 "read_only": name in self.read_only,
                 "documentation": f"What {name} does.",
             }
@@ -253,7 +253,7 @@ class InMemoryCluster:
 
     def _list_moves(self, request: Any) -> Mapping[str, Any]:
         del request
-        self.looks += 1
+        self.reassignment_polls += 1
         topics: dict[str, list[Mapping[str, Any]]] = {}
         for (topic, index), (adding, removing) in self.moving.items():
             now = self.admin.topics[topic].partitions[index].replicas

@@ -22,7 +22,7 @@ class InMemoryFeatures:
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self.admin.link.answers |= {
+        self.admin.link.responses |= {
             ApiKey.API_VERSIONS: self._api_versions,
             ApiKey.DESCRIBE_CLUSTER: self._describe_cluster,
             ApiKey.DESCRIBE_CONFIGS: lambda _: {"results": [{"configs": []}]},

@@ -35,7 +35,7 @@ class InMemoryQuorum:
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self.admin.link.answers |= {
+        self.admin.link.responses |= {
             ApiKey.DESCRIBE_QUORUM: self._describe_quorum,
             ApiKey.DESCRIBE_CLUSTER: self._describe_controllers,
             ApiKey.DESCRIBE_CONFIGS: self._describe_configs,

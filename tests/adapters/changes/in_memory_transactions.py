@@ -53,7 +53,7 @@ class InMemoryTransactions:
     def __post_init__(self) -> None:
         self.admin.put("orders", ((1, 2), (2, 3)))
         self.admin.brokers = {1: "one:9092"}
-        self.admin.link.answers |= {
+        self.admin.link.responses |= {
             ApiKey.METADATA: self._metadata,
             ApiKey.LIST_OFFSETS: self._list_offsets,
             ApiKey.DESCRIBE_ACLS: self._describe_acls,

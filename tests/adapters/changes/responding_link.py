@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
 
-QUESTIONS = frozenset({
+READ_APIS = frozenset({
     ApiKey.DESCRIBE_CONFIGS, ApiKey.LIST_OFFSETS, ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.DESCRIBE_CLUSTER,
     ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_ACLS,
     ApiKey.METADATA, ApiKey.SHARE_GROUP_DESCRIBE, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS,
@@ -21,14 +21,14 @@ QUESTIONS = frozenset({
 })  # fmt: skip
 NO_SUCH_PRODUCER = 2**63 - 1
 """The producer ID in an EndTxn request that only checks a permission."""
-Answering = Callable[[Any], Mapping[str, Any]]
+Responder = Callable[[Any], Mapping[str, Any]]
 
 
 class RespondingLink:
     """Supports every version of the requests that it has a handler for, and records them as kio decodes them."""
 
-    def __init__(self, answers: Mapping[ApiKey, Answering] | None = None) -> None:
-        self.answers = dict(answers or {})
+    def __init__(self, answers: Mapping[ApiKey, Responder] | None = None) -> None:
+        self.responses = dict(answers or {})
         self.sent: list[tuple[ApiKey, Any]] = []
         self.breaks: set[ApiKey] = set()
         """Requests that take effect and then break the connection."""
@@ -39,22 +39,22 @@ class RespondingLink:
         return [
             (api, read)
             for api, read in self.sent
-            if api not in QUESTIONS
+            if api not in READ_APIS
             and not getattr(read, "validate_only", False)
             and getattr(read, "producer_id", None) != NO_SUCH_PRODUCER
         ]
 
-    def answer(self, api: ApiKey, answering: Answering) -> None:
-        self.answers[api] = answering
+    def answer(self, api: ApiKey, answering: Responder) -> None:
+        self.responses[api] = answering
 
     async def versions(self) -> Mapping[int, VersionRange]:
-        known = {api: _known_versions(api) for api in self.answers}
+        known = {api: _known_versions(api) for api in self.responses}
         return {api: VersionRange(versions[0], versions[-1]) for api, versions in known.items()}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         read = Sent(api_key, version, body, is_flexible).read()
         self.sent.append((ApiKey(api_key), read))
-        answer = response(api_key, version, self.answers[ApiKey(api_key)](read))
+        answer = response(api_key, version, self.responses[ApiKey(api_key)](read))
         if ApiKey(api_key) in self.breaks:
             raise ConnectionLostError("one:9092 closed the connection")
         return answer

@@ -119,7 +119,7 @@ async def test_create_topic_is_incomplete_while_a_partition_has_no_leader(
 
 async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmin, operator_of: Make) -> None:
     operator = operator_of()
-    admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
+    admin.describe_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
     plan = await operator.plan(CreateTopic("orders", 2, 1))
     outcome = await operator.apply(plan)
     assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created orders.")

@@ -98,7 +98,9 @@ async def test_connect_failure_is_audited_as_not_sent(
 async def test_authorization_error_lists_all_required_permissions(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
-    admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders")
+    admin.describe_error = AuthorizationError(
+        29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders"
+    )
     with pytest.raises(
         AuthorizationError, match=r"^needs Describe on topic orders\. To delete a topic, you need Delete"
     ):

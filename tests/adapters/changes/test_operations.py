@@ -398,7 +398,7 @@ async def test_bulk_deletion_keeps_the_saved_definition_of_a_topic_whose_outcome
         del timeout_s
         if spec.name == "orders":
             return ChangeResult(ErrorCode.POLICY_VIOLATION, "not this one")
-        stage.admin.look_error = ConnectionLostError("the network is gone")
+        stage.admin.describe_error = ConnectionLostError("the network is gone")
         raise ConnectionLostError("one:9092 closed the connection")
 
     monkeypatch.setattr(stage.admin, "delete", delete)

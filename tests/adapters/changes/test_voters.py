@@ -144,7 +144,7 @@ async def test_unacknowledged_voter_change_is_done_only_once_the_new_voters_are_
         cluster.high_watermark = LOG_END if is_committed else LOG_END - 1
         return {"error_code": code}
 
-    cluster.admin.link.answers[ApiKey.REMOVE_RAFT_VOTER] = append_and_fail
+    cluster.admin.link.responses[ApiKey.REMOVE_RAFT_VOTER] = append_and_fail
     applying = executor.apply(await executor.plan(RemoveVoter(103)), typed="yes")
 
     if is_committed:
@@ -230,7 +230,7 @@ async def test_voter_removal_error_says_that_an_unresponsive_quorum_may_have_no_
     def hang(_: object) -> dict[str, object]:
         raise NoResponseError("no response within 10 s")
 
-    cluster.admin.link.answers[ApiKey.DESCRIBE_QUORUM] = hang
+    cluster.admin.link.responses[ApiKey.DESCRIBE_QUORUM] = hang
 
     with pytest.raises(NoResponseError, match=r"103 was not removed: .*may have no leader"):
         await executor.plan(RemoveVoter(103))

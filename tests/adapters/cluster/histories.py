@@ -89,7 +89,7 @@ def _event(rng: random.Random, now: float) -> ClusterEvent:
     return rng.choice(makers)()
 
 
-def picture(snapshot: ClusterSnapshot) -> dict[str, Any]:
+def snapshot_content(snapshot: ClusterSnapshot) -> dict[str, Any]:
     """Return a snapshot's content, with its replica sets resolved to values."""
     fields = {f.name: getattr(snapshot, f.name) for f in dataclasses.fields(snapshot)}
     for name in ("topics", "reported_topics"):

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.live.reducer import TimelineReducer
-from tests.adapters.cluster.histories import history, picture
+from tests.adapters.cluster.histories import history, snapshot_content
 
 CHECKPOINTED = {
     "snapshot", "_sources", "_settings", "_moving", "_adding",
@@ -33,9 +33,9 @@ def test_restored_cluster_state_reducer_continues_like_the_original(seed: int) -
     for batch in batches[: 10 + seed]:
         reducer.apply(batch)
     other = TimelineReducer.from_checkpoint(reducer.checkpoint())
-    assert picture(other.snapshot) == picture(reducer.snapshot)
+    assert snapshot_content(other.snapshot) == snapshot_content(reducer.snapshot)
     for batch in batches[10 + seed :]:
-        assert picture(other.apply(batch)) == picture(reducer.apply(batch))
+        assert snapshot_content(other.apply(batch)) == snapshot_content(reducer.apply(batch))
 
 
 def test_every_reducer_field_is_declared_as_checkpointed_reset_or_derived() -> None:
@@ -46,6 +46,6 @@ def test_every_reducer_field_is_declared_as_checkpointed_reset_or_derived() -> N
 
 
 def test_empty_cluster_state_reducer_round_trips_through_a_checkpoint() -> None:
-    assert picture(TimelineReducer.from_checkpoint(TimelineReducer().checkpoint()).snapshot) == picture(
-        TimelineReducer().snapshot
-    )
+    assert snapshot_content(
+        TimelineReducer.from_checkpoint(TimelineReducer().checkpoint()).snapshot
+    ) == snapshot_content(TimelineReducer().snapshot)

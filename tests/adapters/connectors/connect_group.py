@@ -6,7 +6,7 @@ import struct
 from collections.abc import Mapping
 
 from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.responding_link import Answering
+from tests.adapters.changes.responding_link import Responder
 
 
 def metadata(worker: str) -> bytes:
@@ -15,7 +15,7 @@ def metadata(worker: str) -> bytes:
     return struct.pack(f">hh{len(url)}sq", 1, len(url), url, 42)
 
 
-def connect_group(*workers: str, state: str = "Stable") -> Mapping[ApiKey, Answering]:
+def connect_group(*workers: str, state: str = "Stable") -> Mapping[ApiKey, Responder]:
     listed = {
         "group_id": "connect",
         "protocol_type": "connect",

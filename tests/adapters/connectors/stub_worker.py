@@ -39,7 +39,7 @@ class StubWorker:
         """The configs that connectors declare as passwords."""
         self.refuses: dict[str, Answer] = {}
         self.login: str | None = None
-        self.asked: list[str] = []
+        self.received: list[str] = []
         self.sent: list[Any] = []
         """The JSON bodies of the received requests."""
         self.required: dict[str, str] = {}
@@ -52,7 +52,7 @@ class StubWorker:
         """Whether a restart excludes the connector's tasks, as before Kafka 3.0."""
         self.unanswered: set[str] = set()
         """Requests that are received, but have no effect and get no response."""
-        self.refuses_signs = False
+        self.rejects_slashes = False
         """Whether it rejects URLs with a slash in a name, as workers do since Kafka 4."""
         self.goes_on = threading.Event()
         self.goes_on.set()
@@ -95,7 +95,9 @@ class StubWorker:
     @property
     def changes(self) -> list[str]:
         """Return the received requests that change something."""
-        return [each for each in self.asked if not each.startswith("GET") and not each.endswith("/validate")]
+        return [
+            each for each in self.received if not each.startswith("GET") and not each.endswith("/validate")
+        ]
 
     def put(self, name: str, *tasks: str, state: str = "RUNNING", kind: str = "sink", **config: str) -> None:
         """Add a connector with tasks in these states."""
@@ -121,7 +123,7 @@ class StubWorker:
     def _answer(self, request: BaseHTTPRequestHandler) -> None:
         path = unquote(urlsplit(request.path).path)
         request_line = f"{request.command} {path}"
-        self.asked.append(f"{request.command} {unquote(request.path)}")
+        self.received.append(f"{request.command} {unquote(request.path)}")
         sent = json.loads(request.rfile.read(int(request.headers.get("Content-Length", 0))) or "null")
         if sent is not None:
             self.sent.append(sent)
@@ -134,7 +136,7 @@ class StubWorker:
         if request_line in self.unanswered:
             request.close_connection = True
             return
-        if self.refuses_signs and "%2F" in request.path:
+        if self.rejects_slashes and "%2F" in request.path:
             refused = (400, "<html><td>Ambiguous URI path separator</td></html>")
         is_whole = "expand" in request.path
         if any(f"/connectors/{name}" in path or is_whole for name in self.without_class):

@@ -41,19 +41,19 @@ async def test_tasks_of_a_departed_connect_worker_become_unassigned() -> None:
     pool = Pool()
     members = members_of(pool)
     assert await members.mark_departed_workers(FOUND) == FOUND
-    pool.broker.answers |= connect_group("one:8083")
+    pool.broker.responses |= connect_group("one:8083")
     lost, paused = await members.mark_departed_workers(FOUND)
     assert [task.state for task in lost.tasks] == ["RUNNING", "UNASSIGNED"]
     assert (lost.gone, lost.has_failed, lost.can_restart) == (("two:8083",), True, False)
     assert paused is FOUND[1]
-    pool.broker.answers |= connect_group(state="PreparingRebalance")
+    pool.broker.responses |= connect_group(state="PreparingRebalance")
     assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
     assert pool.requested_apis == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
 
 
 async def test_worker_groups_are_queried_once_brokers_are_known() -> None:
     pool, snapshots = Pool(), [ClusterSnapshot(), SNAPSHOT]
-    pool.broker.answers |= connect_group("one:8083")
+    pool.broker.responses |= connect_group("one:8083")
     members = ConnectMembers(cast(Any, pool), lambda: snapshots.pop(0))
     assert await members.mark_departed_workers(FOUND) == FOUND
     assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
@@ -61,15 +61,15 @@ async def test_worker_groups_are_queried_once_brokers_are_known() -> None:
 
 async def test_no_connect_worker_is_marked_departed_without_a_matching_group() -> None:
     pool = Pool()
-    pool.broker.answers |= connect_group("elsewhere:8083")
+    pool.broker.responses |= connect_group("elsewhere:8083")
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
-    pool.broker.answers.clear()
+    pool.broker.responses.clear()
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
 
 
 async def test_departed_connect_worker_is_a_failure_event_until_its_tasks_are_reassigned() -> None:
     pool, detector = Pool(), ConnectorChangeDetector()
-    pool.broker.answers |= connect_group("one:8083")
+    pool.broker.responses |= connect_group("one:8083")
     assert list(detector.update(FOUND)) == []
     (step,) = detector.update(await members_of(pool).mark_departed_workers(FOUND))
     assert (step.state, step.cause) == (
@@ -84,6 +84,6 @@ async def test_connect_worker_that_joins_during_a_rebalance_is_not_marked_depart
     pool = Pool()
     members = members_of(pool)
     await members.mark_departed_workers(FOUND)
-    pool.broker.answers |= connect_group(state="PreparingRebalance")
+    pool.broker.responses |= connect_group(state="PreparingRebalance")
     moved = (Connector("a", "sink", "RUNNING", "three:8083", connect="http://one:8083"),)
     assert await members.mark_departed_workers(moved) == moved

@@ -65,7 +65,7 @@ async def test_listing_connectors_takes_one_request_plus_one_per_new_connector_c
     for _ in range(2):
         assert len(await worker.connectors()) == 21
     everything = "GET /connectors?expand=status&expand=info"
-    assert stub.asked == [everything, f"GET /connector-plugins/{KIND}/config", everything]
+    assert stub.received == [everything, f"GET /connector-plugins/{KIND}/config", everything]
 
 
 async def test_connectors_sort_by_worst_state_first(stub: StubWorker) -> None:
@@ -168,7 +168,7 @@ async def test_unreachable_or_plaintext_connect_worker_is_reported_with_the_caus
 async def test_connect_request_is_retried_during_a_brief_rebalance(stub: StubWorker) -> None:
     stub.refuses["GET /connectors/"] = (409, {"message": "a rebalance is expected"})
     asking = asyncio.create_task(client(stub.url).connector("orders-to-s3"))
-    await asyncio.to_thread(wait_until, lambda: stub.asked, PATIENCE_S, "it is asked")
+    await asyncio.to_thread(wait_until, lambda: stub.received, PATIENCE_S, "it is asked")
     stub.refuses.clear()
     assert (await asking).name == "orders-to-s3"
 
@@ -218,7 +218,7 @@ async def test_healthy_connectors_need_no_plugin_request_and_are_parsed_once() -
         worker = client(stub.url)
         (first,), (second,) = [await worker.connectors() for _ in range(2)]
         assert first is second
-        assert stub.asked == ["GET /connectors?expand=status&expand=info"] * 2
+        assert stub.received == ["GET /connectors?expand=status&expand=info"] * 2
         assert set(map(str, first.config.values())) == {"***"}
         stub.put("a", "PAUSED")
         assert (await worker.connectors())[0].tasks[0].state == "PAUSED"
@@ -238,7 +238,7 @@ async def test_a_connector_with_a_missing_plugin_does_not_hide_the_others(stub: 
 
 async def test_a_connector_name_rejected_in_urls_is_found_by_listing(stub: StubWorker) -> None:
     stub.put("team/orders", "RUNNING", bucket="b")
-    stub.refuses_signs = True
+    stub.rejects_slashes = True
     worker = client(stub.url)
     assert (await worker.connector("team/orders")).config["bucket"] == "b"
     message = f"{stub.url} rejects /, % and \\ in URLs, so team/orders can be listed but not"

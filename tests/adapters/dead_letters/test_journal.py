@@ -60,7 +60,7 @@ def test_dlq_send_back_journal_targets_that_do_not_match_the_records_are_rejecte
 
 
 async def test_last_dlq_send_back_batch_is_unknown_without_describe_on_its_target_topic() -> None:
-    admin = FakeAdmin(look_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
+    admin = FakeAdmin(describe_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
     assert (
         await check_batch_outcome(admin, JournalBatch((IDS[0],), ProducedRecordLocation("orders", 0, 0, 7)))
         is BatchOutcome.UNTOLD

@@ -17,7 +17,7 @@ from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
-from tests.adapters.client.connections.stub import Asked, Stub
+from tests.adapters.client.connections.stub import ReceivedRequest, Stub
 from tests.adapters.records.reading.batch_builders import Made, batch
 
 FETCH, LIST_OFFSETS, OFFSET_FETCH, DESCRIBE, LIST = 1, 2, 9, 15, 16
@@ -43,7 +43,7 @@ class Coordinator(Stub):
         self.described: Counter[str] = Counter()
         self.fetched: Counter[str] = Counter()
         self._list = NO_TAGS + response(LIST, 5, {"groups": [_listed(name) for name in names]})
-        self.answers |= {
+        self.responses |= {
             LIST: lambda request: self._list,
             DESCRIBE: self._describe,
             OFFSET_FETCH: self._fetch,
@@ -51,13 +51,13 @@ class Coordinator(Stub):
             FETCH: self._records,
         }
 
-    def _describe(self, asked: Asked) -> bytes:
+    def _describe(self, asked: ReceivedRequest) -> bytes:
         names = [str(name) for name in read(asked).groups]
         self.described.update(names)
         groups = [{"group_id": name, "group_state": "Empty", "protocol_type": ""} for name in names]
         return NO_TAGS + response(DESCRIBE, asked.version, {"groups": groups})
 
-    def _fetch(self, asked: Asked) -> bytes:
+    def _fetch(self, asked: ReceivedRequest) -> bytes:
         names = [str(group.group_id) for group in read(asked).groups]
         self.fetched.update(names)
         return NO_TAGS + response(
@@ -69,7 +69,7 @@ class Coordinator(Stub):
         parts = [{"partition_index": i, "committed_offset": offset} for i in range(PARTITIONS)]
         return {"group_id": name, "topics": [{"name": TOPIC, "partitions": parts}]}
 
-    def _ends(self, asked: Asked) -> bytes:
+    def _ends(self, asked: ReceivedRequest) -> bytes:
         topics = [
             {
                 "name": topic.name,
@@ -85,7 +85,7 @@ class Coordinator(Stub):
         ]
         return NO_TAGS + response(LIST_OFFSETS, asked.version, {"topics": topics})
 
-    def _records(self, asked: Asked) -> bytes:
+    def _records(self, asked: ReceivedRequest) -> bytes:
         """Return the requested record."""
         rows = [
             {
@@ -104,7 +104,7 @@ def _listed(name: str) -> dict[str, str]:
     return {"group_id": name, "protocol_type": "consumer", "group_state": "Empty", "group_type": "classic"}
 
 
-def read(request: Asked) -> Any:
+def read(request: ReceivedRequest) -> Any:
     """Decode a request. All requests to this stub have flexible headers."""
     (length,) = struct.unpack_from(">h", request.tail)
     body = request.tail[2 + max(0, length) + 1 :]

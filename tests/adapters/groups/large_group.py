@@ -55,7 +55,7 @@ class LargeGroup(KnownBrokers):
             is_loaded=True,
             brokers_loaded=True,
         )
-        self.told: dict[object, bytes] = {}
+        self.response_cache: dict[object, bytes] = {}
         self._record = batch([Made(COMMITTED, WRITTEN_MS, None, b"", [])])
 
     def link(self, node: object, *_: object, **__: object) -> _Link:
@@ -126,7 +126,7 @@ class _Link:
         with self._cluster.pieces.left_out():
             request, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
             key = api_key, self._node, _kind_of(api_key, request)
-            if key not in self._cluster.told:
+            if key not in self._cluster.response_cache:
                 answer = self._cluster.answer(ApiKey(api_key), self._node, request)
-                self._cluster.told[key] = response(api_key, version, answer)
-            return self._cluster.told[key]
+                self._cluster.response_cache[key] = response(api_key, version, answer)
+            return self._cluster.response_cache[key]

@@ -73,7 +73,9 @@ async def test_group_stays_listed_until_its_offline_offsets_partition_is_back(
             broken = replace(healthy, brokers=(first, replace(second, state=BrokerState.MISSING)))
         broken = broken if "hidden" in cause else with_offsets(broken, -1)
         watch.snapshot = lambda: broken
-        one.answers[LIST] = two.answers[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": []})
+        one.responses[LIST] = two.responses[LIST] = lambda request: (
+            NO_TAGS + response(LIST, 5, {"groups": []})
+        )
         lists = one.keys().count(LIST)
         await until(lambda: STORED_ONLINE not in watch.view.by_name and one.keys().count(LIST) > lists + 3)
         assert watch.view.details.keys() == {STORED_OFFLINE}

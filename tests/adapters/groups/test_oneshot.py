@@ -35,7 +35,7 @@ class Loading(Coordinator):
 
     def __init__(self, *, ever: bool) -> None:
         super().__init__(["billing"])
-        groups, self.asked_for_list = self.answers[LIST], 0
+        groups, self.asked_for_list = self.responses[LIST], 0
 
         def answer(request: object) -> bytes:
             self.asked_for_list += 1
@@ -44,7 +44,7 @@ class Loading(Coordinator):
                 return reply
             return NO_TAGS + response(LIST, 5, {"error_code": ErrorCode.COORDINATOR_LOAD_IN_PROGRESS})
 
-        self.answers[LIST] = answer
+        self.responses[LIST] = answer
 
 
 async def test_group_listing_waits_for_groups_that_the_coordinator_is_loading() -> None:

@@ -83,9 +83,9 @@ async def test_group_poller_sends_no_requests_while_no_group_data_is_needed() ->
         watch.set_interest(NO_INTEREST)
         watch.refresh()
         await asyncio.sleep(3 * watch_module.STEP_S)
-        request_count = len(coordinator.asked)
+        request_count = len(coordinator.received)
         await asyncio.sleep(3 * watch_module.STEP_S)
-        assert len(coordinator.asked) == request_count
+        assert len(coordinator.received) == request_count
 
 
 async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
@@ -114,8 +114,8 @@ async def test_group_details_are_kept_until_the_new_coordinator_is_found() -> No
         watch.set_interest(GroupInterest(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
         moved = [{"group_id": "g", "error_code": ErrorCode.NOT_COORDINATOR}]
-        coordinator.answers[DESCRIBE] = NO_TAGS + response(DESCRIBE, 5, {"groups": moved})
-        coordinator.answers[OFFSET_FETCH] = NO_TAGS + response(OFFSET_FETCH, 8, {"groups": moved})
+        coordinator.responses[DESCRIBE] = NO_TAGS + response(DESCRIBE, 5, {"groups": moved})
+        coordinator.responses[OFFSET_FETCH] = NO_TAGS + response(OFFSET_FETCH, 8, {"groups": moved})
         request_count = coordinator.keys().count(LIST)
         watch.refresh()
         await until(lambda: coordinator.keys().count(LIST) > request_count + 1)
@@ -140,7 +140,7 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
         watch.snapshot = lambda: there
         watch.refresh()
         await until(lambda: watch.view.stale_coordinators == {1} and two.keys().count(LIST) > 2)
-        three.answers[LIST] = Coordinator(["g"]).answers[LIST]
+        three.responses[LIST] = Coordinator(["g"]).responses[LIST]
         three.is_hung = False
         await until(lambda: watch.view.by_name["g"].coordinator == 3)
         assert [view for view in snapshots if "g" not in view.by_name or "g" not in view.details] == []
@@ -182,7 +182,7 @@ async def test_a_stalled_background_group_is_described(
         {"group_id": name, "protocol_type": "consumer", "group_state": state, "group_type": "classic"}
         for name, state in (("left", "Empty"), ("read", "Stable"))
     ]
-    coordinator.answers[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": groups})
+    coordinator.responses[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": groups})
     async with watching(coordinator) as watch:
         await until(lambda: "read" in watch.view.details and watch.view.details["read"].seen is not None)
         await until(lambda: watch.view.details["read"].behind_s is not None)
@@ -301,7 +301,7 @@ async def test_group_poll_results_are_published_without_waiting_for_a_hung_coord
 ) -> None:
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 10 * PATIENCE_S)
     healthy, hung = Coordinator(names(0, 3)), Coordinator(names(3, 3))
-    hung.answers[DESCRIBE] = lambda _: None
+    hung.responses[DESCRIBE] = lambda _: None
     views = [GroupsSnapshot()]
     async with watching(healthy, hung, on_view=views.append) as watch:
         watch.cycle_s = 1e9

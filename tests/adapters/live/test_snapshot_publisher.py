@@ -13,7 +13,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
-from tests.adapters.cluster.histories import history, picture
+from tests.adapters.cluster.histories import history, snapshot_content
 
 
 @pytest.mark.parametrize("seed", range(5))
@@ -22,7 +22,9 @@ async def test_command_snapshots_equal_console_snapshots_except_for_unclean_elec
     for batch in history(seed):
         maker(batch)
         maker.flush()
-        assert picture(maker.snapshot()) == picture(replace(reducer.apply(batch), unclean_elections={}))
+        assert snapshot_content(maker.snapshot()) == snapshot_content(
+            replace(reducer.apply(batch), unclean_elections={})
+        )
 
 
 async def test_snapshot_publisher_applies_events_without_a_flush() -> None:

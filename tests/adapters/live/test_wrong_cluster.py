@@ -65,7 +65,7 @@ async def test_a_command_fails_if_one_broker_advertises_another_cluster(
             WrongClusterError, match=f"{other.address} belongs to cluster B, not A .*broker 3"
         ):
             await cluster.snapshot()
-    assert set(other.asked) == ID_REQUESTS
+    assert set(other.received) == ID_REQUESTS
 
 
 async def test_a_command_fails_if_bootstrap_addresses_are_of_two_clusters(
@@ -141,7 +141,7 @@ def test_console_switches_to_a_replacement_cluster_on_request_and_becomes_read_o
         forward.switch_to(str(other.address))
         assert live.wait(lambda snapshot: snapshot.reaches_other_cluster).cluster_id == "A"
         assert f"{forward.address} belongs to cluster B, not A" in str(live.feed.last_error())
-        assert set(other.asked) == ID_REQUESTS
+        assert set(other.received) == ID_REQUESTS
         has_switched = live.feed.submit(lambda cluster: cluster.switch_to_replacement()).result(PATIENCE_S)
         assert has_switched == live.feed.lock.is_locked == (expected is None)
         if has_switched:

@@ -23,8 +23,8 @@ from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
-from tests.tui.clusters.known_clusters import Knowing, becomes, profile
-from tests.tui.clusters.known_clusters import knowing as knowing
+from tests.tui.clusters.known_clusters import KnownClustersFactory, becomes, profile
+from tests.tui.clusters.known_clusters import make_known_clusters as make_known_clusters
 
 
 @pytest.fixture
@@ -86,14 +86,14 @@ async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyP
 
 
 def test_cluster_list_reports_an_unreachable_advertised_address_until_a_broker_responds(
-    server: Foreign, knowing: Knowing, monkeypatch: pytest.MonkeyPatch
+    server: Foreign, make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The new address alone must trigger a probe: the one that a refresh starts can still use the old address.
     monkeypatch.setattr("ktui.adapters.polling.advertised.PROBE_PERIOD_S", 3_600.0)
     monkeypatch.setattr(
         "ktui.adapters.live.poll_source.PollSource.refresh", lambda source: source.brokers.hurry()
     )
-    known = knowing(profile("a", server.address))
+    known = make_known_clusters(profile("a", server.address))
     silent = becomes(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)
     assert silent.trouble == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
     del server.elsewhere[3]

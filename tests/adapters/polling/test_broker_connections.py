@@ -25,7 +25,7 @@ async def connected_poller(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> tuple[brokers.BrokersPoller, EmittedEvents]:
     for node in cluster.nodes:
-        node.answers[ApiKey.METADATA] = b"yes"
+        node.responses[ApiKey.METADATA] = b"yes"
     listed = tuple(
         DescribedBroker(number, node.address.host, node.address.port, None)
         for number, node in enumerate(cluster.nodes)
@@ -72,7 +72,7 @@ async def test_hung_authentication_is_not_reported_as_a_cluster_outage(
         poller, events = await connected_poller(cluster, monkeypatch)
         monkeypatch.setattr(brokers, "QUICK_TIMEOUT_S", 0.5)
         for node in cluster.nodes:
-            del node.answers[AUTHENTICATE]
+            del node.responses[AUTHENTICATE]
         await cluster.cut()
         for _ in range(3):
             other_poll = ask(cluster.pool.bootstrap_link(Lane.READ, timeout_s=0.5))

@@ -349,11 +349,11 @@ async def test_the_quorum_is_lost_only_without_a_majority(
         quorum_nodes.says, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
         await poller.poll()
     cluster.load()
-    cluster.tell(*events)
+    cluster.apply(*events)
     cluster.wait(10)
-    assert [entry.kind for entry in cluster.told] == kinds
-    assert all(entry.at == entry.stamp.seen_at for entry in cluster.told)  # keeps the events in order
-    assert any("failover" in (entry.detail or "") for entry in cluster.told) == (len(kinds) == 1)
+    assert [entry.kind for entry in cluster.entries] == kinds
+    assert all(entry.at == entry.stamp.seen_at for entry in cluster.entries)  # keeps the events in order
+    assert any("failover" in (entry.detail or "") for entry in cluster.entries) == (len(kinds) == 1)
 
 
 async def test_local_network_outage_is_not_reported_as_a_leaderless_quorum(quorum_nodes: QuorumNodes) -> None:

@@ -19,7 +19,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling.poller import BURST_WINDOW_S
-from tests.adapters.client.connections.stub import Asked, Stub, running
+from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 from tests.adapters.client.requests.metadata.responses import answer, topic
 from tests.adapters.polling.poll_states import EmittedEvents
 
@@ -38,11 +38,11 @@ class Busy(Stub):
     def __init__(self) -> None:
         super().__init__()
         self.versions = {METADATA: (VERSION, VERSION), DESCRIBE_CLUSTER: (0, 0)}
-        self.answers = {METADATA: self._metadata, DESCRIBE_CLUSTER: self._cluster}
+        self.responses = {METADATA: self._metadata, DESCRIBE_CLUSTER: self._cluster}
         self.whole = b""
         self.is_enough = asyncio.Event()
 
-    def _metadata(self, _: Asked) -> bytes:
+    def _metadata(self, _: ReceivedRequest) -> bytes:
         if not self.whole:
             here = ((1, self.address.host, self.address.port, None),)
             topics = [topic(f"t{number:04}", 3) for number in range(TOPICS)]
@@ -51,7 +51,7 @@ class Busy(Stub):
             self.is_enough.set()
         return self.whole
 
-    def _cluster(self, _: Asked) -> bytes:
+    def _cluster(self, _: ReceivedRequest) -> bytes:
         known = described.DescribeClusterBroker(
             broker_id=BrokerId(1), host=self.address.host, port=i32(self.address.port), rack=None
         )

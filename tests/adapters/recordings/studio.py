@@ -11,7 +11,7 @@ from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recorder import Recorder
 from ktui.adapters.recordings.writer import RecordingFile, RecordingStore
-from tests.adapters.cluster.histories import BEGAN, history, picture
+from tests.adapters.cluster.histories import BEGAN, history, snapshot_content
 from tests.adapters.rates.samples import Cluster, topic
 
 PLENTY = 1 << 30
@@ -57,7 +57,7 @@ class Studio:
         self.recorder.rates(self.views[-1])
         self.now += 0.5
         self.recorder.tick(SourceHealth(0.2))
-        self.lived.append((self.now, picture(self.reducer.snapshot)))
+        self.lived.append((self.now, snapshot_content(self.reducer.snapshot)))
 
     def seconds(self, count: int) -> None:
         for _ in range(count):

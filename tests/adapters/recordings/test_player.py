@@ -19,7 +19,7 @@ from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.event_group import TimelineSnapshot
 from tests.adapters.cluster.clusters import broker, partition
-from tests.adapters.cluster.histories import BEGAN, picture
+from tests.adapters.cluster.histories import BEGAN, snapshot_content
 from tests.adapters.recordings.sample_rates import everything
 from tests.adapters.recordings.studio import Studio
 
@@ -49,7 +49,7 @@ def test_replay_seek_restores_the_snapshot_of_any_time(studio: Studio, player: P
         at, lived = studio.lived[second]
         player.seek(at)
         assert player.at == at
-        assert picture(player.snapshot) == lived
+        assert snapshot_content(player.snapshot) == lived
 
 
 def test_replay_seek_restores_the_recorded_rates(studio: Studio, player: Player) -> None:
@@ -71,7 +71,7 @@ def test_playing_a_replay_up_to_a_given_time_shows_the_state_at_that_time(
 ) -> None:
     at, lived = studio.lived[10]
     player.play_until(at + 0.1)
-    assert (player.at, picture(player.snapshot)) == (at + 0.1, lived)
+    assert (player.at, snapshot_content(player.snapshot)) == (at + 0.1, lived)
 
 
 class QuietCluster:
@@ -207,7 +207,7 @@ def test_replay_skips_the_time_between_recordings(path: Path) -> None:
     player.play_until(first.now)
     assert player.gap_ends_at == second.lived[0][0]
     player.play_until(second.now)
-    assert picture(player.snapshot) == second.lived[-1][1]
+    assert snapshot_content(player.snapshot) == second.lived[-1][1]
     openings = [step for step in Recording(path).steps(0) if isinstance(step, ChapterState)]
     assert len(openings) == 2
 

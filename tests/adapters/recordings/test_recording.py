@@ -28,7 +28,7 @@ from ktui.adapters.recordings.index import build_index
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
 from tests.adapters.cluster.clusters import stamp
-from tests.adapters.cluster.histories import picture
+from tests.adapters.cluster.histories import snapshot_content
 from tests.adapters.recordings.sample_rates import everything
 from tests.adapters.recordings.studio import PLENTY, Studio
 
@@ -59,11 +59,11 @@ def play(steps: list[Step]) -> tuple[TimelineReducer, dict[float, dict[str, obje
     for step in steps:
         if isinstance(step, ChapterState):
             reducer = TimelineReducer.from_checkpoint(step.memory)
-            shown[step.at] = picture(reducer.snapshot)
+            shown[step.at] = snapshot_content(reducer.snapshot)
         elif isinstance(step, EventsStep):
             reducer.apply(step.events)
         elif isinstance(step, HealthStep):
-            shown[step.at] = picture(reducer.snapshot)
+            shown[step.at] = snapshot_content(reducer.snapshot)
     return reducer, shown
 
 
@@ -74,7 +74,7 @@ def test_a_replay_matches_the_live_session(path: Path, studio_of: Callable[..., 
     recording = Recording(path)
     reducer, shown = play(list(recording.steps(recording.begins_at)))
     assert shown == dict(studio.lived)
-    assert picture(reducer.snapshot) == studio.lived[-1][1]
+    assert snapshot_content(reducer.snapshot) == studio.lived[-1][1]
     assert (recording.name, recording.damage, recording.cluster_id()) == ("made-up", None, "made-up")
     assert (recording.begins_at, recording.ends_at) == (studio.lived[0][0], studio.now)
 

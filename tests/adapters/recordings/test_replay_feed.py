@@ -15,7 +15,7 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.replay_feed import MAX_SPEED, ReplayFeed
-from tests.adapters.cluster.histories import picture
+from tests.adapters.cluster.histories import snapshot_content
 from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S
 
@@ -33,9 +33,9 @@ class Watched:
         self.rates = EMPTY_RATES
         self.feed.start(self._take, self.said.append)
 
-    def _take(self, picture: ClusterState) -> None:
-        self.rates = picture.rates
-        self.snapshots.put(picture.snapshot)
+    def _take(self, snapshot_content: ClusterState) -> None:
+        self.rates = snapshot_content.rates
+        self.snapshots.put(snapshot_content.snapshot)
 
     @property
     def last(self) -> ClusterSnapshot:
@@ -79,7 +79,7 @@ def watch(path: Path, studio: Studio) -> Iterator[Callable[..., Watched]]:
 
 def test_replay_plays_to_the_end_and_stops(watch: Callable[..., Watched], studio: Studio) -> None:
     watched = watch(speed=MAX_SPEED)
-    watched.until(lambda: picture(watched.last) == studio.lived[-1][1])
+    watched.until(lambda: snapshot_content(watched.last) == studio.lived[-1][1])
     watched.until(lambda: watched.feed.playing.is_at_end)
     assert not watched.feed.playing.is_running
     assert watched.feed.clock() == watched.feed.playing.ends_at == studio.now
@@ -91,10 +91,10 @@ def test_replay_plays_to_the_end_and_stops(watch: Callable[..., Watched], studio
 def test_a_paused_replay_can_seek_and_step(watch: Callable[..., Watched], studio: Studio) -> None:
     watched = watch(is_running=False)
     watched.until(lambda: not watched.snapshots.empty())
-    assert picture(watched.last) == studio.lived[0][1]
+    assert snapshot_content(watched.last) == studio.lived[0][1]
     assert watched.feed.clock() == watched.feed.clock() == studio.lived[0][0]
     watched.feed.seek(studio.lived[30][0])
-    watched.until(lambda: picture(watched.last) == studio.lived[30][1])
+    watched.until(lambda: snapshot_content(watched.last) == studio.lived[30][1])
     assert watched.feed.playing.at == studio.lived[30][0]
     watched.feed.step()
     watched.until(lambda: watched.feed.playing.at > studio.lived[30][0])

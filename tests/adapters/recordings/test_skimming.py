@@ -22,7 +22,7 @@ from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.replay_feed import ReplayFeed
 from ktui.adapters.recordings.skimming import skimmer
-from tests.adapters.cluster.histories import picture
+from tests.adapters.cluster.histories import snapshot_content
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S
@@ -32,7 +32,12 @@ def all_of(player: Player) -> dict[str, Any]:
     stories = [
         (story.is_open, [story.entry(number) for number in range(story.size)]) for story in player.timeline()
     ]
-    return {**picture(player.snapshot), "stories": stories, "rates": player.rates().at, "pulse": player.pulse}
+    return {
+        **snapshot_content(player.snapshot),
+        "stories": stories,
+        "rates": player.rates().at,
+        "pulse": player.pulse,
+    }
 
 
 def assert_jumps_arrive(tape: Recording) -> None:
@@ -96,7 +101,11 @@ def test_replay_seek_publishes_the_snapshot_before_the_timeline() -> None:
         _, first, second = (states.get(timeout=PATIENCE_S) for _ in range(3))
     finally:
         feed.stop()
-    assert picture(first.snapshot) == picture(second.snapshot) == picture(played.snapshot)
+    assert (
+        snapshot_content(first.snapshot)
+        == snapshot_content(second.snapshot)
+        == snapshot_content(played.snapshot)
+    )
     assert len(first.timeline.stories) < len(second.timeline.stories) == len(played.timeline().stories)
 
 

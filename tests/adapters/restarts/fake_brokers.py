@@ -32,7 +32,7 @@ class FakeBrokers(KnownBrokers):
     quorum_error: AdapterError | None = None
     errors: dict[tuple[int, int], AdapterError] = field(default_factory=dict)
     """The errors by broker and API key."""
-    asked: list[tuple[int | None, int]] = field(default_factory=list)
+    received: list[tuple[int | None, int]] = field(default_factory=list)
     """The broker and API key of each request."""
 
     @property
@@ -47,7 +47,7 @@ class FakeBrokers(KnownBrokers):
         return _Link(self, None)
 
     def answer(self, node: int | None, key: int) -> bytes:
-        self.asked.append((node, key))
+        self.received.append((node, key))
         if key == ApiKey.DESCRIBE_QUORUM:
             return self._quorum()
         if node not in self.topics:

@@ -36,11 +36,11 @@ class Configs:
     is_migrating: bool = False
     migrated: Sequence[int] = ()
     """The brokers that already run in KRaft mode."""
-    asked: list[int] = field(default_factory=list)
+    received: list[int] = field(default_factory=list)
     """The brokers that received a request for topics."""
 
     async def of_topics(self, link: Any, names: Sequence[str], _: object) -> TopicSettingsResponse:
-        self.asked.append(link.node)
+        self.received.append(link.node)
         if self.error is not None:
             raise self.error
         if self.is_denied:
@@ -105,10 +105,10 @@ async def test_safe_to_stop_reuses_replica_listings_until_they_expire(
 ) -> None:
     checking = check(brokers, 1)
     await checking.check()
-    assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 1
+    assert brokers.received.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 1
     monkeypatch.setattr(probes, "LISTING_MAX_AGE_S", -1)
     await checking.check()
-    assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
+    assert brokers.received.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
 
 
 async def test_each_stop_check_verifies_zookeeper_by_reading_topic_configs_from_a_broker(
@@ -116,7 +116,7 @@ async def test_each_stop_check_verifies_zookeeper_by_reading_topic_configs_from_
 ) -> None:
     checking = check(brokers, 1, known=on_zookeeper())
     assert (await verdict_of(checking)).may_stop
-    assert configs.asked == [2, 2]
+    assert configs.received == [2, 2]
     configs.error = NoResponseError("timed out")
     found = await verdict_of(checking)
     assert (found.answer, found.unverified) == ("unknown", ("zookeeper",))
@@ -148,7 +148,7 @@ async def test_stop_check_queries_zookeeper_directly_when_given_its_address(
     source: Any = SimpleNamespace(registrations=read, last_error=lambda: error)
     direct = probes.StopProbes(brokers.pool, source, timeout_s=5)
     found = await verdict_of(StopCheck(brokers.pool, on_zookeeper, (1,), timeout_s=5, probes=direct))
-    assert (found.answer, configs.asked) == (answer, [])
+    assert (found.answer, configs.received) == (answer, [])
 
 
 async def test_stop_check_suggests_bootstrap_controller_during_a_kraft_migration(
@@ -164,4 +164,4 @@ async def test_response_from_a_migrated_broker_does_not_prove_that_zookeeper_is_
 ) -> None:
     configs.migrated = (1, 2)
     assert (await verdict_of(check(brokers, 1, known=replace(snapshot(), mode=Mode.MIGRATING)))).may_stop
-    assert set(configs.asked) == {3}
+    assert set(configs.received) == {3}

@@ -37,7 +37,7 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
 async def test_safe_to_stop_check_queries_every_broker_twice() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).check()).may_stop
-    queried = [node for node, key in brokers.asked if key == ApiKey.METADATA]
+    queried = [node for node, key in brokers.received if key == ApiKey.METADATA]
     assert sorted(filter(None, queried)) == [1, 1, 2, 2, 3, 3]
 
 
@@ -58,7 +58,7 @@ async def test_safe_to_stop_check_does_not_query_a_missing_broker() -> None:
     known = replace(snapshot(), brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
     brokers = FakeBrokers(dict.fromkeys((1, 2), WELL))
     assert blocks(await check(brokers, known=known).check()) == [(ReasonKind.REFUSES_WRITES, (3,))]
-    assert 3 not in {node for node, _ in brokers.asked}
+    assert 3 not in {node for node, _ in brokers.received}
 
 
 async def test_safe_to_stop_verdict_must_hold_for_two_consecutive_checks() -> None:
@@ -141,9 +141,9 @@ async def test_stop_verdict_is_permanently_unknown_if_the_quorum_is_denied_and_n
 
 
 async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
-    brokers.asked.clear()
+    brokers.received.clear()
     await checker.check()
-    return brokers.asked.count((1, ApiKey.METADATA))
+    return brokers.received.count((1, ApiKey.METADATA))
 
 
 async def test_stop_check_polls_twice_again_after_a_failure_or_a_stale_verdict(

@@ -21,13 +21,13 @@ class Release:
     name: str
     deletes_for_good: bool = True
     """Whether `permanent=true` hard-deletes a soft-deleted item. Older releases ignore it and `deleted=true`."""
-    forgets_at_once: bool = False
+    skips_soft_delete: bool = False
     """Whether a deletion is always permanent."""
     tells_places: bool = True
     """Whether it can list the versions that use an ID, and the schemas that refer to a version."""
-    forgets_rules: bool = True
+    can_delete_compatibility: bool = True
     """Whether a subject's compatibility level can be deleted."""
-    none_is_no_rule: bool = False
+    reports_none_when_unset: bool = False
     """Whether a subject without its own compatibility level reports NONE."""
     base: str = ""
     major: int = 7
@@ -36,13 +36,14 @@ class Release:
 
 
 CONFLUENT_5_4: Final = Release(
-    "Confluent 5.4", deletes_for_good=False, tells_places=False, forgets_rules=False
+    "Confluent 5.4", deletes_for_good=False, tells_places=False, can_delete_compatibility=False
 )
-CONFLUENT_6: Final = Release("Confluent 6", forgets_rules=False)
+CONFLUENT_6: Final = Release("Confluent 6", can_delete_compatibility=False)
 CONFLUENT_7: Final = Release("Confluent 7")
 CONFLUENT_8: Final = Release("Confluent 8", major=8)
 APICURIO: Final = Release(
-    "Apicurio 2.3", deletes_for_good=False, forgets_at_once=True, forgets_rules=False, none_is_no_rule=True,
+    "Apicurio 2.3", deletes_for_good=False, skips_soft_delete=True,
+    can_delete_compatibility=False, reports_none_when_unset=True,
     base="/apis/ccompat/v6",
 )  # fmt: skip
 RELEASES: Final = (CONFLUENT_5_4, CONFLUENT_6, CONFLUENT_7, APICURIO)
@@ -165,8 +166,8 @@ class StatefulRegistry:
         yield "GET", "/config", lambda *_: {"compatibilityLevel": self.rules[None]}
         yield "GET", "/config/([^/]+)", lambda name, query, _: self._config(name, query)
         yield "GET", "/v1/metadata/version", lambda *_: {"version": f"{release.major}.1.0"}
-        yield "PUT", "/config", lambda _, sent: self._set_rule(None, sent)
-        yield "PUT", "/config/([^/]+)", lambda name, _, sent: self._set_rule(name, sent)
+        yield "PUT", "/config", lambda _, sent: self._set_compatibility(None, sent)
+        yield "PUT", "/config/([^/]+)", lambda name, _, sent: self._set_compatibility(name, sent)
         yield (
             "POST",
             r"/compatibility/subjects/([^/]+)/versions/(\w+)",
@@ -174,7 +175,7 @@ class StatefulRegistry:
         )
         yield "GET", r"/schemas/ids/(\d+)", lambda number, *_: self._by_id(int(number))[0].schema
         yield "GET", r"/schemas/guids/([\w-]+)", lambda guid, *_: self._by_id(self.guids[guid])[0].schema
-        if release.forgets_rules:
+        if release.can_delete_compatibility:
             yield "DELETE", "/config/([^/]+)", lambda name, *_: self._forget(name)
         if release.tells_places:
             yield (
@@ -270,7 +271,7 @@ class StatefulRegistry:
             )
         for version in found:
             version.is_deleted = True
-            if for_good or self.release.forgets_at_once:
+            if for_good or self.release.skips_soft_delete:
                 self.versions.remove(version)
         return [version.number for version in found]
 
@@ -289,7 +290,7 @@ class StatefulRegistry:
     def _rule(self, name: str, query: dict[str, str]) -> str:
         if name in self.rules:
             return self.rules[name]
-        if self.release.none_is_no_rule:
+        if self.release.reports_none_when_unset:
             return "NONE"
         if query.get("defaultToGlobal") == "true":
             return self.rules[None]
@@ -297,8 +298,8 @@ class StatefulRegistry:
             404, 40408, f"Subject '{name}' does not have subject-level compatibility configured"
         )
 
-    def _set_rule(self, name: str | None, sent: dict[str, str]) -> dict[str, str]:
-        no_rule = "NONE" if self.release.none_is_no_rule else None
+    def _set_compatibility(self, name: str | None, sent: dict[str, str]) -> dict[str, str]:
+        no_rule = "NONE" if self.release.reports_none_when_unset else None
         if name is not None and sent["compatibility"] == no_rule:
             self.rules.pop(name, None)
         else:

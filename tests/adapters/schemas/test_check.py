@@ -60,7 +60,7 @@ def test_new_schema_field_without_a_default_is_reported_as_the_incompatibility(
 ) -> None:
     with StubRegistry(generation) as stub:
         stub.add_subject("orders-value", record())
-        stub.answers["/compatibility/subjects/orders-value/versions/1"] = answer
+        stub.responses["/compatibility/subjects/orders-value/versions/1"] = answer
         found = check_schema(stub, record({"name": "shop", "type": "string"}))
         assert found == SchemaCheck("BACKWARD", (1,), 1, "shop is new and has no default")
         assert [sent.keys() for sent in stub.sent] == [{"schema"}]
@@ -71,8 +71,8 @@ def test_latest_metadata_and_rule_set_are_sent_with_the_schema_compatibility_che
     beside = {"metadata": {"properties": {"major": "1"}}, "ruleSet": {"domainRules": []}}
     with StubRegistry() as stub:
         stub.add_subject("orders-value", record())
-        stub.answers["/subjects/orders-value/versions/latest"] |= beside
-        stub.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": True}
+        stub.responses["/subjects/orders-value/versions/latest"] |= beside
+        stub.responses["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": True}
         check_schema(stub, record())
         assert stub.sent == [{"schema": json.dumps(record()), **beside}]
 
@@ -81,7 +81,7 @@ def test_a_transitive_compatibility_level_checks_all_versions() -> None:
     with StubRegistry() as stub:
         stub.add_subject("orders-value", record(), record(), record(), rule="FULL_TRANSITIVE")
         path = "/compatibility/subjects/orders-value/versions"
-        stub.answers |= {f"{path}/{number}": {"is_compatible": number != 1} for number in (1, 2, 3)}
+        stub.responses |= {f"{path}/{number}": {"is_compatible": number != 1} for number in (1, 2, 3)}
         found = check_schema(stub, {**record(), "fields": []})
         assert found == SchemaCheck("FULL_TRANSITIVE", (3, 2, 1), 1, "id was removed and had no default")
 
@@ -92,7 +92,7 @@ def test_the_incompatible_version_is_found_when_karapace_rejects_every_version()
         stub.add_subject(
             "orders-value", record(), record({**shop, "default": ""}), rule="BACKWARD_TRANSITIVE"
         )
-        stub.answers["/compatibility/subjects/orders-value/versions/2"] = BARE
+        stub.responses["/compatibility/subjects/orders-value/versions/2"] = BARE
         found = check_schema(stub, f"// with a comment\n{json.dumps(record(shop))}")
         assert (found.broken_with, found.reason) == (1, "shop is new and has no default")
 
@@ -100,8 +100,8 @@ def test_the_incompatible_version_is_found_when_karapace_rejects_every_version()
 def test_global_compatibility_level_applies_when_apicurio_reports_none() -> None:
     with StubRegistry(APICURIO) as stub:
         stub.add_subject("orders-value", record(), rule="NONE")
-        stub.answers["/config"] = {"compatibilityLevel": "FORWARD"}
-        stub.answers["/compatibility/subjects/orders-value/versions/1"] = BARE
+        stub.responses["/config"] = {"compatibilityLevel": "FORWARD"}
+        stub.responses["/compatibility/subjects/orders-value/versions/1"] = BARE
         found = check_schema(stub, {**record(), "fields": [{"name": "id", "type": "long"}]})
         assert (found.rule, found.reason) == ("FORWARD", "id changed from int to long")
 
@@ -111,7 +111,7 @@ def test_a_new_subject_accepts_any_valid_schema() -> None:
         assert check_schema(stub, record()) == SchemaCheck(None)
         with pytest.raises(ConfigError, match=r"(?i)is not valid Avro"):
             check_schema(stub, "{")
-        stub.answers["/compatibility/subjects/orders-value/versions/latest"] = 422
+        stub.responses["/compatibility/subjects/orders-value/versions/latest"] = 422
         with pytest.raises(RegistryRejectedError, match="HTTP 422"):
             check_schema(stub, record())
 
@@ -169,15 +169,15 @@ def test_a_protobuf_incompatibility_uses_the_registry_message_or_the_diff() -> N
     with StubRegistry() as stub:
         stub.add_subject("orders-value", old, kind="PROTOBUF", references=uses)
         path = "/compatibility/subjects/orders-value/versions/1"
-        stub.answers[path] = BARE
+        stub.responses[path] = BARE
         assert check_schema(stub, new).reason == "Order.id changed from string = 1 to int64 = 1"
         assert stub.sent[:1] == [{"schema": new, "schemaType": "PROTOBUF", "references": uses}]
         message = (
             """{errorType:"FIELD_SCALAR_KIND_CHANGED", description:"The kind of a field at '#/1' differs."}"""
         )
-        stub.answers[path] = {**BARE, "messages": [message]}
+        stub.responses[path] = {**BARE, "messages": [message]}
         assert check_schema(stub, new).reason == "The kind of a field at '#/1' differs"
-        stub.answers[path] = BARE
+        stub.responses[path] = BARE
         assert check_schema(stub, old).reason == "the registry gave no reason, and no field has changed"
 
 

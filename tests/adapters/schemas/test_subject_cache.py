@@ -40,7 +40,7 @@ async def test_failed_schema_registry_refresh_keeps_the_cached_subjects() -> Non
         subject = book.subjects["a"]
         assert book.pages[page].text.startswith("{")
         now[0] = REFRESH_INTERVAL_S
-        stub.answers = dict.fromkeys(stub.answers, 500)
+        stub.responses = dict.fromkeys(stub.responses, 500)
         await reader.load(ShownSubjects(["a"], "a"))
         assert (book.subjects["a"], set(book.pages)) == (subject, {page})
         assert (book.names, book.error) == (("a",), "the registry returned HTTP 500")
@@ -53,7 +53,7 @@ async def test_only_visible_subjects_are_requested_from_the_schema_registry() ->
             stub.add_subject(name, ORDER, rule="FULL")
         reader = Reader(stub.url)
         await reader.load(ShownSubjects(["a", "b"]))
-        assert sorted(stub.asked) == [
+        assert sorted(stub.received) == [
             "/config", "/config/a", "/config/b", "/subjects", "/subjects/a/versions/latest",
             "/subjects/b/versions/latest",
         ]  # fmt: skip

@@ -28,18 +28,18 @@ START = 1_000.0
 
 
 class ScriptedCluster:
-    """A cluster with a single clock. Each call of `tell` is one batch."""
+    """A cluster with a single clock. Each call of `apply` is one batch."""
 
     def __init__(self, source: SourceName = POLL, mode: Mode = Mode.KRAFT) -> None:
         self.source = source
         self.now = START
-        self.told: list[TimelineEntry] = []
+        self.entries: list[TimelineEntry] = []
         self.reducer = TimelineReducer(timeline=Timeline(clock=lambda: self.now))
-        self.reducer.timeline.listen(self._hear)
+        self.reducer.timeline.listen(self._record_entries)
         self.reducer.apply([ClusterIdentified(self.stamp(), "id", mode)])
 
-    def _hear(self, part: EntryBatch) -> None:
-        self.told += [part.entry(index) for index in range(part.size)]
+    def _record_entries(self, part: EntryBatch) -> None:
+        self.entries += [part.entry(index) for index in range(part.size)]
 
     def stamp(self, source: SourceName | None = None, batch: int | None = None) -> Stamp:
         source = source or self.source
@@ -47,9 +47,9 @@ class ScriptedCluster:
         return Stamp(source, self.now, happened_at, batch=batch)
 
     def load(self, *states: TopicState, brokers: Iterable[int] = (1, 2, 3)) -> None:
-        self.tell(self.brokers(*brokers), self.topics(*states, is_complete=True))
+        self.apply(self.brokers(*brokers), self.topics(*states, is_complete=True))
 
-    def tell(self, *events: ClusterEvent) -> None:
+    def apply(self, *events: ClusterEvent) -> None:
         self.reducer.apply(events)
 
     def wait(self, seconds: float) -> None:
@@ -71,12 +71,12 @@ class ScriptedCluster:
         return TopicsReplaced(self.stamp(source), list(states), list(removed), is_complete, unclean)
 
     @property
-    def stories(self) -> tuple[EventGroup, ...]:
+    def event_groups(self) -> tuple[EventGroup, ...]:
         return self.reducer.timeline.view.stories
 
     def lines(self) -> list[str]:
         """Return the events in short form: `isr-shrank a-0 (1, 2, 3) → (1, 3) ← broker-left 2`."""
-        return [short(entry) for entry in self.told]
+        return [short(entry) for entry in self.entries]
 
 
 def short(entry: TimelineEntry) -> str:

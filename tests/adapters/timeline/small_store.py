@@ -12,5 +12,5 @@ LIMIT = 60_000
 def small_memory() -> ScriptedCluster:
     scripted = ScriptedCluster()
     scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now, limit_bytes=LIMIT))
-    scripted.reducer.timeline.listen(scripted._hear)
+    scripted.reducer.timeline.listen(scripted._record_entries)
     return scripted

@@ -32,25 +32,25 @@ def test_timeline_attributes_leader_and_isr_changes_to_the_preceding_broker_fail
 ) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
-    scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(without(A, 2)))
     assert scripted.lines()[0] == "broker-left 2"
     assert set(scripted.lines()[1:]) == AWAY
-    assert [entry.seq for entry in scripted.told] == [1, 2, 3, 4, 5]
-    assert {entry.cause.seq for entry in scripted.told[1:] if entry.cause} == {1}
+    assert [entry.seq for entry in scripted.entries] == [1, 2, 3, 4, 5]
+    assert {entry.cause.seq for entry in scripted.entries[1:] if entry.cause} == {1}
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
 def test_timeline_reports_a_cause_first_even_if_it_was_observed_last(source: SourceName) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
-    scripted.tell(scripted.topics(without(A, 2)))
-    assert scripted.told == []
+    scripted.apply(scripted.topics(without(A, 2)))
+    assert scripted.entries == []
     scripted.wait(0.2)
-    scripted.tell(scripted.brokers(1, 3))
+    scripted.apply(scripted.brokers(1, 3))
     assert scripted.lines()[0] == "broker-left 2"
     assert set(scripted.lines()[1:]) == AWAY
-    assert [story.head is not None for story in scripted.stories] == [True]
+    assert [story.head is not None for story in scripted.event_groups] == [True]
 
 
 def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() -> None:
@@ -59,23 +59,23 @@ def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() 
     topics = [topic(f"t{number:02}") for number in range(12)]
     scripted.load(*topics)
     for state in topics:
-        scripted.tell(scripted.topics(without(state, 2)))
+        scripted.apply(scripted.topics(without(state, 2)))
         scripted.wait(1.4)
     scripted.wait(4)
-    assert scripted.told == []
-    scripted.tell(scripted.brokers(1, up(2, state=BrokerState.FENCED), 3))
+    assert scripted.entries == []
+    scripted.apply(scripted.brokers(1, up(2, state=BrokerState.FENCED), 3))
     assert scripted.lines()[0] == "broker-fenced 2"
     assert len(scripted.lines()) == 1 + 4 * len(topics)
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
-    assert [story.head is not None for story in scripted.stories] == [True]
+    assert [story.head is not None for story in scripted.event_groups] == [True]
 
 
 def test_isr_shrink_event_is_not_delayed_by_changes_that_involve_another_broker() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
-    scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))))
+    scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))))
     scripted.wait(1)
-    scripted.tell(scripted.topics(without(B, 2)))
+    scripted.apply(scripted.topics(without(B, 2)))
     scripted.wait(1)
     assert scripted.lines() == ["isr-shrank a-0 (1, 2, 3) → (1, 2)"]
     scripted.wait(1)
@@ -86,7 +86,7 @@ def test_broker_fencing_is_reported_before_its_effects_in_the_same_batch() -> No
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     fenced = scripted.brokers(1, up(2, state=BrokerState.FENCED), 3)
-    scripted.tell(scripted.topics(without(A, 2)), fenced)
+    scripted.apply(scripted.topics(without(A, 2)), fenced)
     assert scripted.lines()[0] == "broker-fenced 2"
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
 
@@ -94,9 +94,9 @@ def test_broker_fencing_is_reported_before_its_effects_in_the_same_batch() -> No
 def test_event_without_a_cause_is_listed_at_once_but_sent_to_listeners_after_a_delay() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
-    assert scripted.told == []
-    assert [counts(story) for story in scripted.stories] == [{"isr-shrank": 1}]
+    scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
+    assert scripted.entries == []
+    assert [counts(story) for story in scripted.event_groups] == [{"isr-shrank": 1}]
     scripted.wait(3)
     assert scripted.lines() == ["isr-shrank a-0 (1, 2, 3) → (1, 3)"]
 
@@ -104,15 +104,15 @@ def test_event_without_a_cause_is_listed_at_once_but_sent_to_listeners_after_a_d
 def test_broker_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
     scripted.wait(40)
-    scripted.tell(scripted.brokers(1, 2, 3))
-    (story,) = scripted.stories
+    scripted.apply(scripted.brokers(1, 2, 3))
+    (story,) = scripted.event_groups
     assert story.is_open
     scripted.wait(1)
     back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
-    scripted.tell(scripted.topics(back))
-    (story,) = scripted.stories
+    scripted.apply(scripted.topics(back))
+    (story,) = scripted.event_groups
     assert not story.is_open
     assert story.healed_at is not None
     assert story.healed_at - story.started_at == 41
@@ -125,12 +125,12 @@ def test_broker_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> N
 def test_isr_expansions_are_not_reported_until_the_brokers_return_is_seen() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
-    event_count = len(scripted.told)
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    event_count = len(scripted.entries)
     scripted.wait(40)
-    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
-    assert len(scripted.told) == event_count
-    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
+    assert len(scripted.entries) == event_count
+    scripted.apply(scripted.brokers(1, 2, 3))
     assert scripted.lines()[event_count] == "broker-joined 2"
     assert all(line.endswith("← broker-joined 2") for line in scripted.lines()[event_count + 1 :])
 
@@ -138,24 +138,24 @@ def test_isr_expansions_are_not_reported_until_the_brokers_return_is_seen() -> N
 def test_a_later_preferred_leader_election_is_attributed_to_the_broker_return() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
     scripted.wait(40)
     back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
-    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(back))
+    scripted.apply(scripted.brokers(1, 2, 3), scripted.topics(back))
     scripted.wait(240)
-    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
+    scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
     assert scripted.lines()[-1] == "leader-moved a-1 1 → 2 ← broker-joined 2"
-    assert len(scripted.stories) == 1
+    assert len(scripted.event_groups) == 1
 
 
 def test_earlier_isr_shrink_joins_the_timeline_event_group_of_the_broker_outage() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
-    scripted.tell(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
+    scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
     scripted.wait(4)
     assert scripted.lines() == ["isr-shrank a-0 (1, 2, 3) → (1, 3)"]
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(B, 2)))
-    (story,) = scripted.stories
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(B, 2)))
+    (story,) = scripted.event_groups
     assert counts(story) == {"broker-left": 1, "isr-shrank": 4, "leader-moved": 1}
 
 
@@ -163,9 +163,9 @@ def test_isr_shrink_unrelated_to_a_broker_outage_forms_its_own_event_group() -> 
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
     lagging = topic("b", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2), lagging))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2), lagging))
     scripted.wait(3)
-    assert [counts(story) for story in scripted.stories] == [
+    assert [counts(story) for story in scripted.event_groups] == [
         {"broker-left": 1, "leader-moved": 1, "isr-shrank": 3},
         {"isr-shrank": 1},
     ]
@@ -175,24 +175,24 @@ def test_isr_shrink_unrelated_to_a_broker_outage_forms_its_own_event_group() -> 
 def test_controlled_shutdown_and_restart_are_one_timeline_event_group() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
-    scripted.tell(scripted.brokers(up(1, 10), up(2, 11), up(3, 12)))
+    scripted.apply(scripted.brokers(up(1, 10), up(2, 11), up(3, 12)))
     down, fenced = (up(2, 11, state) for state in (BrokerState.SHUTTING_DOWN, BrokerState.FENCED))
-    event_count = len(scripted.told)
-    scripted.tell(scripted.brokers(up(1, 10), down, up(3, 12)), scripted.topics(without(A, 2)))
+    event_count = len(scripted.entries)
+    scripted.apply(scripted.brokers(up(1, 10), down, up(3, 12)), scripted.topics(without(A, 2)))
     scripted.wait(1)
-    scripted.tell(scripted.brokers(up(1, 10), fenced, up(3, 12)))
+    scripted.apply(scripted.brokers(up(1, 10), fenced, up(3, 12)))
     scripted.wait(5)
-    scripted.tell(scripted.brokers(up(1, 10), up(2, 44, BrokerState.FENCED), up(3, 12)))
+    scripted.apply(scripted.brokers(up(1, 10), up(2, 44, BrokerState.FENCED), up(3, 12)))
     scripted.wait(1)
-    scripted.tell(scripted.brokers(up(1, 10), up(2, 44), up(3, 12)))
+    scripted.apply(scripted.brokers(up(1, 10), up(2, 44), up(3, 12)))
     scripted.wait(0.5)
-    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
+    scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
     lines = scripted.lines()[event_count:]
     assert lines[0] == "broker-shutting-down 2"
     assert "broker-fenced 2 ← broker-shutting-down 2" in lines
     assert "broker-restarted 2" in [line.split(" ←")[0] for line in lines]
     assert lines[-1] == "isr-expanded a-2 (1, 3) → (1, 2, 3) ← broker-unfenced 2"
-    story = scripted.stories[-1]
+    story = scripted.event_groups[-1]
     assert counts(story)["isr-shrank"] == counts(story)["isr-expanded"] == 3
     assert story.healed_at is not None
 
@@ -200,12 +200,12 @@ def test_controlled_shutdown_and_restart_are_one_timeline_event_group() -> None:
 def test_second_failure_before_recovery_starts_a_new_timeline_event_group() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
     scripted.wait(5)
-    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.apply(scripted.brokers(1, 2, 3))
     scripted.wait(5)
-    scripted.tell(scripted.brokers(1, 3))
-    first, second = scripted.stories
+    scripted.apply(scripted.brokers(1, 3))
+    first, second = scripted.event_groups
     assert not first.is_open
     assert first.healed_at is None
     assert second.is_open
@@ -217,11 +217,11 @@ def test_timeline_attributes_a_controller_move_to_the_death_of_a_zookeeper_mode_
 
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(2, 5, "zookeeper")))
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(1, 6, "zookeeper")))
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(2, 5, "zookeeper")))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(1, 6, "zookeeper")))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
     assert scripted.lines()[:2] == ["broker-left 2", "controller-moved 2 → 1 ← broker-left 2"]
-    assert len(scripted.stories) == 1
+    assert len(scripted.event_groups) == 1
 
 
 def test_a_controller_move_is_attributed_to_a_broker_that_already_left() -> None:
@@ -230,12 +230,12 @@ def test_a_controller_move_is_attributed_to_a_broker_that_already_left() -> None
 
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(2, 5, "zookeeper")))
-    scripted.tell(scripted.brokers(1, 3))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(2, 5, "zookeeper")))
+    scripted.apply(scripted.brokers(1, 3))
     scripted.wait(0.1)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(1, 6, "zookeeper")))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(1, 6, "zookeeper")))
     assert scripted.lines() == ["broker-left 2", "controller-moved 2 → 1 ← broker-left 2"]
-    assert len(scripted.stories) == 1
+    assert len(scripted.event_groups) == 1
 
 
 @pytest.mark.parametrize("is_broker_first", [True, False])
@@ -248,14 +248,14 @@ def test_leaders_lost_and_then_elected_belong_to_one_timeline_event_group(*, is_
         for i, name in enumerate("ab")
     ]
     if is_broker_first:
-        scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(scripted.topics(*lost))
+        scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(*lost))
     scripted.wait(0.3)
-    scripted.tell(scripted.topics(*found))
+    scripted.apply(scripted.topics(*found))
     scripted.wait(0.3)
     if not is_broker_first:
-        scripted.tell(scripted.brokers(1, 3))
-    (story,) = scripted.stories
+        scripted.apply(scripted.brokers(1, 3))
+    (story,) = scripted.event_groups
     assert counts(story) == {"broker-left": 1, "leader-lost": 2, "leader-moved": 2}
     assert scripted.lines()[0] == "broker-left 2"
     assert set(scripted.lines()[1:]) == {
@@ -269,23 +269,23 @@ def test_leaders_lost_and_then_elected_belong_to_one_timeline_event_group(*, is_
 def test_unrelated_leader_elections_are_not_attributed_to_the_outage() -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A, topic("b", partition(0), partition(1, -1, epoch=1)))
-    scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, -1, epoch=1), partition(2, 3))))
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(topic("a", partition(0), partition(1, -1, epoch=1), partition(2, 3))))
     scripted.wait(0.3)
-    scripted.tell(scripted.topics(topic("b", partition(0), partition(1, 3, epoch=2))))
-    assert [counts(s) for s in scripted.stories if s.head is None] == [{"leader-moved": 1}]
+    scripted.apply(scripted.topics(topic("b", partition(0), partition(1, 3, epoch=2))))
+    assert [counts(s) for s in scripted.event_groups if s.head is None] == [{"leader-moved": 1}]
 
 
 def test_leader_moves_in_a_rolling_restart_are_attributed_to_the_broker_that_shuts_down() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
     scripted.wait(40)
     rejoined = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
-    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(rejoined))
+    scripted.apply(scripted.brokers(1, 2, 3), scripted.topics(rejoined))
     scripted.wait(60)
-    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
+    scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
     scripted.wait(3)
-    scripted.tell(scripted.brokers(2, 3))
-    moves = {group.head.broker: counts(group).get("leader-moved") for group in scripted.stories}
+    scripted.apply(scripted.brokers(2, 3))
+    moves = {group.head.broker: counts(group).get("leader-moved") for group in scripted.event_groups}
     assert moves == {1: 1, 2: 1}

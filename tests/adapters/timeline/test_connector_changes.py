@@ -17,12 +17,12 @@ def test_connector_task_failure_and_recovery_are_one_timeline_event_group() -> N
         "task 2 of to-s3 failed: no bucket (LoginException), ongoing"
     ]
     scripted.see(sink("to-s3", "RUNNING", "RUNNING", "RESTARTING"))
-    assert len(scripted.told) == 1
+    assert len(scripted.entries) == 1
     assert scripted.see(sink("to-s3", "RUNNING", "RUNNING", "RUNNING")) == [
         "task 2 of to-s3 failed: no bucket (LoginException), resolved after 2.0s"
     ]
-    assert [str(entry.kind) for entry in scripted.told] == ["connector-failed", "connector-recovered"]
-    assert (scripted.told[0].connector, scripted.told[0].tasks) == ("to-s3", (2,))
+    assert [str(entry.kind) for entry in scripted.entries] == ["connector-failed", "connector-recovered"]
+    assert (scripted.entries[0].connector, scripted.entries[0].tasks) == ("to-s3", (2,))
 
 
 def test_connector_tasks_that_fail_one_after_another_are_reported_together() -> None:
@@ -54,22 +54,22 @@ def test_simultaneous_connector_failures_are_one_timeline_event_group_until_all_
     (event,) = scripted.see(*(sink(name, "FAILED") for name in names))
     assert event.startswith("12 connectors failed: c0, c1, c2, ")
     scripted.see(*(sink(name, "FAILED" if name == "c3" else "RUNNING") for name in names))
-    assert scripted.stories[0].is_open
+    assert scripted.event_groups[0].is_open
     scripted.see(*(sink(name, "RUNNING") for name in names if name != "c3"))
-    assert not scripted.stories[0].is_open
-    assert len(scripted.stories) == 1
+    assert not scripted.event_groups[0].is_open
+    assert len(scripted.event_groups) == 1
 
 
 def test_connector_that_fails_later_gets_its_own_event_group() -> None:
     scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))
-    assert [summarize_event_group(story) for story in scripted.stories] == [
+    assert [summarize_event_group(story) for story in scripted.event_groups] == [
         "task 0 of a failed: no bucket (LoginException), ongoing",
         "connector b failed: no such table (DataException), ongoing",
     ]
     scripted.see(sink("a", "FAILED", "RUNNING", trace=OTHER), sink("b", "PAUSED", state="PAUSED"))
-    assert [entry.detail for entry in scripted.told] == [
+    assert [entry.detail for entry in scripted.entries] == [
         "no bucket (LoginException)",
         "no such table (DataException)",
         None,

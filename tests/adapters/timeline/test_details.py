@@ -39,7 +39,7 @@ def test_leader_election_is_unclean_only_if_no_other_explanation_exists(
 ) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(before)
-    scripted.tell(scripted.topics(after))
+    scripted.apply(scripted.topics(after))
     scripted.wait(3)
     assert any(line.startswith("unclean-election a-0") for line in scripted.lines()) is is_unclean
 
@@ -47,7 +47,7 @@ def test_leader_election_is_unclean_only_if_no_other_explanation_exists(
 def test_leader_election_flagged_by_the_metadata_log_is_unclean() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(one(2, (2,), 4, 8))
-    scripted.tell(scripted.topics(one(1, (1,), 5, 9), unclean=[("a", 0)]))
+    scripted.apply(scripted.topics(one(1, (1,), 5, 9), unclean=[("a", 0)]))
     scripted.wait(3)
     assert "unclean-election a-0 2 → 1" in scripted.lines()
 
@@ -56,7 +56,7 @@ def test_topic_creation_deletion_recreation_and_growth_are_timeline_events() -> 
     scripted = ScriptedCluster()
     scripted.load(A, topic("b"), topic("c"))
     grown = topic("c", *(partition(index) for index in range(5)))
-    scripted.tell(
+    scripted.apply(
         scripted.topics(topic("a", topic_id=b"other-other-othe"), topic("new"), grown, removed=["b"])
     )
     assert sorted(scripted.lines()) == [
@@ -71,9 +71,9 @@ def test_partition_changes_of_a_topic_being_deleted_are_not_timeline_events() ->
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
     marked = replace(A, is_deleting=True)
-    scripted.tell(scripted.topics(marked))
-    scripted.tell(scripted.topics(replace(marked, table=one(-1, (2,), 9, 9).table)))
-    scripted.tell(scripted.topics(removed=["a"]))
+    scripted.apply(scripted.topics(marked))
+    scripted.apply(scripted.topics(replace(marked, table=one(-1, (2,), 9, 9).table)))
+    scripted.apply(scripted.topics(removed=["a"]))
     scripted.wait(3)
     assert scripted.lines() == ["topic-deleted a"]
 
@@ -89,18 +89,18 @@ def moved(state: TopicState, replicas: tuple[int, ...], isr: tuple[int, ...], mo
 def test_a_reassignment_is_the_cause_of_its_isr_changes(source: SourceName) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(replace(A, moving=()), brokers=(1, 2, 3, 4))
-    scripted.tell(scripted.topics(moved(A, (4, 1, 2, 3), (1, 2, 3), True)))
+    scripted.apply(scripted.topics(moved(A, (4, 1, 2, 3), (1, 2, 3), True)))
     scripted.wait(20)
-    scripted.tell(scripted.topics(moved(A, (4, 1, 2, 3), (4, 1, 2, 3), True)))
+    scripted.apply(scripted.topics(moved(A, (4, 1, 2, 3), (4, 1, 2, 3), True)))
     scripted.wait(1)
-    scripted.tell(scripted.topics(moved(A, (4, 2, 3), (4, 2, 3), False)))
+    scripted.apply(scripted.topics(moved(A, (4, 2, 3), (4, 2, 3), False)))
     assert scripted.lines() == [
         "reassignment-started a-0 (1, 2, 3) → (4, 1, 2, 3)",
         "isr-expanded a-0 (1, 2, 3) → (4, 1, 2, 3) ← reassignment-started None",
         "reassignment-finished a-0 (4, 1, 2, 3) → (4, 2, 3) ← reassignment-started None",
         "isr-shrank a-0 (4, 1, 2, 3) → (4, 2, 3) ← reassignment-started None",
     ]
-    (story,) = scripted.stories
+    (story,) = scripted.event_groups
     assert not story.is_open
     assert story.healed_at is not None
 
@@ -109,12 +109,12 @@ def test_reassignment_seen_in_both_metadata_and_the_reassignment_list_is_reporte
     scripted = ScriptedCluster(POLL)
     unknown = replace(A, moving=None)
     scripted.load(unknown, brokers=(1, 2, 3, 4))
-    scripted.tell(MovingChanged(scripted.stamp(), {}))
-    scripted.tell(scripted.topics(replace(moved(unknown, (4, 1, 2, 3), (1, 2, 3), True), moving=None)))
-    scripted.tell(MovingChanged(scripted.stamp(), {"a": (0,)}))
+    scripted.apply(MovingChanged(scripted.stamp(), {}))
+    scripted.apply(scripted.topics(replace(moved(unknown, (4, 1, 2, 3), (1, 2, 3), True), moving=None)))
+    scripted.apply(MovingChanged(scripted.stamp(), {"a": (0,)}))
     scripted.wait(5)
-    scripted.tell(scripted.topics(replace(moved(unknown, (4, 2, 3), (2, 3, 4), True), moving=None)))
-    scripted.tell(MovingChanged(scripted.stamp(), {}))
+    scripted.apply(scripted.topics(replace(moved(unknown, (4, 2, 3), (2, 3, 4), True), moving=None)))
+    scripted.apply(MovingChanged(scripted.stamp(), {}))
     scripted.wait(5)
     moves = [line for line in scripted.lines() if line.startswith("reassignment")]
     assert moves == [
@@ -126,9 +126,9 @@ def test_reassignment_seen_in_both_metadata_and_the_reassignment_list_is_reporte
 def test_a_reassignment_missed_by_polling_is_reported_as_finished() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(replace(A, moving=None))
-    scripted.tell(MovingChanged(scripted.stamp(), {}))
-    scripted.tell(scripted.topics(replace(moved(A, (3, 2, 1), (1, 2, 3), False), moving=None)))
-    scripted.tell(MovingChanged(scripted.stamp(), {}))
+    scripted.apply(MovingChanged(scripted.stamp(), {}))
+    scripted.apply(scripted.topics(replace(moved(A, (3, 2, 1), (1, 2, 3), False), moving=None)))
+    scripted.apply(MovingChanged(scripted.stamp(), {}))
     assert scripted.lines() == ["reassignment-finished a-0 (1, 2, 3) → (3, 2, 1)"]
 
 
@@ -137,14 +137,14 @@ def test_controller_moves_and_quorum_loss_and_recovery_are_timeline_events() -> 
     scripted.load(A)
 
     def leader(controller: int, epoch: int) -> None:
-        scripted.tell(ControllerChanged(scripted.stamp(), Controller(controller, epoch, "quorum")))
+        scripted.apply(ControllerChanged(scripted.stamp(), Controller(controller, epoch, "quorum")))
 
     leader(101, 6)
     leader(102, 7)
     leader(101, 6)
     leader(102, 8)
-    scripted.tell(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
-    scripted.tell(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
+    scripted.apply(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
+    scripted.apply(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
     scripted.wait(4)
     leader(103, 9)
     assert scripted.lines() == [
@@ -154,7 +154,7 @@ def test_controller_moves_and_quorum_loss_and_recovery_are_timeline_events() -> 
         "controller-moved 102 → 103 ← quorum-lost None",
         "quorum-regained None → 103",
     ]
-    assert [entry.detail for entry in scripted.told] == [
+    assert [entry.detail for entry in scripted.entries] == [
         "epoch 6 → 7", "epoch 7 → 8", None, "epoch 8 → 9", "epoch 9",
     ]  # fmt: skip
 
@@ -162,9 +162,9 @@ def test_controller_moves_and_quorum_loss_and_recovery_are_timeline_events() -> 
 def test_acl_and_feature_changes_are_timeline_events() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
-    scripted.tell(AclsChanged(scripted.stamp(), added=["User:a ALLOW READ on TOPIC LITERAL orders from *"]))
-    scripted.tell(FeaturesChanged(scripted.stamp(), {"kraft.version": 1}))
-    assert [(str(e.kind), e.before, e.after, e.detail) for e in scripted.told] == [
+    scripted.apply(AclsChanged(scripted.stamp(), added=["User:a ALLOW READ on TOPIC LITERAL orders from *"]))
+    scripted.apply(FeaturesChanged(scripted.stamp(), {"kraft.version": 1}))
+    assert [(str(e.kind), e.before, e.after, e.detail) for e in scripted.entries] == [
         ("acl-changed", None, "User:a ALLOW READ on TOPIC LITERAL orders from *", None),
         ("feature-changed", None, 1, "kraft.version"),
     ]
@@ -173,8 +173,8 @@ def test_acl_and_feature_changes_are_timeline_events() -> None:
 def test_timeline_reports_a_new_broker_as_joined_when_it_registers() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=(1,))
-    scripted.tell(scripted.brokers(1, up(2, 9, BrokerState.FENCED)))
-    scripted.tell(scripted.brokers(1, up(2, 9)))
+    scripted.apply(scripted.brokers(1, up(2, 9, BrokerState.FENCED)))
+    scripted.apply(scripted.brokers(1, up(2, 9)))
     assert [line.split(" ←")[0] for line in scripted.lines()] == ["broker-joined 2", "broker-unfenced 2"]
-    assert [counts(story) for story in scripted.stories] == [{"broker-joined": 1, "broker-unfenced": 1}]
-    assert not scripted.stories[0].is_open
+    assert [counts(story) for story in scripted.event_groups] == [{"broker-joined": 1, "broker-unfenced": 1}]
+    assert not scripted.event_groups[0].is_open

@@ -43,21 +43,21 @@ def led_by_2(*, min_isr: int = 2, allows_unclean: bool = False) -> ScriptedClust
     cluster = ScriptedCluster()
     cluster.load(one(2, (2,), 4, -1))
     settings = TopicSettings(min_isr, allows_unclean_election=allows_unclean)
-    cluster.tell(SettingsChanged(cluster.stamp(), {"a": settings}))
+    cluster.apply(SettingsChanged(cluster.stamp(), {"a": settings}))
     return cluster
 
 
 def change(cluster: ScriptedCluster, leader: int, isr: tuple[int, ...], epoch: int) -> None:
-    cluster.tell(cluster.topics(one(leader, isr, epoch, -1)))
+    cluster.apply(cluster.topics(one(leader, isr, epoch, -1)))
     cluster.wait(10)
 
 
 def observe(cluster: ScriptedCluster, candidates: LeaderCandidates) -> None:
-    cluster.tell(EligibleLeadersObserved(cluster.stamp(), {"a": {0: candidates}}))
+    cluster.apply(EligibleLeadersObserved(cluster.stamp(), {"a": {0: candidates}}))
 
 
 def elections(cluster: ScriptedCluster) -> list[str]:
-    return [entry.kind for entry in cluster.told if entry.kind in LEADER_KINDS and entry.after is not None]
+    return [entry.kind for entry in cluster.entries if entry.kind in LEADER_KINDS and entry.after is not None]
 
 
 def unclean(view: ProblemsSnapshot) -> list[Problem]:
@@ -135,8 +135,8 @@ def test_unclean_election_is_critical_only_if_a_stale_replica_was_elected(
 
     cluster = ScriptedCluster(LOG)
     cluster.load(state(2, 4))
-    cluster.tell(cluster.topics(state(-1, 5)))
-    cluster.tell(cluster.topics(state(leader, 6), unclean=[("a", 0)]))
+    cluster.apply(cluster.topics(state(-1, 5)))
+    cluster.apply(cluster.topics(state(leader, 6), unclean=[("a", 0)]))
     cluster.wait(10)
     assert elections(cluster) == [UNCLEAN]
     assert [problem.severity for problem in unclean(problems(cluster))] == severities
@@ -183,7 +183,7 @@ def test_unclean_election_problem_ends_with_its_topic(how: str) -> None:
         "recreated": cluster.topics(replace(one(1, (1, 2, 3), 0, -1), id=b"x" * 16)),
         "another cluster": ClusterIdentified(cluster.stamp(), "other", Mode.KRAFT),
     }
-    cluster.tell(events[how])
+    cluster.apply(events[how])
     assert not unclean(problems(cluster))
 
 
@@ -192,7 +192,7 @@ def test_unclean_elections_on_many_topics_are_one_problem_that_excludes_ignored_
     cluster, watch = ScriptedCluster(), ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"unclean-election:{names[-1]}",))
     cluster.load(*(replace(one(-1, (2,), 5, -1), name=name) for name in names))
-    cluster.tell(cluster.topics(*(replace(one(3, (3,), 6, -1), name=name) for name in names)))
+    cluster.apply(cluster.topics(*(replace(one(3, (3,), 6, -1), name=name) for name in names)))
     found = {problem.key: problem.effect.may_have_lost for problem in unclean(problems(cluster, watch))}
     assert (len(found), found["unclean-election:*"]) == (MAX_LISTED_TOPICS + 1, 2)
 
@@ -230,7 +230,7 @@ def test_reassignment_that_completes_between_two_polls_is_not_an_unclean_electio
         partition(0, 2, replicas=before, isr=in_sync, epoch=4),
         partition(0, 3, replicas=after, isr=after, epoch=5),
     ):
-        cluster.tell(cluster.topics(topic("a", row)))
+        cluster.apply(cluster.topics(topic("a", row)))
     cluster.wait(10)
     assert elections(cluster) == [CLEAN]
     assert not unclean(problems(cluster))
@@ -247,6 +247,6 @@ def test_unclean_election_detection_ignores_the_last_isr_of_an_earlier_outage() 
 def test_leader_replaced_between_polls_is_not_mistaken_for_the_last_known_leader() -> None:
     cluster = ScriptedCluster(LOG)
     cluster.load(one(2, (2, 3), 4, 8))
-    cluster.tell(cluster.topics(one(-1, (), 6, 10)))  # one batch: 3 took over from 2, then stopped too
-    cluster.tell(cluster.topics(one(2, (2,), 7, 11), unclean=[("a", 0)]))
+    cluster.apply(cluster.topics(one(-1, (), 6, 10)))  # one batch: 3 took over from 2, then stopped too
+    cluster.apply(cluster.topics(one(2, (2,), 7, 11), unclean=[("a", 0)]))
     assert [problem.severity for problem in unclean(problems(cluster))] == ["red"]

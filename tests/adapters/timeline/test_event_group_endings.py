@@ -19,69 +19,69 @@ A, B = replace(topic("a"), moving=()), replace(topic("b"), moving=())
 def test_reassignment_event_group_ends_when_its_topic_is_deleted(is_made_anew: bool) -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
-    scripted.tell(scripted.topics(replace(A, moving=(0,)), replace(B, moving=(1,))))
-    assert [story.is_open for story in scripted.stories] == [True]
+    scripted.apply(scripted.topics(replace(A, moving=(0,)), replace(B, moving=(1,))))
+    assert [story.is_open for story in scripted.event_groups] == [True]
     again = [topic("a", topic_id=b"another-topic-id")] if is_made_anew else []
-    scripted.tell(scripted.topics(*again, removed=[] if is_made_anew else ["a"]))
-    assert scripted.stories[0].is_open, "the other one goes on"
-    scripted.tell(scripted.topics(removed=["b"]))
-    assert not any(story.is_open for story in scripted.stories)
+    scripted.apply(scripted.topics(*again, removed=[] if is_made_anew else ["a"]))
+    assert scripted.event_groups[0].is_open, "the other one goes on"
+    scripted.apply(scripted.topics(removed=["b"]))
+    assert not any(story.is_open for story in scripted.event_groups)
 
 
 def test_distant_changes_are_separate_timeline_event_groups_after_the_clock_is_set_back() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
-    scripted.tell(scripted.topics(topic("first")))
+    scripted.apply(scripted.topics(topic("first")))
     scripted.now -= 3600
     for number in range(4):
-        scripted.tell(scripted.topics(topic(f"t{number}")))
+        scripted.apply(scripted.topics(topic(f"t{number}")))
         scripted.now += 600
-    assert len(scripted.stories) == 5
+    assert len(scripted.event_groups) == 5
 
 
 def test_config_changes_around_a_clock_step_are_separate_timeline_event_groups() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     for _ in range(2):
-        scripted.tell(ConfigsChanged(scripted.stamp(), "topic", "a", {"retention.ms": str(scripted.now)}))
+        scripted.apply(ConfigsChanged(scripted.stamp(), "topic", "a", {"retention.ms": str(scripted.now)}))
         scripted.now -= 3600
-    assert len(scripted.stories) == 2
+    assert len(scripted.event_groups) == 2
 
 
 def test_controller_move_is_attributed_to_a_broker_failure_despite_an_old_isr_shrink() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0)), brokers=(1, 2, 3))
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 5, "quorum")))
-    scripted.tell(scripted.topics(without(topic("a", partition(0)), 3)))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(3, 5, "quorum")))
+    scripted.apply(scripted.topics(without(topic("a", partition(0)), 3)))
     scripted.wait(3600)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(1, 6, "quorum")))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(1, 6, "quorum")))
     scripted.wait(1)
-    scripted.tell(scripted.brokers(1, 2))
+    scripted.apply(scripted.brokers(1, 2))
     assert scripted.lines()[-2:] == ["broker-left 3", "controller-moved 3 → 1 ← broker-left 3"]
 
 
 def test_recreated_quorum_is_reported_as_recovered_although_its_epochs_restart_at_1() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(101, 9, "quorum")))
-    scripted.tell(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
-    scripted.tell(ControllerChanged(scripted.stamp(), None, "no broker or controller is responding"))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(101, 9, "quorum")))
+    scripted.apply(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
+    scripted.apply(ControllerChanged(scripted.stamp(), None, "no broker or controller is responding"))
     scripted.wait(5)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(102, 1, "quorum")))
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(103, 2, "quorum")))
-    assert [str(entry.kind) for entry in scripted.told] == [
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(102, 1, "quorum")))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(103, 2, "quorum")))
+    assert [str(entry.kind) for entry in scripted.entries] == [
         "quorum-lost", "controller-moved", "quorum-regained", "controller-moved",
     ]  # fmt: skip
-    assert [entry.detail for entry in scripted.told[1:]] == ["epoch 1", "epoch 1", "epoch 1 → 2"]
-    assert not any(story.is_open for story in scripted.stories)
+    assert [entry.detail for entry in scripted.entries[1:]] == ["epoch 1", "epoch 1", "epoch 1 → 2"]
+    assert not any(story.is_open for story in scripted.event_groups)
 
 
 def test_replaced_cluster_is_a_timeline_discontinuity_and_its_old_brokers_are_not_missing() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0, replicas=(1, 2, 3))))
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 9, "quorum")))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(3, 9, "quorum")))
     made_anew = topic("a", partition(0, replicas=(1,), isr=(1,)), topic_id=b"another-topic-id")
-    scripted.tell(
+    scripted.apply(
         ClusterIdentified(scripted.stamp(), "another id", Mode.KRAFT),
         scripted.brokers(1),
         ControllerChanged(scripted.stamp(), Controller(1, 1, "quorum")),
@@ -93,45 +93,45 @@ def test_replaced_cluster_is_a_timeline_discontinuity_and_its_old_brokers_are_no
     assert (snapshot.controller.id, snapshot.controller.epoch) == (1, 1)
     assert "gap" in scripted.lines()
     scripted.wait(10)
-    assert not any(story.is_open for story in scripted.stories)
+    assert not any(story.is_open for story in scripted.event_groups)
 
 
 def test_controller_reported_just_before_a_cluster_id_change_is_kept() -> None:
     scripted = ScriptedCluster(mode=Mode.ZOOKEEPER)
     scripted.load(A)
-    scripted.tell(ControllerChanged(scripted.stamp(), Controller(2, None, "metadata")))
-    scripted.tell(ClusterIdentified(scripted.stamp(), "another id", None), scripted.brokers(1, 2, 3))
+    scripted.apply(ControllerChanged(scripted.stamp(), Controller(2, None, "metadata")))
+    scripted.apply(ClusterIdentified(scripted.stamp(), "another id", None), scripted.brokers(1, 2, 3))
     assert scripted.reducer.snapshot.controller.id == 2
 
 
 def test_outage_of_a_returned_broker_ends_even_if_its_partitions_wait_for_another_broker() -> None:
     scripted, pair = ScriptedCluster(), topic("a", partition(0, 1, replicas=(1, 2), isr=(1, 2)))
     scripted.load(pair)
-    scripted.tell(scripted.brokers(2, 3), scripted.topics(without(pair, 1)))
+    scripted.apply(scripted.brokers(2, 3), scripted.topics(without(pair, 1)))
     scripted.wait(60)
-    scripted.tell(scripted.brokers(3), scripted.topics(without(without(pair, 1), 2)))
+    scripted.apply(scripted.brokers(3), scripted.topics(without(without(pair, 1), 2)))
     scripted.wait(60)
-    scripted.tell(scripted.brokers(1, 3))
-    assert {group.broker: group.is_open for group in scripted.stories} == {1: False, 2: True}
+    scripted.apply(scripted.brokers(1, 3))
+    assert {group.broker: group.is_open for group in scripted.event_groups} == {1: False, 2: True}
 
 
 def test_broker_outage_event_group_starts_when_the_broker_left() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
-    scripted.tell(scripted.topics(without(A, 2)))
+    scripted.apply(scripted.topics(without(A, 2)))
     scripted.wait(2)
-    scripted.tell(scripted.brokers(1, 3))
-    (group,) = scripted.stories
+    scripted.apply(scripted.brokers(1, 3))
+    (group,) = scripted.event_groups
     assert group.started_at == scripted.reducer.snapshot.broker(2).since
 
 
 def test_broker_return_after_the_clock_was_set_back_is_listed_last() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
     scripted.wait(60)
-    scripted.tell(scripted.topics(topic("new")))
+    scripted.apply(scripted.topics(topic("new")))
     scripted.now -= 3600
-    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.apply(scripted.brokers(1, 2, 3))
     *groups, last = with_milestones(scripted.reducer.timeline.view)
-    assert (tuple(groups), last.head) == (scripted.stories, scripted.stories[0].back)
+    assert (tuple(groups), last.head) == (scripted.event_groups, scripted.event_groups[0].back)

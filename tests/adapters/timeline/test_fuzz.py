@@ -41,24 +41,24 @@ def test_timeline_reports_every_change_once_with_its_old_and_new_value(source: S
         events = [scripted.topics(*map(cluster.state, sorted(changed)), removed=sorted(gone))]
         away ^= {broker for broker in cluster.brokers if random.random() < 0.05}
         brokers = scripted.brokers(*(broker for broker in cluster.brokers if broker not in away))
-        scripted.tell(*random.sample([*events, brokers], 2))
+        scripted.apply(*random.sample([*events, brokers], 2))
         scripted.wait(random.choice([0.0, 0.1, 1.0, 7.0]))
     scripted.wait(10)
-    entries = [entry for entry in scripted.told if entry.topic is not None]
+    entries = [entry for entry in scripted.entries if entry.topic is not None]
     assert Counter(map(row, entries)) == expected
     _check_order(scripted)
 
 
 def _check_order(scripted: ScriptedCluster) -> None:
     """Check that sequence numbers are consecutive, causes precede their effects, and entries are kept once."""
-    assert [entry.seq for entry in scripted.told] == list(range(1, len(scripted.told) + 1))
+    assert [entry.seq for entry in scripted.entries] == list(range(1, len(scripted.entries) + 1))
     lost: set[tuple[object, object]] = set()
-    for entry in scripted.told:
+    for entry in scripted.entries:
         if entry.kind is EventKind.LEADER_LOST:
             lost.add((entry.topic, entry.before))
         if entry.cause is None:
             continue
-        cause = scripted.told[entry.cause.seq - 1]
+        cause = scripted.entries[entry.cause.seq - 1]
         assert entry.seq is not None
         assert entry.cause.seq < entry.seq
         assert (cause.kind, cause.broker) == (entry.cause.kind, entry.cause.broker)
@@ -71,8 +71,8 @@ def _check_order(scripted: ScriptedCluster) -> None:
         )
     view = scripted.reducer.timeline.view
     kept = Counter(entry.seq for story in view for entry in map(story.entry, range(story.size)))
-    assert kept == Counter(range(1, len(scripted.told) + 1))
-    assert view.kept == len(scripted.told)
+    assert kept == Counter(range(1, len(scripted.entries) + 1))
+    assert view.kept == len(scripted.entries)
     for story in view:
         assert sum(story.counts.values()) == story.size
 

@@ -11,10 +11,10 @@ def test_oldest_timeline_event_groups_are_evicted_first_and_counted() -> None:
     for number in range(200):
         scripted.wait(60)
         isr = (1, 3) if number % 2 == 0 else (1, 2, 3)
-        scripted.tell(scripted.topics(topic("a", partition(0, isr=isr), partition(1, 2), partition(2, 3))))
+        scripted.apply(scripted.topics(topic("a", partition(0, isr=isr), partition(1, 2), partition(2, 3))))
     scripted.wait(60)
     view = scripted.reducer.timeline.view
-    assert view.kept + view.dropped == len(scripted.told) == 200
+    assert view.kept + view.dropped == len(scripted.entries) == 200
     assert 20 < view.kept < 60
     last = view.stories[-1].entry(0)
     assert last.seq == 200
@@ -26,12 +26,12 @@ def test_oversized_open_timeline_event_group_drops_details_but_keeps_counts() ->
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
     scripted.wait(1)
-    (story,) = scripted.stories
+    (story,) = scripted.event_groups
     assert counts(story) == {"broker-left": 1, "leader-moved": 4_000, "isr-shrank": 4_000}
     assert (story.size, story.dropped) == (1, 8_000)
-    assert len(scripted.told) == 8_001
+    assert len(scripted.entries) == 8_001
 
 
 def test_timeline_view_is_reused_while_nothing_happens() -> None:
@@ -39,7 +39,7 @@ def test_timeline_view_is_reused_while_nothing_happens() -> None:
     scripted.load(topic("a"))
     before = scripted.reducer.timeline.view
     scripted.wait(10)
-    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(topic("a"), is_complete=True))
+    scripted.apply(scripted.brokers(1, 2, 3), scripted.topics(topic("a"), is_complete=True))
     assert scripted.reducer.timeline.view is before
     assert scripted.reducer.timeline.due is None
 
@@ -48,9 +48,9 @@ def test_oversized_timeline_event_group_without_a_cause_is_dropped_entirely() ->
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
-    scripted.tell(scripted.topics(topic("a", *(partition(index, 1) for index in range(4_000)))))
+    scripted.apply(scripted.topics(topic("a", *(partition(index, 1) for index in range(4_000)))))
     scripted.wait(5)
     view = scripted.reducer.timeline.view
-    assert (view.stories, view.kept, view.dropped, len(scripted.told)) == ((), 0, 4_000, 4_000)
-    scripted.tell(scripted.topics(large))
-    assert counts(scripted.stories[0]) == {"leader-moved": 4_000}
+    assert (view.stories, view.kept, view.dropped, len(scripted.entries)) == ((), 0, 4_000, 4_000)
+    scripted.apply(scripted.topics(large))
+    assert counts(scripted.event_groups[0]) == {"leader-moved": 4_000}

@@ -25,7 +25,7 @@ def both(better: SourceName = ZK) -> ScriptedCluster:
     """Return a cluster that two sources have reported identically."""
     scripted = ScriptedCluster(better, Mode.ZOOKEEPER if better is ZK else Mode.KRAFT)
     for source in (POLL, better):
-        scripted.tell(
+        scripted.apply(
             scripted.brokers(1, 2, 3, source=source), scripted.topics(A, B, source=source, is_complete=True)
         )
     return scripted
@@ -38,14 +38,14 @@ def lost(scripted: ScriptedCluster, reason: str | None, source: SourceName = ZK)
 def test_initial_load_produces_no_timeline_events() -> None:
     scripted = both()
     scripted.wait(10)
-    assert scripted.told == []
+    assert scripted.entries == []
     assert scripted.reducer.timeline.view.since is not None
 
 
 def test_timeline_reports_a_change_seen_by_two_metadata_sources_once() -> None:
     scripted = both()
     for source in (POLL, ZK, POLL):
-        scripted.tell(scripted.brokers(1, 3, source=source), scripted.topics(without(A, 2), source=source))
+        scripted.apply(scripted.brokers(1, 3, source=source), scripted.topics(without(A, 2), source=source))
         scripted.wait(1)
     assert [line.split(" ←")[0] for line in scripted.lines()] == [
         "broker-left 2",
@@ -58,18 +58,18 @@ def test_timeline_reports_a_change_seen_by_two_metadata_sources_once() -> None:
 
 def test_metadata_source_outage_produces_no_duplicate_or_false_events() -> None:
     scripted = both()
-    scripted.tell(scripted.topics(without(A, 2), source=ZK), scripted.brokers(1, 3, source=ZK))
-    event_count = len(scripted.told)
+    scripted.apply(scripted.topics(without(A, 2), source=ZK), scripted.brokers(1, 3, source=ZK))
+    event_count = len(scripted.entries)
     # Polling lags: it has not seen that yet when it becomes the owner.
-    scripted.tell(lost(scripted, "ZooKeeper does not answer"))
+    scripted.apply(lost(scripted, "ZooKeeper does not answer"))
     scripted.wait(0.5)
-    scripted.tell(
+    scripted.apply(
         scripted.brokers(1, 3, source=POLL), scripted.topics(without(A, 2), source=POLL, is_complete=True)
     )
     scripted.wait(0.5)
-    scripted.tell(scripted.topics(without(B, 2), source=POLL))
-    scripted.tell(scripted.topics(without(A, 2), without(B, 2), source=ZK))
-    scripted.tell(lost(scripted, None))
+    scripted.apply(scripted.topics(without(B, 2), source=POLL))
+    scripted.apply(scripted.topics(without(A, 2), without(B, 2), source=ZK))
+    scripted.apply(lost(scripted, None))
     scripted.wait(5)
     assert [line.split(" ←")[0] for line in scripted.lines()[event_count:]] == [
         "source-stale",
@@ -83,13 +83,13 @@ def test_metadata_source_outage_produces_no_duplicate_or_false_events() -> None:
 
 def test_changes_missed_while_a_metadata_source_was_stale_are_reported_when_it_resumes() -> None:
     scripted = both(LOG)
-    scripted.tell(SourceState(scripted.stamp(LOG), "topics", "log", "unreachable"))
+    scripted.apply(SourceState(scripted.stamp(LOG), "topics", "log", "unreachable"))
     # Brokers are polled in full again, because their responses from before the log are not kept.
-    scripted.tell(scripted.topics(A, B, source=POLL, is_complete=True))
-    scripted.tell(scripted.topics(A, without(B, 2), source=LOG))
+    scripted.apply(scripted.topics(A, B, source=POLL, is_complete=True))
+    scripted.apply(scripted.topics(A, without(B, 2), source=LOG))
     scripted.wait(3)
     assert scripted.lines() == ["source-stale"]
-    scripted.tell(SourceState(scripted.stamp(LOG), "topics", "log", None))
+    scripted.apply(SourceState(scripted.stamp(LOG), "topics", "log", None))
     scripted.wait(3)
     assert len([line for line in scripted.lines() if " b-" in line]) == 4
 
@@ -97,19 +97,19 @@ def test_changes_missed_while_a_metadata_source_was_stale_are_reported_when_it_r
 def test_metadata_source_that_never_delivered_data_is_not_reported_as_stale() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(lost(scripted, "no server answers"))
+    scripted.apply(lost(scripted, "no server answers"))
     scripted.wait(3)
-    assert scripted.told == []
+    assert scripted.entries == []
 
 
 def test_switching_metadata_sources_reports_no_false_broker_restart() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
-    scripted.tell(scripted.brokers(up(1, 70), up(2, 71), source=LOG))
-    event_count = len(scripted.told)
-    scripted.tell(scripted.brokers(1, 2, source=POLL), lost(scripted, "unreachable", LOG))
-    scripted.tell(scripted.brokers(1, 2, source=POLL))
-    scripted.tell(scripted.brokers(up(1, 70), up(2, 99), source=LOG), lost(scripted, None, LOG))
+    scripted.apply(scripted.brokers(up(1, 70), up(2, 71), source=LOG))
+    event_count = len(scripted.entries)
+    scripted.apply(scripted.brokers(1, 2, source=POLL), lost(scripted, "unreachable", LOG))
+    scripted.apply(scripted.brokers(1, 2, source=POLL))
+    scripted.apply(scripted.brokers(up(1, 70), up(2, 99), source=LOG), lost(scripted, None, LOG))
     scripted.wait(3)
     assert scripted.lines()[event_count:] == ["source-stale", "source-resumed"]
 
@@ -117,60 +117,60 @@ def test_switching_metadata_sources_reports_no_false_broker_restart() -> None:
 def test_polled_config_changes_are_ignored_once_the_metadata_log_reports_configs() -> None:
     scripted = both(LOG)
     before, after = TopicSettings(min_isr=1), TopicSettings(min_isr=2)
-    scripted.tell(SettingsChanged(scripted.stamp(POLL), {"a": before}))
-    scripted.tell(SettingsChanged(scripted.stamp(POLL), {"a": after}))
+    scripted.apply(SettingsChanged(scripted.stamp(POLL), {"a": before}))
+    scripted.apply(SettingsChanged(scripted.stamp(POLL), {"a": after}))
     assert scripted.lines() == ["config-changed a 1 → 2"]
-    scripted.tell(ConfigsChanged(scripted.stamp(LOG), "topic", "a", {"min.insync.replicas": "1"}))
-    scripted.tell(SettingsChanged(scripted.stamp(POLL), {"a": before}))
+    scripted.apply(ConfigsChanged(scripted.stamp(LOG), "topic", "a", {"min.insync.replicas": "1"}))
+    scripted.apply(SettingsChanged(scripted.stamp(POLL), {"a": before}))
     assert scripted.lines()[1:] == ["config-changed a None → 1"]
-    assert scripted.told[1].detail == "min.insync.replicas"
+    assert scripted.entries[1].detail == "min.insync.replicas"
 
 
 def test_initial_config_of_a_new_topic_is_not_a_timeline_change() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
-    scripted.tell(scripted.topics(topic("a", topic_id=b"n" * 16)))
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
+    scripted.apply(scripted.topics(topic("a", topic_id=b"n" * 16)))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
     assert [line.split()[0] for line in scripted.lines()] == ["topic-recreated"]
 
 
 def test_a_config_change_is_reported_after_an_identical_topic_is_recreated() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
-    scripted.tell(scripted.topics(topic("a", topic_id=b"n" * 16)))
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
+    scripted.apply(scripted.topics(topic("a", topic_id=b"n" * 16)))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
     assert scripted.lines()[1:] == ["config-changed a 2 → 1"]
 
 
 def test_config_that_becomes_known_is_not_a_timeline_change() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1, retention_ms=5)}))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1, retention_ms=5)}))
     assert scripted.lines() == []
-    scripted.tell(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1, retention_ms=6)}))
+    scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1, retention_ms=6)}))
     assert scripted.lines() == ["config-changed a 5 → 6"]
 
 
 def test_timeline_reports_missing_history_with_its_reason() -> None:
     scripted = both()
-    scripted.tell(Gap(scripted.stamp(ZK), "everything was read again"))
-    assert (scripted.lines(), scripted.told[0].detail) == (["gap"], "everything was read again")
+    scripted.apply(Gap(scripted.stamp(ZK), "everything was read again"))
+    assert (scripted.lines(), scripted.entries[0].detail) == (["gap"], "everything was read again")
 
 
 def test_partitions_whose_state_was_unknown_cause_no_timeline_change() -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
-    scripted.tell(
+    scripted.apply(
         scripted.topics(topic("c", partition(0, -2, isr=(), epoch=-2), partition(1, -1, isr=(), epoch=-1)))
     )
-    scripted.tell(scripted.topics(topic("c", partition(0), partition(1, 2))))
+    scripted.apply(scripted.topics(topic("c", partition(0), partition(1, 2))))
     scripted.wait(3)
     assert scripted.lines() == ["topic-created c"]
-    assert scripted.told[0].detail == "2 partitions, RF 3"
+    assert scripted.entries[0].detail == "2 partitions, RF 3"
 
 
 @pytest.mark.parametrize(("removed", "events"), [([], []), (["b"], ["topic-deleted"])])
@@ -178,12 +178,12 @@ def test_queued_topic_deletion_is_not_a_timeline_event_when_zookeeper_restarts(
     removed: list[str], events: list[str]
 ) -> None:
     scripted = both()
-    scripted.tell(scripted.topics(replace(B, is_deleting=True), source=ZK))
-    scripted.tell(lost(scripted, "ZooKeeper does not answer"))
-    scripted.tell(scripted.topics(A, source=POLL, removed=["b"], is_complete=True))
-    scripted.tell(scripted.topics(source=ZK, removed=removed), lost(scripted, None))
+    scripted.apply(scripted.topics(replace(B, is_deleting=True), source=ZK))
+    scripted.apply(lost(scripted, "ZooKeeper does not answer"))
+    scripted.apply(scripted.topics(A, source=POLL, removed=["b"], is_complete=True))
+    scripted.apply(scripted.topics(source=ZK, removed=removed), lost(scripted, None))
     scripted.wait(5)
-    assert [str(entry.kind) for entry in scripted.told if entry.topic] == events
+    assert [str(entry.kind) for entry in scripted.entries if entry.topic] == events
 
 
 @pytest.mark.parametrize("is_queued_at_start", [True, False])
@@ -194,8 +194,8 @@ def test_topic_queued_for_deletion_counts_as_neither_out_of_sync_nor_single_repl
     stopped = replace(without(doomed, 3), is_deleting=True)
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A, stopped if is_queued_at_start else doomed)
-    scripted.tell(scripted.topics(stopped))
-    scripted.tell(scripted.topics(without(stopped, 1)))
+    scripted.apply(scripted.topics(stopped))
+    scripted.apply(scripted.topics(without(stopped, 1)))
     snapshot = scripted.reducer.snapshot
     counts = {broker: (share.in_sync, share.replicas) for broker, share in snapshot.shares.items()}
     assert counts == {1: (4, 4), 2: (5, 5), 3: (4, 4)}

@@ -17,8 +17,8 @@ def events_for(*reports: list[QuorumReplica] | None) -> list[str]:
     scripted.load(topic("a"))
     for voters in reports:
         quorum = None if voters is None else Quorum(1, 7, 5_000, (replica(1), *voters), ())
-        scripted.tell(QuorumObserved(scripted.stamp(), quorum))
-    return [describe_entry(entry) for entry in scripted.told]
+        scripted.apply(QuorumObserved(scripted.stamp(), quorum))
+    return [describe_entry(entry) for entry in scripted.entries]
 
 
 def test_voter_replaced_during_an_election_is_reported_as_removed_and_then_added() -> None:

@@ -13,13 +13,13 @@ from ktui.adapters.common.web_address import WebAddress, parse_web_address
 
 
 class KeepAliveHandler(BaseHTTPRequestHandler):
-    """A handler that keeps connections alive, as most servers do, and responds from `answers` by path."""
+    """A handler that keeps connections alive, as most servers do, and responds from `responses` by path."""
 
     protocol_version = "HTTP/1.1"
-    answers: Any
+    responses: Any
 
     def do_GET(self) -> None:
-        body = self.server.answers.get(self.path)  # type: ignore[attr-defined]
+        body = self.server.responses.get(self.path)  # type: ignore[attr-defined]
         self.send_response(404 if body is None else 200)
         self.send_header("Content-Length", str(len(body or b"no")))
         self.end_headers()
@@ -34,7 +34,7 @@ class Server(ThreadingHTTPServer):
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), KeepAliveHandler)
-        self.answers: dict[str, bytes] = {"/a": b"[1]"}
+        self.responses: dict[str, bytes] = {"/a": b"[1]"}
         self.connections: list[Any] = []
 
     def process_request(self, request: Any, client_address: Any) -> None:

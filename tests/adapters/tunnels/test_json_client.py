@@ -47,7 +47,7 @@ def test_http_connection_through_a_proxy_is_reused() -> None:
     with serving() as server, Socks() as proxy:
         json_client = JsonHttpClient(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
         assert [json_client.request("/a") for _ in range(3)] == [b"[1]"] * 3
-        assert len(proxy.asked) == 1
+        assert len(proxy.received) == 1
 
 
 def test_truncated_http_response_fails_and_the_next_request_succeeds() -> None:
@@ -57,7 +57,7 @@ def test_truncated_http_response_fails_and_the_next_request_succeeds() -> None:
             def __len__(self) -> int:
                 return 100
 
-        server.answers["/half"] = Half(b"[")
+        server.responses["/half"] = Half(b"[")
         json_client = JsonHttpClient(server.address, 0.3, None, None)
         until = time.monotonic() + 20
         with pytest.raises((TimeoutError, http.client.IncompleteRead)):
@@ -73,7 +73,7 @@ def test_a_registry_is_verified_with_the_broker_truststore(tmp_path: Path) -> No
     config.write_text(f"ssl.truststore.type=PEM\nssl.truststore.location={CERTIFICATES / 'authority.pem'}\n")
     target = ConnectionConfig((Address("b", 1),), command_config=str(config))
     with serving(tls) as server:
-        server.answers["/subjects"] = b'["b", "a"]'
+        server.responses["/subjects"] = b'["b", "a"]'
         url = f"https://localhost:{server.server_port}"
         with pytest.raises(RegistryError, match=r"not trusted .* ssl\.truststore\.location"):
             SubjectRegistry(url, 20).names()

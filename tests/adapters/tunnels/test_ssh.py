@@ -67,7 +67,7 @@ async def reconnected(connector: ConnectionOpener, address: Address) -> Connecti
 
 async def test_all_connections_share_one_ssh_session(server: Sshd, tmp_path: Path) -> None:
     """The user's ControlMaster settings are ignored, and names resolve at the far end."""
-    stub, there = Stub(answers={METADATA: b"\0answer" * 100_000}), connector(server)
+    stub, there = Stub(responses={METADATA: b"\0answer" * 100_000}), connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
         opened = await asyncio.gather(*(there.open(broker, timeout_s=20) for _ in range(5)))
@@ -80,7 +80,7 @@ async def test_all_connections_share_one_ssh_session(server: Sshd, tmp_path: Pat
 
 
 async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path: Path) -> None:
-    stub = Stub(answers={METADATA: b"\0answer"})
+    stub = Stub(responses={METADATA: b"\0answer"})
     async with running(stub):
         for via in (server.via, server.via.replace("ssh:", "ssh://")):
             there = ConnectionOpener(Security(via=parse_via(via)))
@@ -93,7 +93,7 @@ async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path:
 async def test_ssh_tunnel_detects_a_closed_broker_connection_at_once(server: Sshd) -> None:
     """The close is detected even while a response is pending."""
     request_seen = asyncio.Event()
-    stub, there = Stub(answers={METADATA: lambda request: request_seen.set()}), connector(server)
+    stub, there = Stub(responses={METADATA: lambda request: request_seen.set()}), connector(server)
     async with running(stub):
         connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=20)
         waiting = asyncio.create_task(connection.exchange(REQUEST))
@@ -110,7 +110,7 @@ async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
 ) -> None:
     """Tunnelled connections close before the ssh process exits, long before on a busy machine."""
     monkeypatch.setenv("LINGER_S", linger_s)
-    stub, there = Stub(answers={METADATA: b"\0answer"}), connector(server)
+    stub, there = Stub(responses={METADATA: b"\0answer"}), connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
         connection = await there.open(broker, timeout_s=20)

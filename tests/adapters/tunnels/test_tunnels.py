@@ -62,7 +62,7 @@ async def refusal(via: str, address: Address, timeout_s: float = 20) -> ConnectE
 
 
 async def test_a_broker_name_is_resolved_at_the_far_end_of_the_tunnel(via: str) -> None:
-    stub = Stub(answers={METADATA: b"\0answer" * 100_000})
+    stub = Stub(responses={METADATA: b"\0answer" * 100_000})
     async with running(stub):
         broker = Address("kafka-1.invalid", stub.address.port)
         connection = await ConnectionOpener(Security(via=parse_via(via))).open(broker, timeout_s=20)
@@ -74,7 +74,7 @@ async def test_a_broker_name_is_resolved_at_the_far_end_of_the_tunnel(via: str) 
 
 
 async def test_tls_through_a_tunnel_verifies_the_broker_hostname(via: str) -> None:
-    stub = Stub(tls=server(), answers={METADATA: b"\0answer"})
+    stub = Stub(tls=server(), responses={METADATA: b"\0answer"})
     security = Security(via=parse_via(via))
     tls = parse_security(f"security.protocol=SSL\n{TRUST}", "client.properties")
     connector = ConnectionOpener(Security(tls.protocol, tls=tls.tls, via=security.via))
@@ -118,7 +118,7 @@ async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks 
             broker = Address("b.invalid", stub.address.port)
             route = parse_via(f"{scheme}://{LOGIN}{there.address}")
             (await ConnectionOpener(Security(via=route)).open(broker, timeout_s=20)).abort()
-            assert there.asked == [("b.invalid", stub.address.port)]
+            assert there.received == [("b.invalid", stub.address.port)]
             assert "hunter" not in f"{route!r} {route.label} {route.written} {Security(via=route)!r}"
             wrong = await refusal(f"{scheme}://ann:hunter3@{there.address}", broker)
             assert "rejected the username and password" in wrong.reason
@@ -245,7 +245,7 @@ async def test_https_through_a_tunnel_verifies_the_server_hostname(
 
 async def test_address_overrides_match_by_host_and_port_before_host() -> None:
     """Overrides serve existing port forwards."""
-    one, other = Stub(answers={METADATA: b"\0one"}), Stub(answers={METADATA: b"\0other"})
+    one, other = Stub(responses={METADATA: b"\0one"}), Stub(responses={METADATA: b"\0other"})
     async with running(one, other):
         places = {
             "k.invalid": ("127.0.0.1", one.address.port),

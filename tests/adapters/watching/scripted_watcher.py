@@ -66,7 +66,7 @@ class ScriptedWatcher(ClusterWatcher):
         now: float = NOW,
         **more: Any,
     ) -> None:
-        self.now, self.news, self.said = now, list[Alert](), list[str]()
+        self.now, self.news, self.messages = now, list[Alert](), list[str]()
         target = cast(Any, None)
         super().__init__(
             WatchConfig(
@@ -74,7 +74,7 @@ class ScriptedWatcher(ClusterWatcher):
                 target,
                 receivers,
                 partial(alert_annotations, None),
-                self.said.append,
+                self.messages.append,
                 self.news.append,
                 **more,
             )

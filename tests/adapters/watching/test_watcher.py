@@ -186,7 +186,7 @@ async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> 
             await asyncio.wait_for(watcher.dispatch.has_tried.wait(), PATIENCE_S)
             watcher.show(UNDER_MIN_ISR, 60)
             watcher.show(small(), 120)
-            assert "cannot send alerts to alerts[0]: no such file" in watcher.said
+            assert "cannot send alerts to alerts[0]: no such file" in watcher.messages
             is_readable = True
             watcher.dispatch.reload()
             await pager.wait_for(2)
@@ -229,7 +229,7 @@ def test_a_changed_cluster_id_fires_an_alert_for_an_hour(is_restarted: bool) -> 
         (alert,) = watcher.show(new, 3_500)
         assert rows([alert]) == ["firing red cluster-mismatch:replaced"]
         assert "from old-id to new-id" in alert.annotations["description"]
-        assert sum("from old-id to new-id" in message for message in watcher.said) == 1
+        assert sum("from old-id to new-id" in message for message in watcher.messages) == 1
         assert rows(watcher.show(new, 300)) == ["resolved red cluster-mismatch:replaced"]
 
 

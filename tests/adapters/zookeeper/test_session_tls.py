@@ -20,7 +20,7 @@ from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
-AUTHORITY = CERTIFICATES / "authority.pem"
+CA_FILE = CERTIFICATES / "authority.pem"
 NEXT_PING_S = 50
 """Shorter than the ping interval of a five-minute session, which a stalled read would wait for."""
 
@@ -28,7 +28,7 @@ NEXT_PING_S = 50
 def config(*, trusts: bool = True, identity: str | None = None) -> ZkConfig:
     lines = ["zookeeper.ssl.client.enable=true"]
     if trusts:
-        lines.append(f"zookeeper.ssl.truststore.location={AUTHORITY}")
+        lines.append(f"zookeeper.ssl.truststore.location={CA_FILE}")
     if identity:
         lines.append(f"zookeeper.ssl.keystore.location={CERTIFICATES / identity}")
     return parse_zk_config("\n".join(lines), "zk.properties")
@@ -44,7 +44,7 @@ async def serving(
         context.load_cert_chain(CERTIFICATES / certificate)
     if context is not None and wants_client:
         context.verify_mode = ssl.CERT_REQUIRED
-        context.load_verify_locations(AUTHORITY)
+        context.load_verify_locations(CA_FILE)
     tree = Tree()
     tree.cluster()
     async with FakeServer(tree, context) as server:

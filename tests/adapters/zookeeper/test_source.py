@@ -240,10 +240,10 @@ async def test_kraft_controller_in_zookeeper_means_the_cluster_is_migrating(watc
 async def test_advancing_offset_in_the_migration_znode_means_the_cluster_is_migrating(
     watched: Watched,
 ) -> None:
-    request_count = watched.session.asked["/migration"]
+    request_count = watched.session.received["/migration"]
     watched.tree.put("/migration", {"kraft_metadata_offset": 5, "kraft_controller_id": 3000})
     async with asyncio.timeout(PATIENCE_S):
-        while watched.session.asked["/migration"] < request_count + 2:  # noqa: ASYNC110 - polls the fake's counter
+        while watched.session.received["/migration"] < request_count + 2:  # noqa: ASYNC110 - polls the fake's counter
             await asyncio.sleep(0.005)
     assert watched.of(ClusterIdentified)[-1].mode is Mode.ZOOKEEPER
     watched.tree.put("/migration", {"kraft_metadata_offset": 6, "kraft_controller_id": 3000})
@@ -349,12 +349,12 @@ async def test_visible_topics_are_refreshed_during_a_long_full_zookeeper_read(
     watched = start()
     watched.source.set_visible_topics(["t39"])
     await watched.until(lambda: watched.is_complete)
-    whole_round = watched.session.asked["many"]
+    whole_round = watched.session.received["many"]
     await watched.rounds(3)
-    request_count = watched.session.asked["many"]
+    request_count = watched.session.received["many"]
     tree.state("t39", 7, 2, [2], epoch=1)
     await watched.until(lambda: watched.rows("t39")[7].leader == 2)
-    assert watched.session.asked["many"] - request_count < whole_round / 2
+    assert watched.session.received["many"] - request_count < whole_round / 2
 
 
 async def test_refresh_rereads_all_zookeeper_data_at_once(watched: Watched) -> None:

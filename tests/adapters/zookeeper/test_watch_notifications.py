@@ -44,8 +44,8 @@ async def big(tree: Tree, start: Callable[..., Watched], monkeypatch: pytest.Mon
 async def settled(watched: Watched) -> None:
     """Wait until the source sends no more requests."""
     before = -1
-    while before != watched.session.asked.total():
-        before = watched.session.asked.total()
+    while before != watched.session.received.total():
+        before = watched.session.received.total()
         await asyncio.sleep(0.15)
 
 
@@ -56,7 +56,7 @@ def leaders(watched: Watched) -> Collection[int]:
 async def test_idle_zookeeper_source_sends_no_requests_after_setting_its_recursive_watches(
     big: Watched,
 ) -> None:
-    request_counts = big.session.asked
+    request_counts = big.session.received
     assert {request_counts[f"tree {path}"] for path in TREES} == {1}
     before = request_counts.total()
     await asyncio.sleep(0.3)
@@ -64,10 +64,10 @@ async def test_idle_zookeeper_source_sends_no_requests_after_setting_its_recursi
 
 
 async def test_one_znode_change_causes_one_request_and_one_event(big: Watched) -> None:
-    request_count, event_count = big.session.asked["many"], len(big.events)
+    request_count, event_count = big.session.received["many"], len(big.events)
     big.tree.state("t007", 3, 2, [2, 3], epoch=1)
     await big.until(lambda: len(big.events) > event_count)
-    assert big.session.asked["many"] == request_count + 1
+    assert big.session.received["many"] == request_count + 1
     (event,) = big.events[event_count:]
     assert isinstance(event, TopicsReplaced)
     assert [topic.name for topic in event.topics] == ["t007"]
@@ -76,7 +76,7 @@ async def test_one_znode_change_causes_one_request_and_one_event(big: Watched) -
 
 
 async def test_burst_of_znode_changes_is_read_in_bulk_without_loss_or_duplicates(big: Watched) -> None:
-    request_count, event_count = big.session.asked["many"], len(big.events)
+    request_count, event_count = big.session.received["many"], len(big.events)
     big.session.most_open = 0
     for row in range(ROWS):
         for number in range(TOPICS):
@@ -84,7 +84,7 @@ async def test_burst_of_znode_changes_is_read_in_bulk_without_loss_or_duplicates
         await asyncio.sleep(0)
     await big.until(lambda: set(leaders(big)) == {2})
     await settled(big)
-    assert big.session.asked["many"] - request_count < 20
+    assert big.session.received["many"] - request_count < 20
     assert big.session.most_open <= MAX_IN_FLIGHT + SMALL_PARTS
     changed = [
         topic for event in big.of(TopicsReplaced)[-len(big.events) + event_count :] for topic in event.topics
@@ -112,10 +112,10 @@ async def test_zookeeper_watches_track_created_expanded_and_deleted_topics(big: 
     await big.until(lambda: [row.leader for row in big.rows("fresh")] == [1, 2, NOT_LOADED])
     big.tree.state("fresh", 2, 3, [3])
     await big.until(lambda: [row.leader for row in big.rows("fresh")] == [1, 2, 3])
-    request_count = big.session.asked["/brokers/topics"]
+    request_count = big.session.received["/brokers/topics"]
     big.tree.delete("/brokers/topics/fresh")
     await big.until(lambda: "fresh" not in big.topics)
-    assert big.session.asked["/brokers/topics"] == request_count
+    assert big.session.received["/brokers/topics"] == request_count
 
 
 async def test_quickly_recreated_topic_replaces_the_old_topic_in_the_zookeeper_source(big: Watched) -> None:
@@ -140,7 +140,7 @@ async def test_no_znode_change_is_lost_when_a_reconnect_interrupts_a_burst(big: 
             await asyncio.sleep(0.02)
     await big.until(lambda: not big.faults)
     await big.until(lambda: all(big.rows(f"t{number:03}")[5].leader == 2 for number in range(TOPICS)))
-    assert session.asked["tree /brokers/topics"] == 2
+    assert session.received["tree /brokers/topics"] == 2
 
 
 async def test_partition_states_are_polled_without_zookeeper_tree_watches(

@@ -54,9 +54,9 @@ class Tree:
         self.nodes[path] = ZNode(raw, held.version + 1 if held else 0, czxid, self.zxid, 0, at, below)
         if held is None and path != "/":
             self._child_changed(parent)
-        self._tell("data", path)
+        self._notify("data", path)
         if held is None and path != "/":
-            self._tell("children", parent)
+            self._notify("children", parent)
 
     def _child_changed(self, parent: str) -> None:
         if parent in self.nodes:
@@ -66,20 +66,20 @@ class Tree:
         """Delete a znode and its descendants."""
         for below in [name for name in reversed(self.nodes) if name.startswith(f"{path}/")]:
             del self.nodes[below]
-            self._tell("data", below)
+            self._notify("data", below)
         del self.nodes[path]
         self.zxid += 1
         parent = path.rpartition("/")[0] or "/"
         self._child_changed(parent)
-        self._tell("data", path)
-        self._tell("children", parent)
+        self._notify("data", path)
+        self._notify("children", parent)
 
     def names(self, path: str) -> list[str]:
         prefix = path.rstrip("/") + "/"
         inside = (name.removeprefix(prefix) for name in self.nodes if name.startswith(prefix))
         return [name for name in inside if name and "/" not in name]
 
-    def _tell(self, kind: str, path: str) -> None:
+    def _notify(self, kind: str, path: str) -> None:
         for listener in list(self.listeners):
             listener(kind, path)
 
@@ -159,7 +159,7 @@ class FakeSession:
         self._trees: set[str] = set()
         self._open: dict[object, float] = {}
         self._started_at = 0.0
-        self.asked: Counter[str] = Counter()
+        self.received: Counter[str] = Counter()
         self.most_open = 0
         """The largest number of concurrent requests."""
         self.state = SessionState.CONNECTING
@@ -225,7 +225,7 @@ class FakeSession:
         return NO_NODE if node is None else got_data(node)
 
     async def _answer(self, asked: str) -> None:
-        self.asked[asked] += 1
+        self.received[asked] += 1
         question = object()
         self._open[question] = time.monotonic()
         self.most_open = max(self.most_open, len(self._open))

@@ -22,23 +22,23 @@ class Watched:
         self.tree = tree
         self.source = source
         self.events: list[ClusterEvent] = []
-        self._came = asyncio.Event()
+        self._updated = asyncio.Event()
 
     def sink(self, events: Sequence[ClusterEvent]) -> None:
         self.events.extend(events)
-        self._came.set()
+        self._updated.set()
 
     async def until(self, fact: Callable[[], object]) -> None:
         async with asyncio.timeout(PATIENCE_S):
             while not fact():
-                self._came.clear()
-                await self._came.wait()
+                self._updated.clear()
+                await self._updated.wait()
 
     async def rounds(self, number: int) -> None:
         """Wait until this many more state requests have completed."""
         session = self.session
-        before = session.asked["many"]
-        while session.asked["many"] < before + number + 1:  # noqa: ASYNC110 - a counter of the double
+        before = session.received["many"]
+        while session.received["many"] < before + number + 1:  # noqa: ASYNC110 - a counter of the double
             await asyncio.sleep(0.005)
 
     @property

@@ -25,7 +25,7 @@ from tests.support.clients.independent import becomes_true
 from tests.support.programs.terminal import ROOT
 from tests.support.programs.watch_process import HOST, answers, fetch, free_port
 
-FIRST_ANSWER_S: Final = 60.0
+FIRST_RESPONSE_S: Final = 60.0
 SCRAPE_S: Final = 15.0
 SCRAPES: Final = 4
 WRITTEN: Final = 10
@@ -49,7 +49,7 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
 def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] | None:
     """Return the costs after the first correct scrape, or None if a scrape is wrong."""
     if not becomes_true(
-        lambda: answers(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_ANSWER_S
+        lambda: answers(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_RESPONSE_S
     ):
         return None
     before, began, waited_ms = sum(process.cpu_times()[:2]), time.monotonic(), []

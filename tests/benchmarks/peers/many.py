@@ -34,7 +34,7 @@ def topics(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int)
 
 def clusters(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
     """Query one cluster through twenty profiles with separate connections. kcat runs in parallel."""
-    partitions = len(Librdkafka(place.servers).look().partitions)
+    partitions = len(Librdkafka(place.servers).metadata().partitions)
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         config = Path(folder, "ktui", "config.toml")
         config.parent.mkdir()

@@ -56,7 +56,7 @@ class Place:
         return ("-b", self.servers)
 
     def is_in_sync(self) -> bool:
-        partitions = Librdkafka(self.servers).look().partitions.values()
+        partitions = Librdkafka(self.servers).metadata().partitions.values()
         return all(seen.leader >= 0 and len(seen.isr) == len(seen.replicas) for seen in partitions)
 
     def kill(self, broker: int) -> None:
@@ -121,7 +121,9 @@ def big(name: str, topics: int, rows: int) -> Iterator[Place]:
     with BigCluster(topics, rows, session_timeout_s=20.0) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(
-            lambda: len(client.look(60).partitions) == cluster.partitions, READY_S, "all partitions are told"
+            lambda: len(client.metadata(60).partitions) == cluster.partitions,
+            READY_S,
+            "all partitions are reported",
         )
         yield Place(
             name,

@@ -32,7 +32,7 @@ class ClientImpact:
 
 def suffering(servers: str) -> ClientImpact:
     """Probe every partition, except those of internal topics."""
-    seen = Librdkafka(servers).look().partitions
+    seen = Librdkafka(servers).metadata().partitions
     places = [(topic, index) for topic, index in seen if not topic.startswith("__")]
     leaderless = {place for place in places if seen[place].leader < 0}
     answers = _write(servers, places, leaderless, acks="all")

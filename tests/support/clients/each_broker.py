@@ -12,7 +12,7 @@ from kio.schema.types import TopicName
 
 from tests.support.clusters.simulated_brokers import ControllerSocket
 
-ANSWER_S = 5.0
+RESPONSE_TIMEOUT_S = 5.0
 
 
 def reported_leaders(address: str, topic: str) -> Sequence[int] | None:
@@ -28,7 +28,7 @@ def reported_leaders(address: str, topic: str) -> Sequence[int] | None:
         include_topic_authorized_operations=False,
     )
     try:
-        connection = ControllerSocket(int(address.rpartition(":")[2]), timeout_s=ANSWER_S)
+        connection = ControllerSocket(int(address.rpartition(":")[2]), timeout_s=RESPONSE_TIMEOUT_S)
         try:
             (described,) = connection.exchange(received, response.MetadataResponse).topics
         finally:

@@ -36,7 +36,7 @@ TIMEOUT_S: Final = 10.0
 """The timeout of one request. Important requests are retried for up to `SERVER_PATIENCE_S`."""
 DYNAMIC_TOPIC_CONFIG: Final = 1
 """The ConfigSource of a topic-level override."""
-PASSING: Final = frozenset({
+TRANSIENT_ERRORS: Final = frozenset({
     KafkaError.NOT_CONTROLLER, KafkaError.INVALID_REPLICATION_FACTOR, KafkaError.INVALID_REPLICA_ASSIGNMENT,
     KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT, KafkaError._TRANSPORT,
 })  # fmt: skip
@@ -84,7 +84,7 @@ class Librdkafka:
             **settings,
         })  # fmt: skip
 
-    def look(self, timeout_s: float = TIMEOUT_S) -> ObservedCluster:
+    def metadata(self, timeout_s: float = TIMEOUT_S) -> ObservedCluster:
         """Return the cluster's metadata. Retries while no broker responds, and finally raises KafkaException."""
         answer = retry_transient(lambda: self._admin.list_topics(timeout=timeout_s))
         return ObservedCluster(
@@ -101,12 +101,12 @@ class Librdkafka:
     def brokers(self, timeout_s: float | None = None) -> frozenset[int]:
         """Return the IDs of the live brokers. With a timeout, tries only once and raises KafkaException on failure."""
         if timeout_s is None:
-            return frozenset(self.look().brokers)
+            return frozenset(self.metadata().brokers)
         return frozenset(self._admin.list_topics(timeout=timeout_s).brokers)
 
     def topic(self, name: str) -> dict[int, ObservedPartition]:
         """Return a topic's partitions by index. The result is empty if the topic does not exist."""
-        return self.look().of_topic(name)
+        return self.metadata().of_topic(name)
 
     def settings(self, name: str) -> dict[str, str]:
         """Return the topic's config overrides."""
@@ -121,7 +121,7 @@ class Librdkafka:
         wait_until(
             lambda: self.settings(name) == expected,
             SERVER_PATIENCE_S,
-            f"{dict(expected)} and no more is set on {name}",
+            f"the overrides of {name} are exactly {dict(expected)}",
         )
 
     def create(
@@ -143,10 +143,10 @@ class Librdkafka:
             else {"num_partitions": partitions, "replication_factor": replication_factor}
         )
         topic = NewTopic(name, config=dict(settings or {}), **layout)
-        existed = name in self.look().topics
+        existed = name in self.metadata().topics
         try:
             retry_on_controller(
-                lambda: self._at_once().create_topics([topic], request_timeout=TIMEOUT_S)[name]
+                lambda: self._refreshed_admin().create_topics([topic], request_timeout=TIMEOUT_S)[name]
             )
         except KafkaException as error:
             # Even a first attempt can arrive twice: a broker forwards it again after a controller election.
@@ -160,14 +160,14 @@ class Librdkafka:
         wait_until(
             lambda: all_report_leaders(self._addresses(), name, partitions),
             SERVER_PATIENCE_S,
-            f"all brokers tell of the {partitions} leaders of {name}",
+            f"all brokers report the {partitions} leaders of {name}",
         )
 
     def delete(self, name: str) -> None:
         """Delete a topic, if it exists, and wait until no broker reports it."""
         try:
             retry_on_controller(
-                lambda: self._at_once().delete_topics([name], request_timeout=TIMEOUT_S)[name]
+                lambda: self._refreshed_admin().delete_topics([name], request_timeout=TIMEOUT_S)[name]
             )
         except KafkaException as error:
             if error.args[0].code() != KafkaError.UNKNOWN_TOPIC_OR_PART:
@@ -176,14 +176,14 @@ class Librdkafka:
             lambda: is_absent_everywhere(self._addresses(), name), SERVER_PATIENCE_S, f"{name} is gone"
         )
 
-    def _at_once(self) -> AdminClient:
+    def _refreshed_admin(self) -> AdminClient:
         """Return the client after refreshing its controller, which it never does by itself."""
         with contextlib.suppress(KafkaException):
             self._admin.list_topics(timeout=TIMEOUT_S)
         return self._admin
 
     def _addresses(self) -> Iterable[str]:
-        return self.look().brokers.values()
+        return self.metadata().brokers.values()
 
 
 def retry_on_controller(change: Callable[[], Future[None]], *, done_before: int | None = None) -> None:
@@ -210,7 +210,7 @@ def retry_transient(ask: Callable[[], T]) -> T:
             return ask()
         except KafkaException as error:
             code = error.args[0].code()
-            passes = code in PASSING or (is_on_zookeeper and code == KafkaError.UNKNOWN)
+            passes = code in TRANSIENT_ERRORS or (is_on_zookeeper and code == KafkaError.UNKNOWN)
             if not passes or time.monotonic() > until:
                 raise
             time.sleep(0.2)

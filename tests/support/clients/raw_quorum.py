@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Final
 
 TOPIC: Final = b"__cluster_metadata"
-LONGEST_ANSWER: Final = 1_000_000
+MAX_RESPONSE_BYTES: Final = 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,11 +60,11 @@ class RawQuorum:
         body = b"\x02" + bytes([len(TOPIC) + 1]) + TOPIC + partitions + b"\0" + b"\0"
         self._socket.sendall(struct.pack(">i", len(header) + len(body)) + header + body)
         (length,) = struct.unpack(">i", self._receive(4))
-        if not 0 < length < LONGEST_ANSWER:
-            raise EOFError("not an answer of Kafka")
+        if not 0 < length < MAX_RESPONSE_BYTES:
+            raise EOFError("not a Kafka response")
         answer = self._receive(length)
         if struct.unpack_from(">i", answer)[0] != self._correlation:
-            raise EOFError("an answer to something else")
+            raise EOFError("the response has the wrong correlation ID")
         return answer
 
     def _receive(self, count: int) -> bytes:

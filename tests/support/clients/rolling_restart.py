@@ -16,7 +16,7 @@ from tests.support.clients.client_impact import REFUSED
 from tests.support.patience import SERVER_PATIENCE_S
 
 _PAUSE_S: Final = 0.1
-_LOOK_S: Final = 0.2
+_POLL_S: Final = 0.2
 
 
 class ActiveClients:
@@ -32,7 +32,7 @@ class ActiveClients:
         self._value = b"x" * record_bytes
         self._is_over = threading.Event()
         self._threads = [
-            threading.Thread(target=work, daemon=True) for work in (self._write, self._read, self._look)
+            threading.Thread(target=work, daemon=True) for work in (self._write, self._read, self._poll)
         ]
         self._has_written = threading.Event()
         self.written: set[tuple[int, int]] = set()
@@ -92,9 +92,9 @@ class ActiveClients:
                 until = time.monotonic() + SERVER_PATIENCE_S
         consumer.close()
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         client = AdminClient({"bootstrap.servers": self._servers, "log_level": 0})
-        while not self._is_over.wait(_LOOK_S):
+        while not self._is_over.wait(_POLL_S):
             try:
                 topics = client.list_topics(timeout=5).topics
             except KafkaException:

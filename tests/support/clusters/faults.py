@@ -43,7 +43,7 @@ class FaultyCluster:
         self._topics = [topic(f"topic-{number}", *rows) for number in range(TOPICS)]
         scripted.load(*self._topics)
         names = [state.name for state in self._topics]
-        scripted.tell(
+        scripted.apply(
             SettingsChanged(scripted.stamp(), dict.fromkeys(names, TopicSettings(min_isr=2))),
             VersionsInferred(scripted.stamp(), dict.fromkeys(BROKERS, "4.4")),
         )
@@ -62,33 +62,33 @@ class FaultyCluster:
         scripted, broker = self.scripted, BROKERS[number % len(BROKERS)]
         others = [each for each in BROKERS if each != broker]
         self._fail(broker, "connection refused")
-        self._tell([without(state, broker) for state in self._topics])
-        scripted.tell(scripted.brokers(*others))
+        self._apply_topics([without(state, broker) for state in self._topics])
+        scripted.apply(scripted.brokers(*others))
         self._move_controller(others[0])
         self._pass(4)
-        scripted.tell(scripted.brokers(*BROKERS))
+        scripted.apply(scripted.brokers(*BROKERS))
         self._fail(broker, None)
-        self._tell([_caught_up(state, broker) for state in self._topics])
+        self._apply_topics([_caught_up(state, broker) for state in self._topics])
         self._pass(4)
-        self._tell([_led_by_preferred(state) for state in self._topics])
+        self._apply_topics([_led_by_preferred(state) for state in self._topics])
         self._pass(4)
-        scripted.told.clear()
+        scripted.entries.clear()
 
-    def _tell(self, states: list[TopicState]) -> None:
+    def _apply_topics(self, states: list[TopicState]) -> None:
         self._topics = states
         self.scripted.now += 1
-        self.scripted.tell(self.scripted.topics(*states, is_complete=True))
+        self.scripted.apply(self.scripted.topics(*states, is_complete=True))
         for each in self.scripted.reducer.snapshot.topics:
             self._tracks[each.name].update_metadata(each)
 
     def _fail(self, broker: int, reason: str | None) -> None:
-        self.scripted.tell(SourceState(self.scripted.stamp(), "log dirs", f"broker {broker}", reason))
+        self.scripted.apply(SourceState(self.scripted.stamp(), "log dirs", f"broker {broker}", reason))
 
     def _move_controller(self, to: int) -> None:
         self._epoch += 1
         stamp, end = self.scripted.stamp(), int(self.scripted.now)
         voters = tuple(QuorumReplica(each, end, 0, 0.1) for each in BROKERS)
-        self.scripted.tell(
+        self.scripted.apply(
             ControllerChanged(stamp, Controller(to, self._epoch, "quorum")),
             QuorumObserved(stamp, Quorum(to, self._epoch, end, voters, ())),
         )

@@ -66,7 +66,7 @@ class Foreign:
 
     refusals: Mapping[int, int | None] = field(default_factory=dict)
     throttle_ms: int = 0
-    asked: list[int] = field(default_factory=list)
+    received: list[int] = field(default_factory=list)
     """The API keys of all received requests."""
     elsewhere: dict[int, int] = field(default_factory=dict)
     """The ports of the brokers that have their own."""
@@ -107,7 +107,7 @@ class Foreign:
         at = 10 + max(length, 0)
         request_type, response_type = load_request_schema(key, version), load_response_schema(key, version)
         request, _ = entity_reader(request_type)(frame, at + request_type.__flexible__)
-        self.asked.append(key)
+        self.received.append(key)
         values = {"throttle_time": timedelta(milliseconds=self.throttle_ms)}
         refusal = self.refusals.get(key)
         if refusal is not None:

@@ -26,7 +26,7 @@ from kio.static.primitive import i8, i32, i32Timedelta
 
 from tests.support.clusters.simulated_brokers import ControllerSocket
 
-ANSWER_S: Final = 60.0
+RESPONSE_TIMEOUT_S: Final = 60.0
 
 
 class LogWorkload:
@@ -71,7 +71,7 @@ class LogWorkload:
     def grow(self) -> None:
         name = self._rng.choice(self.names)
         size = self._sizes[name] + 2
-        self._admin.create_partitions([NewPartitions(name, size)])[name].result(ANSWER_S)
+        self._admin.create_partitions([NewPartitions(name, size)])[name].result(RESPONSE_TIMEOUT_S)
         self._sizes[name] = size
 
     def configure(self) -> None:
@@ -86,7 +86,7 @@ class LogWorkload:
         )
         operation = rng.choice((AlterConfigOpType.SET, AlterConfigOpType.SET, AlterConfigOpType.DELETE))
         resource.add_incremental_config(ConfigEntry(name, value, incremental_operation=operation))
-        self._admin.incremental_alter_configs([resource])[resource].result(ANSWER_S)
+        self._admin.incremental_alter_configs([resource])[resource].result(RESPONSE_TIMEOUT_S)
 
     def move(self) -> None:
         """Reassign a partition to random replicas."""
@@ -94,7 +94,7 @@ class LogWorkload:
         replicas = tuple(BrokerId(b) for b in rng.sample(self._brokers, min(2, len(self._brokers))))
         partition = move_request.ReassignablePartition(partition_index=i32(0), replicas=replicas)
         request = move_request.AlterPartitionReassignmentsRequest(
-            timeout=i32Timedelta.parse(timedelta(seconds=ANSWER_S)),
+            timeout=i32Timedelta.parse(timedelta(seconds=RESPONSE_TIMEOUT_S)),
             topics=(move_request.ReassignableTopic(name=TopicName(name), partitions=(partition,)),),
         )
         self._exchange(request, move_response.AlterPartitionReassignmentsResponse)
@@ -122,7 +122,7 @@ class LogWorkload:
     def _exchange(self, request: Any, answer: Any) -> None:
         """Send a request to a broker, which forwards it to the controller."""
         connection = ControllerSocket(
-            int(self._rng.choice(self._addresses).rpartition(":")[2]), timeout_s=ANSWER_S
+            int(self._rng.choice(self._addresses).rpartition(":")[2]), timeout_s=RESPONSE_TIMEOUT_S
         )
         try:
             connection.exchange(request, answer)
@@ -132,10 +132,10 @@ class LogWorkload:
     def _create(self, name: str, partitions: int) -> None:
         factor = self._rng.choice((1, len(self._brokers)))
         topic = NewTopic(name, num_partitions=partitions, replication_factor=factor)
-        self._admin.create_topics([topic])[name].result(ANSWER_S)
+        self._admin.create_topics([topic])[name].result(RESPONSE_TIMEOUT_S)
         self.names.append(name)
         self._sizes[name] = partitions
 
     def _delete(self, name: str) -> None:
-        self._admin.delete_topics([name])[name].result(ANSWER_S)
+        self._admin.delete_topics([name])[name].result(RESPONSE_TIMEOUT_S)
         self.names.remove(name)

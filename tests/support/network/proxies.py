@@ -34,7 +34,7 @@ class _Proxy(LocalServer):
         self.wants_login = wants_login
         self.refused = 0
         """The number of rejected authentication attempts."""
-        self.asked: list[tuple[str, int]] = []
+        self.received: list[tuple[str, int]] = []
         """The requested hosts and ports, as the client sent them."""
         super().__init__(lambda client: self._join(client, treat(client)), port)
 
@@ -46,7 +46,7 @@ class _Proxy(LocalServer):
         pump_both(client, server)
 
     def _reach(self, host: str, port: int) -> socket.socket:
-        self.asked.append((host, port))
+        self.received.append((host, port))
         return socket.create_connection((behind(host), port))
 
 

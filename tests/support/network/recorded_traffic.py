@@ -107,13 +107,13 @@ class RecordingProxy(Socks):
         conversation = Conversation(server.getpeername()[:2])
         self.conversations.append(conversation)
         threading.Thread(
-            target=self._note_questions, args=(client, server, conversation), daemon=True
+            target=self._record_requests, args=(client, server, conversation), daemon=True
         ).start()
         for frame in _frames(server, client):
             conversation.answers.append(RecordedResponse.of(frame[4:]))
 
     @staticmethod
-    def _note_questions(client: socket.socket, server: socket.socket, conversation: Conversation) -> None:
+    def _record_requests(client: socket.socket, server: socket.socket, conversation: Conversation) -> None:
         conversation.questions.extend(_frames(client, server))
 
     def time_replay(self) -> tuple[float, int]:

@@ -1,6 +1,6 @@
 """An isolated network namespace on this machine, which imitates a network behind a bastion.
 
-It is reachable only through doors. A door is a port on 127.0.0.1 whose connections `remote_side.py` serves inside the
+It is reachable only through exposed ports on 127.0.0.1, whose connections `remote_side.py` serves inside the
 namespace.
 """
 
@@ -61,7 +61,7 @@ class RemoteNetwork:
             process.stdin.close()
             process.stdout.close()
 
-    def door(self, port: int, *words: str) -> psutil.Popen:
+    def expose_port(self, port: int, *words: str) -> psutil.Popen:
         """Start a `remote_side.py` process that serves this port's connections inside the network."""
         with socket.create_server(("127.0.0.1", port), backlog=100) as listening:
             return self._start(self.inside, *words, listening=listening)

@@ -143,7 +143,7 @@ class Sshd:
         Path("/run/sshd").mkdir(exist_ok=True)  # it does not start without this
         command = [str(_program()), "-f", f"{self._folder}/sshd_config", "-E", str(log)]
         if self._network is not None:
-            return self._network.door(self._port, "ssh", *command, "-i")
+            return self._network.expose_port(self._port, "ssh", *command, "-i")
         own_names = ["unshare", "--mount", "sh", "-c", _OWN_NAMES, "sh", f"{self._folder}/hosts"]
         return psutil.Popen([*own_names, *command, "-D"])
 

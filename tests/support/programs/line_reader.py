@@ -22,7 +22,7 @@ class LineReader:
     def __init__(self, command: Sequence[str]) -> None:
         self._command = command
         self._documents: list[Document] = []
-        self._came = threading.Condition()
+        self._updated = threading.Condition()
 
     def __enter__(self) -> Self:
         self.process = subprocess.Popen(
@@ -54,28 +54,28 @@ class LineReader:
 
     @property
     def documents(self) -> list[Document]:
-        with self._came:
+        with self._updated:
             return list(self._documents)
 
     def wait(self, fact: Callable[[list[Document]], bool], within_s: float) -> list[Document]:
         """Return all lines once they satisfy the condition. On timeout, the error quotes the last lines."""
         within_s = patient(within_s)
         until = time.monotonic() + within_s
-        with self._came:
+        with self._updated:
             while not fact(self._documents):
                 left = until - time.monotonic()
-                if left <= 0 or (self.process.poll() is not None and not self._came.wait(1.0)):
+                if left <= 0 or (self.process.poll() is not None and not self._updated.wait(1.0)):
                     last = "\n".join(map(str, self._documents[-30:]))
                     raise AssertionError(
-                        f"not so within {within_s} s; {len(self._documents)} lines, the last:\n{last}"
+                        f"condition not met within {within_s} s; {len(self._documents)} lines, the last:\n{last}"
                     )
-                self._came.wait(min(left, 1.0))
+                self._updated.wait(min(left, 1.0))
             return list(self._documents)
 
     def _read(self) -> None:
         assert self.process.stdout is not None
         for line in self.process.stdout:
             document = json.loads(line)
-            with self._came:
+            with self._updated:
                 self._documents.append(document)
-                self._came.notify_all()
+                self._updated.notify_all()

@@ -23,14 +23,14 @@ class Recorder:
 
     def __init__(self, sandbox: Sandbox, path: Path, *more: str) -> None:
         self.path = path
-        self.said = path.with_suffix(".said")
+        self.stderr_path = path.with_suffix(".said")
         words = ["-b", str(sandbox.bootstrap_servers)]
         words += (
             ["--bootstrap-controller", sandbox.bootstrap_controllers] if sandbox.bootstrap_controllers else []
         )
         words += ["-z", sandbox.zookeeper] if sandbox.zookeeper else []
         command = [sys.executable, "-m", "ktui", "record", str(path), *words, *more]
-        self._file = self.said.open("w")
+        self._file = self.stderr_path.open("w")
         self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=self._file)
 
     def end(self, number: signal.Signals) -> int:

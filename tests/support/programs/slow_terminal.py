@@ -8,7 +8,7 @@ from typing import Final
 
 from tests.support.programs.terminal import Terminal
 
-SIP: Final = 256
+SLOW_READ_BYTES: Final = 256
 """The bytes per read, kept small so that early output appears first."""
 
 
@@ -18,8 +18,8 @@ class SlowTerminal(Terminal):
     bytes_per_s = 20_000.0
     _free_at = 0.0
 
-    def _taken(self) -> tuple[bytes, float]:
-        data = os.read(self._master, SIP)
+    def _read_pending(self) -> tuple[bytes, float]:
+        data = os.read(self._master, SLOW_READ_BYTES)
         self._free_at = max(self._free_at, time.monotonic()) + len(data) / self.bytes_per_s
         time.sleep(max(0.0, self._free_at - time.monotonic()))
         return data, time.monotonic()

@@ -23,12 +23,12 @@ from tests.support.programs.emulator import KEYS, Emulator
 
 ROOT: Final = Path(__file__).resolve().parents[3]
 CHUNK: Final = 65_536
-SIP: Final = 512
+SLOW_READ_BYTES: Final = 512
 """The bytes per read of a slow terminal."""
 ESCAPE_DELAY_S: Final = 0.5
 """Much longer than the time in which a program reads Escape and the following bytes as one key."""
 POLL_S: Final = 0.005
-READ_OUT_S: Final = 5.0
+DRAIN_S: Final = 5.0
 """How long to drain the output after the program exits. Another process may keep the terminal open."""
 PIECE_S: Final = 0.0005
 """The longest gap between two chunks of one frame."""
@@ -66,7 +66,7 @@ class Terminal:
         self._changed = threading.Condition()
         self._arrived_at = time.monotonic()
         self._awaited: Seen | None = None
-        self._came_at: float | None = None
+        self._matched_at: float | None = None
         """The arrival time of the bytes that satisfied the current wait."""
         self._exit_code: int | None = None
         self._keeps_bytes = keeps_bytes
@@ -144,37 +144,37 @@ class Terminal:
         """Wait for the screen to match, and return the seconds since `since` (default: now). Raises NeverShown."""
         start = time.monotonic() if since is None else since
         with self._changed:
-            self._awaited, self._came_at = wanted, None
-            self._look()
-        return max(0.0, self._came(wanted, within_s) - start)
+            self._awaited, self._matched_at = wanted, None
+            self._check_match()
+        return max(0.0, self._wait_for_match(wanted, within_s) - start)
 
-    def answer(self, key: str, wanted: Seen, within_s: float = 10.0) -> tuple[float, float]:
+    def press_and_wait(self, key: str, wanted: Seen, within_s: float = 10.0) -> tuple[float, float]:
         """Press a key, and return when it was pressed and the seconds until the screen matched.
 
         Matching starts before the key is sent, so nothing is missed if this thread is delayed.
         """
         with self._changed:
-            self._awaited, self._came_at = wanted, None
+            self._awaited, self._matched_at = wanted, None
             pressed_at = self.press(key)
-        return pressed_at, self._came(wanted, within_s) - pressed_at
+        return pressed_at, self._wait_for_match(wanted, within_s) - pressed_at
 
-    def _came(self, wanted: Seen, within_s: float) -> float:
+    def _wait_for_match(self, wanted: Seen, within_s: float) -> float:
         """Return the arrival time of the bytes that made the screen match."""
         within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         with self._changed:
-            while self._came_at is None:
+            while self._matched_at is None:
                 left = until - time.monotonic()
                 if left <= 0 or not self._reader.is_alive():
-                    raise NeverShown(self._never(wanted, within_s))
+                    raise NeverShown(self._timeout_message(wanted, within_s))
                 self._changed.wait(min(left, 0.25))
             self._awaited = None
-            return self._came_at
+            return self._matched_at
 
-    def _look(self) -> None:
+    def _check_match(self) -> None:
         """Record when the screen first matches, ignoring later output."""
-        if self._awaited is not None and self._came_at is None and self.shows(self._awaited):
-            self._came_at = self._arrived_at
+        if self._awaited is not None and self._matched_at is None and self.shows(self._awaited):
+            self._matched_at = self._arrived_at
 
     def wait_gone(self, unwanted: Seen, within_s: float = 10.0) -> float:
         """Wait until the screen no longer matches."""
@@ -203,7 +203,7 @@ class Terminal:
             while self._arrived_at <= since:
                 left = until - time.monotonic()
                 if left <= 0:
-                    raise NeverShown(f"nothing came within {within_s} s:\n{self.screen()}")
+                    raise NeverShown(f"no output within {within_s} s:\n{self.screen()}")
                 self._changed.wait(left)
             return self._arrived_at - since
 
@@ -220,7 +220,7 @@ class Terminal:
         """Limit the rate at which output is read."""
         self._bytes_per_s = bytes_per_s
 
-    def go_on(self) -> None:
+    def resume(self) -> None:
         """Resume reading output at full speed."""
         self._bytes_per_s = None
         self._is_stalled = False
@@ -241,7 +241,7 @@ class Terminal:
         """Close the terminal, as a lost connection does."""
         if self._is_open:
             self._is_open = False
-            self._reader.join(READ_OUT_S)
+            self._reader.join(DRAIN_S)
             os.close(self._master)
 
     def poll(self) -> int | None:
@@ -263,7 +263,7 @@ class Terminal:
             if time.monotonic() > until:
                 raise NeverShown(f"still running after {within_s} s:\n{self.screen()}")
             time.sleep(POLL_S)
-        self._reader.join(READ_OUT_S)
+        self._reader.join(DRAIN_S)
         return code
 
     def close(self) -> None:
@@ -275,10 +275,10 @@ class Terminal:
                 self.wait_exit(5.0)
         self.hang_up()
 
-    def _never(self, wanted: Seen, within_s: float) -> str:
-        what = repr(wanted) if isinstance(wanted, str) else getattr(wanted, "__name__", "what was waited for")
+    def _timeout_message(self, wanted: Seen, within_s: float) -> str:
+        what = repr(wanted) if isinstance(wanted, str) else getattr(wanted, "__name__", "the expected output")
         code = self.poll()
-        ended = "" if code is None else f" (the program ended with {code})"
+        ended = "" if code is None else f" (the program exited with {code})"
         frame = "\n".join(f"|{line}" for line in self.screen_text())
         return f"{what} was not shown within {within_s} s{ended}; the screen:\n{frame}"
 
@@ -294,7 +294,7 @@ class Terminal:
             if not readable:
                 continue
             try:
-                data, arrived_at = self._taken()
+                data, arrived_at = self._read_pending()
             except OSError:
                 return
             if not data:
@@ -305,21 +305,21 @@ class Terminal:
                 if self._keeps_bytes:
                     self.raw += data
                 answer = self._emulator.feed(data)
-                self._look()
+                self._check_match()
                 self._changed.notify_all()
             if answer and self._answers:
                 self.send(answer)
             if (pace := self._bytes_per_s) is not None:
                 time.sleep(len(data) / pace)
 
-    def _taken(self) -> tuple[bytes, float]:
+    def _read_pending(self) -> tuple[bytes, float]:
         """Return the pending output and the arrival time of its last chunk.
 
         The kernel returns a few kilobytes per read. Rendering each chunk before reading the next would delay the
         frame.
         """
         if self._bytes_per_s is not None:
-            return os.read(self._master, SIP), time.monotonic()
+            return os.read(self._master, SLOW_READ_BYTES), time.monotonic()
         data, arrived_at = os.read(self._master, CHUNK), time.monotonic()
         with contextlib.suppress(OSError):  # The program may have exited after writing this.
             while 0 < len(data) < CHUNK and not self._is_stalled and self._has_more():

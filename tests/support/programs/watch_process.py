@@ -164,7 +164,7 @@ class Webhook:
         self._server.server_close()
 
     @property
-    def told(self) -> list[tuple[str, str]]:
+    def alerts(self) -> list[tuple[str, str]]:
         """Return the status and key of each received alert."""
         return [
             (alert["status"], alert["labels"]["key"])

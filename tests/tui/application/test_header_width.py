@@ -26,6 +26,6 @@ async def test_long_problem_text_keeps_the_cluster_name_and_lock_visible_in_the_
 async def test_badges_do_not_displace_tab_titles_at_80_columns() -> None:
     async with console(kraft([topic("orders", 3)])) as ui:
         titles = re.findall(r"[A-Z][a-z]+", ui.lines[1])
-        await ui.give(without_broker_2(kraft([topic("orders", 3)])))
+        await ui.publish(without_broker_2(kraft([topic("orders", 3)])))
         await ui.until(lambda: "✕" in ui.lines[1])
         assert re.findall(r"[A-Z][a-z]+", ui.lines[1]) == titles

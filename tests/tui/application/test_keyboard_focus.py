@@ -73,7 +73,7 @@ async def _choose(ui: Console, words: str) -> None:
 async def test_a_palette_command_is_refused_if_its_topic_was_deleted_meanwhile() -> None:
     async with console(small()) as ui:
         await _choose(ui, "produce")
-        await ui.give(kraft([]))
+        await ui.publish(kraft([]))
         await ui.press("enter")
         await ui.until(lambda: "Not done" in ui.text)
         await ui.press("2")
@@ -84,7 +84,7 @@ async def test_a_palette_command_is_refused_if_the_selection_changed() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await _choose(ui, "delete")
-        await ui.give(kraft([topic for topic in snapshot.topics if topic.name != "audit.log"]))
+        await ui.publish(kraft([topic for topic in snapshot.topics if topic.name != "audit.log"]))
         await ui.press("enter")
         await ui.until(lambda: "The selection has changed" in ui.text)
 
@@ -94,7 +94,7 @@ async def test_the_palette_creates_a_topic_even_if_the_selection_changed() -> No
     snapshot = small()
     async with console(snapshot) as ui:
         await _choose(ui, "new")
-        await ui.give(kraft([topic for topic in snapshot.topics if topic.name != "audit.log"]))
+        await ui.publish(kraft([topic for topic in snapshot.topics if topic.name != "audit.log"]))
         await ui.press("enter")
         await ui.until(lambda: isinstance(ui.app.screen, FormScreen))
 

@@ -189,9 +189,9 @@ async def test_web_visitor_console_uses_the_same_proxy_and_exposes_no_password()
         ):
             async with asyncio.timeout(PROCESS_PATIENCE_S):
                 async for _ in page_socket:
-                    if proxy.asked:
+                    if proxy.received:
                         break
-            assert set(proxy.asked) == {("b1.invalid", int(port))}
+            assert set(proxy.received) == {("b1.invalid", int(port))}
             server = psutil.Process(pid)
             running = [server, *server.children(recursive=True)]
             assert len(running) > 1

@@ -59,20 +59,20 @@ def test_schema_registry_and_connect_worker_are_reached_through_the_proxy() -> N
         assert "orders-value" in ktui("schema", "list", "--schema-registry", at, *via).stdout
         at = worker.url.replace("127.0.0.1", "connect.invalid")
         assert "to-s3" in ktui("connector", "list", "--kafka-connect", at, *via).stdout
-        assert {host for host, _ in proxy.asked} == {"registry.invalid", "connect.invalid"}
+        assert {host for host, _ in proxy.received} == {"registry.invalid", "connect.invalid"}
 
 
 async def test_oauth_token_endpoint_is_reached_through_the_proxy(tokens: int, tmp_path: Path) -> None:
     config = tmp_path / "client.properties"
     config.write_text(LOGIN.format(port=tokens))
-    broker = Stub(answers={HANDSHAKE: OFFERS_TOKENS}, closes_at=AUTHENTICATE)
+    broker = Stub(responses={HANDSHAKE: OFFERS_TOKENS}, closes_at=AUTHENTICATE)
     async with running(broker):
         with Socks() as proxy:
             at = f"b1.invalid:{broker.address.port}"
             words = ("doctor", "-b", at, "-c", str(config), "--via", f"socks5://{proxy.address}")
             done = await asyncio.to_thread(ktui, *words)
-            assert set(proxy.asked) == {("login.invalid", tokens), ("b1.invalid", broker.address.port)}
-        assert any(b"the-token" in request.tail for request in broker.asked), done.stdout
+            assert set(proxy.received) == {("login.invalid", tokens), ("b1.invalid", broker.address.port)}
+        assert any(b"the-token" in request.tail for request in broker.received), done.stdout
 
 
 def test_doctor_reports_which_proxy_hop_failed() -> None:
@@ -103,7 +103,7 @@ async def test_advertised_host_cannot_inject_options_into_the_via_command(tmp_pa
     note.chmod(0o700)
     host = "-oProxyCommand=id"
     known = answer(9, [topic("t", 1, replicas=(1,), isr=(1,))], brokers=((1, host, 9092, None),))
-    broker = Stub(versions={METADATA: (9, 9), 1: (4, 11), 2: (1, 5)}, answers={METADATA: b"\0" + known})
+    broker = Stub(versions={METADATA: (9, 9), 1: (4, 11), 2: (1, 5)}, responses={METADATA: b"\0" + known})
     async with running(broker):
         words = ("tail", "t", "-b", f"b1.invalid:{broker.address.port}", "--via", f"{note} {RELAY}")
         done = await asyncio.to_thread(ktui, *words, "--timeout", "4")

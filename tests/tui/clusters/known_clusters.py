@@ -20,7 +20,7 @@ client."sasl.mechanism" = "PLAIN"
 client."sasl.username" = "ann"
 client."sasl.password" = { prompt = true }
 """
-Knowing = Callable[..., KnownClusters]
+KnownClustersFactory = Callable[..., KnownClusters]
 
 
 def profile(name: str, address: object, more: str = "") -> str:
@@ -28,7 +28,7 @@ def profile(name: str, address: object, more: str = "") -> str:
 
 
 @pytest.fixture
-def knowing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Knowing]:
+def make_known_clusters(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[KnownClustersFactory]:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     made: list[KnownClusters] = []
 

@@ -14,9 +14,14 @@ from ktui.tui.profiles.config import read_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
-from tests.tui.clusters.known_clusters import TYPED_PASSWORD, Knowing, knowing, profile
+from tests.tui.clusters.known_clusters import (
+    TYPED_PASSWORD,
+    KnownClustersFactory,
+    make_known_clusters,
+    profile,
+)
 
-__all__ = ["knowing"]
+__all__ = ["make_known_clusters"]
 
 
 def text(app: ClustersApp) -> str:
@@ -35,8 +40,10 @@ def locked_out(*names: str) -> list[str]:
     return [profile(name, closed_port(), TYPED_PASSWORD) for name in names]
 
 
-async def test_the_cluster_list_restores_its_filter_and_cursor(knowing: Knowing) -> None:
-    known, place = knowing(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState()
+async def test_the_cluster_list_restores_its_filter_and_cursor(
+    make_known_clusters: KnownClustersFactory,
+) -> None:
+    known, place = make_known_clusters(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState()
     app = ClustersApp(known, place)
     async with app.run_test(size=(80, 24)) as pilot:
         await wait_for(app, pilot, "3 unknown")
@@ -56,8 +63,8 @@ async def test_the_cluster_list_restores_its_filter_and_cursor(knowing: Knowing)
 
 
 @pytest.mark.thorough
-async def test_a_cluster_is_opened_by_a_unique_name_prefix(knowing: Knowing) -> None:
-    app = ClustersApp(knowing(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState())
+async def test_a_cluster_is_opened_by_a_unique_name_prefix(make_known_clusters: KnownClustersFactory) -> None:
+    app = ClustersApp(make_known_clusters(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState())
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("colon", "e", "enter")
         assert app.return_value is None
@@ -66,9 +73,9 @@ async def test_a_cluster_is_opened_by_a_unique_name_prefix(knowing: Knowing) -> 
 
 
 async def test_connect_form_saves_a_production_profile_and_preserves_the_config_file(
-    knowing: Knowing,
+    make_known_clusters: KnownClustersFactory,
 ) -> None:
-    known = knowing("# mine\n", *locked_out("a"), "# the end, without a new line")
+    known = make_known_clusters("# mine\n", *locked_out("a"), "# the end, without a new line")
     before = known.config.path.read_text()
     app = ClustersApp(known, ClusterListState())
     with Foreign() as server:

@@ -26,9 +26,15 @@ from tests.support.clients.independent import wait_until
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.patience import PATIENCE_S
-from tests.tui.clusters.known_clusters import TYPED_PASSWORD, Knowing, becomes, knowing, profile
+from tests.tui.clusters.known_clusters import (
+    TYPED_PASSWORD,
+    KnownClustersFactory,
+    becomes,
+    make_known_clusters,
+    profile,
+)
 
-__all__ = ["knowing"]
+__all__ = ["make_known_clusters"]
 
 
 def feed_of(known: KnownClusters, name: str) -> Feed:
@@ -39,12 +45,12 @@ def feed_of(known: KnownClusters, name: str) -> Feed:
 
 
 def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
-    knowing: Knowing, tmp_path: Path
+    make_known_clusters: KnownClustersFactory, tmp_path: Path
 ) -> None:
     os.mkfifo(tmp_path / "never")
     waits = TYPED_PASSWORD.replace("prompt = true", f'command = ["cat", "{tmp_path}/never"]')
     with Foreign() as server, black_hole() as hung, black_hole() as untouched:
-        known = knowing(
+        known = make_known_clusters(
             profile("waits", untouched.address, waits),
             profile("hung", hung.address),
             profile("dead", closed_port()),
@@ -68,10 +74,10 @@ def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
 
 
 def test_an_unreachable_cluster_keeps_its_last_snapshot_but_reports_no_current_state(
-    knowing: Knowing,
+    make_known_clusters: KnownClustersFactory,
 ) -> None:
     with Foreign() as server:
-        known = knowing(profile("a", server.address))
+        known = make_known_clusters(profile("a", server.address))
         becomes(known, "a", lambda glance: glance.is_answering)
         for connection in server._stranger._held:
             with suppress(OSError):
@@ -84,10 +90,10 @@ def test_an_unreachable_cluster_keeps_its_last_snapshot_but_reports_no_current_s
 
 
 def test_cluster_unlocked_in_a_console_is_locked_again_on_return_to_the_cluster_list(
-    knowing: Knowing,
+    make_known_clusters: KnownClustersFactory,
 ) -> None:
     with Foreign() as server:
-        known = knowing(profile("prod", server.address, 'environment = "production"'))
+        known = make_known_clusters(profile("prod", server.address, 'environment = "production"'))
         feed = feed_of(known, "prod")
         assert known.find_feed(feed.cluster.target) is feed
         assert known.find_feed(replace(feed.cluster.target, allows_writes=True)) is None
@@ -97,21 +103,25 @@ def test_cluster_unlocked_in_a_console_is_locked_again_on_return_to_the_cluster_
         assert (feed.lock.is_locked, cluster.feed) == (True, feed)
 
 
-def test_allow_writes_option_is_revoked_when_another_cluster_is_opened(knowing: Knowing) -> None:
+def test_allow_writes_option_is_revoked_when_another_cluster_is_opened(
+    make_known_clusters: KnownClustersFactory,
+) -> None:
     with Foreign() as server:
         profiles = profile("prod", server.address, 'environment = "production"'), profile("b", server.address)
-        known = knowing(*profiles)
+        known = make_known_clusters(*profiles)
         typed = Feed(replace(profile_connection_config(known.config.profile("prod")), allows_writes=True))
         known.lend(typed, "", has_options=True).take_back()
         assert known.by_name["prod"].summary(time.time()).guard == "changes UNLOCKED"
         assert not feed_of(known, "b").cluster.target.allows_writes
         known.lend(feed_of(known, "b"), "").take_back()
-        assert feed_of(knowing(*profiles), "prod").lock.is_locked
+        assert feed_of(make_known_clusters(*profiles), "prod").lock.is_locked
 
 
-def test_profile_opened_at_another_address_gets_its_own_row_in_the_cluster_list(knowing: Knowing) -> None:
+def test_profile_opened_at_another_address_gets_its_own_row_in_the_cluster_list(
+    make_known_clusters: KnownClustersFactory,
+) -> None:
     with Foreign() as server, Foreign() as other:
-        known = knowing(profile("a", server.address))
+        known = make_known_clusters(profile("a", server.address))
         elsewhere = replace(
             profile_connection_config(known.config.profile("a")), bootstrap_servers=(other.address,)
         )
@@ -120,30 +130,36 @@ def test_profile_opened_at_another_address_gets_its_own_row_in_the_cluster_list(
 
 
 def test_health_history_keeps_growing_while_a_cluster_is_unreachable(
-    knowing: Knowing, monkeypatch: pytest.MonkeyPatch
+    make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
-    known = knowing(profile("a", closed_port()))
+    known = make_known_clusters(profile("a", closed_port()))
     first = becomes(known, "a", lambda glance: bool(glance.day.stretches)).day.stretches[0]
     becomes(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
 
 
-def test_read_only_overrides_allow_writes_in_a_profile(knowing: Knowing) -> None:
-    known = knowing(profile("a", closed_port(), "allow_writes = true"), is_read_only=True)
+def test_read_only_overrides_allow_writes_in_a_profile(make_known_clusters: KnownClustersFactory) -> None:
+    known = make_known_clusters(profile("a", closed_port(), "allow_writes = true"), is_read_only=True)
     assert feed_of(known, "a").cluster.target.is_read_only
 
 
-def test_only_changed_profiles_reconnect_after_a_config_reload(knowing: Knowing) -> None:
+def test_only_changed_profiles_reconnect_after_a_config_reload(
+    make_known_clusters: KnownClustersFactory,
+) -> None:
     plain, dead = 'client."security.protocol" = "PLAINTEXT"\nalerts = { env = "HOOK" }', closed_port()
-    known = knowing(profile("same", dead, plain), profile("other", dead), profile("gone", dead))
+    known = make_known_clusters(profile("same", dead, plain), profile("other", dead), profile("gone", dead))
     same, other = feed_of(known, "same"), feed_of(known, "other")
-    knowing("# a comment\n", profile("same", dead, plain), profile("other", dead, "read_only = true"))
+    make_known_clusters(
+        "# a comment\n", profile("same", dead, plain), profile("other", dead, "read_only = true")
+    )
     assert sorted(known.by_name) == ["other", "same"]
     assert (feed_of(known, "same") is same, feed_of(known, "other") is other) == (True, False)
 
 
-def test_cluster_list_loads_the_health_history_saved_by_the_watch_command(knowing: Knowing) -> None:
-    known = knowing(profile("a", closed_port(), TYPED_PASSWORD))
+def test_cluster_list_loads_the_health_history_saved_by_the_watch_command(
+    make_known_clusters: KnownClustersFactory,
+) -> None:
+    known = make_known_clusters(profile("a", closed_port(), TYPED_PASSWORD))
     memory = WatchStateStore("a")
     os.close(memory.claim())
     history = day.HealthHistory().with_observation(
@@ -154,12 +170,12 @@ def test_cluster_list_loads_the_health_history_saved_by_the_watch_command(knowin
 
 
 async def test_credentials_that_never_worked_are_retried_only_on_request(
-    knowing: Knowing, monkeypatch: pytest.MonkeyPatch
+    make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     brokers = Cluster("new", brokers=1)
     monkeypatch.setenv("PASSWORD", "old")
     async with running(*brokers.nodes):
-        known = knowing(
+        known = make_known_clusters(
             profile(
                 "a", brokers.nodes[0].address, TYPED_PASSWORD.replace("prompt = true", 'env = "PASSWORD"')
             )
@@ -178,8 +194,10 @@ async def test_credentials_that_never_worked_are_retried_only_on_request(
             cluster.refresh(with_login=tries == 1)
 
 
-def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(knowing: Knowing) -> None:
-    known = knowing(
+def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(
+    make_known_clusters: KnownClustersFactory,
+) -> None:
+    known = make_known_clusters(
         *(profile(name, closed_port(), f'kafka_connect = "http://{closed_port()}/{name}"') for name in "ab")
     )
     own, other = (login_gate_for(known.config.profile(name).connect[0]).tries for name in "ab")
@@ -192,9 +210,9 @@ def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(knowin
 
 
 def test_writable_cluster_at_an_overridden_address_is_unlisted_after_switching_clusters(
-    knowing: Knowing,
+    make_known_clusters: KnownClustersFactory,
 ) -> None:
-    known = knowing(profile("a", closed_port(), 'environment = "production"'))
+    known = make_known_clusters(profile("a", closed_port(), 'environment = "production"'))
     elsewhere = parse_addresses(closed_port(), "brokers")
     typed = replace(
         profile_connection_config(known.config.profile("a")), bootstrap_servers=elsewhere, allows_writes=True

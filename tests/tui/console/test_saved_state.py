@@ -32,15 +32,15 @@ def cluster(started_at, *, loses_broker=False):
     scripted.load(topic("orders"))
     if loses_broker:
         scripted.wait(10)
-        scripted.tell(scripted.brokers(1, 3))
-        scripted.tell(scripted.topics(without(topic("orders"), 2)))
+        scripted.apply(scripted.brokers(1, 3))
+        scripted.apply(scripted.topics(without(topic("orders"), 2)))
     return scripted
 
 
 def run_that_created(name, started_at, saved_at, *, created_at=None, has_ended=True):
     scripted = cluster(started_at)
     scripted.now = created_at or started_at + 1
-    scripted.tell(scripted.topics(topic(name)))
+    scripted.apply(scripted.topics(topic(name)))
     return Run(started_at, saved_at, has_ended, scripted.reducer.timeline.view.stories)
 
 
@@ -57,7 +57,7 @@ async def started(after_s=0, *, snapshot=None, loses_broker=False):
     """Start a console at `NOW + after_s`, and wait until it has loaded the earlier runs."""
     async with console(snapshot or small(), size=(120, 30), remembers=True) as running:
         running.feed.clocks.passed += after_s
-        running.feed.give(timeline=cluster(NOW + after_s, loses_broker=loses_broker).reducer.timeline.view)
+        running.feed.publish(timeline=cluster(NOW + after_s, loses_broker=loses_broker).reducer.timeline.view)
         await running.until(lambda: running.app.state._memory._loading is not None)
         running.app.state._memory._loading.result()
         await running.pass_time(60)
@@ -192,9 +192,9 @@ def test_event_seen_only_by_the_shorter_of_two_overlapping_sessions_is_kept():
 def test_a_brokers_return_is_listed_after_the_events_during_its_outage():
     scripted = cluster(NOW, loses_broker=True)
     scripted.wait(60)
-    scripted.tell(scripted.topics(topic("between")))
+    scripted.apply(scripted.topics(topic("between")))
     scripted.wait(60)
-    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.apply(scripted.brokers(1, 2, 3))
     run = decode_run(encode_run(Run(NOW, NOW + 200, True, scripted.reducer.timeline.view.stories)))
     restored = with_history(cluster(NOW + 200).reducer.timeline.view, join_runs([run], NOW + 200))
     kinds = [group.entry(0).kind for group in with_milestones(restored)]
@@ -220,7 +220,7 @@ def test_console_session_saves_only_its_newest_events():
     scripted = cluster(NOW)
     for number in range(MAX_GROUPS + 5):
         scripted.wait(60)
-        scripted.tell(scripted.topics(topic(f"t{number}")))
+        scripted.apply(scripted.topics(topic(f"t{number}")))
     run = decode_run(encode_run(Run(NOW, scripted.now, True, scripted.reducer.timeline.view.stories)))
     assert summary(run.groups) == [f"t{number}" for number in range(5, MAX_GROUPS + 5)]
 

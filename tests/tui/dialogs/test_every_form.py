@@ -142,7 +142,7 @@ async def test_every_form_shows_the_cluster_name_and_keeps_its_input_on_return_f
         form = app.screen
         assert isinstance(form, FormScreen)
         assert_names_the_cluster(ui)
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert "2/3 brokers" in ui.header
         assert_names_the_cluster(ui)
 

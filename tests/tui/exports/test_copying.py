@@ -51,7 +51,7 @@ def headers(chance: random.Random) -> Headers:
 
 def add(stub: StubRegistry, topic: str, number: int, made: Made) -> None:
     stub.add_subject(f"{topic}-value", made.schema, kind=made.kind)
-    stub.answers[f"/subjects/{topic}-value/versions/latest"] |= {"id": number, "guid": str(GUIDS[number])}
+    stub.responses[f"/subjects/{topic}-value/versions/latest"] |= {"id": number, "guid": str(GUIDS[number])}
     stub.add(number, made.schema, made.kind)
     stub.add(str(GUIDS[number]), made.schema, made.kind)
 

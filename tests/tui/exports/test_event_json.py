@@ -9,9 +9,9 @@ from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster,
 
 def dead_broker(scripted: ScriptedCluster) -> list[dict[str, object]]:
     scripted.load(topic("a", partition(0, 2)))
-    scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(scripted.topics(topic("a", partition(0, -1, isr=(1, 3), epoch=1))))
-    return [json.loads(entry_line(entry)) for entry in scripted.told]
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(topic("a", partition(0, -1, isr=(1, 3), epoch=1))))
+    return [json.loads(entry_line(entry)) for entry in scripted.entries]
 
 
 def test_event_json_has_both_timestamps_and_the_cause() -> None:

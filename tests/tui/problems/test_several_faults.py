@@ -68,7 +68,7 @@ def cluster(*brokers: int | Broker, mode: Mode = Mode.KRAFT) -> ScriptedCluster:
     scripted.load(*TOPICS)
     controller = Controller(101, 7, "quorum") if mode is Mode.KRAFT else Controller(3, None, "metadata")
     settings = SettingsChanged(scripted.stamp(), {each.name: TopicSettings(min_isr=1) for each in TOPICS})
-    scripted.tell(settings, ControllerChanged(scripted.stamp(), controller), scripted.brokers(*brokers))
+    scripted.apply(settings, ControllerChanged(scripted.stamp(), controller), scripted.brokers(*brokers))
     return scripted
 
 
@@ -76,13 +76,13 @@ def without_quorum(*brokers: int | Broker, voters: tuple[int, ...] = (101, 102, 
     scripted = cluster(*brokers)
     probes = tuple(ControllerProbe(voter, "host:9093", voter == voters[0], START) for voter in voters)
     lost = ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True)
-    scripted.tell(lost, ControllersAsked(scripted.stamp(), probes))
+    scripted.apply(lost, ControllersAsked(scripted.stamp(), probes))
     return scripted.reducer.snapshot
 
 
 def without_zookeeper(*brokers: int | Broker) -> ClusterSnapshot:
     scripted = cluster(*brokers, mode=Mode.ZOOKEEPER)
-    scripted.tell(SourceState(scripted.stamp(SourceName.ZOOKEEPER), *NO_ZOOKEEPER, "refused", blocks=True))
+    scripted.apply(SourceState(scripted.stamp(SourceName.ZOOKEEPER), *NO_ZOOKEEPER, "refused", blocks=True))
     return scripted.reducer.snapshot
 
 
@@ -232,7 +232,7 @@ def test_dead_broker_is_not_shown_as_back_when_zookeeper_renews_its_session() ->
     )
     for registered in ((1, 2, 3), (1, 2)):
         scripted.wait(10)
-        scripted.tell(scripted.brokers(*registered, source=SourceName.ZOOKEEPER))
+        scripted.apply(scripted.brokers(*registered, source=SourceName.ZOOKEEPER))
     assert scripted.reducer.snapshot.broker(3).since == START
     assert [line for line in scripted.lines() if line.startswith("broker")] == ["broker-left 3"]
 
@@ -245,7 +245,7 @@ def test_recovery_advice_starts_the_controllers_first_when_every_node_is_down(
     voters: tuple[int, ...], steps: str
 ) -> None:
     scripted = cluster(1, 2, 3)
-    scripted.tell(
+    scripted.apply(
         SourceState(scripted.stamp(), *NO_BROKER, "refused", blocks=True),
         ControllerChanged(scripted.stamp(), None, "no broker or controller is responding"),
         ControllersAsked(

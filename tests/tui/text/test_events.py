@@ -26,7 +26,7 @@ from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster,
 def dead_broker() -> ScriptedCluster:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"), topic("b"))
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(topic("a"), 2), without(topic("b"), 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(topic("a"), 2), without(topic("b"), 2)))
     scripted.wait(1)
     return scripted
 
@@ -35,12 +35,12 @@ def healed() -> EventGroup:
     scripted = dead_broker()
     scripted.wait(40)
     rows = (partition(0), partition(1, 1, epoch=1), partition(2, 3))
-    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(topic("a", *rows), topic("b", *rows)))
-    return scripted.stories[0]
+    scripted.apply(scripted.brokers(1, 2, 3), scripted.topics(topic("a", *rows), topic("b", *rows)))
+    return scripted.event_groups[0]
 
 
 def test_a_broker_outage_is_summarized_in_one_line() -> None:
-    (story,) = dead_broker().stories
+    (story,) = dead_broker().event_groups
     assert event_group_title(story) == "broker 2 left"
     assert describe_consequences(story) == "2 leaders moved, 6 ISR shrinks"
     assert describe_outcome(story, story.started_at + 41) == "ongoing for 41s"
@@ -57,14 +57,14 @@ def test_a_resolved_outage_summary_includes_its_duration() -> None:
 def test_outage_summary_counts_a_leader_that_moves_away_and_back_only_once() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
-    scripted.tell(scripted.topics(without(topic("a"), 2)))
+    scripted.apply(scripted.topics(without(topic("a"), 2)))
     scripted.wait(0.5)
-    scripted.tell(scripted.brokers(1, 3))
+    scripted.apply(scripted.brokers(1, 3))
     scripted.wait(40)
-    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.apply(scripted.brokers(1, 2, 3))
     scripted.wait(1)
-    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
-    (story,) = scripted.stories
+    scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
+    (story,) = scripted.event_groups
     assert story.counts[EventKind.LEADER_MOVED] == 2
     assert describe_consequences(story) == "1 leader moved, 3 ISR shrinks"
     assert story.started_at == story.head.at > min(part.at for part in story.parts)
@@ -75,9 +75,11 @@ def test_a_reassignment_title_counts_partitions_and_names_the_source_broker() ->
     scripted.load(replace(topic("a"), moving=()), brokers=(1, 2, 3, 4))
     for replicas, moving in (((4, 1, 2, 3), (0, 1)), ((4, 1, 3), ())):
         rows = [partition(at, 1, replicas=replicas, isr=replicas) for at in (0, 1)]
-        scripted.tell(scripted.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
+        scripted.apply(scripted.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
         scripted.wait(5)
-    assert "2 partitions reassigned from broker 2" in [event_group_title(story) for story in scripted.stories]
+    assert "2 partitions reassigned from broker 2" in [
+        event_group_title(story) for story in scripted.event_groups
+    ]
 
 
 def test_each_event_entry_states_its_subject_and_change() -> None:
@@ -98,9 +100,9 @@ def test_reassignment_event_with_unknown_target_replicas_lists_none() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     for moving in ({}, {"a": (0,)}, {}):
-        scripted.tell(MovingChanged(scripted.stamp(), moving))
+        scripted.apply(MovingChanged(scripted.stamp(), moving))
         scripted.wait(5)
-    (story,) = scripted.stories
+    (story,) = scripted.event_groups
     lines = [
         f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
     ]
@@ -110,10 +112,10 @@ def test_reassignment_event_with_unknown_target_replicas_lists_none() -> None:
 def test_event_summary_counts_topics_created_together_and_lists_the_first_names() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load()
-    scripted.tell(scripted.topics(*(topic(f"t{number}") for number in range(5))))
+    scripted.apply(scripted.topics(*(topic(f"t{number}") for number in range(5))))
     scripted.wait(1.5)
-    scripted.tell(scripted.topics(topic("u")))
-    many, one = scripted.stories
+    scripted.apply(scripted.topics(topic("u")))
+    many, one = scripted.event_groups
     assert summarize_event_group(many) == "5 topics created (t0, t1, t2, …)"
     assert summarize_event_group(one) == "u  topic created  3 partitions, RF 3"
 
@@ -133,8 +135,8 @@ def test_a_config_change_is_summarized_in_printable_text(
 ) -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
-    scripted.tell(ConfigsChanged(scripted.stamp(), kind, name, changes))
-    words = summarize_event_group(scripted.stories[0])
+    scripted.apply(ConfigsChanged(scripted.stamp(), kind, name, changes))
+    words = summarize_event_group(scripted.event_groups[0])
     assert words.isprintable()
     assert said is None or words == said
 
@@ -160,8 +162,8 @@ def test_an_outage_with_an_unobserved_start_has_no_duration() -> None:
     scripted.load(without(topic("a"), 2), brokers=(1, 3))
     scripted.wait(30)
     back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
-    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(back))
-    (story,) = scripted.stories
+    scripted.apply(scripted.brokers(1, 2, 3), scripted.topics(back))
+    (story,) = scripted.event_groups
     assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
         "broker 2 joined",
         "resolved",
@@ -172,10 +174,10 @@ def test_an_outage_with_an_unobserved_start_has_no_duration() -> None:
 def test_a_broker_that_returns_before_any_isr_change_has_no_recovery_duration() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
-    scripted.tell(scripted.brokers(1, 2))
+    scripted.apply(scripted.brokers(1, 2))
     scripted.wait(0.3)
-    scripted.tell(scripted.brokers(1, 2, 3))
-    (story,) = scripted.stories
+    scripted.apply(scripted.brokers(1, 2, 3))
+    (story,) = scripted.event_groups
     assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
         "broker 3 left",
         "",

@@ -193,7 +193,7 @@ def _publish_state(ui: Console) -> None:
     )
     connect = states.connectors()
     sink = groups.detail("connect-orders-to-s3", groups.part(0, 10, 500), groups.part(1, 20, 30))
-    ui.feed.give(
+    ui.feed.publish(
         snapshot,
         rates=rates(
             {"orders": (900.5,) * 4, "payments": (80.0,) * 4, "invoices": (0.0,) * 4, 1: (500.0,) * 4},

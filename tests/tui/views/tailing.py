@@ -31,13 +31,15 @@ def screen_of(ui: Console) -> TailView:
     return view
 
 
-async def give(ui: Console, tail: ScriptedTail, records: Sequence[Record] = (), **changes: Any) -> None:
-    tail.give(records, **changes)
+async def publish_tail(
+    ui: Console, tail: ScriptedTail, records: Sequence[Record] = (), **changes: Any
+) -> None:
+    tail.publish(records, **changes)
     await ui.settle()
     screen_of(ui)._pacing.draw_now()
     await ui.settle()
 
 
 async def open_record(ui: Console, tail: ScriptedTail, one: Record, **changes: Any) -> None:
-    await give(ui, tail, [one], **changes)
+    await publish_tail(ui, tail, [one], **changes)
     await ui.press("enter")

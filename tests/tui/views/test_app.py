@@ -30,7 +30,7 @@ async def test_connection_error_is_shown_while_the_console_retries() -> None:
         assert "▲ 127.0.0.1:1: connect: refused" in ui.text
         assert "Retrying automatically." in ui.text
         ui.feed.error = None
-        await ui.give(small())
+        await ui.publish(small())
         assert "● OK" in ui.header
         assert "Retrying automatically." not in ui.text
 
@@ -45,20 +45,20 @@ async def test_failed_authentication_shows_the_retry_time_and_the_retry_key() ->
         assert "Authentication is not retried automatically" in ui.text
         assert "Retrying automatically" not in ui.text
         await ui.press("r")
-        assert ui.feed.wishes == 1
+        assert ui.feed.retries == 1
 
 
 async def test_tunnel_error_is_shown_when_all_brokers_are_unreachable() -> None:
     """A broken SSH tunnel would otherwise look like dead brokers."""
     async with console(small()) as ui:
         ui.feed.error = "cannot open an SSH connection to bastion: Connection refused"
-        await ui.give(replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)))
+        await ui.publish(replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)))
         assert "✕ All 3 brokers unreachable" in ui.header
         for key in "123":
             await ui.press(key)
             assert "▲ cannot open an SSH connection to bastion: Connection refused" in ui.text
         ui.feed.error = None
-        await ui.give(small())
+        await ui.publish(small())
         assert "bastion" not in ui.text
 
 
@@ -66,12 +66,12 @@ async def test_refresh_switches_clusters_only_if_the_address_now_belongs_to_anot
     cluster = Mock(switch_to_replacement=AsyncMock())
     async with console(small(), cluster=cluster) as ui:
         ui.feed.error = "b1:9092 belongs to cluster B, not A"
-        await ui.give(
+        await ui.publish(
             replace(small(), faults=(ReadFailure(*OTHER_CLUSTER, ui.feed.error, NOW, blocks=True),))
         )
         assert "unless --expect-cluster-id is set." in ui.text
         await ui.press("r")
-        await ui.give(small())
+        await ui.publish(small())
         await ui.press("r")
         cluster.switch_to_replacement.assert_called_once()
 
@@ -140,7 +140,7 @@ async def test_header_shows_the_data_age_after_two_periods_and_then_marks_it_sta
         assert ui.header.endswith("3s old")
         await ui.pass_time(11)
         assert "▲ STALE 14s" in ui.header
-        ui.feed.hear()
+        ui.feed.mark_response()
         await ui.pass_time(0)
         assert ui.header.endswith("live")
         assert "● OK" in ui.header
@@ -149,12 +149,12 @@ async def test_header_shows_the_data_age_after_two_periods_and_then_marks_it_sta
 async def test_pause_freezes_the_snapshot_and_shows_its_age() -> None:
     async with console(small()) as ui:
         await ui.press("p")
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert "● OK" in ui.header
         assert "missing" not in ui.text
         await ui.pass_time(7)
         assert ui.header.endswith("PAUSED 7s")
-        ui.feed.hear()
+        ui.feed.mark_response()
         await ui.press("p")
         assert "orders is under min ISR" in ui.header
         assert "✕ 2 b missing" in " ".join(ui.text.split())
@@ -163,8 +163,8 @@ async def test_pause_freezes_the_snapshot_and_shows_its_age() -> None:
 async def test_console_shows_the_newest_of_many_queued_snapshots() -> None:
     async with console(small()) as ui:
         for _ in range(50):
-            ui.feed.give(small())
-        ui.feed.give(without_broker_2(small()))
+            ui.feed.publish(small())
+        ui.feed.publish(without_broker_2(small()))
         await ui.settle()
         assert "2/3 brokers" in ui.header
 
@@ -302,7 +302,7 @@ async def test_read_failure_is_shown_while_the_rows_stay_listed() -> None:
         await ui.press("3")
         assert ui.line_with("log dirs").startswith("▲ log dirs, broker 3: did not answer in 2 s (5s)")
         assert "payments" in ui.text
-        await ui.give(small())
+        await ui.publish(small())
         assert "log dirs" not in ui.text
 
 
@@ -315,11 +315,13 @@ async def test_custom_key_opens_its_screen_and_appears_in_the_tab_bar() -> None:
 
 async def test_console_passes_its_visible_topics_to_the_poller() -> None:
     async with console(small()) as ui:
-        assert ui.feed.looked_at == frozenset()
+        assert ui.feed.visible_topics == frozenset()
         await ui.press("3")
-        await ui.until(lambda: ui.feed.looked_at == {t.name for t in small().topics if not t.is_internal})
+        await ui.until(
+            lambda: ui.feed.visible_topics == {t.name for t in small().topics if not t.is_internal}
+        )
         await ui.press("G", "enter")
-        await ui.until(lambda: ui.feed.looked_at == {"payments"})
+        await ui.until(lambda: ui.feed.visible_topics == {"payments"})
 
 
 async def test_control_characters_from_the_cluster_are_escaped_on_every_screen() -> None:

@@ -46,7 +46,7 @@ def responses(monkeypatch: pytest.MonkeyPatch) -> list[GroupFacts | AdapterError
 
 async def open_causes(ui: Console) -> None:
     await ui.press("6")
-    ui.feed.give(groups=view())
+    ui.feed.publish(groups=view())
     await ui.press("slash")
     await ui.type("billing")
     await ui.press("enter")
@@ -85,7 +85,7 @@ async def test_overview_diagnoses_a_lagging_group_listed_below_a_worse_problem(
     late = detail("billing", lagging(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
     late = replace(late, manned_at=late.read_at)
     async with console(small(), cluster=CLUSTER) as ui:
-        ui.feed.give(without_broker_2(small()), groups=view(listed("billing"), details={"billing": late}))
+        ui.feed.publish(without_broker_2(small()), groups=view(listed("billing"), details={"billing": late}))
         await ui.until(lambda: "Broker 2 left" in ui.text and "falling behind" in ui.text)
         await ui.press("W")
         await ui.until(lambda: "Why is billing lagging?" in ui.text)
@@ -195,7 +195,7 @@ async def test_lag_diagnosis_reuses_a_stall_that_the_group_list_observed(
     stalled = detail("billing", lagging(1, seen_at, 50, status=LagStatus.STALLED))
     async with console(small(), cluster=CLUSTER) as ui:
         await ui.press("6")
-        ui.feed.give(groups=view(listed("billing"), details={"billing": stalled}))
+        ui.feed.publish(groups=view(listed("billing"), details={"billing": stalled}))
         await ui.until(lambda: "STUCK" in ui.text)
         await ui.press("W")
         await ui.until(lambda: said in ui.text)
@@ -223,7 +223,7 @@ async def test_lag_diagnosis_immediately_reports_an_already_detected_open_transa
     ]
     blocked = detail("billing", lagging(1, 50, 90, status=LagStatus.OPEN_TRANSACTION))
     async with console(small(), cluster=CLUSTER) as ui:
-        ui.feed.give(groups=view(listed("billing"), details={"billing": blocked}))
+        ui.feed.publish(groups=view(listed("billing"), details={"billing": blocked}))
         await ui.press("6")
         await ui.press("W")
         await ui.until(lambda: "holds back 40 offsets" in " ".join(ui.text.split()))

@@ -115,7 +115,7 @@ async def test_create_topic_form_explains_why_it_offers_fewer_replicas(
 
 async def test_new_topic_is_validated_created_and_opened(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
-        admin.on_change = lambda: ui.feed.give(_with("fresh"))
+        admin.on_change = lambda: ui.feed.publish(_with("fresh"))
         await opened(ui, "n")
         await ui.type("fresh")
         assert "ktui topic create fresh --partitions 1 --replication-factor 3 -b h:9092" in ui.text
@@ -140,7 +140,7 @@ async def test_new_topic_is_not_opened_after_the_user_has_navigated_away(
         await ui.until(lambda: "Created fresh" in ui.text)
         await ui.press("4")
         assert ui.lines[2].startswith("Partitions")
-        await ui.give(_with("fresh"))
+        await ui.publish(_with("fresh"))
         await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))
         assert ui.lines[2].startswith("Partitions")
 
@@ -182,7 +182,7 @@ async def test_timeout_before_the_request_reports_that_no_topic_was_created(
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
-        admin.look_error = NoResponseError("one:9092: no response within 10 s")
+        admin.describe_error = NoResponseError("one:9092: no response within 10 s")
         await ui.press("ctrl+s")
         await ui.until(lambda: "Nothing was created: one:9092: no response within 10 s" in ui.text)
         assert admin.sent == []

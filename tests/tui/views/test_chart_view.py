@@ -20,7 +20,7 @@ async def test_chart_shortcut_charts_the_selected_topic() -> None:
         assert ui.lines[2].split()[:3] == ["Chart", "[messages]", "bytes"]
         assert "Messages per second: payments" in ui.text
         assert "8.1k" in ui.text
-        assert ui.feed.looked_at == {"payments"}
+        assert ui.feed.visible_topics == {"payments"}
         await ui.press("q")
         assert ui.lines[2].startswith("Topics")
 

@@ -47,7 +47,7 @@ async def ui(stub: StubWorker, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) 
     async with console(small(), size=(100, 30), cluster=cluster) as shown:
         watching = asyncio.create_task(
             poller.ConnectorPollerGroup(
-                create_workers(target), lambda view: shown.feed.give(connectors=view)
+                create_workers(target), lambda view: shown.feed.publish(connectors=view)
             ).run()
         )
         yield shown
@@ -79,9 +79,9 @@ async def test_header_counts_failed_connectors(stub: StubWorker, ui: Console) ->
     await ui.until(lambda: "▲ connector bad has failed tasks" in ui.header)
     stub.put("good", state="FAILED")
     await ui.until(lambda: "✕ connector good has failed (+1 more)" in ui.header)
-    await ui.give(without_broker_2(small()))
+    await ui.publish(without_broker_2(small()))
     assert "✕ orders is under min ISR (+2 more)" in ui.header
-    await ui.give(small())
+    await ui.publish(small())
     stub.put("good", "RUNNING")
     stub.put("bad", "PAUSED", state="PAUSED")
     await ui.until(lambda: "● OK" in ui.header)
@@ -193,7 +193,7 @@ async def test_restart_key_works_for_a_connector_listed_below_a_worse_problem(
     stub: StubWorker, ui: Console
 ) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
-    await ui.give(without_broker_2(small()))
+    await ui.publish(without_broker_2(small()))
     await ui.until(lambda: "are rejected" in ui.text)
     await ui.until(lambda: "press A to restart" in ui.line_with("connector bad"))
     await ui.press("A")
@@ -250,7 +250,7 @@ async def test_sink_connectors_are_sorted_by_lag(stub: StubWorker, ui: Console) 
     stub.put("late", "RUNNING")
     lag = detail("connect-late", part(0, 10, 5_010, behind_s=7_200.0))
     groups = groups_of(listed("connect-late"), listed("connect-good"), details={"connect-late": lag})
-    ui.feed.give(groups=groups)
+    ui.feed.publish(groups=groups)
     await go(ui, "connectors", " late ")
     names = [next(name for name in ("bad", "late", "good") if f" {name} " in line) for line in ui.lines[4:7]]
     assert names == ["bad", "late", "good"]

@@ -18,7 +18,7 @@ async def test_details_panel_shrinks_when_the_table_grows(more: int) -> None:
         panel = ui.app.pages.view.query_one(".details")
         before = panel.size.height
         others = tuple(broker(number) for number in range(4, 4 + more))
-        await ui.give(replace(ill, revision=2, brokers=(*ill.brokers, *others)))
+        await ui.publish(replace(ill, revision=2, brokers=(*ill.brokers, *others)))
         await ui.settle()
         assert panel.size.height == before - more
         assert not panel.show_vertical_scrollbar

@@ -21,14 +21,14 @@ def cluster_at_noon() -> ScriptedCluster:
 
 async def show(running: Console, scripted: ScriptedCluster) -> None:
     """Publish the current timeline and wait for the screen to update."""
-    running.feed.give(timeline=scripted.reducer.timeline.view)
+    running.feed.publish(timeline=scripted.reducer.timeline.view)
     await running.settle()
 
 
 def fail_broker_2(scripted: ScriptedCluster) -> None:
     scripted.wait(10)
-    scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(without(A, 2)))
 
 
 async def test_empty_events_screen_explains_why_it_is_empty() -> None:
@@ -80,7 +80,7 @@ async def test_new_events_appear_on_top_and_the_cursor_keeps_its_row() -> None:
         await show(running, scripted)
         await running.press("7", "enter", "down")
         scripted.wait(5)
-        scripted.tell(scripted.topics(topic("new")))
+        scripted.apply(scripted.topics(topic("new")))
         await show(running, scripted)
         lines = running.lines
         first = next(index for index, text in enumerate(lines) if "topic created" in text)
@@ -103,7 +103,7 @@ async def test_events_command_argument_filters_the_list() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     scripted.wait(5)
-    scripted.tell(scripted.topics(topic("new")))
+    scripted.apply(scripted.topics(topic("new")))
     async with console(small()) as running:
         await show(running, scripted)
         await running.press("colon")
@@ -158,7 +158,7 @@ async def test_history_shortcut_opens_the_history_tab_of_a_topic() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     scripted.wait(5)
-    scripted.tell(scripted.topics(topic("new")))
+    scripted.apply(scripted.topics(topic("new")))
     async with console(small(), size=(120, 30)) as running:
         await show(running, scripted)
         await running.press("colon")
@@ -187,7 +187,7 @@ async def test_broker_history_lists_only_that_brokers_events() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     scripted.wait(5)
-    scripted.tell(scripted.topics(topic("new")))
+    scripted.apply(scripted.topics(topic("new")))
     async with console(small()) as running:
         await show(running, scripted)
         await running.press("2", "down", "h")

@@ -56,7 +56,7 @@ def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
 async def on_billing(stage: Stage, **settings: Any) -> AsyncIterator[Console]:
     async with console(small(), cluster=stage.cluster, **settings) as ui:
         await ui.press("6")
-        ui.feed.give(groups=view())
+        ui.feed.publish(groups=view())
         await ui.settle()
         await ui.press("j")
         yield ui
@@ -150,7 +150,7 @@ async def test_offset_reset_form_defaults_to_skipping_a_record_only_for_a_stuck_
     stage: Stage, status: LagStatus, target: str
 ) -> None:
     async with on_billing(stage) as ui:
-        ui.feed.give(groups=view(details={"billing": detail("billing", part(0, 5, 9, status=status))}))
+        ui.feed.publish(groups=view(details={"billing": detail("billing", part(0, 5, 9, status=status))}))
         await ui.press("enter")
         await opened(ui, "R")
         assert target in ui.line_with("To  ")
@@ -200,7 +200,7 @@ async def test_partial_offset_export_warns_about_omitted_offsets(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     async with on_billing(stage) as ui:
-        ui.feed.give(groups=view(details={"billing": replace(BILLING, is_partial=True)}))
+        ui.feed.publish(groups=view(details={"billing": replace(BILLING, is_partial=True)}))
         await ui.press("enter")
         await ui.until(lambda: "1,000" in ui.text)
         await ui.press("ctrl+e")

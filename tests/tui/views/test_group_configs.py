@@ -34,7 +34,7 @@ async def on_billing(cluster: InMemoryCluster, directory: Path) -> AsyncIterator
     operator = ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
     async with console(small(), cluster=SimpleNamespace(operator=operator, pool=SilentPool())) as ui:
         await ui.press("6")
-        ui.feed.give(groups=view())
+        ui.feed.publish(groups=view())
         await ui.settle()
         await ui.press("j")
         yield ui

@@ -25,7 +25,7 @@ from tests.tui.views.sample_group_history import HOUR_MS, NOW_MS, history
 async def open_history(ui: Console) -> None:
     ui.feed.cluster = type("Cluster", (), {"pool": None})()
     await ui.press("6")
-    ui.feed.give(groups=view())
+    ui.feed.publish(groups=view())
     await ui.settle()
     await ui.until(lambda: "billing" in ui.text)
     await ui.pilot.click(ui.app.pages.view.table, offset=(5, 2))
@@ -72,7 +72,7 @@ async def test_group_history_and_problems_screens_show_the_same_lag_duration(
         await ui.until(lambda: "Lagging since" in ui.text)
         assert "for 3h" in ui.text
         late = detail("billing", part(0, 0, 50, status=LagStatus.WARNING, behind_s=900.0))
-        ui.feed.give(groups=view(details={"billing": replace(late, behind_since=NOW - 7_200)}))
+        ui.feed.publish(groups=view(details={"billing": replace(late, behind_since=NOW - 7_200)}))
         await ui.until(lambda: "for 2h" in ui.text)
         await ui.press("5")
         assert any("billing is falling behind" in line and " 2h" in line for line in ui.lines)
@@ -158,7 +158,7 @@ async def test_denied_group_history_reports_the_permission_and_shows_observed_la
         assert ui.feed.wanted_groups.groups == {"billing"}
         step = round(NOW) // PAST_STEP_S
         seen = replace(BILLING, past=((step - 1, 70), (step, 80)))
-        ui.feed.give(groups=replace(view(), revision=9, details={"billing": seen}))
+        ui.feed.publish(groups=replace(view(), revision=9, details={"billing": seen}))
         await ui.until(lambda: "Total lag" in ui.text)
 
 

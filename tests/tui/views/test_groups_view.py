@@ -14,7 +14,7 @@ from tests.tui.harness import Console, console
 
 
 async def give(ui: Console, groups: GroupsSnapshot) -> None:
-    ui.feed.give(groups=groups)
+    ui.feed.publish(groups=groups)
     await ui.settle()
 
 

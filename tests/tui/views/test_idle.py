@@ -43,8 +43,8 @@ async def test_console_does_not_redraw_while_the_cluster_is_idle(
         await ui.pass_time(1)
         repaints.clear()
         for revision in range(2, 5):
-            ui.feed.hear()
-            await ui.give(replace(snapshot, revision=revision, taken_at=snapshot.taken_at + revision))
+            ui.feed.mark_response()
+            await ui.publish(replace(snapshot, revision=revision, taken_at=snapshot.taken_at + revision))
             await ui.pass_time(1)
         assert repaints == []
 
@@ -55,8 +55,8 @@ async def test_quorum_offset_changes_do_not_redraw_other_screens(repaints: list[
             await ui.press(key)
             repaints.clear()
             moved = replace(quorum(lag=3), high_watermark=9_999)
-            await ui.give(replace(small(), quorum=moved))
-            await ui.give(small())
+            await ui.publish(replace(small(), quorum=moved))
+            await ui.publish(small())
             assert repaints == [], key
 
 
@@ -64,7 +64,7 @@ async def test_quorum_offset_changes_are_shown_on_the_next_tick() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await ui.press("9")
-        await ui.give(replace(snapshot, quorum=replace(quorum(), high_watermark=9_999)))
+        await ui.publish(replace(snapshot, quorum=replace(quorum(), high_watermark=9_999)))
         assert "9,999" not in ui.text
         await ui.pass_time(1)
         assert "9,999" in ui.text
@@ -86,7 +86,7 @@ async def test_hidden_views_do_no_work(repaints: list[Widget]) -> None:
         hidden = ui.app.pages.view
         await ui.press("1")
         repaints.clear()
-        await ui.give(replace(small(), topics=zookeeper([]).topics))
+        await ui.publish(replace(small(), topics=zookeeper([]).topics))
         assert not any(widget in hidden.walk_children() for widget in repaints)
 
 

@@ -22,7 +22,7 @@ LATENCY = LatencySnapshot(
 )
 async def test_slow_broker_links_to_its_latency_diagnosis(keys: tuple[str, ...], shown: str) -> None:
     async with console(small()) as ui:
-        ui.feed.give(latency=LATENCY)
+        ui.feed.publish(latency=LATENCY)
         await ui.press(keys[0])
         await ui.until(lambda: shown in "".join(ui.lines))
         await ui.press(*keys[1:])
@@ -34,14 +34,14 @@ async def test_broker_response_times_push_no_column_off_a_narrow_screen() -> Non
     async with console(small(), first_screen="brokers") as ui:
         await ui.until(lambda: "DISK" in ui.lines[3])
         before = set(ui.lines[3].split())
-        ui.feed.give(latency=LATENCY)
+        ui.feed.publish(latency=LATENCY)
         await ui.until(lambda: "RESPONSE" in ui.lines[3])
         assert before < set(ui.lines[3].split())
 
 
 async def test_slow_broker_problem_disappears_when_the_broker_goes_down() -> None:
     async with console(small()) as ui:
-        ui.feed.give(latency=LATENCY)
+        ui.feed.publish(latency=LATENCY)
         assert shell_step(ui.feed.picture.problems.by_key["slow-broker:2"]) == "ktui broker why 2"
-        ui.feed.give(without_broker_2(small()))
+        ui.feed.publish(without_broker_2(small()))
         assert "slow-broker:2" not in ui.feed.picture.problems.by_key

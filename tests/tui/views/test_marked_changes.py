@@ -61,7 +61,7 @@ def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
 @pytest.fixture
 async def ui(stage: Stage) -> AsyncIterator[Console]:
     async with console(small(), cluster=stage.cluster, size=(100, 40), first_screen="groups") as running:
-        running.feed.give(groups=view(*(listed(name, "Empty") for name in GROUPS), details={}))
+        running.feed.publish(groups=view(*(listed(name, "Empty") for name in GROUPS), details={}))
         await running.until(lambda: "dead-2" in running.text)
         yield running
 

@@ -54,7 +54,7 @@ async def opened(
 async def poll_again(ui: Console, snapshot: ClusterSnapshot | None = None, later_s: float = 3.0) -> None:
     """Publish the snapshot, if any, and advance to the next check."""
     if snapshot is not None:
-        await ui.give(snapshot)
+        await ui.publish(snapshot)
     await ui.pass_time(later_s)
     await ui.settle()
 
@@ -175,9 +175,9 @@ async def test_rolling_restart_notices_a_broker_restart_while_another_screen_is_
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("3")
         away = without_broker_2(small())
-        await ui.give(away)
+        await ui.publish(away)
         await ui.pass_time(60)
-        await ui.give(with_broker_2_back(away, NOW + 50))
+        await ui.publish(with_broker_2_back(away, NOW + 50))
         await ui.press("2", "B")
         await ui.until(lambda: "Broker 2 came back" in ui.text)
 

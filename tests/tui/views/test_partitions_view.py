@@ -53,7 +53,7 @@ async def test_changed_partition_row_is_marked_briefly() -> None:
     async with console(before) as ui:
         await ui.press("4")
         moved = [partition(0, [1, 2, 3], leader=3, epoch=6), partition(1, [2, 3, 1]), partition(2, [3, 1, 2])]
-        await ui.give(replace(before, topics=before.topics.updated([topic("audit.log", moved)])))
+        await ui.publish(replace(before, topics=before.topics.updated([topic("audit.log", moved)])))
         assert [line[1:12] for line in ui.lines if line[1:2] == "~"] == ["~ audit.log"]
         await ui.pass_time(1)
         assert "~ audit.log" in ui.text
@@ -65,7 +65,7 @@ async def test_problems_filter_toggles_showing_only_unhealthy_partitions() -> No
     async with console(small()) as ui:
         await ui.press("4", "z")
         assert "No partitions have problems." in ui.text
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert ui.lines[2].startswith("Partitions  30 of 30  problems only")
         await ui.press("z")
         assert "problems only" not in ui.lines[2]
@@ -75,7 +75,7 @@ async def test_partitions_screen_shows_new_problems_immediately_in_any_sort_orde
     async with console(small()) as ui:
         await ui.press("4", "z", "s")
         await ui.until(lambda: "No partitions have problems." in ui.text)
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         await ui.until(lambda: "Partitions  30 of 30  problems only" in ui.lines[2])
 
 
@@ -117,7 +117,7 @@ async def test_screen_of_200_000_partitions_builds_only_the_visible_rows() -> No
         rows.PartitionRows.row = counted  # type: ignore[method-assign]
         try:
             changed = replace(snapshot.topics.topic_at(66_666), is_internal=True)
-            await ui.give(replace(snapshot, topics=snapshot.topics.updated([changed])))
+            await ui.publish(replace(snapshot, topics=snapshot.topics.updated([changed])))
         finally:
             rows.PartitionRows.row = original  # type: ignore[method-assign]
         assert 0 < len(made) < 100

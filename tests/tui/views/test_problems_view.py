@@ -25,7 +25,7 @@ async def test_healthy_cluster_shows_no_problems() -> None:
 async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_partition() -> None:
     async with console(small()) as ui:
         await ui.press("5")
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert ui.lines[2].startswith("1 problem")
         assert ui.line_with("broker 2 is missing").split()[:2] == ["✕", "13:59:19"]
         assert "start broker 2" in ui.line_with("orders under min ISR, … ")
@@ -46,11 +46,11 @@ async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_p
         assert ui.line_with("PROBLEM").split()[:3] == ["PROBLEM", "TOPIC", "PART"]
         worst = "under min ISR orders 0 1 2✕ 3! 1/3 41s 2 down, 3 lagging"
         assert " ".join(ui.line_with("orders  ").split()) == worst
-        ui.feed.hear()
+        ui.feed.mark_response()
         await ui.pass_time(1)
         assert " 42s " in ui.line_with("orders  ")
         await ui.press("tab")
-        await ui.give(small())
+        await ui.publish(small())
         assert "No problems found" in ui.text
         assert "missing" not in ui.text
 
@@ -69,7 +69,7 @@ async def test_problem_list_cursor_moves_from_an_informational_item_to_a_new_pro
     async with console(replace(before, brokers=(*before.brokers, unused))) as ui:
         await ui.press("5")
         assert ":unregister 4" in ui.text
-        await ui.give(replace(after, brokers=(*after.brokers, unused)))
+        await ui.publish(replace(after, brokers=(*after.brokers, unused)))
         await ui.press("enter")
         assert ui.app.page_stack.here == Location("broker", 2)
 
@@ -86,7 +86,7 @@ async def test_problem_list_cursor_does_not_move_from_a_resolved_problem_to_an_i
     async with console(replace(degraded, brokers=(*degraded.brokers[:3], brokers[-1]))) as ui:
         await ui.press("5", *["down"] * row)
         assert before in ui.line_with("▌")
-        await ui.give(leaderless)
+        await ui.publish(leaderless)
         assert after in ui.line_with("▌")
 
 
@@ -99,7 +99,7 @@ async def test_cursor_on_a_resolved_problem_moves_to_the_next_similar_problem_or
     async with console(kraft(topics, **leaderless)) as ui:
         await ui.press("5", *["down"] * (1 + "ab".index(resolved)))
         assert f"{resolved} is offline" in ui.line_with("▌")
-        await ui.give(kraft([one for one in topics if one.name != resolved], **leaderless))
+        await ui.publish(kraft([one for one in topics if one.name != resolved], **leaderless))
         assert selected in ui.line_with("▌")
 
 
@@ -107,7 +107,7 @@ async def test_enter_on_a_controller_or_broker_problem_opens_the_quorum_or_broke
     lost = replace(small(), controller=None, controller_reason="no quorum leader", has_no_controller=True)
     late = detail("billing", part(0, 0, 50, status=LagStatus.STALLED, behind_s=900.0))
     async with console(without_broker_2(lost)) as ui:
-        ui.feed.give(groups=view(listed("billing"), details={"billing": late}))
+        ui.feed.publish(groups=view(listed("billing"), details={"billing": late}))
         await ui.press("5")
         for title in ("broker 2 is missing", "no active controller"):
             assert next(line for line in ui.lines[2:] if title in line).lstrip("▌ ")[0] == "✕"
@@ -172,7 +172,7 @@ async def test_problem_is_snoozed_for_a_given_duration() -> None:
         assert "1 snoozed" in ui.header
         assert "snoozed 2h" in ui.text
         ui.feed.clocks.passed += 7_200
-        ui.feed.hear()
+        ui.feed.mark_response()
         await ui.pass_time(1)
         assert "✕ orders is under min ISR" in ui.header
 

@@ -54,10 +54,10 @@ async def test_live_console_opens_the_recording_of_its_cluster(
         state = running.app.state
         folder = cluster_directory(tmp_path / "recorded", state.settings.name)
         cluster = incident(folder, store=RecordingDirectory(folder, RecordingRetention()))
-        await running.give(replace(cluster.picture.snapshot, cluster_id="another"))
+        await running.publish(replace(cluster.picture.snapshot, cluster_id="another"))
         await command(running, "earlier")
         await shows(running, "made-up", "another", "anyway")
-        await running.give(cluster.picture.snapshot)
+        await running.publish(cluster.picture.snapshot)
         await command(running, "earlier never")
         await shows(running, "is not a valid time")
         await running.press("7")

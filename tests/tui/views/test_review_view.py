@@ -86,7 +86,9 @@ async def test_topic_with_several_marked_review_findings_is_selected_only_once()
 @pytest.mark.usefixtures("reviewer")
 async def test_deleted_topic_is_removed_from_the_review_list_and_its_total() -> None:
     async with opened() as ui:
-        await ui.give(replace(small(), topics=TopicMap.of(t for t in small().topics if t.name != "payments")))
+        await ui.publish(
+            replace(small(), topics=TopicMap.of(t for t in small().topics if t.name != "payments"))
+        )
         await ui.until(lambda: "4 topics reviewed, 2 findings, up to 2.0 GiB to free" in ui.text)
 
 

@@ -76,12 +76,12 @@ async def test_only_visible_schema_subjects_are_requested() -> None:
             await ui.until(lambda: "topic-0000-value" in ui.text and "…" not in ui.text)
             assert "Schemas  5,000 of 5,000" in ui.text
             rows = sum("-value  " in line and "BACKWARD" in line for line in ui.lines)
-            requested = {path.split("/")[2] for path in stub.asked if path.startswith("/subjects/")}
+            requested = {path.split("/")[2] for path in stub.received if path.startswith("/subjects/")}
             assert 10 < rows < 25
             assert requested == set(names[:rows])
             await ui.press("end")
             await ui.until(lambda: "─ topic-4999-value  version 1" in ui.text and "…" not in ui.text)
-            requested = {path.split("/")[2] for path in stub.asked if path.startswith("/subjects/")}
+            requested = {path.split("/")[2] for path in stub.received if path.startswith("/subjects/")}
             assert len(requested) <= 2 * rows
 
 
@@ -103,7 +103,7 @@ async def test_hanging_schema_registry_does_not_block_the_console(monkeypatch: p
             stub.pause.set()
             await ui.pass_time(RETRY_INTERVAL_S)
             await ui.until(lambda: "Schemas  1 of 1" in ui.text and "BACKWARD" in ui.text)
-            stub.answers["/subjects"] = 500
+            stub.responses["/subjects"] = 500
             await ui.press("r")
             await ui.pass_time(1)
             await ui.until(lambda: "the registry returned HTTP 500" in ui.text)

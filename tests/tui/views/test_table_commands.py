@@ -55,7 +55,7 @@ async def test_table_export_writes_exact_values_and_null_for_unknown_values() ->
 
 async def test_export_shortcut_saves_a_screenshot_and_a_csv_file_without_formulas() -> None:
     async with console(small(), first_screen="groups") as ui:
-        ui.feed.give(groups=view(listed("=cmd()"), listed(" padded")))
+        ui.feed.publish(groups=view(listed("=cmd()"), listed(" padded")))
         await ui.until(lambda: "=cmd()" in ui.text)
         await ui.press("ctrl+e")
         names = [line.partition(",")[0] for line in (await exported(ui, "csv")).splitlines()]
@@ -147,7 +147,7 @@ async def test_a_key_that_two_commands_share_runs_the_one_that_applies() -> None
         await ui.press("Z")
         assert "problems only" in ui.lines[2]
         await ui.press("5")
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         await ui.press("Z")
         await ui.until(lambda: any("Snoozed" in note.message for note in ui.app._notifications))
 

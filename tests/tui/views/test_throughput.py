@@ -41,7 +41,7 @@ async def test_new_rates_are_displayed_without_waiting_for_the_next_clock_tick(
     monkeypatch.setattr(watchman, "PERIOD_S", 3_600.0)
     async with console(small(), ticks=True) as ui:
         await ui.press("3")
-        ui.feed.give(rates=busy())
+        ui.feed.publish(rates=busy())
         await ui.until(lambda: ui.line_with("payments").split()[4] == "8.1k")
 
 
@@ -187,7 +187,7 @@ async def test_new_rates_cause_no_work_while_the_screen_is_paused(repaints: list
         ui.app.pages.view.tick = lambda: calls.append("tick")  # type: ignore[method-assign]
         repaints.clear()
         ui.app.state.toggle_pause()
-        ui.feed.give(rates=busy(2))
+        ui.feed.publish(rates=busy(2))
         await ui.settle()
         assert (calls, repaints) == ([], [])
 
@@ -207,7 +207,7 @@ async def test_periodic_refresh_skips_a_view_that_was_just_redrawn_for_new_rates
         await ui.pass_time(1.0)
         made: list[str] = []
         ui.app.pages.view.tick = lambda: made.append("view")  # type: ignore[method-assign]
-        ui.feed.give(rates=busy())
+        ui.feed.publish(rates=busy())
         await ui.settle()
         assert made == ["view"]
         await ui.pass_time(0.5)

@@ -104,7 +104,7 @@ async def test_topic_page_reports_an_unknown_or_deleted_topic() -> None:
         assert "Topic nothing does not exist in this cluster." in ui.text
         assert "^d" not in ui.keys
     async with console(small(), first_topic="orders") as ui:
-        await ui.give(replace(small(), topics=small().topics.updated((), ["orders"])))
+        await ui.publish(replace(small(), topics=small().topics.updated((), ["orders"])))
         assert "Topic orders does not exist in this cluster." in ui.text
 
 
@@ -119,13 +119,13 @@ async def test_topic_page_does_not_show_offsets_of_an_older_topic_of_the_same_na
         await ui.until(lambda: "1,234" in ui.text)
         ui.feed.cluster = None
         anew = topic("orders", 6, id=bytes(range(16, 32)))
-        await ui.give(replace(small(), revision=2, topics=small().topics.updated([anew])))
+        await ui.publish(replace(small(), revision=2, topics=small().topics.updated([anew])))
         assert "1,234" not in ui.text
 
 
 async def test_topic_page_marks_changed_partitions_and_updates_the_health() -> None:
     async with console(small(), first_topic="orders") as ui:
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert "6 under min ISR" in ui.text
         assert sum(line[1:2] == "~" for line in ui.lines) == 6
 

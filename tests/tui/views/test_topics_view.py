@@ -54,7 +54,7 @@ async def test_topics_that_reject_writes_are_listed_first_followed_by_the_busies
         await ui.move(moving)
         assert names(ui) == ["payments", "invoices", "orders", "audit.log"]
         assert ui.lines[2].endswith("busiest first")
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         await ui.pass_time(11)
         assert names(ui) == ["orders", "payments", "invoices", "audit.log"]
 
@@ -134,13 +134,13 @@ async def test_topic_list_delays_reordering_but_shows_new_topics_immediately() -
     async with console(before) as ui:
         await ui.press("3", "s")
         grown = replace(before, sizes=DiskSizes(2, {**before.sizes.by_topic, "audit.log": 900 * GIB}))
-        await ui.give(grown)
+        await ui.publish(grown)
         assert names(ui)[0] == "payments"
         await ui.pass_time(11)
         assert names(ui)[0] == "audit.log"
         assert "900Gi" in ui.line_with("audit.log")
         more = replace(before, topics=before.topics.updated([topic("zzz", 1)]))
-        await ui.give(more)
+        await ui.publish(more)
         assert "zzz" in names(ui)
 
 
@@ -149,7 +149,7 @@ async def test_problems_filter_shows_only_unhealthy_topics() -> None:
         await ui.press("3", "i", "z")
         assert "No topics have problems." in ui.text
         assert "problems only" in ui.lines[2]
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert len(names(ui)) == 5
 
 
@@ -157,7 +157,7 @@ async def test_topic_list_cursor_stays_on_its_topic() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("3", "j", "j")
-        await ui.give(replace(before, topics=before.topics.updated([topic("aaa", 1), topic("bbb", 1)])))
+        await ui.publish(replace(before, topics=before.topics.updated([topic("aaa", 1), topic("bbb", 1)])))
         await ui.press("enter")
         assert ui.lines[2].startswith("orders")
 
@@ -168,9 +168,9 @@ async def test_deleted_topic_loses_its_mark_even_if_it_is_recreated() -> None:
         await ui.press("3", "space")
         assert "1 marked" in ui.lines[2]
         left = [one for one in topics if one.name != "audit.log"]
-        await ui.give(replace(small(), revision=2, topics=TopicMap.of(left)))
+        await ui.publish(replace(small(), revision=2, topics=TopicMap.of(left)))
         assert "marked" not in ui.lines[2]
-        await ui.give(replace(small(), revision=3))
+        await ui.publish(replace(small(), revision=3))
         assert "marked" not in ui.lines[2]
 
 

@@ -35,7 +35,7 @@ async def scanned(folder: Path, **settings: Any) -> AsyncIterator[tuple[Console,
 
     def publish(scan: TransactionsSnapshot) -> None:
         transactions = tuple(replace(transaction, groups=("billing",)) for transaction in scan.transactions)
-        ui.feed.give(transactions=replace(scan, transactions=transactions))
+        ui.feed.publish(transactions=replace(scan, transactions=transactions))
 
     poller = TransactionPoller(_FakePool(fake.admin), lambda: SNAPSHOT, publish, timeout_s=1)
     cluster = SimpleNamespace(operator=executor, pool=SilentPool(), transactions=poller)
@@ -111,5 +111,5 @@ async def test_a_transaction_on_two_partitions_counts_once(tmp_path: Path) -> No
         await ui.until(lambda: "1 live" in ui.text)
         scan = ui.app.state.picture.transactions
         live = scan.transactions[-1]
-        ui.feed.give(transactions=replace(scan, transactions=(live, replace(live, partition=0))))
+        ui.feed.publish(transactions=replace(scan, transactions=(live, replace(live, partition=0))))
         await ui.until(lambda: "1 live  on 2 partitions" in ui.text)

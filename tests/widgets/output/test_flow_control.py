@@ -35,7 +35,7 @@ def test_stalled_terminal_skips_to_the_latest_screen_when_it_resumes(tmp_path: P
             assert time.monotonic() < until, "its loop is held up"
             time.sleep(0.02)
         before = terminal.bytes_received
-        terminal.go_on()
+        terminal.resume()
         terminal.wait_for(f"{LAST} {LAST}", 30)
         assert terminal.bytes_received - before < 8 * FRAME_BYTES
 

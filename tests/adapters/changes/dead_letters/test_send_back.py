@@ -446,6 +446,6 @@ def test_planning_a_dlq_send_back_does_not_fence_another_dlq_send_back(stage: St
 
 
 def test_dlq_send_back_uses_plain_writes_on_a_server_without_transactions(stage: Stage) -> None:
-    del stage.fake_cluster.admin.link.answers[ApiKey.END_TXN]
+    del stage.fake_cluster.admin.link.responses[ApiKey.END_TXN]
     stage.send()
     assert stage.seen == ALL

@@ -120,7 +120,7 @@ async def test_config_undo_command_is_unknown_if_the_current_configs_are_unreada
 ) -> None:
     with_orders(admin)
     InMemoryCluster(admin)
-    del admin.link.answers[ApiKey.DESCRIBE_CONFIGS]
+    del admin.link.responses[ApiKey.DESCRIBE_CONFIGS]
     plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}))
     assert plan.undo == "unknown, because the current configs cannot be read."
 

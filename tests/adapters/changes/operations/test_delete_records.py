@@ -37,7 +37,7 @@ async def test_delete_records_plan_reports_affected_groups_as_unknown_if_they_ca
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)
-    del admin.link.answers[ApiKey.LIST_GROUPS]
+    del admin.link.responses[ApiKey.LIST_GROUPS]
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "Cannot determine which groups" in plan.warnings[-1]
 
@@ -47,14 +47,14 @@ async def test_delete_records_plan_reports_a_coordinator_that_moves_during_the_g
 ):
     groups = with_groups(admin)
     admin.brokers = {1: "one:9092"}
-    fetch = admin.link.answers[ApiKey.OFFSET_FETCH]
+    fetch = admin.link.responses[ApiKey.OFFSET_FETCH]
 
     def respond_and_move(request):
         response = fetch(request)
         groups.fetch_errors["billing"] = ErrorCode.NOT_COORDINATOR
         return response
 
-    admin.link.answers[ApiKey.OFFSET_FETCH] = respond_and_move
+    admin.link.responses[ApiKey.OFFSET_FETCH] = respond_and_move
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "groups could not be checked" in " ".join(plan.warnings)
 

@@ -384,7 +384,7 @@ async def test_delete_topic_plan_shows_unknown_size_instead_of_zero_for_a_topic_
 
 
 async def test_topic_consumers_are_unknown_if_groups_cannot_be_listed(stage: Stage) -> None:
-    del stage.admin.link.answers[ApiKey.LIST_GROUPS]
+    del stage.admin.link.responses[ApiKey.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].startswith("Cannot determine which groups are consuming this topic")
 

@@ -115,7 +115,7 @@ async def test_delete_records_is_unknown_for_a_partition_whose_response_was_lost
 ) -> None:
     with_orders(admin)
     InMemoryCluster(admin)
-    answers, admin.takes_effect = admin.link.answers[ApiKey.DELETE_RECORDS], False
+    answers, admin.takes_effect = admin.link.responses[ApiKey.DELETE_RECORDS], False
     requested: list[int] = []
 
     def respond(request: object) -> object:

@@ -239,7 +239,7 @@ async def test_undo_command_restores_the_maximum_quota_value(
 async def test_quota_change_on_an_old_broker_names_the_required_version(
     operator: ChangeExecutor, admin: FakeAdmin
 ) -> None:
-    del admin.link.answers[ApiKey.DESCRIBE_CLIENT_QUOTAS]
+    del admin.link.responses[ApiKey.DESCRIBE_CLIENT_QUOTAS]
     with pytest.raises(NotSupportedError, match=r"requires Kafka 2\.6 or later"):
         await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
 

@@ -64,8 +64,8 @@ async def test_two_simultaneous_reassignments_leave_no_throttle(
     tasks = [asyncio.create_task(run(operator, change)) for change in moves]
     while len(cluster.moving) < 2:  # noqa: ASYNC110 - a value of the double
         await asyncio.sleep(0.001)
-    poll_count = cluster.looks
-    while cluster.looks < poll_count + 4:  # noqa: ASYNC110 - both have seen the other
+    poll_count = cluster.reassignment_polls
+    while cluster.reassignment_polls < poll_count + 4:  # noqa: ASYNC110 - both have seen the other
         await asyncio.sleep(0.001)
     for key, task in zip((OTHERS, ORDERS), reversed(tasks), strict=True):
         cluster.arrive(*key)
@@ -104,7 +104,7 @@ async def test_finished_reassignment_keeps_the_throttle_of_a_running_reassignmen
 async def test_reassignment_wait_survives_a_brief_controller_outage(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    answers = admin.link.answers[ApiKey.LIST_PARTITION_REASSIGNMENTS]
+    answers = admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
     request_seen = asyncio.Event()
 
     def silent(_request: Any) -> Any:

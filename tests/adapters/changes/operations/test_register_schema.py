@@ -28,7 +28,7 @@ REGISTER = "/subjects/orders-value/versions"
 def stub() -> Iterator[StubRegistry]:
     with StubRegistry() as running:
         running.add_subject("orders-value", OLD)
-        running.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": True}
+        running.responses["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": True}
         yield running
 
 
@@ -45,7 +45,7 @@ def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
 async def test_schema_is_registered_as_the_next_version(stub: StubRegistry, operator: ChangeExecutor) -> None:
     plan = await operator.plan(change(stub))
     assert plan.facts == ("orders-value   follows version 1 (BACKWARD)",)
-    stub.answers[LOOK_UP] = {"version": 2}
+    stub.responses[LOOK_UP] = {"version": 2}
     outcome = await operator.apply(plan)
     assert outcome == ChangeOutcome(OutcomeState.DONE, "Registered order.avsc as version 2 of orders-value.")
     with pytest.raises(RequestError, match="it is already version 2 of orders-value"):
@@ -61,7 +61,7 @@ async def test_schema_registration_plan_shows_that_the_subject_is_new(
 async def test_incompatible_schema_is_refused_during_planning(
     stub: StubRegistry, operator: ChangeExecutor
 ) -> None:
-    stub.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": False}
+    stub.responses["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": False}
     with pytest.raises(
         RequestError, match="it violates BACKWARD compatibility: shop is new and has no default"
     ):
@@ -72,7 +72,7 @@ async def test_registry_rejection_is_reported_with_its_http_status(
     stub: StubRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(change(stub))
-    stub.answers[REGISTER] = 409
+    stub.responses[REGISTER] = 409
     with pytest.raises(RequestError, match=r"order\.avsc was not registered: the registry returned HTTP 409"):
         await operator.apply(plan)
 

@@ -44,7 +44,7 @@ NOT_HANGING: dict[str, Setup] = {
     "start at: 20": lambda fake: fake.open.update({("orders", 0, HANGING_PRODUCER): 20}),
     "has none": lambda fake: fake.open.clear(),
     "has no leader": lambda fake: fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(0,)),
-    "Kafka 2.8": lambda fake: fake.admin.link.answers.pop(ApiKey.DESCRIBE_PRODUCERS),
+    "Kafka 2.8": lambda fake: fake.admin.link.responses.pop(ApiKey.DESCRIBE_PRODUCERS),
 }
 
 
@@ -209,7 +209,7 @@ RESTARTED = CoordinatorState(8, "Ongoing", (("payments", 0),), epoch=4, started_
 
 def fail_first_fence(fake: InMemoryTransactions, code: ErrorCode, *states: CoordinatorState) -> None:
     """Fail the first InitProducerId with `code`, and then report the next of `states` for each description."""
-    answers, pending = fake.admin.link.answers, list(states)
+    answers, pending = fake.admin.link.responses, list(states)
     init, describe = answers[ApiKey.INIT_PRODUCER_ID], answers[ApiKey.DESCRIBE_TRANSACTIONS]
 
     def describe_next(request: object) -> Mapping[str, object]:

@@ -28,7 +28,7 @@ from ktui.adapters.records.decoding.registry_client import (
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import InMemoryGroups
-from tests.adapters.changes.responding_link import QUESTIONS
+from tests.adapters.changes.responding_link import READ_APIS
 
 SLOW_S: Final = 4.0
 """Longer than a plan waits for optional information."""
@@ -114,7 +114,7 @@ class Faults:
     def actual_state(self) -> str:
         """Return all mutable state as text."""
         owners = {
-            id(owner): owner for answer in self.admin.link.answers.values() if (owner := _owner(answer))
+            id(owner): owner for answer in self.admin.link.responses.values() if (owner := _owner(answer))
         }
         fake_states = [
             {name: _filled(getattr(owner, name, None)) for name in _STATE} for owner in owners.values()
@@ -179,14 +179,14 @@ class Faults:
             async def refuse(
                 code: int, perform: Callable[..., Awaitable[bytes]], *args: Any, **named: Any
             ) -> bytes:
-                owner: Any = _owner(self.admin.link.answers[api])
+                owner: Any = _owner(self.admin.link.responses[api])
                 owner.errors[api] = [code] if isinstance(owner, InMemoryGroups) else (code, None)
                 try:
                     return await perform(*args, **named)
                 finally:
                     owner.errors.pop(api, None)
 
-            around = self._around(own, is_change=api not in QUESTIONS, refuse=refuse)
+            around = self._around(own, is_change=api not in READ_APIS, refuse=refuse)
             answer: bytes = await around(api_key, version, body, is_flexible=is_flexible)
             return answer
 

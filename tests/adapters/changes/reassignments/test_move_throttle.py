@@ -76,7 +76,7 @@ async def test_previous_throttle_rate_is_restored(cluster: InMemoryCluster) -> N
 async def test_previous_throttle_with_an_unknown_rate_is_reported_as_removed(
     cluster: InMemoryCluster,
 ) -> None:
-    cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
+    cluster.brokers, cluster.sensitive_configs = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     (note,) = (await throttle.remove()).notes
@@ -139,7 +139,7 @@ async def test_throttle_that_cannot_be_removed_is_reported(
 ) -> None:
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
-    alter = admin.link.answers[ApiKey.INCREMENTAL_ALTER_CONFIGS]
+    alter = admin.link.responses[ApiKey.INCREMENTAL_ALTER_CONFIGS]
 
     def refuses_broker_2(request: Any) -> Any:
         is_2 = request.resources[0].resource_name == "2"

@@ -19,7 +19,7 @@ from tests.adapters.client.connections.sasl_stubs import (
     offers,
     verdict,
 )
-from tests.adapters.client.connections.stub import Asked, Stub, running
+from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 
 MINUTE, HOUR, DAY = 60, 3_600, 86_400
 
@@ -38,13 +38,13 @@ class Cluster:
         self.pool: BrokerPool
 
     def _node(self, number: int) -> Stub:
-        def judge(request: Asked) -> bytes:
+        def judge(request: ReceivedRequest) -> bytes:
             if request.tail.endswith(f"\0{self.password}".encode()) and number not in self.unaware:
                 return verdict()
             self.refused.append(number)
             return verdict(58, "no such user or password")
 
-        return Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: judge})
+        return Stub(responses={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: judge})
 
     @asynccontextmanager
     async def reached_by(self, security: Security) -> AsyncIterator[None]:

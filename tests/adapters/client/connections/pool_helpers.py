@@ -28,7 +28,7 @@ async def pool_of(*stubs: Stub, idle_s: float = 60) -> AsyncIterator[BrokerPool]
 
 
 def responding_stub(text: bytes = b"yes") -> Stub:
-    return Stub(answers={METADATA: text, CREATE_TOPICS: text})
+    return Stub(responses={METADATA: text, CREATE_TOPICS: text})
 
 
 async def ask(link: Link, api_key: int = METADATA) -> bytes:
@@ -38,5 +38,5 @@ async def ask(link: Link, api_key: int = METADATA) -> bytes:
 async def wait_for_request(stub: Stub, api_key: int) -> None:
     """Wait until the stub has received this request."""
     async with asyncio.timeout(PATIENCE_S):
-        while not any(request.api_key == api_key for request in stub.asked):  # noqa: ASYNC110 - it has no events
+        while not any(request.api_key == api_key for request in stub.received):  # noqa: ASYNC110 - it has no events
             await asyncio.sleep(0.001)

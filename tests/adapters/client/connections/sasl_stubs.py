@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from tests.adapters.client.connections.stub import Answer, Stub
+from tests.adapters.client.connections.stub import Responder, Stub
 
 HANDSHAKE, AUTHENTICATE = 17, 36
 PLAIN = """
@@ -37,19 +37,21 @@ def verdict(error: int = 0, message: str | None = None, data: bytes = b"", lifet
     )
 
 
-def stub(authenticate: Answer | bytes, handshake: bytes | None = None) -> Stub:
-    return Stub(answers={HANDSHAKE: handshake or offers("PLAIN", "OAUTHBEARER"), AUTHENTICATE: authenticate})
+def stub(authenticate: Responder | bytes, handshake: bytes | None = None) -> Stub:
+    return Stub(
+        responses={HANDSHAKE: handshake or offers("PLAIN", "OAUTHBEARER"), AUTHENTICATE: authenticate}
+    )
 
 
 class TokenEndpoint(BaseHTTPRequestHandler):
     answer: tuple[int, bytes] = (200, b'{"access_token": "t1", "expires_in": 3600}')
-    asked: list[tuple[str | None, bytes]]
+    received: list[tuple[str | None, bytes]]
     url: str
     moved_to = ""
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"] or 0))
-        self.asked.append((self.headers["Authorization"], body))
+        self.received.append((self.headers["Authorization"], body))
         status, answer = self.answer
         self.send_response(status)
         if self.moved_to:
@@ -68,7 +70,7 @@ def another_endpoint(tls: ssl.SSLContext | None = None) -> Iterator[type[TokenEn
     class Endpoint(TokenEndpoint):
         pass
 
-    Endpoint.asked = []
+    Endpoint.received = []
     server = ThreadingHTTPServer(("127.0.0.1", 0), Endpoint)
     if tls is not None:
         server.socket = tls.wrap_socket(server.socket, server_side=True)

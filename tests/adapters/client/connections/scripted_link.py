@@ -35,7 +35,7 @@ class ScriptedLink:
 
     def __init__(self, ranges: Mapping[int, VersionRange], answers: Sequence[bytes]) -> None:
         self.ranges = ranges
-        self.answers = list(answers)
+        self.responses = list(answers)
         self.sent: list[Sent] = []
 
     async def versions(self) -> Mapping[int, VersionRange]:
@@ -43,7 +43,7 @@ class ScriptedLink:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         self.sent.append(Sent(api_key, version, body, is_flexible))
-        return self.answers.pop(0)
+        return self.responses.pop(0)
 
 
 def scripted(api_key: int, version: int, *answers: Mapping[str, Any]) -> ScriptedLink:

@@ -32,4 +32,4 @@ async def behind(link: SlowLink, *stubs: Stub, security: Security = PLAINTEXT) -
 
 def with_sasl(lifetime_ms: int = 0) -> Stub:
     accepted = verdict(lifetime_ms=lifetime_ms)
-    return Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: accepted, METADATA: b"yes"})
+    return Stub(responses={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: accepted, METADATA: b"yes"})

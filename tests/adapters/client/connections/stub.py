@@ -26,7 +26,7 @@ VERSIONS = {
 
 
 @dataclass(frozen=True)
-class Asked:
+class ReceivedRequest:
     """A received request. `tail` is everything after the correlation ID: the client ID, tags and body."""
 
     api_key: int
@@ -35,18 +35,18 @@ class Asked:
     connection: int
 
 
-Answer = Callable[[Asked], bytes | None]
+Responder = Callable[[ReceivedRequest], bytes | None]
 """The response after the correlation ID, or None to send no response."""
 
 
 @dataclass
 class Stub:
-    """A listening node. `answers` may be changed while it runs."""
+    """A listening node. `responses` may be changed while it runs."""
 
-    answers: dict[int, Answer | bytes] = field(default_factory=dict)
+    responses: dict[int, Responder | bytes] = field(default_factory=dict)
     versions: Mapping[int, tuple[int, int]] = field(default_factory=lambda: dict(VERSIONS))
     tls: ssl.SSLContext | None = None
-    asked: list[Asked] = field(default_factory=list)
+    received: list[ReceivedRequest] = field(default_factory=list)
     address: Address = field(default=Address("127.0.0.1", 1))
     connections: int = 0
     bytes_moved: int = 0
@@ -93,7 +93,7 @@ class Stub:
 
     def keys(self) -> list[int]:
         """Return the API keys of the received requests, except ApiVersions."""
-        return [request.api_key for request in self.asked if request.api_key != API_VERSIONS]
+        return [request.api_key for request in self.received if request.api_key != API_VERSIONS]
 
     def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.connections += 1
@@ -110,8 +110,8 @@ class Stub:
                 (size,) = struct.unpack(">i", await reader.readexactly(4))
                 frame = await reader.readexactly(size)
                 api_key, version, correlation_id = struct.unpack_from(">hhi", frame)
-                request = Asked(api_key, version, frame[8:], connection)
-                self.asked.append(request)
+                request = ReceivedRequest(api_key, version, frame[8:], connection)
+                self.received.append(request)
                 if api_key == self.closes_at:
                     return
                 answer = self._answer(request)
@@ -128,10 +128,10 @@ class Stub:
             self._writers.discard(writer)
             writer.transport.abort()
 
-    def _answer(self, asked: Asked) -> bytes | None:
+    def _answer(self, asked: ReceivedRequest) -> bytes | None:
         if self.is_hung:
             return None
-        answer = self.answers.get(asked.api_key)
+        answer = self.responses.get(asked.api_key)
         if answer is None and asked.api_key == API_VERSIONS:
             return versions_body({API_VERSIONS: (0, 4), **self.versions})
         return answer(asked) if callable(answer) else answer

@@ -25,7 +25,7 @@ from tests.adapters.client.connections.sasl_stubs import (
     PLAIN,
     offers,
 )
-from tests.adapters.client.connections.stub import Asked, Stub, running
+from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 
 
 async def test_wrong_password_is_tried_only_three_times() -> None:
@@ -124,8 +124,8 @@ async def test_temporarily_invalid_properties_file_is_reloaded_later(tmp_path: P
 
 async def test_unanswered_authentication_counts_as_a_possible_rejection() -> None:
     """Some directory services delay the response to a wrong password."""
-    requests: list[Asked] = []
-    node = Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: requests.append(each)})
+    requests: list[ReceivedRequest] = []
+    node = Stub(responses={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: requests.append(each)})
     now = [0.0]
     async with running(node):
         opener = ConnectionOpener(login("old"), clock=lambda: now[0])
@@ -166,8 +166,8 @@ async def test_rejections_by_controllers_do_not_block_broker_connections() -> No
 async def test_controller_is_reachable_again_after_hung_authentications() -> None:
     cluster = Cluster("old", brokers=2)
     broker, controller = cluster.nodes
-    answer = controller.answers[AUTHENTICATE]
-    controller.answers[AUTHENTICATE] = lambda _: None
+    answer = controller.responses[AUTHENTICATE]
+    controller.responses[AUTHENTICATE] = lambda _: None
     async with cluster.reached_by(login("old")):
         cluster.pool.set_bootstrap([broker.address])
         await cluster.pool.link(broker.address, Lane.READ, timeout_s=5).versions()
@@ -175,7 +175,7 @@ async def test_controller_is_reachable_again_after_hung_authentications() -> Non
         for _ in range(4):
             with pytest.raises(AdapterError):
                 await link.versions()
-        controller.answers[AUTHENTICATE] = answer
+        controller.responses[AUTHENTICATE] = answer
         assert all(await cluster.want())
 
 
@@ -184,7 +184,7 @@ async def test_broker_that_hangs_in_authentication_does_not_delay_the_others(
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("old", brokers=3)
-    cluster.nodes[0].answers[AUTHENTICATE] = lambda request: None
+    cluster.nodes[0].responses[AUTHENTICATE] = lambda request: None
     async with cluster.reached_by(login("old")):
         first, *others = (
             asyncio.create_task(cluster.pool.link(node.address, Lane.READ, timeout_s=20).versions())
@@ -200,9 +200,9 @@ async def test_slow_authentication_responses_stay_within_three_attempts(
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("new", brokers=8)
-    requests: list[Asked] = []
+    requests: list[ReceivedRequest] = []
     for node in cluster.nodes:
-        node.answers[AUTHENTICATE] = lambda each: requests.append(each)
+        node.responses[AUTHENTICATE] = lambda each: requests.append(each)
     async with cluster.reached_by(login("old")):
         links = [cluster.pool.link(node.address, Lane.READ, timeout_s=0.3) for node in cluster.nodes]
         answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)

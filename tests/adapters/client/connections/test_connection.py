@@ -26,7 +26,14 @@ from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawReq
 from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConnectError, ConnectionLostError, ConnectStep, ProtocolError
-from tests.adapters.client.connections.stub import METADATA, Asked, Stub, running, tcp_server, versions_body
+from tests.adapters.client.connections.stub import (
+    METADATA,
+    ReceivedRequest,
+    Stub,
+    running,
+    tcp_server,
+    versions_body,
+)
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -242,17 +249,17 @@ async def test_connection_to_a_silent_port_times_out_at_the_protocol_step() -> N
 
 
 async def test_connection_fails_at_the_protocol_step_on_an_api_versions_error() -> None:
-    stub = Stub(answers={18: versions_body({}, error=35)})
+    stub = Stub(responses={18: versions_body({}, error=35)})
     async with running(stub):
         error = await failure(stub.address)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "ApiVersions failed with error 35")
 
 
 async def test_open_connection_reports_versions_and_exchanges_requests() -> None:
-    def echo(request: Asked) -> bytes:
+    def echo(request: ReceivedRequest) -> bytes:
         return b"\0" + request.tail
 
-    stub = Stub(answers={METADATA: echo})
+    stub = Stub(responses={METADATA: echo})
     async with running(stub):
         connection = await opened(stub)
         assert connection.versions[METADATA] == VersionRange(0, 13)
@@ -265,7 +272,7 @@ async def test_open_connection_reports_versions_and_exchanges_requests() -> None
 
 async def test_large_response_is_received_intact() -> None:
     answer = bytes(range(256)) * 40_000
-    stub = Stub(answers={METADATA: b"\0" + answer})
+    stub = Stub(responses={METADATA: b"\0" + answer})
     async with running(stub):
         connection = await opened(stub)
         assert await connection.exchange(REQUEST) == answer
@@ -338,7 +345,7 @@ async def test_connecting_to_a_hung_broker_times_out() -> None:
 
 async def test_connection_close_by_a_known_broker_does_not_suggest_wrong_settings() -> None:
     """The broker is shutting down or restarting, and the connection settings were correct."""
-    stub = Stub(answers={METADATA: b"\0answer"})
+    stub = Stub(responses={METADATA: b"\0answer"})
     async with running(stub):
         opener = ConnectionOpener(PLAINTEXT)
         first = await opener.open(stub.address, timeout_s=5)

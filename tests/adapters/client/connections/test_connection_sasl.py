@@ -27,7 +27,7 @@ from tests.adapters.client.connections.sasl_stubs import (
     stub,
     verdict,
 )
-from tests.adapters.client.connections.stub import METADATA, Asked, Stub, running
+from tests.adapters.client.connections.stub import METADATA, ReceivedRequest, Stub, running
 
 
 async def login(node: Stub, properties: str = PLAIN) -> Connection:
@@ -51,7 +51,7 @@ async def test_sasl_plain_sends_the_handshake_and_the_credentials() -> None:
         connection = await login(node)
         connection.abort()
     assert node.keys() == [HANDSHAKE, AUTHENTICATE]
-    assert node.asked[-1].tail.endswith(b"alice\0alice\0s3cret")
+    assert node.received[-1].tail.endswith(b"alice\0alice\0s3cret")
     assert connection.renew_at is None
 
 
@@ -83,7 +83,7 @@ async def test_non_ascii_password_is_also_tried_as_java_decodes_it(
     file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
     sent: list[str] = []
 
-    def judge(request: Asked) -> bytes:
+    def judge(request: ReceivedRequest) -> bytes:
         sent.append(request.tail.rpartition(b"\0")[2].decode())
         return verdict(0 if sent[-1] == known else 58, "no such user")
 
@@ -104,7 +104,7 @@ async def test_concurrent_connections_find_the_password_encoding_with_one_reject
     file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
     refused: list[bytes] = []
 
-    def judge(request: Asked) -> bytes:
+    def judge(request: ReceivedRequest) -> bytes:
         is_known = request.tail.endswith("SchlÃ¼ssel".encode())
         refused.extend([] if is_known else [request.tail])
         return verdict(0 if is_known else 58)
@@ -201,8 +201,8 @@ async def test_oauth_token_is_fetched_once_and_sent_with_extensions(
         connector = ConnectionOpener(parse_security(oauth(endpoint.url), "x"))
         for _ in range(2):
             (await connector.open(node.address, timeout_s=5)).abort()
-    assert endpoint.asked == [("Basic bWU6cGFzc3BocmFzZQ==", b"grant_type=client_credentials&scope=kafka")]
-    assert node.asked[-1].tail.endswith(b"n,,\x01auth=Bearer t1\x01logicalCluster=lkc-1\x01\x01")
+    assert endpoint.received == [("Basic bWU6cGFzc3BocmFzZQ==", b"grant_type=client_credentials&scope=kafka")]
+    assert node.received[-1].tail.endswith(b"n,,\x01auth=Bearer t1\x01logicalCluster=lkc-1\x01\x01")
 
 
 async def test_token_that_arrives_after_a_timeout_serves_the_next_connection(
@@ -222,7 +222,7 @@ async def test_token_that_arrives_after_a_timeout_serves_the_next_connection(
                 await connector.open(node.address, timeout_s=0.1)
         is_due.set()
         (await connector.open(node.address, timeout_s=5)).abort()
-    assert len(endpoint.asked) == 1
+    assert len(endpoint.received) == 1
 
 
 async def test_rejected_oauth_token_is_reported_with_the_broker_status(
@@ -233,7 +233,7 @@ async def test_rejected_oauth_token_is_reported_with_the_broker_status(
     """
     monkeypatch.setenv("no_proxy", "127.0.0.1")
 
-    def authenticate(request: Asked) -> bytes:
+    def authenticate(request: ReceivedRequest) -> bytes:
         if request.tail.endswith(b"\0\0\0\1\x01"):
             return verdict(58, '{"status":"invalid_token"}')
         return verdict(data=b'{"status":"invalid_token"}')
@@ -267,7 +267,7 @@ async def test_token_file_with_a_byte_order_mark_and_crlf_is_accepted(tmp_path: 
     (tmp_path / "token").write_bytes("t1\r\n".encode("utf-8-sig"))
     async with running(node := stub(verdict())):
         (await login(node, oauth((tmp_path / "token").as_uri()))).abort()
-    assert b"auth=Bearer t1\x01" in node.asked[-1].tail
+    assert b"auth=Bearer t1\x01" in node.received[-1].tail
 
 
 async def test_missing_token_file_is_explained() -> None:
@@ -289,7 +289,7 @@ async def test_client_secret_is_not_sent_to_a_redirect_target(
         assert (
             "HTTP 302 Found; ktui does not follow redirects, which could expose the client secret" in reason
         )
-        assert other.asked == []
+        assert other.received == []
 
 
 async def test_a_refused_client_secret_is_sent_three_times_in_the_first_half_hour(
@@ -307,4 +307,4 @@ async def test_a_refused_client_secret_is_sent_three_times_in_the_first_half_hou
             for node in nodes:
                 with pytest.raises(AuthenticationError, match="HTTP 401"):
                     await opener.open(node.address, timeout_s=5)
-    assert len(endpoint.asked) == 3
+    assert len(endpoint.received) == 3

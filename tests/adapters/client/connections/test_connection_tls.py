@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.transport import Transport
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.stub import METADATA, Stub, running, tcp_server
-from tests.adapters.client.connections.tls_stubs import AUTHORITY, CERTIFICATES, TRUST, server
+from tests.adapters.client.connections.tls_stubs import CA_FILE, CERTIFICATES, TRUST, server
 
 IDENTITY = f"ssl.keystore.type=PEM\nssl.keystore.location={CERTIFICATES / 'client.pem'}\n"
 
@@ -37,7 +37,7 @@ async def failure(address: Address, properties: str, timeout_s: float = 5) -> Co
 
 
 async def test_tls_connects_to_a_server_with_a_trusted_certificate() -> None:
-    stub = Stub(tls=server(), answers={METADATA: b"\0answer"})
+    stub = Stub(tls=server(), responses={METADATA: b"\0answer"})
     async with running(stub):
         connection = await connector(TRUST).open(stub.address, timeout_s=5)
         assert await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True)) == b"answer"
@@ -133,7 +133,7 @@ async def test_tls_handshake_with_a_silent_port_times_out() -> None:
     async with tcp_server(lambda reader, writer: reader.read()) as address:
         error = await failure(address, TRUST, timeout_s=1)
     assert error.reason == "no response within 1 s"
-    assert stub.asked == []
+    assert stub.received == []
 
 
 async def test_plaintext_to_a_tls_port_mentions_tls() -> None:
@@ -160,7 +160,7 @@ async def test_tls_connection_closed_during_a_request_is_a_lost_connection() -> 
             f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}\nssl.key.password=wrong",
             "ssl.key.password does not decrypt the private key",
         ),
-        (f"ssl.keystore.location={AUTHORITY}", "a certificate but no private key"),
+        (f"ssl.keystore.location={CA_FILE}", "a certificate but no private key"),
         (
             "ssl.truststore.certificates=-----BEGIN CERTIFICATE-----abcd-----END CERTIFICATE-----",
             "cannot read the CA certificates",

@@ -19,7 +19,14 @@ from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.metadata.request import encode_metadata
 from ktui.adapters.common.errors import ClusterMismatchError, ConnectError
 from tests.adapters.client.connections.scripted_link import response
-from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Answer, Asked, Stub, running
+from tests.adapters.client.connections.stub import (
+    CREATE_TOPICS,
+    METADATA,
+    ReceivedRequest,
+    Responder,
+    Stub,
+    running,
+)
 from tests.adapters.client.requests.metadata.responses import answer
 from tests.support.patience import PATIENCE_S
 
@@ -27,7 +34,7 @@ NO_TAGS = b"\0"
 CLUSTER_AUTHORIZATION_FAILED = 31
 
 
-def metadata_of(cluster_id: str | None) -> Answer:
+def metadata_of(cluster_id: str | None) -> Responder:
     return lambda asked: NO_TAGS * (asked.version >= 9) + answer(asked.version, [], cluster_id=cluster_id)
 
 
@@ -41,7 +48,7 @@ def controller(cluster_id: str | None = None, *, error: int = 0) -> Stub:
     if cluster_id is not None or error:
         stub.versions = {**stub.versions, ApiKey.DESCRIBE_CLUSTER: (0, 1)}
         values = {"cluster_id": cluster_id or "", "error_code": error}
-        stub.answers[ApiKey.DESCRIBE_CLUSTER] = NO_TAGS + response(ApiKey.DESCRIBE_CLUSTER, 1, values)
+        stub.responses[ApiKey.DESCRIBE_CLUSTER] = NO_TAGS + response(ApiKey.DESCRIBE_CLUSTER, 1, values)
     return stub
 
 
@@ -73,7 +80,7 @@ async def test_advertised_address_of_another_cluster_gets_only_the_cluster_id_re
             await send(pool.link(1, lane, timeout_s=PATIENCE_S))
     assert str(raised.value) == f"{other.address} (advertised by broker 1) belongs to cluster B, not A"
     assert other.keys() == [METADATA]
-    assert other.asked[-1].tail.endswith(encode_metadata(4, []))
+    assert other.received[-1].tail.endswith(encode_metadata(4, []))
 
 
 async def test_cluster_id_request_is_sent_without_waiting_for_the_versions() -> None:
@@ -85,14 +92,14 @@ async def test_cluster_id_request_is_sent_without_waiting_for_the_versions() -> 
             while not stub.keys():  # noqa: ASYNC110
                 await asyncio.sleep(0.01)
         sending.cancel()
-    assert [each.api_key for each in stub.asked] == [ApiKey.API_VERSIONS, METADATA]
+    assert [each.api_key for each in stub.received] == [ApiKey.API_VERSIONS, METADATA]
 
 
 @pytest.mark.parametrize(("versions", "negotiated"), [((0, 2), 2), ((5, 13), 13)], ids=["older", "newer"])
 async def test_a_broker_without_the_common_metadata_version_is_verified_on_a_second_connection(
     versions: tuple[int, int], negotiated: int
 ) -> None:
-    def reject_version_4(asked: Asked) -> bytes | None:
+    def reject_version_4(asked: ReceivedRequest) -> bytes | None:
         return None if asked.version == 4 else metadata_of("B")(asked)
 
     other = Stub({METADATA: reject_version_4}, versions={METADATA: versions})
@@ -100,7 +107,7 @@ async def test_a_broker_without_the_common_metadata_version_is_verified_on_a_sec
         for _ in range(2):
             with pytest.raises(ClusterMismatchError):
                 await pool.open(1, timeout_s=PATIENCE_S)
-    sent = [(each.connection, each.version) for each in other.asked if each.api_key == METADATA]
+    sent = [(each.connection, each.version) for each in other.received if each.api_key == METADATA]
     assert sent == [(1, 4), (2, negotiated), (3, negotiated)]
 
 
@@ -125,14 +132,14 @@ async def test_reconnection_to_another_cluster_is_refused_until_the_expected_clu
     async with pool_of(stub) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S, is_urgent=True)
         await send(link)
-        stub.answers[METADATA] = metadata_of("B")
+        stub.responses[METADATA] = metadata_of("B")
         stub.cut()
         with pytest.raises(ClusterMismatchError, match="belongs to cluster B, not A"):
             await send(link)
         assert stub.keys().count(CREATE_TOPICS) == 1
         await pool.recheck(stub.address, timeout_s=PATIENCE_S)
         assert list(pool.mismatches(())) == [stub.address]
-        stub.answers[METADATA] = metadata_of("A")
+        stub.responses[METADATA] = metadata_of("A")
         await pool.recheck(stub.address, timeout_s=PATIENCE_S)
         assert not pool.mismatches(())
         assert await send(link) == b"created"

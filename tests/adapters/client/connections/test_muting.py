@@ -39,7 +39,7 @@ async def test_client_waits_out_a_short_quota_throttle() -> None:
         link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
         muted_until = time.monotonic() + 0.2
         await ask(link, CREATE_TOPICS)
-        stub.answers[CREATE_TOPICS] = lambda _: b"no" if time.monotonic() < muted_until else b"yes"
+        stub.responses[CREATE_TOPICS] = lambda _: b"no" if time.monotonic() < muted_until else b"yes"
         assert await ask(link, CREATE_TOPICS) == b"yes"
 
 

@@ -84,7 +84,7 @@ async def test_unsupported_request_is_not_sent() -> None:
 
 async def test_hung_quorum_request_does_not_block_a_metadata_request_to_the_same_broker() -> None:
     stub = responding_stub()
-    stub.answers[DESCRIBE_QUORUM] = lambda request: None
+    stub.responses[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
         slow = asyncio.ensure_future(quorum(pool, stub))
         await wait_for_request(stub, DESCRIBE_QUORUM)
@@ -95,7 +95,7 @@ async def test_hung_quorum_request_does_not_block_a_metadata_request_to_the_same
 
 async def test_request_timeout_closes_only_its_own_connection() -> None:
     stub = responding_stub()
-    stub.answers[DESCRIBE_QUORUM] = lambda request: None
+    stub.responses[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
         read = pool.link(stub.address, Lane.READ, timeout_s=5)
         await ask(read)
@@ -103,13 +103,13 @@ async def test_request_timeout_closes_only_its_own_connection() -> None:
             await quorum(pool, stub, timeout_s=0.1)
         await ask(read)
         assert stub.connections == 2
-        stub.answers[DESCRIBE_QUORUM] = b"\0leader"
+        stub.responses[DESCRIBE_QUORUM] = b"\0leader"
         assert await quorum(pool, stub) == b"leader"
         assert stub.connections == 3
 
 
 async def test_late_response_is_not_matched_to_the_next_request() -> None:
-    stub = Stub(answers={METADATA: lambda request: None})
+    stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         cancelled = asyncio.ensure_future(ask(link))
@@ -117,13 +117,13 @@ async def test_late_response_is_not_matched_to_the_next_request() -> None:
         cancelled.cancel()
         with pytest.raises(asyncio.CancelledError):
             await cancelled
-        stub.answers[METADATA] = b"fresh"
+        stub.responses[METADATA] = b"fresh"
         assert await ask(link) == b"fresh"
-        assert [request.connection for request in stub.asked if request.api_key == METADATA] == [1, 2]
+        assert [request.connection for request in stub.received if request.api_key == METADATA] == [1, 2]
 
 
 async def test_timeout_waiting_for_a_busy_connection_does_not_abort_the_running_request() -> None:
-    stub = Stub(answers={METADATA: lambda request: None})
+    stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S)))
         await wait_for_request(stub, METADATA)
@@ -137,7 +137,7 @@ async def test_timeout_waiting_for_a_busy_connection_does_not_abort_the_running_
 async def test_request_after_a_cancelled_request_does_not_get_the_stale_response() -> None:
     def cancel_and_respond(request: object) -> bytes:
         reader.cancel()
-        stub.answers[METADATA] = b"fresh"
+        stub.responses[METADATA] = b"fresh"
         return b"stale"
 
     async def read_twice() -> bytes:
@@ -146,7 +146,7 @@ async def test_request_after_a_cancelled_request_does_not_get_the_stale_response
         reader.uncancel()
         return await ask(link)
 
-    stub = Stub(answers={METADATA: cancel_and_respond})
+    stub = Stub(responses={METADATA: cancel_and_respond})
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S)
         reader = asyncio.create_task(read_twice())
@@ -154,20 +154,20 @@ async def test_request_after_a_cancelled_request_does_not_get_the_stale_response
 
 
 async def test_request_does_not_wait_for_the_response_to_a_cancelled_request_to_finish_downloading() -> None:
-    stub = Stub(answers={METADATA: bytes(500_000)}, sends_bytes=1_000)
+    stub = Stub(responses={METADATA: bytes(500_000)}, sends_bytes=1_000)
     async with pool_of(stub) as pool, asyncio.timeout(PATIENCE_S):
         link = pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S)
         first = asyncio.create_task(ask(link))
         await until(lambda: pool.network.node(stub.address).is_receiving)
         first.cancel()
-        stub.answers[METADATA] = b"fresh"
+        stub.responses[METADATA] = b"fresh"
         assert await ask(link) == b"fresh"
 
 
 async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(monkeypatch):
     def cancel_and_respond(request):
         first.cancel()
-        stub.answers[METADATA] = b"fresh"
+        stub.responses[METADATA] = b"fresh"
         return bytes(500_000)
 
     async def read_twice():
@@ -177,7 +177,7 @@ async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(mon
         return await ask(link)
 
     monkeypatch.setattr("ktui.adapters.client.connections.lane_connection._BULK_GRACE_S", FOREVER_S)
-    stub = Stub(answers={METADATA: cancel_and_respond}, sends_bytes=1_000)
+    stub = Stub(responses={METADATA: cancel_and_respond}, sends_bytes=1_000)
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=1.0)
         first = asyncio.create_task(read_twice())
@@ -186,7 +186,7 @@ async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(mon
 
 async def test_unanswered_bulk_request_is_not_sent_again() -> None:
     """Each request occupies one of the broker's request handlers until it completes or fails."""
-    stub = Stub(answers={METADATA: lambda request: None})
+    stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         links = [
             each(Lane.BULK, timeout_s=0.1) for each in (partial(pool.link, stub.address), pool.bootstrap_link)
@@ -197,7 +197,7 @@ async def test_unanswered_bulk_request_is_not_sent_again() -> None:
             with pytest.raises(NoResponseError, match="still busy with an earlier request"):
                 await ask(link)
         assert stub.keys() == [METADATA]
-        stub.answers[METADATA] = b"yes"
+        stub.responses[METADATA] = b"yes"
         stub.cut()
         async with asyncio.timeout(PATIENCE_S):
             while stub.connections == 1:
@@ -255,7 +255,7 @@ async def test_request_during_backoff_fails_at_once_with_the_last_error(
         assert str(second.value) == str(first.value)
         assert stub.connections == before
         stub.is_hung = False
-        stub.answers[METADATA] = b"yes"
+        stub.responses[METADATA] = b"yes"
         assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5, is_urgent=True)) == b"yes"
         assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
 
@@ -375,7 +375,7 @@ async def test_connection_pool_closes_idle_connections() -> None:
 
 
 async def test_connection_pool_does_not_close_a_connection_in_use_as_idle() -> None:
-    stub = Stub(answers={METADATA: lambda request: None})
+    stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub, idle_s=0.02) as pool:
         with pytest.raises(ConnectionLostError, match="no response within"):
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
@@ -384,7 +384,7 @@ async def test_connection_pool_does_not_close_a_connection_in_use_as_idle() -> N
 async def test_nothing_is_sent_on_a_connection_that_a_fetch_quota_has_muted() -> None:
     throttled = (60_000).to_bytes(4)
     stub = Stub(
-        answers={ApiKey.FETCH: throttled, METADATA: b"yes"}, versions={**VERSIONS, ApiKey.FETCH: (4, 12)}
+        responses={ApiKey.FETCH: throttled, METADATA: b"yes"}, versions={**VERSIONS, ApiKey.FETCH: (4, 12)}
     )
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.FETCH, timeout_s=5)
@@ -409,7 +409,7 @@ async def test_pool_counts_requests_and_bytes_separately_for_each_request_catego
 
 
 async def test_closing_the_pool_does_not_wait_for_a_hung_peer_and_fails_waiting_requests() -> None:
-    silent = Stub(answers={METADATA: lambda request: None})
+    silent = Stub(responses={METADATA: lambda request: None})
     hung = Stub(is_hung=True)
     async with pool_of(silent, hung) as pool:
         waiting = [

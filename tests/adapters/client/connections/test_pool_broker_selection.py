@@ -37,7 +37,7 @@ async def pool_of(*bootstrap: Address) -> AsyncIterator[BrokerPool]:
 
 def brokers(count: int) -> list[Stub]:
     return [
-        Stub(answers={METADATA: b"%d" % number, CREATE_TOPICS: b"%d" % number}) for number in range(count)
+        Stub(responses={METADATA: b"%d" % number, CREATE_TOPICS: b"%d" % number}) for number in range(count)
     ]
 
 

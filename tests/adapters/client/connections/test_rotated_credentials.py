@@ -24,7 +24,7 @@ from tests.adapters.client.connections.sasl_stubs import (
     verdict,
 )
 from tests.adapters.client.connections.stub import Stub, running
-from tests.adapters.client.connections.tls_stubs import AUTHORITY, CERTIFICATES, server
+from tests.adapters.client.connections.tls_stubs import CA_FILE, CERTIFICATES, server
 from tests.support.patience import PATIENCE_S
 
 
@@ -56,7 +56,7 @@ async def test_a_truststore_is_reloaded_after_a_pause_or_on_request(
         assert await client.failure(node) is FailureKind.SERVER_CERTIFICATE
         truststore.write_text("half written")
         assert await client.failure(node) is FailureKind.SERVER_CERTIFICATE
-        shutil.copy(AUTHORITY, truststore)
+        shutil.copy(CA_FILE, truststore)
         assert await client.failure(node) is FailureKind.SERVER_CERTIFICATE
         if is_requested:
             client.opener.retry_now()
@@ -98,7 +98,7 @@ async def test_only_a_brokers_rejection_discards_a_token(
                 await client.failure(broker),
             ]
     assert failures == [None, FailureKind.TOKEN if has_sasl else FailureKind.SASL, None]
-    assert len(issuer.asked) == fetches
+    assert len(issuer.received) == fetches
 
 
 async def test_unresponsive_kdc_is_not_reported_as_an_unresponsive_broker(

@@ -18,7 +18,7 @@ from tests.adapters.client.connections.authenticating_cluster import login
 from tests.adapters.client.connections.pool_helpers import ask, responding_stub, wait_for_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE
 from tests.adapters.client.connections.slow_network import SHORT_S, behind, with_sasl
-from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, Asked, Stub
+from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, ReceivedRequest, Stub
 from tests.adapters.client.requests.metadata.responses import answer
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
@@ -100,11 +100,11 @@ async def test_broker_unresponsive_time_grows_with_each_timeout_and_resets_on_a_
 
 
 async def test_stall_of_the_ktui_process_does_not_time_out_a_request() -> None:
-    def after_a_pause(_: Asked) -> bytes:
+    def after_a_pause(_: ReceivedRequest) -> bytes:
         time.sleep(SHORT_S + 0.7)
         return b"yes"
 
-    async with behind(SlowLink(rtt_s=0.01), Stub(answers={METADATA: after_a_pause})) as pool:
+    async with behind(SlowLink(rtt_s=0.01), Stub(responses={METADATA: after_a_pause})) as pool:
         assert await read(pool) == b"yes"
 
 
@@ -112,9 +112,9 @@ async def test_next_sasl_session_is_opened_while_the_old_session_still_serves_re
     stub = with_sasl(lifetime_ms=1_500)
     async with behind(SlowLink(0.01, login_s=0.3), stub, security=login("s3cret")) as pool:
         async with asyncio.timeout(PATIENCE_S):
-            while not any(each.connection == 2 and each.api_key == METADATA for each in stub.asked):
+            while not any(each.connection == 2 and each.api_key == METADATA for each in stub.received):
                 await read(pool, timeout_s=PATIENCE_S)
-        order = [each.connection for each in stub.asked]
+        order = [each.connection for each in stub.received]
         assert 1 in order[order.index(2) :]
 
 
@@ -152,7 +152,7 @@ async def test_read_opens_a_second_connection_if_a_hung_request_occupies_the_sha
 
 
 async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -> None:
-    link, stub = SlowLink(rtt_s=0.3), Stub(answers={METADATA: lambda each: each.tail[-1:]})
+    link, stub = SlowLink(rtt_s=0.3), Stub(responses={METADATA: lambda each: each.tail[-1:]})
     async with behind(link, stub) as pool:
         pool.shares_connections = True
         node = pool.link(1, Lane.READ, timeout_s=PATIENCE_S)
@@ -192,7 +192,7 @@ async def test_only_one_request_that_needs_zookeeper_hangs_on_a_distant_broker_a
             *blocking, read(pool, timeout_s=PATIENCE_S), return_exceptions=True
         )
     assert all(isinstance(failure, AdapterError) for failure in failures)
-    assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.answers[METADATA], 1)
+    assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.responses[METADATA], 1)
 
 
 async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_shared_connection() -> None:
@@ -204,7 +204,7 @@ async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_sha
         await link.versions()
         blocked = asyncio.create_task(link.request(ApiKey.FIND_COORDINATOR, 0, b"\0\1g", is_flexible=False))
         await wait_for_request(stub, ApiKey.FIND_COORDINATOR)
-        assert await read(pool, Lane.GROUPS, timeout_s=2) == stub.answers[METADATA]
+        assert await read(pool, Lane.GROUPS, timeout_s=2) == stub.responses[METADATA]
         assert not blocked.done()
         blocked.cancel()
 
@@ -225,7 +225,7 @@ async def test_connection_of_a_cancelled_request_that_needs_zookeeper_stays_open
         await asyncio.sleep(0)
         network.rtt_s = 0.4  # The read is still reconnecting when it counts as held up.
         blocked.cancel()
-        assert await queued == stub.answers[METADATA]
+        assert await queued == stub.responses[METADATA]
         assert [connection.is_open for _, connection in pool.guard._pending.values()] == [True]
 
 

@@ -32,7 +32,7 @@ async def connect(
 async def test_connections_to_one_hung_broker_do_not_take_every_authentication_slot() -> None:
     cluster = Cluster("old", brokers=2)
     hung, healthy = cluster.nodes
-    del hung.answers[AUTHENTICATE]
+    del hung.responses[AUTHENTICATE]
     async with cluster.reached_by(login("old")):
         await connect(cluster, healthy)
         waiting = [asyncio.create_task(connect(cluster, hung, lane, 5.0)) for lane in Lane]
@@ -47,7 +47,7 @@ async def test_queued_logins_do_not_time_out_one_after_another(brokers: int, lan
     cluster = Cluster("old", brokers=1 + brokers)
     healthy, *hung = cluster.nodes
     for node in hung:
-        del node.answers[AUTHENTICATE]
+        del node.responses[AUTHENTICATE]
     async with cluster.reached_by(login("old")):
         await connect(cluster, healthy)
         calls = (connect(cluster, node, lane, 1.0) for node in hung for lane in list(Lane)[:lanes])
@@ -60,7 +60,7 @@ async def test_queued_logins_do_not_time_out_one_after_another(brokers: int, lan
 async def test_hung_login_does_not_allow_extra_concurrent_attempts_with_a_revoked_password() -> None:
     cluster = Cluster("old", brokers=12)
     hung, *healthy = cluster.nodes
-    del hung.answers[AUTHENTICATE]
+    del hung.responses[AUTHENTICATE]
     async with cluster.reached_by(login("old")):
         waiting = asyncio.create_task(connect(cluster, hung))
         await wait_for_request(hung, AUTHENTICATE)
@@ -73,7 +73,7 @@ async def test_hung_login_does_not_allow_extra_concurrent_attempts_with_a_revoke
 
 async def test_slow_authentication_rejection_is_not_reported_as_a_timeout() -> None:
     stub = with_sasl()
-    stub.answers[AUTHENTICATE] = verdict(58, "wrong password")
+    stub.responses[AUTHENTICATE] = verdict(58, "wrong password")
     async with behind(SlowLink(login_s=2 * SHORT_S), stub, security=login("old")) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=SHORT_S, is_urgent=True)
         errors = await asyncio.gather(ask(link), ask(link), return_exceptions=True)
@@ -86,7 +86,7 @@ async def test_a_hung_login_leaves_time_to_try_another_broker() -> None:
         link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=1.0)
         await link.versions()
         other, chosen = sorted(cluster.nodes, key=lambda node: node.address == link.address)
-        del chosen.answers[AUTHENTICATE]
+        del chosen.responses[AUTHENTICATE]
         await cluster.cut()
         await link.versions()
         assert link.address == other.address
@@ -95,7 +95,7 @@ async def test_a_hung_login_leaves_time_to_try_another_broker() -> None:
 async def test_broker_that_hangs_only_in_authentication_is_not_counted_as_unresponsive() -> None:
     cluster = Cluster("old", brokers=1)
     (node,) = cluster.nodes
-    del node.answers[AUTHENTICATE]
+    del node.responses[AUTHENTICATE]
     async with cluster.reached_by(login("old")):
         for node.is_hung in (True, False):
             with pytest.raises(ConnectError):
@@ -109,7 +109,7 @@ async def test_polling_connection_authenticates_before_queued_connections_for_bu
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", PATIENCE_S)
     cluster = Cluster("new", brokers=3)
     hung = cluster.nodes[0]
-    del hung.answers[AUTHENTICATE]
+    del hung.responses[AUTHENTICATE]
     async with cluster.reached_by(login("old")), asyncio.timeout(PATIENCE_S):
         calls, attempts = [], cluster.pool.network.attempts.values()
         for node, lane in zip(cluster.nodes, (Lane.BULK, Lane.BULK, Lane.READ), strict=True):

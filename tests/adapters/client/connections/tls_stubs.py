@@ -6,8 +6,8 @@ import ssl
 from pathlib import Path
 
 CERTIFICATES = Path(__file__).parents[3] / "support" / "certificates"
-AUTHORITY = CERTIFICATES / "authority.pem"
-TRUST = f"ssl.truststore.type=PEM\nssl.truststore.location={AUTHORITY}\n"
+CA_FILE = CERTIFICATES / "authority.pem"
+TRUST = f"ssl.truststore.type=PEM\nssl.truststore.location={CA_FILE}\n"
 
 
 def server(certificate: str = "server.pem", *, wants_client: bool = False) -> ssl.SSLContext:
@@ -15,5 +15,5 @@ def server(certificate: str = "server.pem", *, wants_client: bool = False) -> ss
     context.load_cert_chain(CERTIFICATES / certificate)
     if wants_client:
         context.verify_mode = ssl.CERT_REQUIRED
-        context.load_verify_locations(AUTHORITY)
+        context.load_verify_locations(CA_FILE)
     return context

@@ -104,6 +104,6 @@ async def test_metadata_log_fetch_rejects_old_controllers_and_truncated_response
     with pytest.raises(NotSupportedError, match="Fetch"):
         await fetched(scripted(ApiKey.FETCH, 12, log_response()))
     link = scripted(ApiKey.FETCH, 17, log_response())
-    link.answers = [link.answers[0][:100]]
+    link.responses = [link.responses[0][:100]]
     with pytest.raises(ProtocolError, match="Fetch"):
         await fetched(link)

@@ -72,7 +72,7 @@ async def test_a_producer_that_has_not_begun_a_transaction_has_no_start_time() -
     empty = {"transactional_id": "billing", "transaction_state": "Empty", "transaction_start_time": AT}
     link = scripted(65, 0, {"transaction_states": [empty]})
     start_time = struct.pack(">q", round(AT.timestamp() * 1000))
-    link.answers[0] = link.answers[0].replace(start_time, struct.pack(">q", -1))
+    link.responses[0] = link.responses[0].replace(start_time, struct.pack(">q", -1))
     (found,) = await describe_transactions(link, ["billing"])
     assert (found.state, found.started_at) == ("Empty", None)
 

@@ -22,7 +22,7 @@ from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannel
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from tests.adapters.client.connections.stub import Asked, Stub, running
+from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 from tests.adapters.client.requests.offsets.responses import Row, answer
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.polling.poll_states import EmittedEvents
@@ -50,7 +50,7 @@ class Leaders:
     truth: dict[tuple[str, int], int] = field(default_factory=dict)
     """The actual leaders, where they differ from the snapshot."""
     forbidden: set[str] = field(default_factory=set)
-    told: EmittedEvents = field(default_factory=EmittedEvents)
+    emitted: EmittedEvents = field(default_factory=EmittedEvents)
 
     def snapshot(self) -> ClusterSnapshot:
         states = {
@@ -67,7 +67,7 @@ class Leaders:
 
     _made: tuple[tuple[int, ...], TopicMap] | None = None
 
-    def answer(self, broker: int, asked: Asked) -> bytes:
+    def answer(self, broker: int, asked: ReceivedRequest) -> bytes:
         self.requests[broker] += 1
         client_id = asked.tail[:2]
         body = asked.tail[2 + int.from_bytes(client_id, "big") + 1 :]
@@ -122,7 +122,7 @@ async def watched(
     async with running(*leaders.stubs.values()):
         pool = BrokerPool([stub.address for stub in leaders.stubs.values()])
         pool.learn({broker: stub.address for broker, stub in leaders.stubs.items()})
-        state = PollState(ConnectionConfig(rates_bytes_per_s=budget), pool, pool, leaders.told)
+        state = PollState(ConnectionConfig(rates_bytes_per_s=budget), pool, pool, leaders.emitted)
         try:
             made = Watched(leaders, state, [])
             made.rates.lines._channels.update(
@@ -134,9 +134,9 @@ async def watched(
 
 
 def _stub(leaders: Leaders, broker: int) -> Stub:
-    def respond(request: Asked) -> bytes:
+    def respond(request: ReceivedRequest) -> bytes:
         return leaders.answer(broker, request)
 
-    answers: dict[int, Callable[[Asked], bytes | None] | bytes] = {API_KEY: respond}
+    answers: dict[int, Callable[[ReceivedRequest], bytes | None] | bytes] = {API_KEY: respond}
     versions: Mapping[int, tuple[int, int]] = {API_KEY: (1, VERSION)}
-    return Stub(answers=answers, versions=versions)
+    return Stub(responses=answers, versions=versions)

@@ -48,7 +48,7 @@ async def test_rate_sampling_sends_one_request_per_leader_per_tick() -> None:
         assert view.per_s("idle") == 0
         assert view.busiest(5) == ("a", "b")
         assert view.own is not None
-        assert cluster.leaders.told == []
+        assert cluster.leaders.emitted == []
 
 
 async def test_dead_and_hung_brokers_cause_missing_rates_only_on_their_own_topics(
@@ -73,7 +73,7 @@ async def test_dead_and_hung_brokers_cause_missing_rates_only_on_their_own_topic
             assert view.per_s(silent) is None
         assert view.per_s(1)
         assert view.per_s(2) is view.per_s(3) is view.per_s(CLUSTER) is None
-        assert any("refused" in str(reason) for reason in cluster.leaders.told.reasons("throughput"))
+        assert any("refused" in str(reason) for reason in cluster.leaders.emitted.reasons("throughput"))
         cluster.leaders.stubs[3].is_hung = False
         await cluster.leaders.stubs[2].restart()
         cluster.state.pool.retry_now(2)
@@ -84,7 +84,7 @@ async def test_dead_and_hung_brokers_cause_missing_rates_only_on_their_own_topic
         assert view.per_s("all")
         assert None in view.spark("t2", 5)
         assert view.per_s(CLUSTER)
-        assert cluster.leaders.told.reasons("throughput")[-1] is None
+        assert cluster.leaders.emitted.reasons("throughput")[-1] is None
 
 
 async def test_records_written_during_system_sleep_give_no_rate_spike(
@@ -129,7 +129,7 @@ async def test_rate_sampling_failure_of_a_broker_is_cleared_when_it_leads_no_par
         for _ in range(3):
             view = await cluster.tick(a=5)
         assert cluster.state._open_faults == {}
-        assert cluster.leaders.told.reasons("throughput")[-1] is None
+        assert cluster.leaders.emitted.reasons("throughput")[-1] is None
         assert view.per_s(2) == 0
         assert view.per_s(CLUSTER)
 
@@ -141,7 +141,7 @@ async def test_rate_sampling_reports_a_missing_permission_once_and_only_for_its_
             view = await cluster.tick(a=5, secret=5)
         assert view.per_s("a")
         assert view.per_s("secret") is None
-        assert cluster.leaders.told.reasons("throughput") == ["secret: needs Describe on the topic"]
+        assert cluster.leaders.emitted.reasons("throughput") == ["secret: needs Describe on the topic"]
 
 
 async def test_rates_follow_deleted_topics_new_topics_and_added_partitions() -> None:
@@ -369,9 +369,9 @@ async def test_idle_topic_poll_clears_the_sampling_failure_of_its_leader(
     async with watched(topic("idle", (2,))) as cluster:
         cluster.state.set_fault("throughput", "broker 2", "silent")
         await cluster.tick()
-        assert cluster.leaders.told.reasons("throughput") == ["silent"]
+        assert cluster.leaders.emitted.reasons("throughput") == ["silent"]
         await cluster.quiet.poll()
-        assert cluster.leaders.told.reasons("throughput") == ["silent", None]
+        assert cluster.leaders.emitted.reasons("throughput") == ["silent", None]
 
 
 async def test_no_sampling_failure_is_reported_when_topics_load_before_brokers() -> None:
@@ -380,7 +380,7 @@ async def test_no_sampling_failure_is_reported_when_topics_load_before_brokers()
         cluster.rates.snapshot = lambda: early
         await cluster.tick()
         await cluster.quiet.poll()
-        assert cluster.leaders.told.reasons("throughput") == []
+        assert cluster.leaders.emitted.reasons("throughput") == []
 
 
 async def test_idle_topic_polls_are_skipped_until_the_exceeded_traffic_budget_recovers() -> None:

@@ -44,20 +44,20 @@ _KNOWN: Final = "/schemas/ids/|/subjects|/config|/compatibility/subjects/[^/]+/v
 class StubRegistry:
     """A context manager that runs the registry.
 
-    `answers` maps paths to responses. An int is a status code, and bytes are sent unchanged. A path with
+    `responses` maps paths to responses. An int is a status code, and bytes are sent unchanged. A path with
     `?subject=NAME` looks up an ID in that subject's context.
     """
 
     def __init__(self, generation: Generation = CONFLUENT_7_5) -> None:
         self.generation = generation
-        self.answers: dict[str, Any] = {}
+        self.responses: dict[str, Any] = {}
         self.descriptors: dict[str, str] = {}
         """The response for a Protobuf schema with `format=serialized`, by path."""
         self.deleted: set[str] = set()
         """Paths that are found only with `deleted=true`."""
         self.limits_to_subject = False
         """Whether an ID is unknown if the request names a subject that does not use it."""
-        self.asked: list[str] = []
+        self.received: list[str] = []
         self.sent: list[Any] = []
         """The bodies of the POST requests."""
         self.unanswered: set[str] = set()
@@ -105,7 +105,7 @@ class StubRegistry:
             answer["schemaType"] = kind
         if references:
             answer["references"] = references
-        self.answers[f"/schemas/{'guids' if isinstance(number, str) else 'ids'}/{number}"] = answer
+        self.responses[f"/schemas/{'guids' if isinstance(number, str) else 'ids'}/{number}"] = answer
 
     def add_subject(
         self,
@@ -117,7 +117,7 @@ class StubRegistry:
     ) -> None:
         """Add a subject with a version for each schema. Without `rule`, the global compatibility level applies."""
         path = f"/subjects/{name}/versions"
-        self.answers[path] = list(range(1, len(schemas) + 1))
+        self.responses[path] = list(range(1, len(schemas) + 1))
         for number, schema in enumerate(schemas, 1):
             text = schema if isinstance(schema, str) else json.dumps(schema)
             answer = {"subject": name, "version": number, "id": 100 + number, "schema": text}
@@ -125,16 +125,16 @@ class StubRegistry:
                 answer["schemaType"] = kind
             if references:
                 answer["references"] = references
-            self.answers[f"{path}/{number}"] = self.answers[f"{path}/latest"] = answer
-        self.answers["/subjects"] = [*self.answers.get("/subjects", ()), name]
-        self.answers.setdefault("/config", {"compatibilityLevel": "BACKWARD"})
+            self.responses[f"{path}/{number}"] = self.responses[f"{path}/latest"] = answer
+        self.responses["/subjects"] = [*self.responses.get("/subjects", ()), name]
+        self.responses.setdefault("/config", {"compatibilityLevel": "BACKWARD"})
         if rule is not None:
-            self.answers[f"/config/{name}"] = {"compatibilityLevel": rule}
+            self.responses[f"/config/{name}"] = {"compatibilityLevel": rule}
 
     def _answer(self, request: BaseHTTPRequestHandler) -> None:
         parts = urlsplit(request.path)
         path = unquote(parts.path)
-        self.asked.append(path)
+        self.received.append(path)
         self.logins.append(request.headers.get("Authorization"))
         self.pause.wait(10)
         if f"{request.command} {path}" in self.unanswered:
@@ -151,8 +151,8 @@ class StubRegistry:
         is_known = re.match(_KNOWN + ("|/schemas/guids/" if kind.has_guids else ""), inner)
         if not path.startswith(kind.base) or not is_known:
             return 404, kind.lost.encode()
-        answer = None if "subject" in query and self.limits_to_subject else self.answers.get(inner)
-        answer = self.answers.get(f"{inner}?subject={query.get('subject')}", answer)
+        answer = None if "subject" in query and self.limits_to_subject else self.responses.get(inner)
+        answer = self.responses.get(f"{inner}?subject={query.get('subject')}", answer)
         if answer is None or (inner in self.deleted and query.get("deleted") != "true"):
             return 404, b'{"error_code":40403,"message":"Schema not found"}'
         if query.get("format") == "serialized" and isinstance(answer, dict):

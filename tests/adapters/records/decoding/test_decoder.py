@@ -57,7 +57,7 @@ async def test_avro_with_a_schema_reference_is_decoded(stub: StubRegistry) -> No
     outer = {"type": "record", "name": "shop.Cart", "fields": [{"name": "first", "type": "shop.Item"}]}
     whole = {**outer, "fields": [{"name": "first", "type": inner}]}
     stub.add(1, outer, references=[{"name": "shop.Item", "subject": "a/b items", "version": 3}])
-    stub.answers["/subjects/a/b items/versions/3"] = {"schema": json.dumps(inner), "id": 9}
+    stub.responses["/subjects/a/b items/versions/3"] = {"schema": json.dumps(inner), "id": 9}
     reading = await Reader(stub).read(framed(1, avro(whole, {"first": {"sku": "x"}})))
     assert reading == DecodedText(
         '{"first":{"sku":"x"}}', TextForm.AVRO, schema="schema 1", type_name="shop.Cart"
@@ -115,7 +115,7 @@ def serialized(file: descriptor_pb2.FileDescriptorProto) -> str:
 def add_protobuf(stub: StubRegistry) -> None:
     references = [{"name": "shared/item.proto", "subject": "item", "version": 1}]
     stub.add(5, "text that is not asked for", "PROTOBUF", references)
-    stub.answers["/subjects/item/versions/1"] = {"schema": "the same", "schemaType": "PROTOBUF"}
+    stub.responses["/subjects/item/versions/1"] = {"schema": "the same", "schemaType": "PROTOBUF"}
     stub.descriptors = {
         "/schemas/ids/5": serialized(descriptor()),
         "/subjects/item/versions/1": serialized(item_descriptor()),
@@ -148,7 +148,7 @@ async def test_protobuf_is_decoded_when_the_registry_returns_only_text(stub: Stu
     references = [{"name": "shared/item.proto", "subject": "item", "version": 1}]
     stub.add(6, ORDER_TEXT, "PROTOBUF", references)
     item = 'syntax = "proto3"; package shared; message Item { string sku = 1; }'
-    stub.answers["/subjects/item/versions/1"] = {"schema": item, "schemaType": "PROTOBUF"}
+    stub.responses["/subjects/item/versions/1"] = {"schema": item, "schemaType": "PROTOBUF"}
     payload = b"\x00\x08\x07\x1a\x03\x0a\x01x\x20\x01"
     read = await Reader(stub).read(framed(6, payload))
     assert (read.form, read.schema) == (TextForm.PROTOBUF, "schema 6")
@@ -211,13 +211,13 @@ async def test_unusable_schema_is_reported_in_the_decoding_notice(
 async def test_invalid_registry_response_is_reported_in_the_decoding_notice(
     stub: StubRegistry, answer: object, note: str
 ) -> None:
-    stub.answers["/schemas/ids/8"] = answer
+    stub.responses["/schemas/ids/8"] = answer
     assert await Reader(stub).read(framed(8, b"{}")) == DecodedText("\0\0\0\0\x08{}", TextForm.TEXT, note)
 
 
 async def test_circular_schema_references_stop_at_the_limit(stub: StubRegistry) -> None:
     again = {"schema": "{}", "references": [{"name": "a", "subject": "s", "version": 1}]}
-    stub.answers.update({"/schemas/ids/8": again, "/subjects/s/versions/1": again})
+    stub.responses.update({"/schemas/ids/8": again, "/subjects/s/versions/1": again})
     assert "more than 100" in (await Reader(stub).read(framed(8, b"{}"))).note
 
 
@@ -242,14 +242,14 @@ async def test_a_schema_is_requested_once_until_its_cached_failure_expires(stub:
     await asyncio.wait_for(changed.wait(), PATIENCE_S)
     assert decoder.read(data, "orders", RecordPart.VALUE).note == "schema 12 is not in the registry"
     stub.add(12, ORDER)
-    assert len(stub.asked) == 2  # For the topic's subject, and for the id alone.
+    assert len(stub.received) == 2  # For the topic's subject, and for the id alone.
     now[0] = 16.0
     changed.clear()
     assert decoder.read(data, "orders", RecordPart.VALUE).note == "loading schema 12"
     await asyncio.wait_for(changed.wait(), PATIENCE_S)
     assert decoder.read(data, "orders", RecordPart.VALUE).form is TextForm.AVRO
     assert stub.logins[-1] == "Basic " + base64.b64encode(b"me:p@ss").decode()
-    assert len(stub.asked) == 3
+    assert len(stub.received) == 3
 
 
 def test_invalid_registry_urls_are_rejected() -> None:

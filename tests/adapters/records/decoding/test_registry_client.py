@@ -58,7 +58,7 @@ async def test_a_schema_id_is_resolved_in_the_context_of_the_topic(is_strict: bo
     with StubRegistry() as stub:
         stub.limits_to_subject = is_strict
         stub.add(5, '"int"')
-        stub.answers["/schemas/ids/5?subject=orders-value"] = {"schema": '"string"'}
+        stub.responses["/schemas/ids/5?subject=orders-value"] = {"schema": '"string"'}
         decoder = Decoder(SchemaRegistry(stub.url))
         for topic, content, text in (("elsewhere", b"\x04", "2"), ("orders", b"\x04c2", '"c2"')):
             written = record(value=framed(5, content))._replace(topic=topic)
@@ -70,14 +70,14 @@ async def test_a_forbidden_subject_falls_back_to_lookup_by_id() -> None:
     """The records may have been written with a schema of another subject."""
     with StubRegistry() as stub:
         stub.add(5, '"string"')
-        stub.answers["/schemas/ids/5?subject=orders-value"] = 403
+        stub.responses["/schemas/ids/5?subject=orders-value"] = 403
         assert (await read(stub, framed(5, b"\x04c2"))).text == '"c2"'
 
 
 async def test_failed_schema_context_lookup_does_not_fall_back_to_another_schema() -> None:
     with StubRegistry() as stub:
         stub.add(5, '"int"')
-        stub.answers["/schemas/ids/5?subject=orders-value"] = 503
+        stub.responses["/schemas/ids/5?subject=orders-value"] = 503
         reading = await read(stub, framed(5, b"\x04"))
         assert (reading.is_by_schema, reading.note) == (False, "the registry returned HTTP 503")
 
@@ -91,7 +91,7 @@ async def test_registry_lookups_for_a_topic_stop_after_twenty_unknown_schema_ids
         for one in numbers:
             decoder.read_part(one, RecordPart.VALUE)
         await decoder.prepare(numbers)
-        assert len(set(stub.asked)) == 20
+        assert len(set(stub.received)) == 20
         reading = decoder.read_part(numbers[-1], RecordPart.VALUE)
         assert reading.note == "the first 20 schema IDs found in these records are not in the registry"
         written = record(value=framed(7, b"\x04c2"))._replace(topic="elsewhere")
@@ -124,7 +124,7 @@ async def test_records_are_decoded_after_a_referenced_subject_is_deleted() -> No
     outer = {"type": "record", "name": "Cart", "fields": [{"name": "first", "type": "Item"}]}
     with StubRegistry() as stub:
         stub.add(1, outer, references=[{"name": "Item", "subject": "item", "version": 1}])
-        stub.answers["/subjects/item/versions/1"] = {"schema": json.dumps(item)}
+        stub.responses["/subjects/item/versions/1"] = {"schema": json.dumps(item)}
         stub.deleted = {"/subjects/item/versions/1"}
         assert (await read(stub, framed(1, b"\x02x"))).text == '{"first":{"sku":"x"}}'
 
@@ -137,7 +137,7 @@ async def test_json_is_decoded_without_fetching_schema_references() -> None:
 
 async def test_a_missing_schema_type_defaults_to_avro() -> None:
     with StubRegistry() as stub:
-        stub.answers["/schemas/ids/1"] = {"schema": '"string"', "schemaType": None}
+        stub.responses["/schemas/ids/1"] = {"schema": '"string"', "schemaType": None}
         assert (await read(stub, framed(1, b"\x02x"))).text == '"x"'
 
 
@@ -162,7 +162,7 @@ def test_sent_registry_request_is_not_retried_on_the_next_server() -> None:
         with pytest.raises(RegistryResponseLostError):
             client.request("it", "/subjects/a/versions", sent={})
         assert client.schema(1).text == '"string"'
-        assert (first.asked, second.asked) == (["/subjects/a/versions"], ["/schemas/ids/1"])
+        assert (first.received, second.received) == (["/subjects/a/versions"], ["/schemas/ids/1"])
 
 
 async def test_avro_schemas_with_comments_from_apicurio_are_accepted() -> None:

@@ -32,7 +32,7 @@ NAMED = ("__value_schema_id", b"\1" + GUID.bytes)
 def stub() -> Iterator[StubRegistry]:
     with StubRegistry(CONFLUENT_8) as registry:
         registry.add_subject("orders-value", ORDER)
-        registry.answers["/subjects/orders-value/versions/latest"]["guid"] = str(GUID)
+        registry.responses["/subjects/orders-value/versions/latest"]["guid"] = str(GUID)
         registry.add(101, ORDER)
         registry.add(str(GUID), ORDER)
         yield registry
@@ -77,6 +77,6 @@ async def test_ktui_reads_the_schema_id_header_that_confluent_writes(
 
 
 def test_schema_ids_in_headers_are_rejected_if_the_registry_has_no_guids(stub: StubRegistry) -> None:
-    del stub.answers["/subjects/orders-value/versions/latest"]["guid"]
+    del stub.responses["/subjects/orders-value/versions/latest"]["guid"]
     with pytest.raises(ConfigError, match="require schema GUIDs, which this registry does not provide"):
         fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)

@@ -59,7 +59,7 @@ def test_remote_schema_references_are_never_fetched() -> None:
         with pytest.raises(SchemaMismatchError) as raised:
             lost({})
         assert str(raised.value) == f"cannot resolve the schema reference {address}"
-        assert stub.asked == []
+        assert stub.received == []
 
 
 @pytest.mark.parametrize(

@@ -107,7 +107,7 @@ def test_record_encoder_rejects_missing_or_unusable_schemas(stub: StubRegistry) 
 
 def test_schemas_with_data_contract_rules_for_producers_are_rejected(stub: StubRegistry) -> None:
     """The registry does not encrypt or validate records: the producer has to."""
-    newest = stub.answers["/subjects/orders-value/versions/latest"]
+    newest = stub.responses["/subjects/orders-value/versions/latest"]
     encrypt = {"name": "pii", "kind": "TRANSFORM", "mode": "WRITEREAD", "type": "ENCRYPT", "tags": ["PII"]}
     newest["ruleSet"] = {"domainRules": [encrypt, {**encrypt, "name": "off", "disabled": True}]}
     with pytest.raises(

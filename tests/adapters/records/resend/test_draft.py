@@ -27,7 +27,9 @@ def stub() -> Iterator[StubRegistry]:
         registry.add(7, ORDER)
         registry.add(8, 'syntax = "proto3"; message A {} message B { int32 id = 1; }', "PROTOBUF")
         registry.add(9, ORDER)
-        registry.answers["/schemas/ids/9"]["ruleSet"] = {"domainRules": [{"name": "hide", "type": "ENCRYPT"}]}
+        registry.responses["/schemas/ids/9"]["ruleSet"] = {
+            "domainRules": [{"name": "hide", "type": "ENCRYPT"}]
+        }
         yield registry
 
 

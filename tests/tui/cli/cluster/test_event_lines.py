@@ -39,8 +39,8 @@ async def write_until(
 
 
 def dead_broker(scripted: ScriptedCluster) -> None:
-    scripted.tell(scripted.topics(without(A, 2)))
-    scripted.tell(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(without(A, 2)))
+    scripted.apply(scripted.brokers(1, 3))
 
 
 async def test_json_events_are_one_line_each_with_the_cause_first() -> None:
@@ -81,9 +81,9 @@ async def test_group_of_related_events_is_printed_when_it_starts_and_when_it_res
     dead_broker(scripted)
     await write_until(lines.write, output, 1)
     scripted.wait(20)
-    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.apply(scripted.brokers(1, 2, 3))
     scripted.wait(1)
-    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
+    scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
     await write_until(lines.write, output, 2)
     assert [line.split("≈ ")[1] for line in output.lines] == [
         "broker 2 left: 1 leader moved, 3 ISR shrinks, ongoing",

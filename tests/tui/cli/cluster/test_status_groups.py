@@ -12,7 +12,7 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cli.cluster.status_groups import check_groups
 from tests.adapters.client.connections.scripted_link import response
-from tests.adapters.client.connections.stub import Asked, running
+from tests.adapters.client.connections.stub import ReceivedRequest, running
 from tests.adapters.groups.coordinators import (
     DESCRIBE,
     LIST,
@@ -44,13 +44,13 @@ class WithMembers(Coordinator):
             }
             for name in names
         ]
-        self.answers[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": groups})
-        self.answers[DESCRIBE] = self._members
+        self.responses[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": groups})
+        self.responses[DESCRIBE] = self._members
 
     def _state(self, name: str) -> str:
         return "Stable" if name in self._live else "Empty"
 
-    def _members(self, asked: Asked) -> bytes:
+    def _members(self, asked: ReceivedRequest) -> bytes:
         names = [str(name) for name in read(asked).groups]
         self.described.update(names)
         member = {**MEMBER, "member_assignment": assignment((TOPIC, (0,)))}

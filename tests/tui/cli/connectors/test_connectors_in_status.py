@@ -91,9 +91,9 @@ async def test_connector_on_a_departed_worker_is_reported_as_failed(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """Kafka Connect keeps reporting the connector as running for minutes."""
-    members.answers |= connect_group(WORKER)
+    members.responses |= connect_group(WORKER)
     assert await status(stub.url) == 0
-    members.answers |= connect_group(stub.url.removeprefix("http://"))
+    members.responses |= connect_group(stub.url.removeprefix("http://"))
     assert await status(stub.url) == 1
     message = (
         f"  good: the connector failed: its worker {WORKER} is gone, and no other worker has taken over yet"

@@ -50,7 +50,7 @@ def document(stub: StubRegistry | StatefulRegistry, *words: str) -> object:
 
 
 def test_schema_list_prints_text_json_and_csv(stub: StubRegistry) -> None:
-    stub.answers["/subjects"].append("gone-meanwhile")
+    stub.responses["/subjects"].append("gone-meanwhile")
     assert run(stub, "list").stdout.splitlines() == [
         "SUBJECT         TYPE      VERSIONS  COMPATIBILITY        TOPIC",
         "orders-value    AVRO      1-2       FULL                 orders",
@@ -77,7 +77,7 @@ def test_schema_list_of_names_only_needs_one_request(stub: StubRegistry) -> None
             {"subject": "shop.Item", "topic": None, **unknown},
         ]
     }
-    assert stub.asked == ["/subjects"] * 2
+    assert stub.received == ["/subjects"] * 2
 
 
 def test_schema_show_prints_numbers_exactly_as_registered() -> None:
@@ -147,7 +147,7 @@ def test_schema_compatibility_prints_the_effective_level(stub: StubRegistry) -> 
 
 
 def test_forbidden_subject_does_not_hide_the_others(stub: StubRegistry) -> None:
-    stub.answers["/subjects/shop.Item/versions/latest"] = 403
+    stub.responses["/subjects/shop.Item/versions/latest"] = 403
     done = run(stub, "list")
     assert [line.split()[1:] for line in done.stdout.splitlines()[1:]] == [
         ["AVRO", "1-2", "FULL", "orders"],
@@ -162,7 +162,7 @@ def test_forbidden_subject_does_not_hide_the_others(stub: StubRegistry) -> None:
 def test_unreadable_subject_with_a_slash_does_not_hide_the_others(stub: StubRegistry) -> None:
     """Protobuf clients name subjects after the imported files."""
     stub.add_subject("shop/item.proto", "", kind="PROTOBUF")
-    stub.answers["/subjects/shop/item.proto/versions/latest"] = 404
+    stub.responses["/subjects/shop/item.proto/versions/latest"] = 404
     done = run(stub, "list")
     assert [line.split()[0] for line in done.stdout.splitlines()[1:]] == [
         "orders-value",
@@ -203,7 +203,7 @@ def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, t
     file = tmp_path / "order.avsc"
     file.write_text(json.dumps(order(CURRENCY, {"name": "shop", "type": "string"})), encoding="utf-16")
     path = "/compatibility/subjects/orders-value/versions/2"
-    stub.answers[path] = {"is_compatible": False}
+    stub.responses[path] = {"is_compatible": False}
     done = run(stub, "check", "orders-value", str(file))
     assert (done.returncode, done.stdout) == (
         1,
@@ -213,7 +213,7 @@ def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, t
         "subject": "orders-value", "compatible": False, "compatibility": "FULL", "versions": [2],
         "broken_with": 2, "reason": "shop is new and has no default",
     }  # fmt: skip
-    stub.answers[path] = {"is_compatible": True}
+    stub.responses[path] = {"is_compatible": True}
     done = run(stub, "check", "orders-value", str(file))
     assert (done.returncode, done.stdout) == (
         0,
@@ -229,9 +229,9 @@ def test_registry_timeout_bad_response_and_http_error_are_reported(stub: StubReg
     done = run(stub, "list", "--timeout", "0.2")
     assert (done.returncode, done.stderr) == (2, "ktui: no response from the registry: timed out\n")
     stub.pause.set()
-    stub.answers["/subjects"] = {"not": "a list"}
+    stub.responses["/subjects"] = {"not": "a list"}
     assert run(stub, "list").stderr == "ktui: the registry's response is not a list\n"
-    stub.answers["/subjects"] = 401
+    stub.responses["/subjects"] = 401
     done = run(stub, "list")
     assert (done.returncode, done.stderr) == (2, "ktui: the registry returned HTTP 401\n")
 

@@ -156,7 +156,7 @@ async def test_a_test_alert_goes_once_to_each_receiver(
             await runner.send_test_alerts(clusters, some, as_json=True)
             for some in (receivers[:2], receivers[2:])
         ]
-        assert (codes, hook.told) == ([0, 2], [("firing", "test")])
+        assert (codes, hook.alerts) == ([0, 2], [("firing", "test")])
     reported = json.loads(capsys.readouterr().out.splitlines()[1])["receivers"]
     assert [one["error"] for one in reported] == ["connection refused", "it exited with status 1"]
 

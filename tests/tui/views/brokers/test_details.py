@@ -14,7 +14,7 @@ async def test_broker_details_show_the_leader_count_when_healthy_and_the_impact_
         assert "─ ● Broker 1 " in ui.text
         assert "leads 10 partitions" in ui.text
         await ui.press("j")
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert "─ ✕ Broker 2 " in ui.text
         assert ui.text.index("acks=all writes rejected") < ui.text.index("next failure blocks writes")
 
@@ -22,13 +22,13 @@ async def test_broker_details_show_the_leader_count_when_healthy_and_the_impact_
 async def test_broker_details_are_hidden_when_the_table_fills_the_screen() -> None:
     async with console(small(), size=(80, 15)) as ui:
         await ui.press("5")
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         assert "─ orders " not in ui.text
 
 
 async def test_missing_broker_is_selected_on_opening_and_shows_its_impact() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as shown:
-        await shown.give(without_broker_2(small()))
+        await shown.publish(without_broker_2(small()))
         assert shown.app.screen.focused is not None
         assert selected(shown) == "1"  # The cursor stays put while the screen is open.
         await shown.press("1", "2")

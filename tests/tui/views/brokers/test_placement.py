@@ -36,7 +36,7 @@ async def test_placement_map_marks_a_dead_brokers_column_as_failed_and_shows_the
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
         await ui.until(lambda: "invoices" in map_cells(ui))
         assert map_cells(ui)["invoices"] == ["●··●··", "·●··●·", "··●··●"]
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         await ui.until(lambda: "✕ broker 2" in ui.text)
         assert map_cells(ui)["invoices"] == ["●··●··", "✕✕✕✕✕✕", "·■●·■●"]
         assert map_cells(ui)["orders"] == ["●■■●■■", "✕✕✕✕✕✕", "!!!!!!"]
@@ -128,7 +128,7 @@ async def test_placement_map_orders_topics_by_severity_then_by_affected_partitio
     async with console(kraft(topics), size=(120, 40), first_screen="brokers") as ui:
         await ui.until(lambda: len(map_cells(ui)) == len(topics))
         assert [name[0] for name in map_cells(ui)] == list("edcba")
-        await ui.give(kraft([*topics[:-1], topic("e-offline")], revision=2))
+        await ui.publish(kraft([*topics[:-1], topic("e-offline")], revision=2))
         await ui.until(lambda: [name[0] for name in map_cells(ui)] == list("dcbae"))
 
 
@@ -185,7 +185,7 @@ async def test_unfocused_placement_map_shows_the_worst_topics_of_a_later_outage(
     async with console(kraft(topics), first_screen="brokers") as ui:
         await ui.until(lambda: "audit" in map_cells(ui))
         await ui.press("tab", "down", "tab")
-        await ui.give(without_broker_2(kraft(topics)))
+        await ui.publish(without_broker_2(kraft(topics)))
         await ui.until(lambda: "✕ broker 2" in ui.text)
         assert "all topics" in ui.text
         assert next(iter(map_cells(ui))) == "t00"

@@ -19,7 +19,7 @@ async def test_cursor_selects_the_missing_broker_unless_a_key_was_pressed(
     now = without_broker_2(small())
     async with console(replace(now, brokers=(), brokers_loaded=False)) as ui:
         await ui.press("2", *keys)
-        await ui.give(now)
+        await ui.publish(now)
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(chosen)
 
 

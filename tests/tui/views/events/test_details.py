@@ -20,8 +20,8 @@ def lines(scripted: ScriptedCluster, height: int) -> list[str]:
 def after_broker_failure() -> ScriptedCluster:
     scripted = ScriptedCluster()
     scripted.load(topic("orders"))
-    scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(scripted.topics(without(topic("orders"), 2)))
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(without(topic("orders"), 2)))
     return scripted
 
 
@@ -42,14 +42,14 @@ def test_single_event_has_no_detail_lines() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("orders"))
     scripted.wait(30)
-    scripted.tell(scripted.topics(topic("new")))
+    scripted.apply(scripted.topics(topic("new")))
     assert lines(scripted, 20) == []
 
 
 def test_event_details_wrap_text_that_the_table_truncates() -> None:
     scripted, name = ScriptedCluster(), "long." * 20 + "end"
     scripted.load(topic("orders"))
-    scripted.tell(scripted.topics(topic(name)))
+    scripted.apply(scripted.topics(topic(name)))
     shown = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), TIME_FORMAT, 80)
     assert max(len(plain(line)) for line in shown) <= 80
     assert name in "".join(plain(line).strip() for line in shown)

@@ -35,11 +35,11 @@ def cluster_with_events(stories: int = 6) -> ScriptedCluster:
     for number in range(stories):
         scripted.wait(30)
         if number % 3:
-            scripted.tell(scripted.topics(topic(f"new-{number}")))
+            scripted.apply(scripted.topics(topic(f"new-{number}")))
         else:
-            scripted.tell(scripted.brokers(1, 3))
-            scripted.tell(scripted.topics(without(topic("a"), 2), without(topic("b"), 2)))
-            scripted.tell(scripted.brokers(1, 2, 3))
+            scripted.apply(scripted.brokers(1, 3))
+            scripted.apply(scripted.topics(without(topic("a"), 2), without(topic("b"), 2)))
+            scripted.apply(scripted.brokers(1, 2, 3))
     return scripted
 
 
@@ -90,7 +90,7 @@ def test_event_for_stale_zookeeper_data_includes_the_reason() -> None:
     scripted = ScriptedCluster(SourceName.ZOOKEEPER, Mode.ZOOKEEPER)
     scripted.load(topic("a"))
     for reason in ("it does not answer", None):
-        scripted.tell(SourceState(scripted.stamp(), "connection", "zookeeper", reason, blocks=True))
+        scripted.apply(SourceState(scripted.stamp(), "connection", "zookeeper", reason, blocks=True))
         assert texts(rows(scripted.reducer.timeline.view))[0].startswith(
             "ZooKeeper|is not updating: it does not answer"
         )

@@ -68,7 +68,7 @@ async def test_action_menu_of_a_read_only_console_lists_no_changes():
 async def test_action_menu_refuses_a_change_if_the_selection_moved_while_it_was_open():
     async with console(kraft([topic("a"), topic("b")])) as ui:
         await ui.press("3", "g", "question_mark")
-        await ui.give(kraft([topic("b")]))
+        await ui.publish(kraft([topic("b")]))
         await ui.press(*"delete", "enter")
         await ui.until(lambda: "selection has changed" in ui.text)
         assert not ui.app.has_dialog

@@ -477,7 +477,7 @@ def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:
     scripted = scripted_cluster.ScriptedCluster()
     scripted.load(scripted_cluster.topic("a"))
     for name in ("earlier", "later"):
-        scripted.tell(scripted.topics(scripted_cluster.topic(name)))
+        scripted.apply(scripted.topics(scripted_cluster.topic(name)))
         scripted.now -= 3600
     shown = replace(facts(small()), timeline=scripted.reducer.timeline.view, now=scripted.now + 3600)
     rows = lines(event_panel(shown, 70, 6))

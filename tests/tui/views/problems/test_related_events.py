@@ -28,8 +28,8 @@ def stuck(since: float | None, **changes: bool) -> Problem:
 def after_broker_failure(source: SourceName = SourceName.POLL) -> ScriptedCluster:
     scripted = ScriptedCluster(source)
     scripted.load(topic("orders"), topic("payments"))
-    scripted.tell(scripted.brokers(1, 3))
-    scripted.tell(scripted.topics(without(topic("orders"), 2), without(topic("payments"), 2)))
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.apply(scripted.topics(without(topic("orders"), 2), without(topic("payments"), 2)))
     return scripted
 
 
@@ -53,8 +53,8 @@ def test_fenced_broker_is_reported_as_crashed_only_if_it_led_partitions(has_led:
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
     orders = topic("orders") if has_led else topic("orders", partition(0), partition(1, 3), partition(2))
     scripted.load(orders)
-    scripted.tell(scripted.brokers(1, up(2, state=BrokerState.FENCED), 3))
-    scripted.tell(scripted.topics(without(orders, 2)))
+    scripted.apply(scripted.brokers(1, up(2, state=BrokerState.FENCED), 3))
+    scripted.apply(scripted.topics(without(orders, 2)))
     assert event_texts(scripted, BROKER_2)[1].endswith(f"broker 2 fenced{word}")
 
 
@@ -62,7 +62,7 @@ def test_events_dropped_by_the_memory_limit_are_still_counted() -> None:
     scripted = small_memory()
     large = topic("orders", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
-    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
     assert event_texts(scripted, BROKER_2)[1:] == [
         "≈00:16:40.000 broker 2 left",
         "4,000 leaders moved",

@@ -46,7 +46,7 @@ async def test_narrow_quorum_screen_shows_directory_ids_while_a_node_has_two_dis
         await ui.press("9")
         assert "DIRECTORY ID" not in ui.text
 
-        ui.feed.give(snapshot=replaced_voter())
+        ui.feed.publish(snapshot=replaced_voter())
         await ui.until(lambda: "DIRECTORY ID" in ui.text)
 
         rows = [line.split() for line in ui.text.splitlines()]

@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.records.tail_snapshot import StopReason, TailState
 from ktui.adapters.records.tail_start import LastRecords
 from tests.tui.scripted_tail import record
-from tests.tui.views.tailing import give, screen_of, tail_of
+from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
 
 def numbered(end):
@@ -21,7 +21,7 @@ async def test_tail_keeps_running_behind_other_screens_and_its_tab_key_returns_t
         await ui.press("5")
         assert "tailing" in ui.header
         assert view._stop_timer is None
-        tails.last.give(numbered(2))
+        tails.last.publish(numbered(2))
         await ui.press("8")
         assert "key = c42" in ui.lines[2]
         assert "no 1;" in ui.text
@@ -53,10 +53,10 @@ async def test_a_tail_that_is_pinned_after_going_back_keeps_running(tails):
 async def test_a_pinned_tail_shows_its_newest_records_below_any_screen(tails):
     async with tail_of(tails) as ui:
         view = screen_of(ui)
-        await give(ui, tails.last, numbered(1))
+        await publish_tail(ui, tails.last, numbered(1))
         await ui.press("underscore", "escape", "2")
         assert view._stop_timer is None
-        tails.last.give(numbered(20))
+        tails.last.publish(numbered(20))
         ui.app.clear_notifications()
         await ui.pass_time(1)
         assert ui.lines[2].startswith("Brokers")
@@ -69,9 +69,9 @@ async def test_a_pinned_tail_shows_its_newest_records_below_any_screen(tails):
 
 async def test_pausing_the_console_freezes_the_pinned_tail(tails):
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(1))
+        await publish_tail(ui, tails.last, numbered(1))
         await ui.press("underscore", "2", "p")
-        tails.last.give(numbered(2))
+        tails.last.publish(numbered(2))
         ui.app.clear_notifications()
         await ui.pass_time(1)
         assert ("no 0;" in ui.text, "no 1;" in ui.text) == (True, False)
@@ -80,7 +80,7 @@ async def test_pausing_the_console_freezes_the_pinned_tail(tails):
 async def test_a_pinned_tail_says_why_it_ended(tails):
     async with tail_of(tails) as ui:
         await ui.press("underscore", "2")
-        tails.last.give(
+        tails.last.publish(
             numbered(1), state=TailState.ENDED, stopped=StopReason.DELETED, sentence="It was deleted."
         )
         ui.app.clear_notifications()
@@ -91,7 +91,7 @@ async def test_a_pinned_tail_says_why_it_ended(tails):
 
 async def test_ctrl_x_stops_the_tail_from_another_screen_and_it_stays_stopped(tails):
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(3))
+        await publish_tail(ui, tails.last, numbered(3))
         await ui.press("underscore", "3", "ctrl+x")
         assert tails.last.is_stopped
         assert "tailing" not in ui.header
@@ -112,9 +112,9 @@ async def test_filtered_tail_searches_the_last_10_000_records_for_any_kind_of_fi
 async def test_restarted_tail_appears_in_the_header_and_can_be_stopped_again(tails):
     async with tail_of(tails) as ui:
         await ui.press("3", "ctrl+x", "8")
-        await give(ui, tails.last, numbered(1), state=TailState.ENDED)
+        await publish_tail(ui, tails.last, numbered(1), state=TailState.ENDED)
         await ui.press("slash", *"c42", "enter")  # The deeper search restarts the tail.
-        await give(ui, tails.last, numbered(2), state=TailState.WAITING)
+        await publish_tail(ui, tails.last, numbered(2), state=TailState.WAITING)
         assert screen_of(ui).away is None
         await ui.press("3")
         assert "tailing" in ui.header
@@ -132,7 +132,7 @@ async def test_records_tab_returns_to_the_tail_that_the_user_navigated_back_to(t
 
 async def test_the_key_bar_offers_to_unpin_a_pinned_tail(tails):
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(1))
+        await publish_tail(ui, tails.last, numbered(1))
         assert "_ pin" in ui.lines[-1]
         await ui.press("underscore")
         assert "_ unpin" in ui.lines[-1]

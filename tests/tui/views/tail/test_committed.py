@@ -10,13 +10,13 @@ from tests.tui.builders import small
 from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import Console, console
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import give, screen_of
+from tests.tui.views.tailing import publish_tail, screen_of
 
 BILLING = detail("billing", part(0, 900, 1_000), part(1, None, 7))
 
 
 async def _open_group(ui: Console) -> None:
-    ui.feed.give(groups=view(listed("billing"), details={"billing": BILLING}))
+    ui.feed.publish(groups=view(listed("billing"), details={"billing": BILLING}))
     await ui.press("6", "enter")
     await ui.until(lambda: ui.lines[2].startswith("billing"))
 
@@ -33,11 +33,11 @@ async def test_first_unconsumed_record_stays_selected_while_others_arrive(tails:
         await ui.until(lambda: tails.count == 1)
         spec = tails.last.spec
         assert (spec.topic, spec.filter.partitions, spec.start) == ("orders", {0}, Offset(900))
-        await give(ui, tails.last)
-        await give(ui, tails.last, [record(offset) for offset in range(900, 990)])
+        await publish_tail(ui, tails.last)
+        await publish_tail(ui, tails.last, [record(offset) for offset in range(900, 990)])
         assert _offset_here(ui) == 900
         assert "90 records: from offset 900, then live" in ui.text
-        await give(ui, tails.last, [record(offset) for offset in range(950, 999)], first=50)
+        await publish_tail(ui, tails.last, [record(offset) for offset in range(950, 999)], first=50)
         assert _offset_here(ui) == 900
         await ui.press("f")
         assert "998" in ui.text
@@ -56,7 +56,7 @@ async def test_reopened_tail_of_a_group_restarts_only_if_the_committed_offset_ha
         await ui.press("t")
         assert tails.count == 1
         await ui.press("escape")
-        ui.feed.give(
+        ui.feed.publish(
             groups=view(listed("billing"), details={"billing": detail("billing", part(0, 950, 1_000))})
         )
         await ui.until(lambda: "950" in ui.text)

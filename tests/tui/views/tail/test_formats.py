@@ -7,13 +7,13 @@ import gzip
 from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from tests.adapters.records.matching.encoded_values import envelope
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import give, tail_of
+from tests.tui.views.tailing import publish_tail, tail_of
 
 
 async def test_record_formats_are_detected_displayed_and_can_be_overridden(tails: Tails) -> None:
     records = [record(n, (4_700 + n).to_bytes(4), envelope(25_000 + n, 0, "Ann")) for n in range(3)]
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, records, hints=("Use --key-format hex.",))
+        await publish_tail(ui, tails.last, records, hints=("Use --key-format hex.",))
         assert tails.last.spec.formats == AUTO_FORMATS
         for text in ("key: int32", "value: connect json", "4701", "250.01", ":key-format hex"):
             assert text in ui.text
@@ -21,14 +21,14 @@ async def test_record_formats_are_detected_displayed_and_can_be_overridden(tails
         await ui.type("key-format HEX")
         await ui.press("enter")
         await ui.until(lambda: tails.count == 2)
-        await give(ui, tails.last, records)
+        await publish_tail(ui, tails.last, records)
         assert tails.last.spec.formats == RecordFormats(DataFormat.HEX, DataFormat.AUTO)
         assert "00 00 12 5d" in ui.text
 
 
 async def test_record_value_too_large_for_the_list_is_decoded_when_opened(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [record(0, value=gzip.compress(b"inflated " * 200_000))])
+        await publish_tail(ui, tails.last, [record(0, value=gzip.compress(b"inflated " * 200_000))])
         assert "inflated inflated" not in ui.text
         await ui.press("enter")
         await ui.until(lambda: "inflated inflated" in ui.text)

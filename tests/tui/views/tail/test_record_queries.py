@@ -17,7 +17,7 @@ from tests.support.queries import serve_records
 from tests.tui.harness import Console
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.filled_console import exported_files
-from tests.tui.views.tailing import give, screen_of, tail_of
+from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
 RECORDS = [record(0, b"a", b'{"n":1}'), record(1, b"b", b'{"n":1}'), record(2, b"a", b'{"n":"1"}')]
 
@@ -43,7 +43,7 @@ async def test_tail_filters_accumulate_and_are_removed_one_at_a_time(tails: Tail
     async with tail_of(tails, "tail orders b") as ui:
         await ui.press("slash", "n", "enter", "slash", "x", "escape")
         assert "[key=b] [n]" in ui.lines[2]
-        await give(ui, tails.last, RECORDS)
+        await publish_tail(ui, tails.last, RECORDS)
         await ui.press("equals_sign")
         assert tails.last.spec.filter.text == "n key=a"
         await ui.press("backspace")
@@ -75,7 +75,7 @@ async def test_tail_filter_applies_to_the_latest_per_key_records(tails: Tails) -
 
 async def test_record_export_includes_records_dropped_from_the_tail_buffer(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, RECORDS[2:], first=2)
+        await publish_tail(ui, tails.last, RECORDS[2:], first=2)
         await run(ui, "export csv")
         await ui.until(lambda: not screen_of(ui)._is_exporting)
     rows = csv.DictReader(exported_files("csv")[0].read_text().splitlines())
@@ -88,7 +88,7 @@ def _stalled_export(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 async def start_export(ui: Console, tails: Tails) -> None:
-    await give(ui, tails.last, RECORDS)
+    await publish_tail(ui, tails.last, RECORDS)
     await run(ui, "export csv")
     await ui.until(lambda: bool(exported_files("csv")))
 

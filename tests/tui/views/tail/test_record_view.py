@@ -17,7 +17,7 @@ from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import NOW
 from tests.tui.scripted_tail import AT_MS, EVIDENCE, Tails, record, take_over
-from tests.tui.views.tailing import give, open_record, screen_of, tail_of
+from tests.tui.views.tailing import open_record, publish_tail, screen_of, tail_of
 
 
 @pytest.fixture
@@ -65,7 +65,7 @@ async def test_arrow_keys_open_adjacent_records_regardless_of_the_filter(tails: 
         tails.last.neighbours = NoResponseError("broker 2: no answer")
         await ui.press("right")
         await ui.until(lambda: "broker 2: no answer" in ui.lines[2])
-        assert tails.last.asked == [(0, 17, 1, 0), (0, 16, 1, 0), (0, 16, 0, 1)]
+        assert tails.last.received == [(0, 17, 1, 0), (0, 16, 1, 0), (0, 16, 0, 1)]
 
 
 async def test_long_record_value_is_truncated_until_the_user_expands_it(tails: Tails) -> None:
@@ -73,7 +73,7 @@ async def test_long_record_value_is_truncated_until_the_user_expands_it(tails: T
     async with tail_of(tails) as ui:
         tails.last.neighbours = (record(17, value=whole),)
         await open_record(ui, tails.last, record(17, value=whole[:20_000], cut=len(whole) - 20_000))
-        await ui.until(lambda: tails.last.asked == [(0, 17, 0, 0)])
+        await ui.until(lambda: tails.last.received == [(0, 17, 0, 0)])
         await ui.press("G")
         await ui.until(lambda: "… 23,619 more (press a to show all)" in ui.text)
         await ui.press("a")
@@ -94,7 +94,7 @@ async def test_record_export_reports_an_error_if_the_full_value_cannot_be_fetche
     async with tail_of(tails) as ui:
         tails.last.neighbours = (record(17, value=b"long" * 10),)
         await open_record(ui, tails.last, record(17, value=b"long", cut=36))
-        await ui.until(lambda: tails.last.asked == [(0, 17, 0, 0)])
+        await ui.until(lambda: tails.last.received == [(0, 17, 0, 0)])
         tails.last.neighbours = NoResponseError("broker 2: no answer")
         ui.app.screen.record = record(17, value=b"long", cut=36)  # type: ignore[attr-defined]
         await ui.press("ctrl+e")
@@ -149,7 +149,7 @@ async def test_records_are_copied_and_exported_from_the_list_and_the_record_page
     monkeypatch.chdir(tmp_path)
     async with tail_of(tails) as ui:
         one = record(17, value=b'{"id":1}', headers=(("a", None), ("b", b"\xff")))
-        await give(ui, tails.last, [record(16, None, None), one], is_read_through=True)
+        await publish_tail(ui, tails.last, [record(16, None, None), one], is_read_through=True)
         await ui.press("y")
         assert ui.app.clipboard == '{"id":1}'
         await ui.press("ctrl+e")
@@ -185,7 +185,9 @@ async def test_masked_data_is_absent_from_screen_clipboard_and_export(
     rules = (MaskRule("ord*", ".card.number"), MaskRule("orders", part=RecordPart.KEY))
     async with tail_of(tails, mask_rules=rules) as ui:
         secret = record(17, b"alice", b'{"card":{"number":"4711-0815","kind":"x"}}')
-        await give(ui, tails.last, [secret, record(18, b"alice", b"card 4711-0815")], is_read_through=True)
+        await publish_tail(
+            ui, tails.last, [secret, record(18, b"alice", b"card 4711-0815")], is_read_through=True
+        )
         assert "  masked" in ui.lines[2]
         seen = [ui.text]
         await ui.press("up", "up", "y", "ctrl+e")
@@ -209,7 +211,7 @@ async def test_control_characters_in_a_record_are_escaped(tails: Tails) -> None:
     evil = "\x1b]0;owned\x07\x9b2J\u202egnp.exe\u2066\r\n\x00".encode()
     async with tail_of(tails) as ui:
         one = record(17, evil, evil + b"\xff\xfe", headers=((evil.decode(), evil),))
-        await give(ui, tails.last, [one], notes=(evil.decode(),))
+        await publish_tail(ui, tails.last, [one], notes=(evil.decode(),))
         for _ in range(4):
             assert all(line.isprintable() for line in ui.lines)
             assert "\\x1b]0;owned" in ui.text

@@ -20,7 +20,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.keyed_records import KEYS, fill, java
 from tests.tui.group_builders import view
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import give, tail_of
+from tests.tui.views.tailing import publish_tail, tail_of
 
 PAID = record(480, value=b'{"order":1562,"amount":194}', partition=1, headers=(("source", b"shop"),))
 
@@ -44,11 +44,11 @@ async def test_resend_form_marks_edits_and_lists_the_groups_that_get_a_duplicate
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         await ui.press("P")
         await ui.until(lambda: "This key has 3 newer records" in ui.text)
         assert "The consumers of orders are unknown." in ui.text
-        ui.feed.give(groups=view())
+        ui.feed.publish(groups=view())
         await ui.press("down", "5")
         await ui.until(lambda: "~ amount: 194 → 1945" in ui.text)
         assert '~ "amount": 1945' in ui.text
@@ -71,7 +71,7 @@ async def test_resend_from_the_record_page_uses_the_displayed_record(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         tails.last.neighbours = (PAID, PAID._replace(offset=481))
         await ui.press("enter", "right")
         await ui.until(lambda: "offset 481" in ui.text)
@@ -94,7 +94,7 @@ async def test_resend_form_warns_of_newer_records_only_when_sending_to_the_origi
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         await ui.press("P")
         await ui.until(lambda: "newer records" in ui.text)
         await ui.press("shift+tab", "shift+tab", "shift+tab", "0")
@@ -118,14 +118,14 @@ async def test_resend_form_counts_records_that_arrive_while_it_is_open(
     monkeypatch.setattr(form, "find_newer_records", newer_of)
     monkeypatch.setattr(form, "NEWER_CHECK_INTERVAL_S", 0)
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         await ui.press("P")
         await ui.until(lambda: "This key has 2 newer records" in ui.text)
 
 
 async def test_read_only_console_opens_no_resend_form(tails: Tails) -> None:
     async with tail_of(tails, is_read_only=True) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         await ui.press("enter", "P")
         await ui.until(lambda: "read-only." in ui.text)
         assert "Resend a record" not in ui.text
@@ -135,9 +135,9 @@ async def test_palette_command_keeps_its_selected_record_while_newer_records_arr
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         start = ui.app.dispatch.make_run_callback("produce")
-        await give(ui, tails.last, [PAID, PAID._replace(offset=999)])
+        await publish_tail(ui, tails.last, [PAID, PAID._replace(offset=999)])
         await start()
         await ui.until(lambda: f"orders-1 @ {PAID.offset}" in ui.text)
 
@@ -146,9 +146,9 @@ async def test_resend_while_following_uses_the_displayed_record(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         ui.app.pages.view.tick = lambda: None  # The record below the list changes once a second.
-        await give(ui, tails.last, [PAID, PAID._replace(offset=481)])
+        await publish_tail(ui, tails.last, [PAID, PAID._replace(offset=481)])
         assert "offset 480" in ui.text
         assert "481" in ui.text
         await ui.press("P")
@@ -159,7 +159,7 @@ async def test_resend_while_following_uses_the_displayed_record(
 
 async def test_resend_cursor_moves_between_json_values(tails: Tails, sent: list[NewRecord | None]) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID._replace(value=b'{"id":7,"customer":"c42","sum":1}')])
+        await publish_tail(ui, tails.last, [PAID._replace(value=b'{"id":7,"customer":"c42","sum":1}')])
         await ui.press("P")
         await ui.until(lambda: "newer records" in ui.text and "This key" in ui.text)
         await ui.press("0", "down", "down", "5", "up", "x", "ctrl+s")
@@ -180,7 +180,7 @@ async def test_resend_cursor_starts_at_a_visible_value(
     tails: Tails, sent: list[NewRecord | None], before: bytes
 ) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID._replace(value=b"{%b}" % (before % b"1"))])
+        await publish_tail(ui, tails.last, [PAID._replace(value=b"{%b}" % (before % b"1"))])
         await ui.press("P")
         await ui.until(lambda: "This key has" in ui.text)
         await ui.press("0", "ctrl+s")
@@ -192,7 +192,7 @@ async def test_down_key_in_the_resend_form_moves_to_the_end_of_a_long_json_value
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID._replace(value=b'{"note":"%b"}' % (b"x" * 90))])
+        await publish_tail(ui, tails.last, [PAID._replace(value=b'{"note":"%b"}' % (b"x" * 90))])
         await ui.press("P")
         await ui.until(lambda: "This key has" in ui.text)
         await ui.press("down", "0", "ctrl+s")
@@ -212,7 +212,7 @@ async def test_edited_key_that_would_be_misrouted_requires_an_explicit_partition
     cluster = Mock(operator=Mock(plan=operator.plan, apply=AsyncMock()))
     monkeypatch.setattr(form, "write", lambda _, change: produce_form.write(cluster, change))
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, [PAID])
+        await publish_tail(ui, tails.last, [PAID])
         await ui.press("P")
         await ui.until(lambda: "newer records" in ui.text)
         await ui.press("shift+tab", "shift+tab", "end", "ctrl+u", *key.decode(), "ctrl+s")

@@ -11,7 +11,7 @@ from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import give, tail_of
+from tests.tui.views.tailing import publish_tail, tail_of
 
 WIDE = (120, 40)
 
@@ -29,7 +29,7 @@ async def test_schema_shortcut_opens_the_schema_version_that_a_record_was_writte
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
-        await give(ui, tails.last, [record(17, value=framed(1, b'{"id":1}')), record(18)])
+        await publish_tail(ui, tails.last, [record(17, value=framed(1, b'{"id":1}')), record(18)])
         await ui.press("up", "up")
         assert "v schema" in ui.keys
         await ui.press("v")
@@ -45,7 +45,7 @@ async def test_schema_subject_not_named_after_its_topic_still_links_back_to_the_
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
-        await give(ui, tails.last, [record(17, value=framed(3, b'{"id":1}'))])
+        await publish_tail(ui, tails.last, [record(17, value=framed(3, b'{"id":1}'))])
         await ui.press("v")
         await ui.until(lambda: "shop.Order  version 1, schema 3" in ui.text)
         assert ui.line_with(" shop.Order ").split()[-1] == "orders"
@@ -55,7 +55,7 @@ async def test_schema_subject_not_named_after_its_topic_still_links_back_to_the_
 @pytest.mark.thorough
 async def test_schema_missing_from_the_registry_is_reported(tails: Tails, server: StatefulRegistry) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
-        await give(ui, tails.last, [record(17, value=framed(9, b'{"id":1}'))])
+        await publish_tail(ui, tails.last, [record(17, value=framed(9, b'{"id":1}'))])
         await ui.press("v")
         await ui.until(lambda: "Schema 9 was not found: schema 9 is not in the registry." in ui.text)
 
@@ -65,7 +65,7 @@ async def test_record_without_a_schema_id_offers_no_schema_shortcut(
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=(200, 40)) as ui:
-        await give(ui, tails.last, [record(17)])
+        await publish_tail(ui, tails.last, [record(17)])
         assert "v schema" not in ui.keys
         await ui.press("enter", "v")
         assert "This record has no schema ID." in ui.text

@@ -13,7 +13,7 @@ from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Since
 from ktui.tui.views.tail.trace_form import LOOKBACK_MS, trace_filters
 from tests.tui.lists.sample_topics import LONG, topic
 from tests.tui.scripted_tail import AT_MS, Tails, record
-from tests.tui.views.tailing import give, tail_of
+from tests.tui.views.tailing import publish_tail, tail_of
 
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 FOUND = (record(7), record(7, at=AT_MS + 1_250)._replace(topic="payments"))
@@ -24,7 +24,7 @@ async def test_multi_topic_search_lists_its_matches_and_names_the_topics_without
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
         spec = tails.last.spec
         assert (spec.topic, spec.filter.exact_key, spec.start) == ("order*,pay*,invoices", b"c42", EARLIEST)
-        await give(ui, tails.last, FOUND, topics=TOPICS, places=())
+        await publish_tail(ui, tails.last, FOUND, topics=TOPICS, places=())
         assert ui.lines[2].startswith("order*,pay*,invoices  key = c42   3 of 18 partitions in 3 topics")
         assert ui.lines[3:6] == [
             "  TIME            DELTA  TOPIC     KEY     VALUE",
@@ -39,7 +39,9 @@ async def test_multi_topic_search_lists_its_matches_and_names_the_topics_without
 
 async def test_long_record_search_shows_its_size_and_keeps_its_matches_when_stopped(tails: Tails) -> None:
     async with tail_of(tails, "tail * c42") as ui:
-        await give(ui, tails.last, FOUND, topics=TOPICS, state=TailState.READING, progress=LONG.progress)
+        await publish_tail(
+            ui, tails.last, FOUND, topics=TOPICS, state=TailState.READING, progress=LONG.progress
+        )
         assert "Up to 5,000 records (about 3.0 GiB) to read" in ui.text
         assert "10% read, 54s left" in ui.lines[2]
         await ui.press("ctrl+x")
@@ -50,7 +52,7 @@ async def test_long_record_search_shows_its_size_and_keeps_its_matches_when_stop
 @pytest.mark.thorough
 async def test_record_page_searches_other_topics_for_the_records_trace_id(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(
+        await publish_tail(
             ui, tails.last, [record(7, headers=(("traceparent", f"00-{TRACE}-{'1' * 16}-01".encode()),))]
         )
         await ui.press("enter", "F")
@@ -81,5 +83,5 @@ async def test_out_of_order_record_is_labelled_earlier_instead_of_with_a_negativ
     tails: Tails,
 ) -> None:
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
-        await give(ui, tails.last, FOUND[::-1], topics=TOPICS, places=())
+        await publish_tail(ui, tails.last, FOUND[::-1], topics=TOPICS, places=())
         assert ui.lines[5].startswith("  14:00:00.000  earlier  orders")

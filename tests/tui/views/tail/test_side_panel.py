@@ -9,7 +9,7 @@ from ktui.adapters.records.record import Record
 from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import give, tail_of
+from tests.tui.views.tailing import publish_tail, tail_of
 
 PAYMENT = b'{"id":"c%d","customer":{"id":"C-1","country":"IT"},"amount":%d.50,"card":{"number":"4111"},"state":"%s"}'
 
@@ -22,13 +22,13 @@ def numbered(first: int, end: int) -> list[Record]:
 async def test_side_panel_shows_a_record_of_the_current_topic(tails: Tails) -> None:
     """This holds even if the previous topic's newest record has the same partition and offset."""
     async with tail_of(tails, size=(160, 45)) as ui:
-        await give(ui, tails.last, [record(0, b"k-orders", b'{"from":"orders"}')])
+        await publish_tail(ui, tails.last, [record(0, b"k-orders", b'{"from":"orders"}')])
         assert '"from": "orders"' in ui.text
         await ui.press("colon")
         await ui.type("tail payments")
         await ui.press("enter")
         await ui.until(lambda: tails.count == 2)
-        await give(ui, tails.last, [record(0, b"k-payments", b'{"from":"payments"}')])
+        await publish_tail(ui, tails.last, [record(0, b"k-payments", b'{"from":"payments"}')])
         assert '"from": "payments"' in ui.text
         assert '"from": "orders"' not in ui.text
 
@@ -36,9 +36,9 @@ async def test_side_panel_shows_a_record_of_the_current_topic(tails: Tails) -> N
 @pytest.mark.thorough
 async def test_side_panel_is_cleared_when_the_filter_changes(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
-        await give(ui, tails.last, [record(0, b"c46", b'{"of":"c46"}')])
+        await publish_tail(ui, tails.last, [record(0, b"c46", b'{"of":"c46"}')])
         assert '"of": "c46"' in ui.text
-        await give(ui, tails.last, filter_revision=1)
+        await publish_tail(ui, tails.last, filter_revision=1)
         assert "c46" not in ui.text
 
 
@@ -48,7 +48,7 @@ async def test_side_panel_decodes_the_record_when_its_schema_arrives(tails: Tail
         stub.add(7, {}, "JSON")
         stub.pause.clear()
         async with tail_of(tails, size=(160, 45), schema_registry=stub.url) as ui:
-            await give(ui, tails.last, [record(0, b"k", framed(7, b'{"id":1}'))])
+            await publish_tail(ui, tails.last, [record(0, b"k", framed(7, b'{"id":1}'))])
             assert '"id": 1' not in ui.text
             stub.pause.set()
             await ui.until(lambda: '"id": 1' in ui.text)
@@ -57,7 +57,7 @@ async def test_side_panel_decodes_the_record_when_its_schema_arrives(tails: Tail
 async def test_shared_fields_become_columns_and_the_side_panel_shows_the_selection(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
         payments = [record(n, b"c%d" % n, PAYMENT % (n, n, b"ok" if n % 2 else b"failed")) for n in range(30)]
-        await give(ui, tails.last, payments)
+        await publish_tail(ui, tails.last, payments)
         heading, *lines = (line[2:100].split() for line in ui.lines[3:34])
         assert heading == [
             "TIME",
@@ -79,7 +79,9 @@ async def test_shared_fields_become_columns_and_the_side_panel_shows_the_selecti
 async def test_masked_fields_are_absent_from_columns_and_side_panel(tails: Tails) -> None:
     masks = (MaskRule("*", ".card.number"), MaskRule("*", ".customer.id"))
     async with tail_of(tails, size=(160, 45), mask_rules=masks) as ui:
-        await give(ui, tails.last, [record(n, b"c%d" % n, PAYMENT % (n, n, b"ok")) for n in range(30)])
+        await publish_tail(
+            ui, tails.last, [record(n, b"c%d" % n, PAYMENT % (n, n, b"ok")) for n in range(30)]
+        )
         assert "27.5" in ui.text
         assert "***" in ui.text
         assert "4111" not in ui.text

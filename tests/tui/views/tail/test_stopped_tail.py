@@ -14,7 +14,7 @@ from ktui.tui.views.tail.view import TailView
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import give, screen_of, tail_of
+from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
 
 def numbered(first: int, end: int) -> list[Record]:
@@ -23,7 +23,7 @@ def numbered(first: int, end: int) -> list[Record]:
 
 async def test_stopped_tail_that_was_following_restarts_when_shown_again(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         first, view = tails.last.spec, screen_of(ui)
         await ui.press("1")
         view._stop_if_hidden()
@@ -40,7 +40,7 @@ async def test_stopped_tail_that_was_paused_resumes_at_its_offsets_on_request(ta
             PartitionPosition(0, 0, 17, 17, is_read=True),
             PartitionPosition(1, 0, None, None, is_read=True),
         )
-        await give(ui, tails.last, numbered(0, 3), places=places)
+        await publish_tail(ui, tails.last, numbered(0, 3), places=places)
         view = screen_of(ui)
         await ui.press("f", "1")
         assert not tails.last.is_stopped
@@ -66,7 +66,7 @@ async def stop_in_background(ui: Console) -> TailView:
 @pytest.mark.thorough
 async def test_filter_and_rate_limit_set_on_a_stopped_tail_apply_when_it_resumes(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, places=(PartitionPosition(0, 0, 17, 17, is_read=True),))
+        await publish_tail(ui, tails.last, places=(PartitionPosition(0, 0, 17, 17, is_read=True),))
         view = await stop_in_background(ui)
         view.set_filter("key=c7")
         view.run_with_argument("budget", "20")
@@ -83,11 +83,11 @@ async def test_filter_and_rate_limit_set_on_a_stopped_tail_apply_when_it_resumes
 @pytest.mark.thorough
 async def test_setting_a_start_position_restarts_a_stopped_tail(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         view = await stop_in_background(ui)
         assert "Stopped after" in ui.text
         view.run_with_argument("from", "earliest")
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         assert "Stopped after" not in ui.text
 
 
@@ -100,18 +100,20 @@ async def test_filter_typed_while_disconnected_applies_after_reconnecting(tails:
         await ui.until(lambda: "connection refused" in ui.text)
         screen_of(ui).set_filter("key=c42")
         tails.error = None
-        await ui.give(replace(small(), revision=9))
+        await ui.publish(replace(small(), revision=9))
         await ui.until(lambda: tails.count == 1)
         assert tails.last.spec.filter.text == "key=c42"
 
 
 async def test_refresh_restarts_only_a_tail_that_has_ended(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         await ui.press("r")
         first = tails.last
         assert (tails.count, first.is_stopped) == (1, False)
-        await give(ui, first, state=TailState.ENDED, stopped=StopReason.DELETED, sentence="It was deleted.")
+        await publish_tail(
+            ui, first, state=TailState.ENDED, stopped=StopReason.DELETED, sentence="It was deleted."
+        )
         assert "r to restart" in ui.text
         await ui.press("r")
         await ui.until(lambda: tails.count == 2)

@@ -13,7 +13,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.rate_builders import busy
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import give
+from tests.tui.views.tailing import publish_tail
 
 
 @pytest.mark.thorough
@@ -29,7 +29,7 @@ async def test_records_tab_opens_the_topic_picker_and_later_returns_to_the_last_
         await ui.press("enter")
         await ui.until(lambda: tails.count == 1)
         assert tails.last.spec.topic == busiest
-        await give(ui, tails.last, [record(2, value=b"no 2;")])
+        await publish_tail(ui, tails.last, [record(2, value=b"no 2;")])
         await ui.press("1", "8")
         assert "Select a topic" in ui.text
         await ui.press("8")

@@ -20,7 +20,7 @@ from ktui.tui.views.tail.read_options import INITIAL_OFFSETS_BACK, KEY_SEARCH_OF
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import EVIDENCE, Tails, record
-from tests.tui.views.tailing import give, screen_of, tail_of
+from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
 
 def numbered(first: int, end: int) -> list[Record]:
@@ -43,7 +43,7 @@ async def test_record_key_search_fits_an_80_by_24_terminal(tails: Tails) -> None
             record(182_713, value=b"", partition=4),
         ]
         counts = TailCounts(1_204_551, 38, 3, 35, 12, bytes_per_s=2.1e6)
-        await give(ui, tails.last, records, counts=counts, evidence=EVIDENCE)
+        await publish_tail(ui, tails.last, records, counts=counts, evidence=EVIDENCE)
         assert (
             ui.lines[2] == "orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)        following"
         )
@@ -59,7 +59,7 @@ async def test_record_key_search_fits_an_80_by_24_terminal(tails: Tails) -> None
 
 async def test_toggling_follow_mode_updates_the_title_immediately(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 9))
+        await publish_tail(ui, tails.last, numbered(0, 9))
         for word in ("Paused", "following"):
             screen_of(ui).run_command("follow")
             assert word in ui.lines[2]
@@ -82,7 +82,7 @@ async def test_new_tail_discards_the_previous_search(tails: Tails) -> None:
         await ui.until(lambda: tails.count == 2)
         assert (tails.last.spec.filter.text, tails.last.spec.start) == ("", LastRecords(INITIAL_OFFSETS_BACK))
         screen_of(ui).set_filter("key=c7")
-        assert tails.last.asked == ["key=c7", LastRecords(KEY_SEARCH_OFFSETS_BACK)]
+        assert tails.last.received == ["key=c7", LastRecords(KEY_SEARCH_OFFSETS_BACK)]
         await ui.press("1", "8")
         assert (tails.count, screen_of(ui).filter_text) == (2, "key=c7")
         await screen.go(Location(ScreenName.TAIL, "orders"))
@@ -92,7 +92,7 @@ async def test_new_tail_discards_the_previous_search(tails: Tails) -> None:
 
 async def test_record_search_that_finds_nothing_says_how_to_look_further_back(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, counts=TailCounts(seen=12))
+        await publish_tail(ui, tails.last, counts=TailCounts(seen=12))
         assert "No matches in 12 records (last 10,000 per partition). Press b to search" in ui.text
 
 
@@ -104,20 +104,20 @@ async def test_search_does_not_report_no_matches_while_a_partition_is_still_unre
 ) -> None:
     late = PartitionPosition(1, None, None, None, True, trouble=trouble)
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True), late))
+        await publish_tail(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True), late))
         assert expected in ui.text
         assert "No matches" not in ui.text
 
 
 async def test_no_matches_message_does_not_wait_for_a_topic_that_has_failed(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True),))
+        await publish_tail(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True),))
         read = tails.last.view
         late = replace(read, places=(PartitionPosition(0, None, None, None, True),))
-        await give(ui, tails.last, topics=(read, late), places=())
+        await publish_tail(ui, tails.last, topics=(read, late), places=())
         assert "Reading…" in ui.text
         failed = replace(late, state=TailState.ENDED, stopped=StopReason.FAILED, sentence="Access denied.")
-        await give(ui, tails.last, topics=(read, failed), places=())
+        await publish_tail(ui, tails.last, topics=(read, failed), places=())
         assert "orders: Access denied." in ui.text
         assert "Reading…" not in ui.text
 
@@ -125,7 +125,7 @@ async def test_no_matches_message_does_not_wait_for_a_topic_that_has_failed(tail
 async def test_search_without_matches_suggests_the_field_syntax(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
-        await give(ui, tails.last, counts=TailCounts(seen=12))
+        await publish_tail(ui, tails.last, counts=TailCounts(seen=12))
         assert "status:failed is searched as text; for a field, write status=failed" in ui.text
 
 
@@ -148,10 +148,10 @@ async def test_text_after_the_topic_becomes_the_tail_filter(tails: Tails, comman
 
 async def test_paused_record_list_does_not_scroll_when_records_arrive(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 100))
+        await publish_tail(ui, tails.last, numbered(0, 100))
         await ui.press("up", "up")
         before = ui.lines[3:-2]
-        await give(ui, tails.last, numbered(40_000, 40_100), first=40_000)
+        await publish_tail(ui, tails.last, numbered(40_000, 40_100), first=40_000)
         assert ui.lines[3:-2] == before
         assert ui.lines[2].endswith("Paused, 40,000 new (f to follow)")
         assert ui.lines[-2].startswith("40,100 records: last 20 per partition, then live")
@@ -162,37 +162,37 @@ async def test_paused_record_list_does_not_scroll_when_records_arrive(tails: Tai
 
 async def test_tail_filter_is_validated_while_typed_and_applied_on_enter(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 50))
+        await publish_tail(ui, tails.last, numbered(0, 50))
         await ui.press("g", "down", "down")
         await ui.press("slash")
         assert "key=K exact key" in ui.keys
         await ui.type("partition=x")
         assert "invalid partition list" in ui.lines[2]
-        assert tails.last.asked == []
+        assert tails.last.received == []
         await ui.press("enter")
-        assert tails.last.asked == []
+        assert tails.last.received == []
         await ui.press("slash", "ctrl+u")
         await ui.type("id")
-        assert tails.last.asked == []
+        assert tails.last.received == []
         await ui.press("enter")
-        assert tails.last.asked == ["id", LastRecords(KEY_SEARCH_OFFSETS_BACK)]
+        assert tails.last.received == ["id", LastRecords(KEY_SEARCH_OFFSETS_BACK)]
         assert tails.count == 1
         # The cursor stays on its record, which has another number in the new list.
-        await give(ui, tails.last, numbered(2, 40))
+        await publish_tail(ui, tails.last, numbered(2, 40))
         here = screen_of(ui)._selected_record()
         assert here is not None
         assert here.offset == 2
         await ui.press("escape")
-        assert tails.last.asked[2:] == [""]
+        assert tails.last.received[2:] == [""]
 
 
 async def test_keys_and_commands_change_the_partitions_rate_limit_and_start_position_of_a_tail(
     tails: Tails,
 ) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, numbered(0, 3), evidence=EVIDENCE)
+        await publish_tail(ui, tails.last, numbered(0, 3), evidence=EVIDENCE)
         await ui.press("w")
-        await give(
+        await publish_tail(
             ui,
             tails.last,
             numbered(0, 3),
@@ -200,7 +200,7 @@ async def test_keys_and_commands_change_the_partitions_rate_limit_and_start_posi
         )
         assert "all 6 partitions: all were asked for" in ui.lines[2]
         await ui.press("w", "less_than_sign")
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         await ui.press("greater_than_sign")
         for command in (
             "budget 20",
@@ -213,7 +213,7 @@ async def test_keys_and_commands_change_the_partitions_rate_limit_and_start_posi
             await ui.press("colon")
             await ui.type(command)
             await ui.press("enter")
-        *first, start, since = tails.last.asked
+        *first, start, since = tails.last.received
         assert first == [True, False, 5_000_000, 10_000_000, 20_000_000, None]
         assert start == Earliest()
         assert isinstance(since, Since)
@@ -234,9 +234,9 @@ async def test_tail_command_on_another_screen_explains_where_it_works(tails: Tai
 async def test_records_screen_shows_each_tail_state_and_its_warnings(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         tail = tails.last
-        await give(ui, tail, state=TailState.SAMPLING)
+        await publish_tail(ui, tail, state=TailState.SAMPLING)
         assert ui.lines[2].endswith("detecting the partitioner")
-        await give(
+        await publish_tail(
             ui,
             tail,
             state=TailState.READING,
@@ -245,17 +245,17 @@ async def test_records_screen_shows_each_tail_state_and_its_warnings(tails: Tail
         )
         assert ui.lines[2].endswith("43% read, 12s left")
         assert "Reading…" in ui.text
-        await give(ui, tail, counts=TailCounts(seen=12, lost=3, held_back=2))
+        await publish_tail(ui, tail, counts=TailCounts(seen=12, lost=3, held_back=2))
         assert "2 offsets are blocked by an open transaction." in ui.text
         assert "3 deleted before being read" in ui.text
         place = PartitionPosition(0, 0, 1, 1, is_read=True, trouble="broker 2 did not answer in 2 s")
-        await give(
+        await publish_tail(
             ui, tail, places=(place,), notes=("Partitions were added.", "Offsets 3 to 9 were deleted.")
         )
         assert "broker 2 did not answer in 2 s" in ui.text
         assert "Offsets 3 to 9 were deleted." in ui.text
         gone = {"state": TailState.ENDED, "stopped": StopReason.DELETED, "sentence": "The topic was deleted."}
-        await give(ui, tail, numbered(0, 2), **gone)
+        await publish_tail(ui, tail, numbered(0, 2), **gone)
         assert ui.lines[2].endswith("ended")
         assert "▲ The topic was deleted." in ui.text
 
@@ -277,16 +277,16 @@ async def test_tailing_another_topic_stops_the_previous_tail(tails: Tails) -> No
         await ui.until(lambda: tails.count == 2)
         assert tails.started[0].is_stopped
         # Late records from the first tail are not shown.
-        tails.started[0].give(numbered(0, 3))
+        tails.started[0].publish(numbered(0, 3))
         await ui.settle()
         assert "no 2;" not in ui.text
 
 
 async def test_paused_console_shows_no_new_records(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         await ui.press("p")
-        tails.last.give(numbered(0, 9))
+        tails.last.publish(numbered(0, 9))
         await ui.settle()
         assert "no 8;" not in ui.text
         await ui.press("p")
@@ -303,7 +303,7 @@ async def test_produce_is_not_offered_in_a_read_only_console(tails: Tails) -> No
 
 async def test_records_from_yesterday_show_their_weekday(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 1))
+        await publish_tail(ui, tails.last, numbered(0, 1))
         assert ui.lines[4].startswith("  14:00:00.000 ")
         await ui.pass_time(86_400)
         assert ui.lines[4].startswith("  Mon 14:00:0")
@@ -312,10 +312,10 @@ async def test_records_from_yesterday_show_their_weekday(tails: Tails) -> None:
 async def test_rapid_tail_updates_are_coalesced_into_one_redraw(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         screen = screen_of(ui)
-        await give(ui, tails.last, numbered(0, 30))
+        await publish_tail(ui, tails.last, numbered(0, 30))
         draws = screen.lines.draws
         for n in range(1, 500):
-            tails.last.give(numbered(n, n + 30), first=n)
+            tails.last.publish(numbered(n, n + 30), first=n)
         await ui.settle()
         assert screen.lines.draws <= draws + 1
         screen._pacing.draw_now()
@@ -326,7 +326,7 @@ async def test_rapid_tail_updates_are_coalesced_into_one_redraw(tails: Tails) ->
 
 async def test_header_stays_above_the_record_page(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         above = ui.lines[:2]
         await ui.press("enter")
         assert ui.lines[:2] == above
@@ -336,7 +336,7 @@ async def test_header_stays_above_the_record_page(tails: Tails) -> None:
 
 async def test_records_screen_does_not_change_while_no_records_arrive(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
-        await give(ui, tails.last, numbered(0, 3))
+        await publish_tail(ui, tails.last, numbered(0, 3))
         await ui.pass_time(120)
         before = ui.lines[1:]
         await ui.pass_time(600)
@@ -347,7 +347,7 @@ async def test_escape_discards_a_rejected_tail_filter_before_clearing_the_applie
     tails: Tails,
 ) -> None:
     async with tail_of(tails) as ui:
-        await give(ui, tails.last, numbered(0, 5))
+        await publish_tail(ui, tails.last, numbered(0, 5))
         await ui.press("slash", *"key=c1", "enter", "slash", *"partition=x", "enter", "escape")
         assert ui.app.pages.view.filter_text == "key=c1"
         assert "invalid" not in ui.lines[2]

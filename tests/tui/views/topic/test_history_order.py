@@ -28,7 +28,7 @@ def overlapping_outages() -> TimelineSnapshot:
         ((1, 2, 3), one(3, (3, 2), 3, -1)),
     ):
         cluster.wait(30)
-        cluster.tell(cluster.brokers(*brokers), cluster.topics(state))
+        cluster.apply(cluster.brokers(*brokers), cluster.topics(state))
     cluster.wait(30)
     return cluster.reducer.timeline.view
 

@@ -237,7 +237,7 @@ async def test_key_details_follow_the_cursor_and_show_the_top_key_once_sampled(
         assert "─ orders-3" not in ui.text
         await ui.press("tab")
         await ui.until(lambda: "customer-1, 60" in ui.text)
-        await ui.give(without_broker_2(small()))
+        await ui.publish(without_broker_2(small()))
         await ui.until(lambda: "2 (b) ✕ missing" in ui.text)
         locations = visited(ui, monkeypatch)
         await ui.press("enter")

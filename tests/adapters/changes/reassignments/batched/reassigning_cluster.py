@@ -26,7 +26,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakeClient, _FakePool
-from tests.adapters.changes.responding_link import QUESTIONS, RespondingLink
+from tests.adapters.changes.responding_link import READ_APIS, RespondingLink
 
 T = TypeVar("T")
 SIZE = 1_000
@@ -152,7 +152,7 @@ class ReassigningCluster(FakeAdmin):
     ) -> Mapping[str, Any]:
         self.before_request(api)
         response = answer(request)
-        if api not in QUESTIONS:
+        if api not in READ_APIS:
             self.after_change(api)
         return response
 

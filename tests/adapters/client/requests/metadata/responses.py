@@ -19,7 +19,7 @@ from kio.static.primitive import i32Timedelta
 
 from ktui.adapters.client.protocol.response_check import check_lengths
 
-NOT_TOLD = -(2**31)
+NOT_REPORTED = -(2**31)
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ class T:
     error: int = 0
     id: uuid.UUID | None = field(default=uuid.UUID(int=7))
     is_internal: bool = False
-    operations: int = NOT_TOLD
+    operations: int = NOT_REPORTED
 
 
 def topic(name: str, partitions: int, **changes: Any) -> T:
@@ -83,7 +83,7 @@ def answer(
             "cluster_id": cluster_id,
             "controller_id": controller,
             "topics": tuple(_topic(module, one) for one in topics),
-            "cluster_authorized_operations": NOT_TOLD,
+            "cluster_authorized_operations": NOT_REPORTED,
             "error_code": ErrorCode(error),
         },
     )
