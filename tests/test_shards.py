@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 from tests.support.patience import PROCESS_PATIENCE_S
-from tests.support.shards import SHARDS, TESTS, shards_of
+from tests.support.shards import SHARDS, TESTS, pytest_ignore_collect, shards_of
 
 # pytest finds tests by both of these patterns.
 FILES = [*TESTS.rglob("test_*.py"), *TESTS.rglob("*_test.py")]
@@ -30,3 +30,9 @@ def test_shard_option_collects_one_shard_and_nothing_else():
         "tests/integration/test_busy_cluster.py",
         "tests/integration/test_recording_long.py",
     }
+
+
+def test_only_the_soak_tests_are_skipped_if_no_shard_is_selected(pytestconfig, monkeypatch):
+    monkeypatch.setattr(pytestconfig.option, "shard", None)
+    skipped = {file.name for file in FILES if pytest_ignore_collect(file, pytestconfig)}
+    assert skipped == {"test_busy_cluster.py", "test_recording_long.py"}

@@ -1,7 +1,7 @@
 """Pytest plugin that splits `test-all` into named shards: `python3 dev.py test-all --shard records`.
 
-Every shard but `soak` should take less than 30 minutes on 2 cores. `tests/test_shards.py` fails if a file is in no
-shard or in several.
+Every shard should take less than 30 minutes on 2 cores, except for `soak`, which runs only on request.
+`tests/test_shards.py` fails if a file is in no shard or in several.
 """
 
 from __future__ import annotations
@@ -110,8 +110,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Skip the test files of other shards without importing them."""
-    chosen = config.getoption("shard")
-    if chosen and collection_path.match("test_*.py") and set(chosen).isdisjoint(shards_of(collection_path)):
-        return True
-    return None
+    """Skip the test files of other shards without importing them. Without `--shard`, skip only the soak tests."""
+    if not collection_path.match("test_*.py") or not collection_path.is_relative_to(TESTS):
+        return None
+    chosen, shards = config.getoption("shard"), shards_of(collection_path)
+    is_skipped = set(chosen).isdisjoint(shards) if chosen else "soak" in shards
+    return is_skipped or None
