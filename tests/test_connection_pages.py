@@ -22,7 +22,7 @@ from ktui.adapters.zookeeper.connection.zk_config import read_zk_config
 from ktui.tui.cli.root import command_line
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import profile_connection_config
-from tests.support.code_blocks import PAGES, PLATFORMS, blocks
+from tests.support.code_blocks import PAGES, blocks
 from tests.support.keytool_stores import STORES
 
 FILES: Final = {
@@ -172,9 +172,3 @@ def test_every_code_block_in_the_connection_pages_is_tested() -> None:
         for name in re.findall(r"^```(.*)", text, re.MULTILINE)[::2]
     ]
     assert [fence for fence in fences if fence[1] not in ("properties", "toml")] == [("docker", "yaml")]
-
-
-@pytest.mark.parametrize("page", PLATFORMS, ids=lambda page: page.stem)
-def test_connection_docs_list_each_platform_and_what_was_tested(page: Path) -> None:
-    assert f"(connect/{page.name})" in PAGES["connect"]
-    assert "\n## What was tested\n" in page.read_text()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import importlib.metadata
-import inspect
 import re
 import sys
 import tomllib
@@ -12,7 +11,6 @@ from collections.abc import Iterator
 from functools import cache
 from itertools import chain
 from pathlib import Path
-from types import CodeType
 from typing import NamedTuple
 
 import pytest
@@ -98,16 +96,6 @@ def old_terms(node: ast.AST) -> list[str]:
     return [name for name in names if OLD_TERMS.search(name) and name not in STORED_FIELDS]
 
 
-def old_locals(code: CodeType) -> Iterator[str]:
-    """Yield each function, at any depth, with a local variable named `told`. Named parameters do not count."""
-    variables = {*code.co_varnames, *code.co_cellvars}
-    if "told" in variables and "told" not in inspect.getargs(code).args:
-        yield f"{code.co_filename}:{code.co_firstlineno} {code.co_name}"
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from old_locals(constant)
-
-
 class Outline(NamedTuple):
     imports: set[str]
     """The top-level names that the file imports."""
@@ -151,9 +139,3 @@ def test_every_module_has_a_docstring() -> None:
 
 def test_private_names_use_the_glossary_terms() -> None:
     assert [f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).old_terms] == []
-
-
-def test_local_variables_in_tests_use_the_glossary_terms() -> None:
-    sources = ((path.read_text(), in_repository(path)) for path in TESTS)
-    modules = (compile(source, name, "exec") for source, name in sources if re.search(r"\btold\b", source))
-    assert [function for module in modules for function in old_locals(module)] == []

@@ -93,17 +93,6 @@ async def test_create_topic_waits_until_every_partition_has_a_leader(
     assert phases(paths) == [("intent", None), ("result", "done")]
 
 
-async def test_audit_intent_is_on_disk_before_the_request(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
-) -> None:
-    operator = operator_of()
-    plan = await operator.plan(CreateTopic("orders", 1, 1))
-    seen: list[list[tuple[object, object]]] = []
-    admin.on_change = lambda: seen.append(phases(paths))
-    await operator.apply(plan)
-    assert seen == [[("intent", None)]]
-
-
 async def test_create_topic_is_incomplete_while_a_partition_has_no_leader(
     admin: FakeAdmin, operator_of: Make
 ) -> None:

@@ -6,6 +6,7 @@ import io
 from collections.abc import Mapping, Sequence
 from dataclasses import MISSING, fields
 from datetime import timedelta
+from functools import cache
 from typing import Any, NamedTuple, get_args
 
 from kio.index import load_request_schema, load_response_schema
@@ -80,6 +81,7 @@ def made(cls: type[Any], values: Mapping[str, Any]) -> Any:
     return cls(**given)
 
 
+@cache
 def _entity_in(annotation: Any) -> Any:
     if isinstance(annotation, type) and hasattr(annotation, "__version__"):
         return annotation

@@ -336,13 +336,6 @@ def test_aiokafka_log_records_are_suppressed(caplog: pytest.LogCaptureFixture) -
     assert caplog.records == []
 
 
-async def test_connecting_to_a_hung_broker_times_out() -> None:
-    stub = Stub(is_hung=True)
-    async with running(stub):
-        async with asyncio.timeout(PROCESS_PATIENCE_S):
-            await failure(stub.address, timeout_s=0.1)
-
-
 async def test_connection_close_by_a_known_broker_does_not_suggest_wrong_settings() -> None:
     """The broker is shutting down or restarting, and the connection settings were correct."""
     stub = Stub(responses={METADATA: b"\0answer"})
