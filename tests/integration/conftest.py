@@ -6,6 +6,7 @@ import shutil
 import signal
 import time
 from collections.abc import Callable, Generator, Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 from uuid import uuid4
@@ -33,10 +34,16 @@ RECORDED_S: Final = "3600"
 MAX_WARNING_LINES: Final = 40
 TRANSACTIONS: Final = "__transaction_state"
 PRODUCER_ID_S: Final = 10.0
+TOPOLOGIES: Final = {
+    "kraft": SandboxSpec(SandboxMode.KRAFT, Path()),
+    "combined": SandboxSpec(SandboxMode.KRAFT, Path(), controllers=1, is_combined=True),
+    "zookeeper": SandboxSpec(SandboxMode.ZOOKEEPER, Path()),
+}
+"""The shared clusters by their test IDs. Each has three brokers. `combined` needs three JVMs instead of six."""
 
 
 class SharedSandboxes:
-    """Runs at most one sandbox, and stops it when a test requests the other mode.
+    """Runs at most one sandbox, and stops it when a test requests another topology.
 
     The brokers are restarted after a test fails. Otherwise a stuck broker, such as a coordinator that never finishes
     loading, would fail all later tests.
@@ -46,7 +53,7 @@ class SharedSandboxes:
         self._directory = directory
         self._are_recorded = are_recorded
         self._current: Sandbox | None = None
-        self._mode: SandboxMode | None = None
+        self._topology = ""
         self._recorder: Recorder | None = None
         self._needs_restart = False
 
@@ -55,25 +62,26 @@ class SharedSandboxes:
         if self._current is None:
             return ""
         self._needs_restart = True
-        logs = sorted((self._directory / str(self._mode) / "logs").glob("*.log"))
+        logs = sorted((self._directory / self._topology / "logs").glob("*.log"))
         lines = [
             f"{log.stem}: {line}" for log in logs for line in log.read_text(errors="replace").splitlines()
         ]
         warnings = [line for line in lines if " WARN " in line or " ERROR " in line or " FATAL " in line]
         return "\n".join(sorted(warnings, key=lambda line: line.partition(": ")[2])[-MAX_WARNING_LINES:])
 
-    def of(self, mode: SandboxMode) -> Sandbox:
-        """Return a running sandbox in this mode, starting it if necessary."""
-        if self._needs_restart and self._current is not None and mode is self._mode:
+    def of(self, topology: str) -> Sandbox:
+        """Return a running sandbox with one of the `TOPOLOGIES`, starting it if necessary."""
+        if self._needs_restart and self._current is not None and topology == self._topology:
             restart_brokers(self._current)
             self._needs_restart = False
-        if self._current is None or mode is not self._mode:
+        if self._current is None or topology != self._topology:
             self.stop()
-            self._current = Sandbox(SandboxSpec(mode, self._directory / mode), is_guarded=True)
-            self._mode = mode
+            spec = replace(TOPOLOGIES[topology], data_dir=self._directory / topology)
+            self._current = Sandbox(spec, is_guarded=True)
+            self._topology = topology
             self._current.up()
             if self._are_recorded:
-                path = self._directory / f"{mode}.ktui"
+                path = self._directory / f"{topology}.ktui"
                 path.unlink(missing_ok=True)
                 self._recorder = Recorder(self._current, path, "--for", RECORDED_S)
         return self._current
@@ -103,8 +111,16 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     if "cluster" not in metafunc.fixturenames:
         return
     named = [mode for mode in SandboxMode if metafunc.definition.get_closest_marker(mode)]
+    # Faults need dedicated controllers: killing a combined node would also take away the quorum.
+    is_combined = (
+        metafunc.definition.get_closest_marker("combined_nodes") and "healed" not in metafunc.fixturenames
+    )
+    topologies = {
+        SandboxMode.KRAFT: "combined" if is_combined else "kraft",
+        SandboxMode.ZOOKEEPER: "zookeeper",
+    }
     kinds = [
-        pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value))
+        pytest.param(topologies[mode], marks=getattr(pytest.mark, mode.value))
         for mode in named or SandboxMode
     ]
     metafunc.parametrize("cluster", kinds, indirect=True)

@@ -18,8 +18,9 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError
-from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui.adapters.sandbox.spec import HOST
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_command, server_environment
+from ktui.adapters.sandbox.spec import HOST, Role
+from ktui.adapters.sandbox.state import Node as SandboxNode
 
 CERTIFICATES = Path(__file__).parents[1] / "support" / "certificates"
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
@@ -68,13 +69,25 @@ def server_properties(folder: Path, ports: Mapping[str, int]) -> dict[str, str]:
     }
 
 
+def class_archive_flags(runtime: Runtime) -> list[str]:
+    """Return the flags that reuse the classes that a sandbox broker has cached, which halves Java's start-up time."""
+    broker = SandboxNode(name="broker-1", role=Role.BROKER, id=1, port=0)
+    return [
+        flag for flag in server_command(runtime, Path(), broker) if flag.startswith("-XX:SharedArchiveFile")
+    ]
+
+
 def format_with_users(runtime: Runtime, config: Path) -> None:
     users = [
         "--add-scram=SCRAM-SHA-256=[name=bob,password=bobs-256]",
         "--add-scram=SCRAM-SHA-512=[name=bob,password=bobs-512]",
     ]
     tool = ["kafka.tools.StorageTool", "format", "--standalone", f"--config={config}", *users]
-    command = [*java_command(runtime), *tool, "--cluster-id=MkU3OEVBNTcwNTJENDM2Qg"]
+    command = [
+        *java_command(runtime, *class_archive_flags(runtime)),
+        *tool,
+        "--cluster-id=MkU3OEVBNTcwNTJENDM2Qg",
+    ]
     done = subprocess.run(
         command, env=server_environment(), capture_output=True, text=True, timeout=START_S, check=False
     )
@@ -86,7 +99,7 @@ def running(
     runtime: Runtime, config: Path, log: Path, *, main: str = "kafka.Kafka", inside: Sequence[str] = ()
 ) -> Iterator[subprocess.Popen[bytes]]:
     """Run a server. `inside` is the prefix that runs a command in another network."""
-    command = [*inside, *java_command(runtime, "-Xmx192m"), main, str(config)]
+    command = [*inside, *java_command(runtime, "-Xmx192m", *class_archive_flags(runtime)), main, str(config)]
     with log.open("wb") as output:
         server = subprocess.Popen(
             command, env=server_environment(), stdin=subprocess.DEVNULL, stdout=output, stderr=output

@@ -13,7 +13,7 @@ from tests.integration.consumer_group import Group
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 
-pytestmark = pytest.mark.integration
+pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
 
 
 @pytest.fixture
@@ -91,7 +91,7 @@ def test_group_delete_removes_the_consumer_group(group: Group) -> None:
     assert not group.exists()
 
 
-@pytest.mark.thorough_except("kraft-words4-*")
+@pytest.mark.thorough_except("combined-words4-*")
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [

@@ -20,7 +20,7 @@ from tests.integration.consumer_group import Group
 from tests.integration.offset_tool import WITH_TOOL
 from tests.integration.real import WITHIN_S, Real
 
-pytestmark = pytest.mark.integration
+pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
 
 
 @pytest.fixture

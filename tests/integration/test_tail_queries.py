@@ -32,7 +32,11 @@ from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import TrackingProducer
 
-pytestmark = [pytest.mark.integration, pytest.mark.skipif(shutil.which("kcat") is None, reason="needs kcat")]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.combined_nodes,
+    pytest.mark.skipif(shutil.which("kcat") is None, reason="needs kcat"),
+]
 LATEST: Final = "(select *, max(offset) from records where key is not null group by partition, key)"
 
 

@@ -52,7 +52,8 @@ def watched(
 ) -> Iterator[WatchedCluster]:
     properties = {"auto.create.topics.enable": "true"}
     folder = tmp_path_factory.mktemp("keyboard")
-    spec = SandboxSpec(request.param, folder, brokers=BROKERS, controllers=1, properties=properties)
+    is_combined = request.param is SandboxMode.KRAFT
+    spec = SandboxSpec(request.param, folder, BROKERS, 1, properties, is_combined=is_combined)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
