@@ -48,7 +48,7 @@ DEVELOPER_LOCK = ROOT / "locks/requirements-dev.lock"
 BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
 DIST = ROOT / "dist"
 LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
-PARALLEL_OPTIONS = ("-n", "2", "--dist", "loadscope", "--no-loadscope-reorder")
+PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder")
 PYTHON_VARIABLES = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
 IGNORED_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHON_VARIABLES)
 

@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from xdist.scheduler import LoadScopeScheduling
 
 from ktui.adapters.common import _running_work
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
@@ -21,14 +20,18 @@ from tests.support import patience
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
 
-pytest_plugins = ["pytester", "tests.support.figures", "tests.support.shards", "tests.support.thorough"]
+pytest_plugins = [
+    "pytester",
+    "tests.support.figures",
+    "tests.support.scheduling",
+    "tests.support.shards",
+    "tests.support.thorough",
+]
 
 REAL_SERVERS = ("integration", "matrix", "bench")
 REAL_SERVERS_TIMEOUT_S = 1800
-# Tests in one phase share a cluster. Tests without servers run late, to fill the time until all workers finish.
-PHASES = ("kraft", "zookeeper", "own clusters", "no servers", "benchmarks")
-SECOND_KRAFT_WORKER_FROM = "tests/integration/test_n"
-"""The KRaft tests are split between two workers. The second one takes the files from this path on."""
+PHASES = ("kraft", "combined", "zookeeper", "own clusters", "no servers", "benchmarks")
+"""The order of the tests, which keeps those that share a cluster together."""
 HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR", "KAFKA_OPTS", "KAFKA_HOME", "CONFLUENT_HOME")
 HIDDEN = ("NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLORFGBG", "COLUMNS", "LINES")
 XDG_VARIABLES = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR")
@@ -70,7 +73,7 @@ def pytest_report_header(config: pytest.Config) -> str:
 
 def needs_servers(item: pytest.Item) -> bool:
     """Return whether the test starts real servers."""
-    return any(item.get_closest_marker(marker) for marker in REAL_SERVERS)
+    return any(marker.name in REAL_SERVERS for marker in item.iter_markers())
 
 
 def phase_of(item: pytest.Item) -> str:
@@ -79,6 +82,8 @@ def phase_of(item: pytest.Item) -> str:
         return "no servers"
     if item.get_closest_marker("bench"):
         return "benchmarks"
+    if "[combined" in item.name:
+        return "combined"
     kraft, zookeeper = item.get_closest_marker("kraft"), item.get_closest_marker("zookeeper")
     return "kraft" if kraft and not zookeeper else "zookeeper" if zookeeper and not kraft else "own clusters"
 
@@ -122,59 +127,30 @@ def pytest_collection_finish() -> None:
     collect_with_short_pauses()  # ktui enables this, so it would start with the first test of a command.
 
 
-class ClusterScheduler(LoadScopeScheduling):  # type: ignore[misc]
-    """Schedules all tests that share a cluster on the same xdist worker, and other tests by file."""
-
-    def _split_scope(self, nodeid: str) -> str:
-        path, _, name = nodeid.partition("::")
-        if path.startswith("tests/integration/"):
-            if "zookeeper" in path or "[zookeeper" in name:
-                return "zookeeper"
-            if "[kraft" in name:
-                return "kraft" if path < SECOND_KRAFT_WORKER_FROM else "more kraft"
-        return path
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> ClusterScheduler:
-    """Replace xdist's default scheduler with one that groups tests by cluster."""
-    return ClusterScheduler(config, log)
-
-
 @pytest.fixture(autouse=True)
-def isolated_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Give each test an empty home directory. Tests on real servers keep the user's, which caches downloads."""
-    if needs_servers(request.node):
-        # Tests share clusters, and must not inherit each other's events and sort orders.
-        shutil.rmtree(Path(os.environ["XDG_STATE_HOME"], "ktui", "consoles"), ignore_errors=True)
-        return
-    # mktemp() is slow here: it lists thousands of directories to find the next number.
-    home = Path(tempfile.mkdtemp(prefix="home-", dir=request.config.stash[temporary_root]))
-    monkeypatch.setenv("HOME", str(home))
-    for name in (*XDG_VARIABLES, "XDG_CACHE_HOME"):
-        monkeypatch.setenv(name, str(home / name.lower()))
-
-
-@pytest.fixture(autouse=True)
-def no_earlier_work() -> None:
-    """Keep a test from reporting the work that an earlier test left running or interrupted."""
+def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Clear what earlier tests left behind, and speed up the tests that need no servers."""
     _running_work._RUNNING.clear()
     _running_work.take_interruptions()
+    if needs_servers(request.node):
+        # These tests keep the user's home directory, which caches downloads. They share clusters, and must not
+        # inherit each other's events and sort orders.
+        shutil.rmtree(Path(os.environ["XDG_STATE_HOME"], "ktui", "consoles"), ignore_errors=True)
+        return
+    use_empty_home(request.config.stash[temporary_root], monkeypatch)
+    use_idle_detection(monkeypatch)
+    parse_styles_once(monkeypatch)
+    # fsync is slow, and only a power failure could show the difference.
+    monkeypatch.setattr(os, "fsync", lambda descriptor: None)
 
 
-@pytest.fixture(autouse=True)
-def no_fsync(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Skip fsync in tests without servers: it is slow, and only a power failure could show the difference."""
-    if not needs_servers(request.node):
-        monkeypatch.setattr(os, "fsync", lambda descriptor: None)
-
-
-@pytest.fixture(autouse=True)
-def fast_textual(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Speed up Textual: detect idleness instead of sleeping after each key, and parse style sheets only once."""
-    if not needs_servers(request.node):
-        use_idle_detection(monkeypatch)
-        parse_styles_once(monkeypatch)
+def use_empty_home(parent: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Point HOME and the XDG variables to a new directory."""
+    # pytest's mktemp() is slow here: it lists thousands of directories to find the next number.
+    home = tempfile.mkdtemp(prefix="home-", dir=parent)
+    monkeypatch.setenv("HOME", home)
+    for name in (*XDG_VARIABLES, "XDG_CACHE_HOME"):
+        monkeypatch.setenv(name, f"{home}/{name.lower()}")
 
 
 @pytest.fixture(autouse=True)

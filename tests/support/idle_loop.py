@@ -12,7 +12,7 @@ SOON_S: Final = 0.04
 """A timer that is due within this time counts as pending work, such as a frame or an animation step."""
 FRAME_S: Final = 0.004
 """Replaces Textual's frame time of 1/60 s, because each key waits for two or three frames."""
-LOOK_S: Final = 0.004
+POLL_S: Final = 0.004
 PASSES: Final = 2
 """The number of consecutive idle passes required, because another thread may just have posted a message."""
 
@@ -29,15 +29,15 @@ async def until_idle(min_sleep: float = 0.0, max_sleep: float = 1.0) -> None:
         elif due_at < loop.time() + SOON_S:
             passes = 0
             await asyncio.sleep(max(0.0, due_at - loop.time()))
-        elif _is_at_work(loop._default_executor):
+        elif _is_busy(loop._default_executor):
             passes = 0
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
         else:
             passes += 1
-            await asyncio.sleep(LOOK_S if passes < PASSES else 0)
+            await asyncio.sleep(POLL_S if passes < PASSES else 0)
 
 
-def _is_at_work(executor: ThreadPoolExecutor | None) -> bool:
+def _is_busy(executor: ThreadPoolExecutor | None) -> bool:
     return executor is not None and executor._idle_semaphore._value < len(executor._threads)
 
 
