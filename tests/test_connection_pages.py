@@ -140,7 +140,7 @@ def test_documented_profiles_load_with_the_expected_address_and_security(
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_documented_command_lines_parse(page: str) -> None:
+def test_ktui_commands_in_the_connection_docs_have_valid_options(page: str) -> None:
     lines = re.findall(r"^    ktui (.*)", PAGES[page], re.MULTILINE)
     assert lines
     for line in lines:
@@ -158,13 +158,13 @@ def test_documented_command_lines_parse(page: str) -> None:
                 parse(text)
 
 
-def test_documented_msk_host_names_include_a_region(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_aws_region_is_derived_from_each_documented_msk_host_name(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_REGION", "elsewhere")
     hosts = re.findall(r"[\w.-]+\.amazonaws\.com", PAGES["amazon-msk"])
     assert set(map(aws_region, hosts)) == {"eu-west-1"}
 
 
-def test_every_code_block_in_the_connection_pages_is_tested() -> None:
+def test_connection_docs_contain_only_code_block_languages_that_tests_cover() -> None:
     """`tests/integration/test_docker_page.py` runs the one YAML block."""
     fences = [
         (page, name)

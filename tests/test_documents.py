@@ -39,7 +39,7 @@ def string_constants() -> Iterator[str]:
                 yield node.value
 
 
-def test_every_message_quoted_in_the_docs_exists_in_the_code() -> None:
+def test_every_message_quoted_in_the_troubleshooting_page_exists_in_the_code() -> None:
     messages = re.findall(r"^- `([^`]+)`", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE)
     assert len(messages) > 40
     code = "\n".join(string_constants())
@@ -60,7 +60,7 @@ def anchors(document: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def test_user_guide_lists_each_of_its_pages() -> None:
+def test_table_of_contents_lists_every_page_of_the_manual() -> None:
     contents = ROOT / "docs/README.md"
     listed = {contents.parent / path for path in re.findall(r"\]\(([^)]+\.md)\)", contents.read_text())}
     assert listed == set(contents.parent.rglob("*.md")) - {contents}
@@ -125,7 +125,7 @@ def test_the_man_page_is_up_to_date() -> None:
     assert manual.PAGE.read_text() == manual.page(), "python3 dev.py man writes it anew"
 
 
-def test_the_containerfile_uses_the_lock_and_runs_as_an_unprivileged_user() -> None:
+def test_containerfile_installs_locked_requirements_and_runs_as_an_unprivileged_user() -> None:
     lines = [line.split() for line in (ROOT / "Containerfile").read_text().splitlines() if line.strip()]
     steps = [line for line in lines if line[0].isupper()]
     assert {line[0] for line in steps} <= {"FROM", "WORKDIR", "COPY", "RUN", "ENV", "USER", "ENTRYPOINT"}

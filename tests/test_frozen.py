@@ -89,7 +89,7 @@ def observe(cls: type[Any], *given: Any, **named: Any) -> list[object]:
         ((), {"x": 1}),
     ],
 )
-def test_a_frozen_class_behaves_like_a_frozen_dataclass(
+def test_frozen_decorator_behaves_like_the_standard_librarys_frozen_dataclass(
     shape: int, given: tuple[Any, ...], named: dict[str, Any]
 ) -> None:
     ours, theirs = (observe(shapes(make)[shape], *given, **named) for make in MAKERS)

@@ -39,7 +39,7 @@ def modules(folder: str) -> list[str]:
     return sorted("ktui." + ".".join(parts).removesuffix(".__init__") for parts in names)
 
 
-def test_version_option_imports_no_library() -> None:
+def test_version_option_imports_no_third_party_library() -> None:
     printed, loaded = loaded_by(RUN_KTUI, "--version")
     assert "0." in printed
     assert loaded.isdisjoint((*TERMINAL, *KAFKA, "click", "cramjam", "platformdirs", "asyncio"))
@@ -75,7 +75,7 @@ def test_overview_screen_imports_no_tail_view_or_change_operation() -> None:
     )
 
 
-def test_preloading_imports_every_view() -> None:
+def test_background_preloading_imports_the_modules_of_every_screen() -> None:
     _, loaded = loaded_by(
         "import ktui.tui.application.app\nfrom ktui.adapters.common.ui_priority import ScreenPriority\n"
         f"from ktui.tui.application import preload; preload._import_modules(ScreenPriority())\n{REPORT}"
@@ -84,7 +84,7 @@ def test_preloading_imports_every_view() -> None:
     assert screens <= loaded
 
 
-def test_plotext_is_not_loaded_before_the_first_chart() -> None:
+def test_importing_the_chart_screen_does_not_import_plotext() -> None:
     _, loaded = loaded_by(f"import ktui.tui.application.app, ktui.tui.views.chart.view\n{REPORT}")
     assert "ktui.tui.views.chart.view" in loaded
     assert loaded.isdisjoint(("plotext", "ktui.widgets.charts.chart", "ktui.widgets.charts.plotting"))
@@ -105,7 +105,7 @@ def test_adapters_and_widgets_import_nothing_from_other_layers(folder: str, fore
     assert loaded.isdisjoint(foreign)
 
 
-def test_cli_snapshot_loads_no_rate_record_or_change_modules() -> None:
+def test_status_command_imports_no_code_for_message_rates_or_records_or_changes() -> None:
     _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
     for part in ("changes.executor", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part
@@ -136,7 +136,7 @@ def test_cli_command_imports_only_the_modules_that_it_uses(
     assert loaded.isdisjoint(("textual", "plotext", "kazoo", "kio"))
 
 
-def test_requests_of_cli_commands_do_not_load_kio() -> None:
+def test_loading_the_codecs_for_describe_requests_does_not_import_the_kio_library() -> None:
     _, loaded = loaded_by(
         "from ktui.adapters.client.connections.codec import ApiKey, get_codec\n"
         f"get_codec(ApiKey.DESCRIBE_CONFIGS, 4), get_codec(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"

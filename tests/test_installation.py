@@ -25,7 +25,7 @@ def run_as(version: tuple[int, ...], path: Path, *command: object) -> subprocess
     return subprocess.run(arguments, env={"PATH": str(path)}, capture_output=True, text=True, check=False)
 
 
-def test_dev_py_switches_to_a_newer_python_that_works(tmp_path: Path) -> None:
+def test_dev_py_reruns_itself_with_a_newer_python_when_started_with_python_3_9(tmp_path: Path) -> None:
     (tmp_path / "python3.14").write_text("#!/bin/sh\nexit 127\n")
     (tmp_path / "python3.14").chmod(0o755)
     assert "this is 3.9" in run_as((3, 9), tmp_path, ROOT / "dev.py", "help").stderr
@@ -47,7 +47,7 @@ def test_the_conda_lock_has_only_names_versions_builds_and_hashes() -> None:
     assert all(re.fullmatch(r"[\w.-]+=[\w.]+=\w+ [0-9a-f]{64}", pin) for pin in pins)
 
 
-def test_conda_package_with_another_hash_is_not_installed(
+def test_conda_package_is_not_installed_if_its_hash_differs_from_the_lock_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(conda, "LOCK", tmp_path / "lock")
@@ -68,7 +68,7 @@ def test_conda_package_with_another_hash_is_not_installed(
         (sys.version_info[:2], "raise OSError(30, 'Read-only file system')", 2, "file system. Set SHIV_ROOT"),
     ],
 )
-def test_single_file_executable_explains_why_it_cannot_start(
+def test_pyz_reports_an_unsupported_python_or_a_read_only_file_system_at_startup(
     tmp_path: Path, version: tuple[int, ...], startup: str, code: int, message: str
 ) -> None:
     source, file = tmp_path / "source", tmp_path / "ktui.pyz"

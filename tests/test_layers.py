@@ -82,7 +82,7 @@ def contracts() -> list[dict[str, Any]]:
     return found
 
 
-def test_import_contracts_hold() -> None:
+def test_source_code_satisfies_every_import_linter_contract() -> None:
     done = lint(ROOT)
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -111,7 +111,9 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("number", range(len(PLANTS)), ids=[f"{plant[0]}: {plant[2]}" for plant in PLANTS])
-def test_import_contract_catches_a_violation(found: dict[str, str], number: int) -> None:
+def test_each_import_linter_contract_reports_a_deliberately_forbidden_import(
+    found: dict[str, str], number: int
+) -> None:
     contract = PLANTS[number][0]
     (name,) = [each["name"] for each in contracts() if each["id"] == contract]
     assert re.search(rf"\bplanted_{number}\b", found[name])

@@ -100,11 +100,11 @@ except ModuleNotFoundError as error:
     assert run(program) == "No module named 'ktui.adapters.kafka.nonsense'\n"
 
 
-def test_current_imports_do_not_load_the_deprecated_alias_table() -> None:
+def test_importing_the_cli_does_not_load_the_table_of_deprecated_names() -> None:
     assert run("import sys, ktui.tui.cli.root; print('ktui.old_names' in sys.modules)") == "False\n"
 
 
-def test_a_star_import_gives_the_released_names() -> None:
+def test_star_import_provides_the_names_from_earlier_releases() -> None:
     program = """
 from ktui.adapters.connections.link import *
 from ktui.adapters.requests.list_offsets import *
@@ -163,7 +163,7 @@ def override(name, base, label):
 
 
 @pytest.mark.parametrize("names", ["old", "old old", "old new", "new old", "new old old new"])
-def test_each_override_of_a_renamed_method_runs_once_under_either_name(names) -> None:
+def test_overrides_of_a_renamed_method_each_run_once_whether_they_use_the_old_or_new_name(names) -> None:
     cls = Renamed
     for depth, name in enumerate(names.split()):
         cls = override(name, cls, depth)
@@ -198,7 +198,7 @@ def test_an_unknown_name_in_a_current_module_is_an_import_error() -> None:
         from ktui.adapters.common.errors import nonsense  # noqa: F401
 
 
-def test_deprecated_module_imports_while_another_thread_loads_the_alias_table() -> None:
+def test_importing_an_old_module_does_not_deadlock_with_a_thread_resolving_an_old_name() -> None:
     program = """
 import faulthandler, sys, threading
 import ktui.adapters.zookeeper
@@ -237,7 +237,7 @@ def test_old_name_of_a_renamed_field_is_accepted_as_a_keyword_and_an_attribute()
     assert Command("a", "", "a", "", HelpGroup.SCREENS, words=("b",)).display_name == ":b"
 
 
-def test_a_subclass_can_redeclare_a_renamed_field() -> None:
+def test_subclass_can_override_the_default_of_a_renamed_field_under_the_old_name() -> None:
     @frozen
     class Preselected(Selection):
         thing: str = "default"

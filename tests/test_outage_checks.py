@@ -42,9 +42,7 @@ def truth(tmp_path: Path) -> ClusterTruth:
         "controller 3 is down",
     ],
 )
-def test_outage_test_oracle_rejects_advice_that_blames_a_running_node(
-    truth: ClusterTruth, advice: str
-) -> None:
+def test_outage_checks_fail_if_the_screen_blames_a_running_node(truth: ClusterTruth, advice: str) -> None:
     screen = f"broker 2 is missing\n{advice}"
     assert list(checks.problems(truth, screen)) == ["running nodes are blamed: {3}"]
     assert not list(checks.problems(truth, screen.replace("3", "2")))
@@ -73,7 +71,7 @@ def test_outage_test_oracle_rejects_advice_that_blames_a_running_node(
         (checks.events, "controller moved", "quorum  lost"),
     ],
 )
-def test_outage_test_oracle_rejects_an_incorrect_screen(
+def test_outage_checks_fail_if_the_screen_contradicts_the_real_cluster_state(
     truth: ClusterTruth, check, right: str, wrong: str
 ) -> None:
     assert not list(check(truth, right))
@@ -92,5 +90,5 @@ def test_outage_test_oracle_rejects_an_incorrect_screen(
         health_checks.topic_describe_json,
     ],
 )
-def test_outage_test_oracle_rejects_output_that_lacks_the_expected_facts(truth: ClusterTruth, check) -> None:
+def test_outage_checks_fail_if_the_output_is_only_a_connection_error(truth: ClusterTruth, check) -> None:
     assert list(check(truth, "ktui: connection refused"))

@@ -55,7 +55,7 @@ def test_lock_file_is_pinned_hashed_and_free_of_urls_and_paths(name: str) -> Non
     assert not re.search(r"://|\s/|file:|--index|--find-links|--trusted", text)
 
 
-def test_development_dependencies_match_the_shipped_versions() -> None:
+def test_development_lock_file_pins_the_same_versions_as_the_release_lock_files() -> None:
     shipped, run, developers, bundled = (
         set(re.findall(r"^([a-z0-9.-]+==\S+)", (ROOT / "locks" / name).read_text(), re.MULTILINE))
         for name in (*LOCKS, "requirements-bundle.lock")
@@ -120,7 +120,7 @@ def outline(path: Path) -> Outline:
     return Outline(imports, long_functions, bool(tree.body) and not ast.get_docstring(tree), terms)
 
 
-def test_package_imports_only_what_it_declares() -> None:
+def test_package_imports_only_the_standard_library_and_declared_dependencies() -> None:
     extras = PROJECT["optional-dependencies"].values()
     declared = {re.split(r"[<>=]", line)[0] for line in chain(PROJECT["dependencies"], *extras)}
     known = {IMPORTED_AS.get(name, name) for name in declared} | sys.stdlib_module_names | {"ktui"}
@@ -137,5 +137,5 @@ def test_every_module_has_a_docstring() -> None:
     assert [in_repository(path) for path in PACKAGE if outline(path).lacks_docstring] == []
 
 
-def test_private_names_use_the_glossary_terms() -> None:
+def test_private_identifiers_contain_no_term_that_the_glossary_replaced() -> None:
     assert [f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).old_terms] == []

@@ -42,7 +42,7 @@ def python(program: str, **options: object) -> Iterator[Terminal]:
         yield terminal
 
 
-def test_test_terminal_gives_the_program_a_controlling_tty_of_the_requested_size() -> None:
+def test_terminal_helper_gives_the_program_a_controlling_tty_of_the_requested_size() -> None:
     asks = (
         "import os; print(os.get_terminal_size().columns, os.tcgetpgrp(0) == os.getpid(), os.environ['TERM'])"
     )
@@ -51,7 +51,7 @@ def test_test_terminal_gives_the_program_a_controlling_tty_of_the_requested_size
         assert terminal.wait_exit() == 0
 
 
-def test_test_terminal_passes_keys_to_the_program_and_shows_its_output() -> None:
+def test_terminal_helper_passes_keys_to_the_program_and_captures_the_output() -> None:
     with python("print('got', input('name? '))") as terminal:
         terminal.wait_for("name? ")
         sent_at = terminal.press("ärger", "enter")
@@ -59,7 +59,7 @@ def test_test_terminal_passes_keys_to_the_program_and_shows_its_output() -> None
         assert terminal.bytes_received > 0
 
 
-def test_stalled_or_slow_test_terminal_blocks_the_program_and_loses_no_output() -> None:
+def test_terminal_helper_loses_no_output_when_simulating_a_stalled_or_slow_connection() -> None:
     program = "import sys; sys.stdout.write('x' * 300_000); sys.stdout.flush(); input(); print('end')"
     with python(program) as terminal:
         terminal.wait_for("x")
@@ -74,12 +74,12 @@ def test_stalled_or_slow_test_terminal_blocks_the_program_and_loses_no_output() 
         assert terminal.bytes_received >= 300_000
 
 
-def test_test_terminal_wait_timeout_includes_the_screen_contents() -> None:
+def test_terminal_helper_includes_the_screen_text_in_its_timeout_error() -> None:
     with python("print('something else')") as terminal, pytest.raises(NeverShown, match="something else"):
         terminal.wait_for("the thing", within_s=0.5)
 
 
-def test_test_terminal_wait_exit_reports_exit_codes_and_signals() -> None:
+def test_terminal_helper_returns_the_exit_code_of_a_finished_or_killed_program() -> None:
     with python("raise SystemExit(7)") as terminal:
         assert terminal.wait_exit() == 7
     with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
@@ -88,14 +88,14 @@ def test_test_terminal_wait_exit_reports_exit_codes_and_signals() -> None:
         assert terminal.wait_exit() == 143
 
 
-def test_test_terminal_hangup_ends_the_session() -> None:
+def test_terminal_helper_hangup_ends_the_program_with_sighup() -> None:
     with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
         terminal.wait_for("up")
         terminal.hang_up()
         assert terminal.wait_exit() == 129
 
 
-def test_test_terminal_close_leaves_no_process() -> None:
+def test_closing_the_terminal_helper_kills_a_program_that_ignores_sighup() -> None:
     ignores = "import signal, time; signal.signal(signal.SIGHUP, signal.SIG_IGN)"
     stubborn = f"{ignores}; print('up', flush=True); time.sleep(60)"
     with python(stubborn) as terminal:
@@ -104,14 +104,14 @@ def test_test_terminal_close_leaves_no_process() -> None:
         os.kill(terminal.pid, 0)
 
 
-def test_test_terminal_can_redirect_standard_input_from_a_file() -> None:
+def test_terminal_helper_can_redirect_standard_input_from_a_file() -> None:
     with python(
         "import sys; print(sys.stdin.read() == '', sys.stdout.isatty())", stdin=os.devnull
     ) as terminal:
         terminal.wait_for("True True")
 
 
-def test_test_terminal_never_exposes_a_half_written_frame() -> None:
+def test_terminal_helper_shows_only_the_final_text_of_a_synchronized_update() -> None:
     writes = (
         "import sys, time; w = sys.stdout; w.write('\\x1b[?2026h\\x1b[Hhalf'); w.flush(); time.sleep(0.5);"
         "w.write('\\x1b[Hwhole\\x1b[?2026l'); w.flush(); time.sleep(0.5)"
@@ -132,7 +132,7 @@ def test_terminal_emulator_handles_escape_sequences_split_across_writes() -> Non
         assert "red" in terminal.emulator.colours()
 
 
-def test_test_terminal_drives_a_textual_app_and_is_restored_afterwards() -> None:
+def test_terminal_helper_delivers_special_keys_and_resizes_to_a_textual_app() -> None:
     with python(TEXTUAL_APP, columns=60, rows=12) as terminal:
         terminal.wait_for("ready", 15)
         assert terminal.emulator.is_alternate

@@ -21,7 +21,7 @@ def test_every_thorough_marker_pattern_matches_a_case_of_its_test(pytestconfig):
     assert pytestconfig.stash[UNMATCHED] == []
 
 
-def test_thorough_marker_patterns_select_cases_by_id_and_stale_patterns_are_reported(pytester):
+def test_thorough_marker_is_applied_to_parametrized_cases_according_to_their_ids(pytester):
     pytester.makeini("[pytest]\nmarkers =\n thorough\n thorough_cases\n thorough_except")
     pytester.makepyfile(test_cases=CASES)
     collected, _ = pytester.inline_genitems("-p", "tests.support.thorough", "-p", "no:asyncio")

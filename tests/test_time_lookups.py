@@ -61,5 +61,5 @@ def test_no_code_outside_the_kafka_client_looks_up_offsets_by_timestamp() -> Non
         ("client.list_offsets(keys, OffsetSpec.LATEST, leaders)", False),
     ],
 )
-def test_lint_for_offset_lookups_by_timestamp_detects_a_violation(call: str, is_found: bool) -> None:
+def test_lint_detects_calls_that_look_up_offsets_by_timestamp(call: str, is_found: bool) -> None:
     assert list(raw_lookups(f"def read(): {call}")) == ["read"] * is_found

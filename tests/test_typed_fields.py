@@ -125,7 +125,7 @@ READERS: Final[dict[str, tuple[Callable[[str], object], Callable[[Chance], tuple
 
 
 @pytest.mark.parametrize("name", READERS)
-def test_typed_values_parse_the_same_regardless_of_spacing_and_case(name: str) -> None:
+def test_user_input_parses_the_same_regardless_of_spacing_and_case(name: str) -> None:
     read, make = READERS[name]
     chance = Chance(name)
     for _ in range(300):
@@ -152,7 +152,9 @@ def test_kafka_config_values_with_duration_or_size_units_are_converted_to_number
 
 
 @pytest.mark.parametrize(("text", "advice"), [("6M", "30d for a month"), ("7,5d", "such as 7d, 36h")])
-def test_an_invalid_config_duration_is_rejected_with_advice(text: str, advice: str) -> None:
+def test_invalid_retention_duration_is_rejected_with_an_example_of_a_valid_value(
+    text: str, advice: str
+) -> None:
     assert to_broker_value("retention.ms", text) == text
     with pytest.raises(ConfigError, match=advice):
         parse_configs([f"retention.ms={text}"])

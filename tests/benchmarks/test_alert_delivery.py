@@ -28,7 +28,7 @@ async def cpu_per_alert_s(count: int) -> float:
         return (time.thread_time() - began) / count
 
 
-async def test_alert_delivery_takes_linear_time(report: Report) -> None:
+async def test_alert_delivery_cpu_time_grows_linearly_with_the_number_of_alerts(report: Report) -> None:
     few_s, many_s = await cpu_per_alert_s(FEW), await cpu_per_alert_s(MANY)
     report(f"event loop CPU per alert, of {MANY:,}", f"{many_s * 1_000:.2f} ms")
     report(f"the same, relative to {FEW} alerts", f"{many_s / few_s:.2f}", f"< {MOST_RATIO}")

@@ -89,7 +89,7 @@ def round_trip(real: Real, topic: str, file: Path, count: int) -> tuple[Run, Run
     return backup, restore
 
 
-def test_backup_and_restore_of_a_million_records_are_nearly_as_fast_as_other_tools(
+def test_backup_and_restore_take_at_most_three_times_as_long_as_kcat_and_a_plain_producer(
     real: Real, report: Report
 ) -> None:
     topic, servers, rounds = filled_topic(real, RECORDS), real.cluster.bootstrap_servers, []
@@ -112,7 +112,9 @@ def test_backup_and_restore_of_a_million_records_are_nearly_as_fast_as_other_too
     assert max(run.resident_mb for runs in rounds for run in runs[:2]) < MAX_MB
 
 
-def test_ten_million_records_are_backed_up_and_restored_within_200_mb(real: Real, report: Report) -> None:
+def test_backup_and_restore_of_ten_million_records_use_under_200_mb_of_memory(
+    real: Real, report: Report
+) -> None:
     backup, restore = round_trip(real, filled_topic(real, 10 * RECORDS), real.state / "copy.gz", 10 * RECORDS)
     report("ktui topic backup", str(backup), "< 200 MB")
     report("ktui topic restore", str(restore), "< 200 MB")

@@ -46,7 +46,9 @@ def test_memory_of_the_console_levels_off_under_repeated_broker_failures(report:
     assert held_mb[-1] < 1.05 * held_mb[-2], "it has an end"
 
 
-def test_connections_to_a_killed_broker_leak_no_memory(report: Report, tmp_path: Path) -> None:
+def test_console_memory_stays_flat_when_a_broker_is_repeatedly_killed_and_restarted(
+    report: Report, tmp_path: Path
+) -> None:
     """A real broker is killed and restarted while the console polls it."""
     held_mb = []
     sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path), is_guarded=True)

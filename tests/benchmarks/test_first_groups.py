@@ -77,7 +77,7 @@ def is_whole(lines: list[str]) -> bool:
     return len(rows) > 30 and all(WHOLE_ROW.search(row) for row in rows)
 
 
-def test_first_page_of_ten_thousand_groups_is_complete_within_a_second(
+def test_first_page_of_ten_thousand_groups_is_shown_with_lag_within_a_second(
     many: SingleNode, request: pytest.FixtureRequest, report: Report
 ) -> None:
     kind = request.node.callspec.id
@@ -94,7 +94,7 @@ def test_first_page_of_ten_thousand_groups_is_complete_within_a_second(
     assert max(page_s for _, page_s, _ in rounds) < PAGE_S
 
 
-def test_at_console_startup_only_the_first_page_of_groups_is_requested(
+def test_console_requests_details_and_offsets_for_only_the_first_page_of_groups_at_startup(
     many: SingleNode, report: Report
 ) -> None:
     with CuttingProxy(int(many.outer.rpartition(":")[2]), many.outer_port) as proxy:

@@ -40,7 +40,9 @@ def idle(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 @pytest.mark.parametrize("screen", ["overview", "brokers", "topics", "partitions", "problems", "quorum"])
-def test_idle_console_writes_nothing_and_uses_little_cpu(idle: Sandbox, screen: str, report: Report) -> None:
+def test_idle_console_writes_nothing_to_the_terminal_and_uses_little_cpu(
+    idle: Sandbox, screen: str, report: Report
+) -> None:
     # An idle KRaft quorum still appends two records per second, and this screen shows its offsets.
     is_moving = screen == "quorum" and not idle.zookeeper
     arguments = ["-b", idle.bootstrap_servers, "--screen", screen]

@@ -107,7 +107,7 @@ def test_console_idle_cpu_time_does_not_exceed_that_of_the_first_release(
     judge(report, f"idle CPU, {screen}", ratio, target=1.0, limit=LIMIT_FACTOR)
 
 
-def test_idle_overview_uses_half_the_network_traffic_of_the_reference_commit(
+def test_idle_overview_uses_about_half_the_network_traffic_of_an_earlier_ktui_version(
     usages: Usages, report: Report
 ) -> None:
     current, reference = (usages[version, "overview"].traffic_mb for version in (CURRENT, TRAFFIC_REFERENCE))

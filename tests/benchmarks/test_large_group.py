@@ -52,7 +52,7 @@ class PieceTimes:
 
 
 @pytest.mark.parametrize("partitions", [USUAL, 10 * USUAL])
-async def test_polling_a_visible_large_group_does_not_block_the_event_loop(
+async def test_polling_a_large_group_that_is_on_screen_does_not_block_the_event_loop(
     partitions: int, monkeypatch: pytest.MonkeyPatch, report: Report
 ) -> None:
     pieces = PieceTimes(monkeypatch)

@@ -31,7 +31,7 @@ INT = struct.Struct(">i")
 
 
 @pytest.mark.parametrize("down", [None, DEAD], ids=["all in sync", "a broker is down"])
-def test_metadata_log_of_a_million_partitions_is_decoded_and_timed_against_baselines(
+def test_decoding_a_metadata_log_of_a_million_partitions_yields_every_partition(
     down: int | None, report: Report
 ) -> None:
     log = b"".join(LogStorm(TOPICS, EACH, down=down).state())

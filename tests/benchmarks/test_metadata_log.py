@@ -162,7 +162,9 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
         assert max(answers) < KEY_S
 
 
-def test_partition_changes_of_a_fenced_broker_are_applied_within_a_second(big: Big, report: Report) -> None:
+def test_partition_changes_are_reflected_within_a_second_after_a_broker_is_fenced(
+    big: Big, report: Report
+) -> None:
     """The time runs from the fencing record, which follows the partition changes, to the full snapshot."""
     with big.live() as live:
         live.wait(big.is_whole, 120)
@@ -183,7 +185,7 @@ def test_partition_changes_of_a_fenced_broker_are_applied_within_a_second(big: B
         assert took < APPLIED_S
 
 
-def test_created_topic_is_shown_soon_after_it_is_acknowledged(big: Big, report: Report) -> None:
+def test_new_topic_appears_in_the_console_within_seconds_of_its_creation(big: Big, report: Report) -> None:
     """The limit is meant for an ordinary cluster, so the figure for a large one is only reported."""
     in_snapshot = []
     with big.live() as live:
@@ -211,7 +213,9 @@ def test_created_topic_is_shown_soon_after_it_is_acknowledged(big: Big, report: 
         report(f"{big.name}: acknowledged to {what}, median", median, f"< {1000 * CHANGE_S:.0f} ms")
 
 
-def test_fencing_event_precedes_the_partition_events_it_caused(big: Big, report: Report) -> None:
+def test_broker_fenced_event_is_printed_before_the_resulting_leader_and_isr_changes(
+    big: Big, report: Report
+) -> None:
     """The controller writes the fencing record seconds after the changes to the broker's partitions."""
     with LineReader(ktui("events", "--json", *big.arguments[:-2])) as reader:
 

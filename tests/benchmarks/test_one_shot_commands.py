@@ -50,7 +50,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     ("command", "target"),
     [("topic list", 2.5), (f"topic describe {TOPICS[0]}", 2.5), ("group list", 2.5), ("status", 3.0)],
 )
-def test_cli_command_takes_little_longer_than_starting_python(
+def test_cli_command_takes_only_a_few_times_as_long_as_starting_python_with_asyncio(
     servers: str, report: Report, command: str, target: float
 ) -> None:
     arguments = ktui(*command.split(), "-b", servers)[1:]

@@ -88,7 +88,7 @@ def seconds_to_chart_a_day(servers: str) -> float:
         return terminal.wait_for(lambda lines: is_loaded("[1 day]", lines), 120, since=terminal.press("]"))
 
 
-def test_one_day_of_traffic_history_takes_at_most_three_times_as_long_as_plain_offset_lookups(
+def test_reading_a_day_of_past_traffic_takes_at_most_three_times_as_long_as_with_librdkafka(
     servers: str, report: Report
 ) -> None:
     rounds = []
@@ -122,7 +122,7 @@ def first_row_ratio(servers: str, row: str, directory: Path) -> float:
     return statistics.median((first + last) / sum(without) for first, *without, last in rounds)
 
 
-def test_rate_history_backfill_does_not_delay_the_first_row_of_200_topics(
+def test_backfill_of_past_message_rates_barely_delays_console_startup_with_200_topics(
     servers: str, tmp_path: Path, report: Report
 ) -> None:
     judge(
@@ -134,7 +134,7 @@ def test_rate_history_backfill_does_not_delay_the_first_row_of_200_topics(
     )
 
 
-def test_rate_history_backfill_does_not_delay_the_first_row_of_200_000_partitions(
+def test_backfill_of_past_message_rates_barely_delays_console_startup_with_200_000_partitions(
     tmp_path: Path, report: Report
 ) -> None:
     with BigCluster(2_000, 100, session_timeout_s=60) as cluster:

@@ -65,7 +65,7 @@ def measure(variant: str, cpu_file: Path) -> dict[str, list[float]]:
         return {**seconds, "key, broker flapping": press_keys(terminal)}
 
 
-def test_replica_placement_map_delays_neither_key_presses_nor_the_first_row(
+def test_placement_map_barely_slows_key_presses_or_the_first_paint_of_the_brokers_screen(
     report: Report, tmp_path: Path
 ) -> None:
     samples: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))

@@ -31,7 +31,9 @@ def layout_with(partitions: int, new_brokers: int) -> ClusterLayout:
 
 
 @pytest.mark.parametrize("new_brokers", [1, 6])
-def test_partition_balance_planning_time_grows_about_linearly(new_brokers: int, report: Report) -> None:
+def test_partition_balance_planning_time_grows_about_linearly_with_the_partition_count(
+    new_brokers: int, report: Report
+) -> None:
     seconds = {}
     for partitions in (SMALL, LARGE):
         layout = layout_with(partitions, new_brokers)

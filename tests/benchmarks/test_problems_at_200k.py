@@ -94,7 +94,9 @@ async def loaded(raw: made.RawMetadata, pieces: LoopSlices | None = None) -> Asy
     gc.set_threshold(*thresholds)
 
 
-async def test_problem_list_updates_promptly_when_everything_changes_at_once(report: Report) -> None:
+async def test_problem_list_updates_promptly_when_a_broker_and_all_groups_and_connectors_fail(
+    report: Report,
+) -> None:
     before, after = made.metadata(), made.metadata(made.DEAD)
     stuck, failed = made.groups(are_stuck=True), made.connectors(have_failed=True)
     at_first, later = LoopSlices(), LoopSlices()

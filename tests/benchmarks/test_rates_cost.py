@@ -117,7 +117,7 @@ class LongestStep:
         (200_000, 3, 30, 500, 40.0),
     ],
 )
-async def test_rate_polling_stays_within_the_cpu_and_traffic_limits(
+async def test_polling_message_rates_stays_within_the_cpu_and_network_traffic_limits(
     partitions: int, per_topic: int, brokers: int, active: int, warm_s: float, report: Report
 ) -> None:
     snapshot = cluster(partitions, per_topic, brokers)

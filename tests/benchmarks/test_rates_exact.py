@@ -90,7 +90,7 @@ class Log:
         return total
 
 
-def test_message_rates_are_exact_while_all_cpus_are_busy(
+def test_measured_message_rates_stay_accurate_while_all_cpus_are_busy(
     servers: str, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     samples: list[Any] = []

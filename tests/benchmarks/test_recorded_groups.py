@@ -25,7 +25,7 @@ SECONDS: Final = 3_600
 READ_S: Final = 10
 
 
-def test_hour_long_recording_of_100_000_group_partitions_is_under_150_mb(
+def test_hour_long_recording_of_groups_that_consume_100_000_partitions_is_under_150_mb(
     tmp_path: Path, report: Report
 ) -> None:
     """The offsets are random and neighbouring groups differ, so real groups would compress better."""

@@ -35,7 +35,9 @@ def sparking(per_cell: int) -> Terminal:
 
 
 @pytest.mark.parametrize("per_cell", [1, 5, 15])
-def test_fifty_sparklines_stay_within_the_cpu_and_output_limits(per_cell: int, report: Report) -> None:
+def test_fifty_sparklines_stay_within_the_cpu_and_terminal_output_limits(
+    per_cell: int, report: Report
+) -> None:
     with sparking(per_cell) as terminal:
         time.sleep(2)
         before = terminal.bytes_received
@@ -84,7 +86,7 @@ def test_first_chart_opens_within_the_time_limit(report: Report) -> None:
     assert is_busy or statistics.median(took) < CHART_FIRST_S
 
 
-def test_open_chart_stays_within_the_cpu_limit(report: Report) -> None:
+def test_chart_that_updates_every_second_stays_within_the_cpu_limit(report: Report) -> None:
     terminal, *_ = opened()
     with terminal:
         time.sleep(2)

@@ -100,7 +100,9 @@ def test_record_counting_is_no_slower_than_a_kcat_pipeline(
     assert max(run.resident_mb for run, _, _ in rounds) < 200
 
 
-def test_free_text_search_with_auto_formats_keeps_up_with_kcat(servers: str, report: Report) -> None:
+def test_free_text_search_with_format_detection_is_about_as_fast_as_kcat_and_grep(
+    servers: str, report: Report
+) -> None:
     text = str(RECORDS - 1)
     kcat = f"kcat -Ceq -b {servers} -t {ORDERS} -f '%k %s\\n'"
     rounds = [

@@ -91,7 +91,7 @@ def key_latencies(terminal: Terminal) -> list[tuple[float, float]]:
     return took
 
 
-def test_tail_screen_follows_fifty_thousand_records_per_second_within_limits(
+def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per_second(
     cluster: Sandbox, report: Report
 ) -> None:
     with following(cluster, "followed") as terminal, MachineStalls() as stalls:

@@ -76,7 +76,7 @@ def _folded(before: list[TopicState]) -> tuple[float, EventGroup]:
 
 
 @pytest.mark.parametrize("each", [3, 20, 100])
-def test_incremental_event_grouping_finishes_within_100_ms_of_the_end_of_a_change_burst(
+def test_timeline_finishes_grouping_a_burst_of_changes_within_100_ms_of_the_last_change(
     each: int, report: Report
 ) -> None:
     """The feed reduces changes in slices, so only the last slice and the cause remain at the end."""

@@ -119,7 +119,7 @@ def expected_rows(epoch: int) -> dict[tuple[str, int], tuple[int, int]]:
     }
 
 
-async def test_200_000_partition_states_load_much_faster_than_plain_zookeeper_reads(
+async def test_200_000_partition_states_load_much_faster_than_with_one_zookeeper_request_per_znode(
     big: BigZooKeeper, report: Report
 ) -> None:
     loads: list[float] = []

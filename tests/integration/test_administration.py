@@ -50,7 +50,7 @@ def test_partitions_can_be_added_but_not_removed(real: Real) -> None:
     real.client.delete("grown")
 
 
-def test_topic_configs_are_set_and_deleted_without_touching_others(real: Real) -> None:
+def test_setting_and_deleting_topic_configs_leaves_the_other_overrides_unchanged(real: Real) -> None:
     real.client.create("tuned", settings={"max.message.bytes": "2000"})
     output = real.done(
         "config", "set", "--topic", "tuned", "retention.ms=3600000", "cleanup.policy=compact,delete"
@@ -170,7 +170,7 @@ def test_running_reassignment_is_listed_and_can_be_cancelled(real: Real) -> None
     real.client.delete("slow")
 
 
-async def test_deleting_several_topics_requires_confirming_their_count_and_saves_their_definitions(
+async def test_deleting_several_topics_requires_typing_the_number_of_topics_to_confirm(
     real: Real,
 ) -> None:
     for name in ("many1", "many2", "many3"):
@@ -212,7 +212,7 @@ CHANGES: list[Change] = [
         ({"protected_topics": ("kept*",)}, GuardName.PROTECTED),
     ],
 )
-async def test_safety_guards_block_every_kind_of_topic_change(
+async def test_topic_changes_are_refused_if_the_profile_is_read_only_locked_or_protects_the_topic(
     real: Real, given: dict[str, object], guard: GuardName
 ) -> None:
     with contextlib.suppress(Exception):

@@ -22,7 +22,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
 
 
 @pytest.mark.matrix
-def test_topic_can_be_administered_in_the_console_with_the_keyboard_alone(real: Real) -> None:
+def test_topic_can_be_altered_reassigned_and_deleted_in_the_console_by_keyboard(real: Real) -> None:
     name = "keyed"
     real.client.create(name, assignment=[[1, 2]])
     real.produce(name, 5)

@@ -138,7 +138,7 @@ def test_change_without_permission_fails_and_reports_the_missing_acl(
         assert guarded.committed() == {f"{TOPIC}-0": 1}
 
 
-def test_console_reports_the_missing_permission_before_a_group_change(
+def test_console_names_the_missing_acl_when_the_user_tries_to_delete_or_reset_a_group(
     guarded: Guarded, tmp_path: Path
 ) -> None:
     real = Real(None, tmp_path, None)  # type: ignore[arg-type]
@@ -161,7 +161,9 @@ def test_console_reports_the_missing_permission_before_a_group_change(
 
 
 @MODES
-def test_topic_policy_violation_shows_the_message_of_the_policy(mode: SandboxMode, tmp_path: Path) -> None:
+def test_error_quotes_the_policy_message_if_a_broker_policy_rejects_a_change(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
     jars, folder = tmp_path / "classes", tmp_path / "node"
     jars.mkdir()
     folder.mkdir()
@@ -191,7 +193,7 @@ def test_topic_policy_violation_shows_the_message_of_the_policy(mode: SandboxMod
 
 
 @MODES
-def test_delete_topic_fails_clearly_when_topic_deletion_is_disabled(
+def test_topic_delete_error_names_the_broker_config_if_topic_deletion_is_disabled(
     mode: SandboxMode, tmp_path: Path
 ) -> None:
     properties = {"delete.topic.enable": "false"}
@@ -245,7 +247,9 @@ async def set_mutation_quota(servers: str) -> None:
 
 
 @MODES
-def test_exceeded_controller_mutation_quota_is_reported(mode: SandboxMode, tmp_path: Path) -> None:
+def test_topic_changes_fail_with_a_quota_error_if_the_controller_mutation_quota_is_exceeded(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
     sandbox = Sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1), is_guarded=True)
     try:
         sandbox.up()
@@ -327,7 +331,7 @@ def test_unregister_broker_is_refused_in_zookeeper_mode(tmp_path: Path) -> None:
 
 
 @MODES
-async def test_no_change_is_sent_while_a_quota_mutes_the_connection(
+async def test_config_change_fails_without_being_sent_while_a_mutation_quota_throttles_the_client(
     mode: SandboxMode, tmp_path: Path
 ) -> None:
     with single_node(mode, tmp_path) as node:

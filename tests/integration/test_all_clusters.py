@@ -47,7 +47,7 @@ def listed(*rows: str) -> Callable[[list[str]], bool]:
 
 
 @pytest.mark.kraft
-def test_console_switches_clusters_from_the_cluster_list_and_locks_production_again(
+def test_production_cluster_is_locked_against_writes_again_after_switching_away_and_back(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     env = configured(
@@ -96,7 +96,7 @@ def three(tmp_path: Path) -> Iterator[list[Sandbox]]:
 
 
 @pytest.mark.matrix
-def test_cluster_list_sorts_three_failing_clusters_by_severity_without_user_input(
+def test_cluster_list_is_reordered_by_severity_as_clusters_fail_and_recover(
     three: list[Sandbox], tmp_path: Path, report: Report
 ) -> None:
     loses, sticks, away = three

@@ -79,7 +79,7 @@ def read(secured: Secured) -> bytes:
         consumer.close()
 
 
-def test_consumer_and_producer_acls_grant_access_to_only_their_topic(secured: Secured) -> None:
+def test_consumer_and_producer_acls_grant_access_to_only_the_specified_topic(secured: Secured) -> None:
     for topic in (TOPIC, OTHER):
         secured.client.create(topic, 1, 1)
     denied = KafkaError.TOPIC_AUTHORIZATION_FAILED
@@ -107,7 +107,7 @@ def test_consumer_and_producer_acls_grant_access_to_only_their_topic(secured: Se
         ("denied-outside", "127.0.0.1", "127.0.1.0/24", True, True),
     ],
 )
-def test_acl_check_agrees_with_the_broker_on_cidr_hosts(
+def test_acl_check_predicts_the_broker_decision_if_the_acl_host_is_a_cidr_range(
     secured: Secured, topic: str, allowed: str, denied: str | None, with_cidr: bool, without_cidr: bool
 ) -> None:
     has_cidr = secured.mode is SandboxMode.KRAFT  # Kafka 4.4; the ZooKeeper sandbox runs 3.9

@@ -101,7 +101,9 @@ def large(real: Real, file: str) -> str:
     return topic
 
 
-def test_backup_restore_translates_group_offsets_around_transactions(real: Real, file: str) -> None:
+def test_restore_adjusts_group_offsets_for_omitted_transaction_markers_and_aborted_records(
+    real: Real, file: str
+) -> None:
     topic, writer = create(real), producer(real, is_transactional=True)
     for number in range(10):
         with transaction(writer, commits=number != 2):
@@ -124,7 +126,7 @@ def test_backup_restore_translates_group_offsets_around_transactions(real: Real,
 
 
 @pytest.mark.parametrize(("seed", "is_compacted"), [(1, False), (2, True)])
-def test_backup_restore_reproduces_records_configs_and_group_positions(
+def test_restored_topic_has_the_same_records_configs_and_group_positions_as_the_original(
     real: Real, file: str, seed: int, is_compacted: bool
 ) -> None:
     topic, groups = seeded_topic(real, seed, is_compacted=is_compacted)
@@ -141,7 +143,7 @@ def test_backup_restore_reproduces_records_configs_and_group_positions(
 
 
 @pytest.mark.timeout(600)
-def test_backup_round_trips_between_zookeeper_kafka_2_8_and_kraft(
+def test_backup_from_a_zookeeper_cluster_on_kafka_2_8_restores_to_kraft_and_vice_versa(
     real: Real, file: str, tmp_path: Path
 ) -> None:
     with started(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "old", 1, kafka_version="2.8")) as sandbox:
@@ -180,7 +182,9 @@ def test_restore_into_an_emptied_topic_keeps_each_key_in_its_partition(real: Rea
     assert committed(real, f"{topic}-skipped", target) < 0
 
 
-def test_restore_refuses_records_that_the_inherited_retention_would_delete(real: Real, file: str) -> None:
+def test_restore_is_refused_if_the_default_retention_would_delete_the_restored_records(
+    real: Real, file: str
+) -> None:
     now_ms = round(time.time() * 1000)
     records = [
         stored(0, timestamp=now_ms - 30 * DAY_MS),
@@ -226,7 +230,7 @@ def test_restore_compresses_a_record_larger_than_a_segment(real: Real, file: str
 
 
 @pytest.mark.parametrize("codec", ["gzip", "snappy", "lz4", "zstd"])
-async def test_restore_succeeds_at_the_smallest_max_message_bytes_that_its_plan_accepts(
+async def test_restore_succeeds_with_the_smallest_max_message_bytes_that_passes_the_size_check(
     real: Real, file: str, codec: str
 ) -> None:
     chance = random.Random(1)
@@ -238,7 +242,7 @@ async def test_restore_succeeds_at_the_smallest_max_message_bytes_that_its_plan_
     real.done(*words, "--config", f"max.message.bytes={limit}")
 
 
-def test_restore_plan_for_an_emptied_topic_warns_of_shifted_offsets_and_reprocessing(
+def test_restore_into_an_emptied_topic_warns_that_offsets_shift_and_groups_will_reprocess(
     real: Real, file: str
 ) -> None:
     topic = create(real, message_timestamp_type="LogAppendTime")
@@ -255,7 +259,7 @@ def test_restore_plan_for_an_emptied_topic_warns_of_shifted_offsets_and_reproces
     assert "message.timestamp.type=LogAppendTime" in result["notes"][0]
 
 
-def test_topic_deletion_saves_the_offsets_that_were_committed_during_its_backup(
+def test_backup_before_topic_deletion_includes_offsets_committed_while_the_backup_ran(
     real: Real, large: str
 ) -> None:
     change = DeleteTopic(large, backup_directory=real.state / "backups")
@@ -265,7 +269,7 @@ def test_topic_deletion_saves_the_offsets_that_were_committed_during_its_backup(
     assert committed(real, large, large) == 5_500
 
 
-def test_old_format_backup_without_final_offsets_is_restored_completely(real: Real) -> None:
+def test_backup_in_the_old_file_format_restores_records_configs_and_group_offsets(real: Real) -> None:
     real.done("topic", "restore", str(FORMAT_1_DELETION), *EVERYTHING)
     assert contents(real, "restore-sample") == [
         [b"%d 2 k%d 9 value %d.%d h=%d" % (1_700_000_000_000 + n, n, p, n, n) for n in range(5)]
@@ -275,7 +279,7 @@ def test_old_format_backup_without_final_offsets_is_restored_completely(real: Re
     assert [committed(real, "restore-sample-billing", "restore-sample", one) for one in range(2)] == [3, 5]
 
 
-def test_restore_keeps_log_append_time_and_a_record_that_fits_only_compressed(real: Real, file: str) -> None:
+def test_restore_keeps_the_original_timestamps_of_a_log_append_time_topic(real: Real, file: str) -> None:
     topic = create(real, message_timestamp_type="LogAppendTime", max_message_bytes="2000")
     writer = producer(real, compression_type="gzip")
     writer.produce(topic, b"x" * 50_000, timestamp=1)
@@ -286,7 +290,9 @@ def test_restore_keeps_log_append_time_and_a_record_that_fits_only_compressed(re
     assert real.client.settings(copy)["message.timestamp.type"] == "LogAppendTime"
 
 
-def test_stored_sample_backup_is_restored_unless_it_is_corrupted(real: Real, file: str) -> None:
+def test_restore_rejects_a_truncated_or_corrupted_backup_without_creating_the_topic(
+    real: Real, file: str
+) -> None:
     data = FORMAT_1.read_bytes()
     for damaged in (data[:-1], data[:-40] + bytes([data[-40] ^ 1]) + data[-39:]):
         Path(file).write_bytes(damaged)
@@ -300,7 +306,7 @@ def test_stored_sample_backup_is_restored_unless_it_is_corrupted(real: Real, fil
     ]
 
 
-def test_backup_is_marked_incomplete_if_records_are_deleted_before_it_reads_them(
+def test_backup_is_marked_incomplete_if_records_are_deleted_before_being_copied(
     real: Real, file: str
 ) -> None:
     topic = create(real)
@@ -321,7 +327,7 @@ def test_an_interrupted_backup_leaves_no_file(real: Real, large: str, tmp_path: 
     assert not any(tmp_path.glob("interrupted*"))
 
 
-def test_restore_refuses_an_active_group_and_prints_a_fix_if_a_member_joins_midway(
+def test_restore_prints_a_command_to_reset_offsets_later_if_a_group_becomes_active_midway(
     real: Real, large: str, file: str
 ) -> None:
     copy = f"{large}-copy"
@@ -343,7 +349,7 @@ def test_restore_refuses_an_active_group_and_prints_a_fix_if_a_member_joins_midw
 @pytest.mark.parametrize(
     "api", [ApiKey.PRODUCE, ApiKey.CREATE_TOPICS, ApiKey.OFFSET_COMMIT], ids=lambda api: api.name
 )
-def test_restore_survives_a_lost_response_without_duplicates(
+def test_restore_writes_each_record_exactly_once_if_a_broker_response_is_lost(
     real: Real, large: str, file: str, proxy: CuttingProxy, api: ApiKey
 ) -> None:
     proxy.cut(api)
@@ -363,7 +369,9 @@ def test_restore_exits_4_when_the_cluster_becomes_unreachable(
     assert "not empty" in real.refused(3, *words)
 
 
-def test_restore_reports_a_concurrent_producer_and_skips_no_record(real: Real, large: str, file: str) -> None:
+def test_restore_adjusts_group_offsets_if_another_producer_writes_to_the_topic_midway(
+    real: Real, large: str, file: str
+) -> None:
     change = RestoreTopic(Path(file), copy := f"{large}-copy", all_groups=True)
     outcome = apply_with_fault(real, change, "Restored", lambda: real.produce(copy, 7))
     assert "7 records" in outcome.notes[0]
@@ -375,7 +383,7 @@ def test_restore_reports_a_concurrent_producer_and_skips_no_record(real: Real, l
     ("setting", "reason"),
     [("read_only = true", "read-only"), ('protected_topics = ["backup-*"]', "protected")],
 )
-def test_safety_guards_allow_a_backup_but_no_restore(
+def test_restore_is_refused_if_the_profile_is_read_only_or_protects_the_topic(
     real: Real, file: str, monkeypatch: pytest.MonkeyPatch, setting: str, reason: str
 ) -> None:
     config, topic = real.state / "ktui" / "config.toml", create(real)
@@ -398,7 +406,7 @@ def test_restore_rejects_an_internal_or_invalid_topic_name_in_the_backup(
     assert ("internal" if code == 3 else "name") in real.refused(code, "topic", "restore", file, "--execute")
 
 
-def test_topic_deleted_with_a_backup_can_be_restored(real: Real, large: str) -> None:
+def test_topic_can_be_restored_after_being_deleted_with_the_backup_option(real: Real, large: str) -> None:
     before, directory = contents(real, large), real.state / "new" / "backups"
     ran = real.ktui("topic", "delete", large, "--confirm", large, "--backup", str(directory))
     assert (ran.returncode, "would be lost" in ran.stderr, real.client.topic(large)) == (0, True, {}), (
@@ -408,7 +416,7 @@ def test_topic_deleted_with_a_backup_can_be_restored(real: Real, large: str) -> 
     assert (contents(real, large), committed(real, large, large)) == (before, 5_000)
 
 
-def test_no_topic_is_deleted_if_one_was_written_to_after_its_backup(real: Real) -> None:
+def test_deletion_of_several_topics_is_aborted_if_one_receives_records_after_its_backup(real: Real) -> None:
     first, second = create(real), create(real)
     change = DeleteTopics(tuple(DeleteTopic(name, backup_directory=real.state) for name in (first, second)))
     with pytest.raises(GuardError, match=f"{first}.*Records were written"):
@@ -416,7 +424,9 @@ def test_no_topic_is_deleted_if_one_was_written_to_after_its_backup(real: Real) 
     assert real.client.metadata().topics >= {first, second}
 
 
-def test_an_open_transaction_fails_the_backup_and_the_deletion(real: Real, file: str) -> None:
+def test_topic_deletion_is_refused_if_an_open_transaction_leaves_the_backup_incomplete(
+    real: Real, file: str
+) -> None:
     topic, writer = create(real), producer(real, is_transactional=True, transaction_timeout_ms=600_000)
     with transaction(writer, commits=False):
         writer.produce(topic, b"open")
@@ -429,7 +439,7 @@ def test_an_open_transaction_fails_the_backup_and_the_deletion(real: Real, file:
     assert real.client.topic(topic)
 
 
-def test_console_backs_up_deletes_and_recreates_a_topic(real: Real, large: str) -> None:
+def test_console_backs_up_deletes_and_restores_a_topic(real: Real, large: str) -> None:
     before = contents(real, large)
     command = ktui("-b", real.cluster.bootstrap_servers, "--screen", "topics")
     steps = (

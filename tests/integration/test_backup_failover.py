@@ -33,7 +33,9 @@ pytestmark = [
 @pytest.mark.parametrize(
     "mode", [pytest.param(mode, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode]
 )
-def test_topic_backup_and_restore_survive_killed_partition_leaders(mode: SandboxMode, tmp_path: Path) -> None:
+def test_backup_and_restore_copy_every_record_if_a_partition_leader_is_killed_midway(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
     with started(
         SandboxSpec(mode, tmp_path / "cluster", brokers=2, controllers=1, properties=PATIENT)
     ) as sandbox:

@@ -108,7 +108,7 @@ def survive_faults(real: Real) -> None:
 
 
 @pytest.mark.kraft
-def test_partition_balancing_survives_the_death_of_a_broker_and_of_ktui(
+def test_balancing_completes_without_data_loss_after_a_broker_and_ktui_are_killed_midway(
     tmp_path: Path, report: Report
 ) -> None:
     topics, pairs = ("orders", "clicks"), [[1, 2], [2, 3], [3, 1], [2, 1], [3, 2], [1, 3]] * 4
@@ -142,7 +142,7 @@ def test_partition_balancing_survives_the_death_of_a_broker_and_of_ktui(
 
 
 @pytest.mark.zookeeper
-def test_balance_survives_a_controller_failover_and_can_be_rolled_back_with_kafkas_tool(
+def test_balancing_pauses_and_then_completes_if_the_controller_broker_is_killed_and_restarted(
     tmp_path: Path, report: Report
 ) -> None:
     earlier = {"1 follower.replication.throttled.rate": "900000000"}
@@ -177,7 +177,7 @@ def test_balance_survives_a_controller_failover_and_can_be_rolled_back_with_kafk
 
 
 @pytest.mark.zookeeper
-def test_reassignment_on_kafka_2_4_completes_or_reports_waiting_for_a_dead_broker(
+def test_reassignment_on_kafka_2_4_reports_being_blocked_until_a_stopped_broker_restarts(
     tmp_path: Path,
 ) -> None:
     pace = ("--throttle", "1M", "--max-moves", "1")
@@ -205,7 +205,7 @@ def test_reassignment_on_kafka_2_4_completes_or_reports_waiting_for_a_dead_broke
 
 
 @pytest.mark.kraft
-def test_partition_balancing_survives_a_kraft_failover_and_is_refused_without_a_quorum(
+def test_balancing_completes_if_the_active_kraft_controller_is_killed_midway(
     tmp_path: Path,
 ) -> None:
     with own_cluster(SandboxMode.KRAFT, 2, tmp_path, controllers=3) as real:
@@ -238,7 +238,7 @@ def test_partition_balancing_survives_a_kraft_failover_and_is_refused_without_a_
 
 
 @pytest.mark.kraft
-def test_balancing_reports_a_throttle_that_is_too_low_and_can_be_cancelled(tmp_path: Path) -> None:
+def test_reassignment_warns_if_the_throttle_is_too_low_to_keep_up_with_producers(tmp_path: Path) -> None:
     with own_cluster(SandboxMode.KRAFT, 2, tmp_path) as real:
         ledger = Ledger(real.cluster.bootstrap_servers)
         fill(real, ledger, "orders", [[1], [1]], 60 * MB)

@@ -71,7 +71,7 @@ def expect(real: Real, topic: str, *replicas: tuple[int, ...]) -> None:
     )
 
 
-def test_batched_reassignment_can_be_cancelled_by_another_user_and_restores_the_replica_order(
+def test_original_replica_order_is_restored_when_another_user_cancels_a_batched_reassignment(
     own: Real,
 ) -> None:
     create(own, "moving", [1, 2], [1, 2])
@@ -104,7 +104,7 @@ def test_balancing_reports_and_preserves_an_existing_replication_throttle(own: R
     assert before.items() <= throttles(own).items()
 
 
-def test_batched_reassignment_reapplies_a_removed_throttle_only_once(own: Real) -> None:
+def test_batched_reassignment_pauses_if_someone_removes_its_throttle_a_second_time(own: Real) -> None:
     create(own, "cleared", [1], [1])
     with running(own, "reassign", "--move", "cleared:0=2", "--move", "cleared:1=2", *SLOW) as run:
         run.wait_for("(?s)Reassigning:.*Reassigning:")
@@ -120,7 +120,7 @@ def test_batched_reassignment_reapplies_a_removed_throttle_only_once(own: Real) 
     assert throttles(own) == {}
 
 
-def test_resumed_broker_drain_lists_leftover_replicas_and_can_be_rolled_back(own: Real) -> None:
+def test_resumed_broker_drain_reports_a_replica_created_on_the_broker_in_the_meantime(own: Real) -> None:
     create(own, "old", [3, 1])
     create(own, "removed", [3, 1])
     with running(own, "reassign", "--from-broker", "3", "--limit", "99.9", *SLOW) as run:
@@ -155,7 +155,7 @@ def test_reassignment_is_cancelled_when_the_destination_disk_exceeds_the_usage_l
     assert throttles(own) == {}
 
 
-def test_reassignment_reports_a_leader_whose_throttle_is_too_low_for_two_destinations(own: Real) -> None:
+def test_reassignment_warns_if_the_leader_throttle_is_too_low_to_feed_two_new_replicas(own: Real) -> None:
     ledger = create(own, "busy", [1], [1])
     pace = ("--throttle", "300k", "--max-moves", "2", "--execute")
     with (

@@ -52,7 +52,9 @@ def disks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Disks]:
 
 
 @pytest.mark.zookeeper
-def test_jbod_balancing_sums_same_sized_disks_and_reports_a_full_disk(disks: Disks, tmp_path: Path) -> None:
+def test_balancing_treats_the_capacity_of_a_jbod_broker_as_the_sum_of_its_disks(
+    disks: Disks, tmp_path: Path
+) -> None:
     with own_cluster(SandboxMode.ZOOKEEPER, 2, tmp_path) as real:
         real.client.create("orders", assignment=[[1]] * 18)
         ledger = Ledger(real.cluster.bootstrap_servers)

@@ -113,24 +113,24 @@ def test_standalone_bundle_is_under_80_mb_and_has_a_checksum_and_all_licences(
     assert {"python", "openssl", "gssapi", "kafka-ktui", "textual", *locked} <= licensed
 
 
-def test_bundled_binaries_need_nothing_newer_than_rhel_8(unpacked: Path) -> None:
+def test_bundled_binaries_need_no_newer_glibc_or_libstdcxx_than_rhel_8_provides(unpacked: Path) -> None:
     listing = output_of("readelf", "--version-info", unpacked / "bin/python3", *unpacked.rglob("*.so*"))
     for library, newest in (("GLIBC", (2, 28)), ("GLIBCXX", (3, 4, 25))):
         versions = re.findall(rf"Name: {library}_([\d.]+)", listing)
         assert max(tuple(map(int, version.split("."))) for version in versions) <= newest
 
 
-def test_bundled_openssl_reads_nothing_from_the_build_directory(unpacked: Path) -> None:
+def test_default_ca_path_of_the_bundled_openssl_does_not_point_to_the_build_directory(unpacked: Path) -> None:
     script = "import ssl; print(ssl.get_default_verify_paths().openssl_capath)"
     assert output_of(unpacked / "bin/python3", "-c", script).startswith("/nonexistent/")
 
 
-def test_bundle_test_host_has_no_python_and_no_writable_home(root: Path) -> None:
+def test_chroot_used_to_test_the_bundle_has_no_python_and_no_writable_home_directory(root: Path) -> None:
     assert not [*root.glob("usr/bin/python*"), *root.glob("usr/lib/python*")]
     assert "Permission denied" in output_of(*as_user(root, "touch", "/home/ops/file"), code=1)
 
 
-def test_bundled_extras_load_regardless_of_the_users_python_settings(root: Path) -> None:
+def test_bundle_imports_its_optional_extras_even_if_pythonhome_and_pythonpath_are_set(root: Path) -> None:
     script = (
         "import gssapi, fastavro, jsonschema, google.protobuf.descriptor, proto_schema_parser, puresasl.client, "
         "aws_msk_iam_sasl_signer.MSKAuthTokenProvider, plotext, sys; print(*sys.path, sep=':')"

@@ -67,7 +67,9 @@ def watch(cluster: Sandbox, stood: dict[str, float]) -> None:
 
 @pytest.mark.kraft
 @pytest.mark.timeout(60 * MINUTES + 600)
-def test_busy_healthy_cluster_has_no_critical_or_lasting_problem(healed: Sandbox, report: Report) -> None:
+def test_busy_but_healthy_cluster_triggers_no_critical_problem_and_only_brief_warnings(
+    healed: Sandbox, report: Report
+) -> None:
     stood: defaultdict[str, float] = defaultdict(float)
     is_over = Event()
     with UnhealthyGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(2) as pool:

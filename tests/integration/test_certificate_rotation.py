@@ -52,7 +52,7 @@ def client_settings(directory: Path) -> dict[str, Path | str]:
     return {"keystore": directory / "keystore", "files": directory / "files", "table": table}
 
 
-def test_watch_recovers_from_an_expired_client_certificate_and_a_ca_rotation(
+def test_watch_command_reconnects_after_the_client_certificate_or_ca_file_is_replaced(
     broker: Secured, tmp_path: Path
 ) -> None:
     old_ca, new_ca = CertificateAuthority(broker.file("")), CertificateAuthority(tmp_path / "new-ca")

@@ -145,7 +145,7 @@ def seen_partitions(answer: WholeMetadata) -> dict[tuple[str, int], ObservedPart
 
 
 @pytest.mark.both_kinds
-async def test_client_metadata_equals_librdkafkas_at_every_version(
+async def test_metadata_matches_what_librdkafka_reports_for_every_metadata_api_version(
     cluster: Sandbox, pool: BrokerPool, topic: str
 ) -> None:
     link = any_broker(pool)
@@ -168,7 +168,7 @@ async def test_client_metadata_equals_librdkafkas_at_every_version(
         assert (topic, 5) in (await read_metadata()).partitions
 
 
-async def test_repeated_metadata_responses_report_only_changed_topics(
+async def test_metadata_decoder_reports_only_the_topics_that_changed_since_the_previous_response(
     cluster: Sandbox, pool: BrokerPool, topic: str
 ) -> None:
     decoder, other = MetadataDecoder(), f"{topic}-2"
@@ -184,7 +184,7 @@ async def test_repeated_metadata_responses_report_only_changed_topics(
     assert other not in {state.name for state in (await whole(pool, decoder)).changed}
 
 
-async def test_metadata_for_named_topics_has_authorized_operations_and_errors(
+async def test_metadata_request_returns_authorized_operations_or_an_error_code_per_requested_topic(
     pool: BrokerPool, topic: str
 ) -> None:
     absent = f"{topic}-absent"
@@ -196,7 +196,9 @@ async def test_metadata_for_named_topics_has_authorized_operations_and_errors(
 
 
 @pytest.mark.both_kinds
-async def test_cluster_brokers_mode_and_release_are_detected(cluster: Sandbox, pool: BrokerPool) -> None:
+async def test_client_detects_the_brokers_the_metadata_mode_and_the_kafka_version(
+    cluster: Sandbox, pool: BrokerPool
+) -> None:
     response = await describe_cluster(any_broker(pool), include_operations=True)
     assert {b.id: f"{b.host}:{b.port}" for b in response.brokers} == dict(
         Librdkafka(cluster.bootstrap_servers).metadata().brokers
@@ -250,7 +252,9 @@ async def test_describe_quorum_returns_the_leader_through_a_broker_or_the_active
 
 
 @pytest.mark.zookeeper
-async def test_zookeeper_brokers_do_not_support_kraft_only_requests(pool: BrokerPool, topic: str) -> None:
+async def test_kraft_only_requests_raise_a_not_supported_error_on_a_zookeeper_cluster(
+    pool: BrokerPool, topic: str
+) -> None:
     with pytest.raises(NotSupportedError, match="does not support DescribeQuorum"):
         await describe_quorum(any_broker(pool))
     with pytest.raises(NotSupportedError):
@@ -258,7 +262,7 @@ async def test_zookeeper_brokers_do_not_support_kraft_only_requests(pool: Broker
 
 
 @pytest.mark.kraft
-async def test_describe_topic_partitions_matches_librdkafka_and_has_an_empty_elr(
+async def test_describe_topic_partitions_returns_the_same_leaders_replicas_and_isrs_as_librdkafka(
     cluster: Sandbox, pool: BrokerPool, topic: str
 ) -> None:
     response = await describe_topic_partitions(any_broker(pool), topic)

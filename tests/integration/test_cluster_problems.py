@@ -114,7 +114,7 @@ def test_hung_broker_is_reported_missing_until_it_resumes(watcher: Watcher) -> N
     watcher.wait("it goes on")
 
 
-def test_slowly_catching_up_broker_is_reported_as_the_cause_of_under_replicated_topics(
+def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_replication(
     watcher: Watcher, throttled: Watcher
 ) -> None:
     """All brokers are up, but two topics still have out-of-sync replicas."""
@@ -162,7 +162,7 @@ def test_stalled_reassignment_is_reported_until_the_throttle_is_removed(throttle
         real.client.delete("moved")
 
 
-def test_single_replica_topic_is_reported_and_the_suggested_command_fixes_it(watcher: Watcher) -> None:
+def test_command_suggested_by_status_adds_a_replica_to_a_single_replica_topic(watcher: Watcher) -> None:
     """The test runs the next step that `ktui status` suggests."""
     watcher.real.client.create("single", assignment=[[1]])
     try:
@@ -176,7 +176,9 @@ def test_single_replica_topic_is_reported_and_the_suggested_command_fixes_it(wat
         watcher.real.client.delete("single")
 
 
-def test_non_preferred_leaders_are_reported_and_the_suggested_election_fixes_them(watcher: Watcher) -> None:
+def test_command_suggested_by_status_restores_the_preferred_leaders_after_a_broker_restart(
+    watcher: Watcher,
+) -> None:
     watcher.real.client.create("led", assignment=[[1, 2], [1, 3]])
     try:
         watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-1")
@@ -196,7 +198,7 @@ def test_non_preferred_leaders_are_reported_and_the_suggested_election_fixes_the
 
 @pytest.mark.zookeeper
 @pytest.mark.usefixtures("emptied")
-def test_pending_topic_deletion_is_explained_by_the_missing_broker(
+def test_stopped_broker_is_reported_as_the_cause_of_a_pending_topic_deletion(
     healed: Sandbox, tmp_path: Path, report: Report
 ) -> None:
     """KRaft deletes immediately. In ZooKeeper mode, every broker with a replica must take part."""

@@ -134,7 +134,7 @@ def test_broker_that_cannot_reach_the_controllers_is_reported_fenced(
     "mode",
     [pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode],
 )
-def test_mixed_broker_versions_are_reported_until_they_match(
+def test_mixed_kafka_versions_are_reported_until_all_brokers_run_the_same_version(
     mode: SandboxMode, tmp_path: Path, report: Report
 ) -> None:
     older, newer = VERSIONS[mode]
@@ -164,7 +164,7 @@ def _up(spec: SandboxSpec) -> Iterator[Sandbox]:
         cluster.down(deletes_data=True)
 
 
-def test_expiring_certificate_is_a_warning_then_critical_until_renewed(
+def test_broker_certificate_expiry_is_a_warning_20_days_ahead_and_critical_3_days_ahead(
     secured: Secured, tmp_path: Path, report: Report
 ) -> None:
     cluster, listener = secured.sandbox, "ENDING"

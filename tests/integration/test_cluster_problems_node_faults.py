@@ -85,7 +85,7 @@ def wait_for_isr(watcher: Watcher, topic: str, size: int) -> None:
 
 
 @pytest.mark.parametrize("mode", BOTH_MODES)
-def test_throttled_replica_catch_up_is_reported_as_one_problem_of_its_broker(
+def test_broker_that_is_catching_up_on_several_topics_raises_a_single_problem_and_alert(
     mode: SandboxMode, tmp_path: Path, report: Report
 ) -> None:
     with observed(SandboxSpec(mode, tmp_path / "cluster", 2, 1), report) as (watcher, hook, _):
@@ -121,7 +121,7 @@ def test_throttled_replica_catch_up_is_reported_as_one_problem_of_its_broker(
 
 
 @pytest.mark.parametrize("mode", BOTH_MODES)
-def test_flapping_broker_stays_reported_between_its_outages(
+def test_broker_is_reported_as_flapping_after_recovering_from_its_fourth_outage(
     mode: SandboxMode, tmp_path: Path, report: Report
 ) -> None:
     with observed(SandboxSpec(mode, tmp_path / "cluster", 2, 1), report) as (watcher, hook, process):
@@ -143,7 +143,9 @@ def test_flapping_broker_stays_reported_between_its_outages(
 
 
 @pytest.mark.kraft
-def test_a_broker_with_an_empty_disk_and_a_new_address_is_reported(tmp_path: Path, report: Report) -> None:
+def test_disk_replacement_is_reported_as_critical_when_a_broker_restarts_with_an_empty_disk(
+    tmp_path: Path, report: Report
+) -> None:
     with observed(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 2, 1), report) as (watcher, hook, _):
         real, key = watcher.real, "broker-disk-replaced:2"
         real.client.create("solo", assignment=[[2]])
@@ -215,7 +217,9 @@ def test_quorum_voter_with_a_new_disk_is_reported_as_needing_replacement(
 
 
 @pytest.mark.kraft
-async def test_a_running_broker_that_was_unregistered_needs_a_restart(tmp_path: Path, report: Report) -> None:
+async def test_restart_is_suggested_for_a_broker_that_was_unregistered_while_running(
+    tmp_path: Path, report: Report
+) -> None:
     with observed(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 2, 1), report) as (watcher, hook, _):
         watcher.real.client.create("orders", assignment=[[1, 2]])
         async with open_cluster(watcher.of) as cluster:
@@ -272,7 +276,7 @@ def test_a_broker_that_is_cut_off_from_the_quorum_is_not_shown_as_up(
 
 
 @pytest.mark.kraft
-def test_rolling_restart_and_a_failover_raise_no_broker_problem(tmp_path: Path, report: Report) -> None:
+def test_rolling_restart_and_controller_failover_trigger_no_alerts(tmp_path: Path, report: Report) -> None:
     with observed(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 2, 3), report) as (watcher, hook, _):
         cluster, seen = watcher.real.cluster, set()
         for topic in ("orders", "payments"):

@@ -51,7 +51,7 @@ def warnings_of(key: str) -> list[str]:
     return [warning.text for warning in config_warnings({}, {key: None})]
 
 
-def test_every_kafka_config_has_a_risk_classification() -> None:
+def test_every_dynamic_kafka_config_has_a_risk_warning_or_is_listed_as_harmless() -> None:
     jars = os.pathsep.join(map(str, class_path(RELEASES[SandboxMode.KRAFT], print)))
     command = [find_java().program, "-cp", jars, str(ROOT / "tests/support/clusters/DynamicConfigs.java")]
     lines = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()

@@ -64,7 +64,7 @@ async def test_connect_form_needs_only_the_address_of_a_plaintext_listener(
     assert address == (target.zookeeper or ",".join(map(str, target.bootstrap_servers)))
 
 
-async def test_connect_form_asks_for_ca_and_credentials_and_retries_only_the_password(
+async def test_connect_form_asks_for_a_ca_and_then_credentials_on_a_sasl_ssl_listener(
     secured: Secured, app: ConnectApp
 ) -> None:
     async with app.run_test(size=(80, 24)) as pilot:

@@ -93,7 +93,7 @@ def test_failed_task_and_failed_connector_are_reported_until_fixed(
     assert status(connect) == {}
 
 
-def test_dead_connect_worker_is_reported_although_its_connectors_show_running(
+def test_connectors_of_a_dead_connect_worker_are_reported_until_another_worker_takes_over(
     connect: WithConnect, console: Console, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The problems become critical if the worker does not return, and no new ones appear."""

@@ -96,7 +96,9 @@ def test_connector_state_change_is_shown_within_three_seconds(
 
 
 @pytest.mark.matrix
-def test_console_shows_every_connector_state(connect: WithConnect, console: Terminal) -> None:
+def test_console_shows_connectors_as_running_paused_stopped_or_failed(
+    connect: WithConnect, console: Terminal
+) -> None:
     console.wait_for(row(SINK, "running"))
     console.wait_for(row(FAILING_SINK, "1 task failed"))
     console.wait_for(header("has failed"))
@@ -113,7 +115,7 @@ def test_console_shows_every_connector_state(connect: WithConnect, console: Term
     console.wait_for(header(" more)"))
 
 
-def test_failed_sink_shows_its_cause_and_runs_after_a_config_fix(connect: WithConnect) -> None:
+def test_failed_sink_connector_runs_again_after_connector_edit_fixes_its_config(connect: WithConnect) -> None:
     done, at = connect.real.done, connect.at
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     assert "task 0 failed: Unrecognized token 'shipment'" in done("connector", "describe", FAILING_SINK, *at)
@@ -122,7 +124,9 @@ def test_failed_sink_shows_its_cause_and_runs_after_a_config_fix(connect: WithCo
     assert f"{FAILING_SINK} was changed and is running." in done("connector", "edit", FAILING_SINK, TEXT, *at)
 
 
-def test_connector_commands_pause_resume_stop_change_offsets_and_delete(connect: WithConnect) -> None:
+def test_connector_can_be_paused_resumed_stopped_reset_and_deleted_from_the_command_line(
+    connect: WithConnect,
+) -> None:
     done, at = connect.real.done, connect.at
     connect.wait_for(SINK, "RUNNING", "RUNNING")
     assert f"{SINK} is paused." in done("connector", "pause", SINK, *at)
@@ -200,7 +204,7 @@ def test_connector_secrets_appear_in_no_output_or_file(
 
 
 @pytest.mark.matrix
-def test_dead_connect_worker_is_reported_and_a_hung_worker_does_not_block_connector_list(
+def test_connector_list_succeeds_while_one_of_two_connect_workers_hangs(
     connect: WithConnect, console: Terminal
 ) -> None:
     """The tasks of a dead worker stay unassigned while the other workers wait for it."""

@@ -45,7 +45,7 @@ CASES: Final = {
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_admin_change_succeeds_during_a_controller_failover(
+def test_admin_commands_succeed_right_after_the_active_controller_is_killed(
     healed: Sandbox, tmp_path: Path, case: Case
 ) -> None:
     real, name = Real.of(healed, tmp_path), f"moving-{uuid4().hex[:6]}"

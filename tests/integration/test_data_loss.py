@@ -106,7 +106,7 @@ def start_after_retention(real: Real, topic: str) -> int:
     return real.bounds(topic)[0]
 
 
-def test_replication_factor_below_min_isr_is_refused_where_it_would_block_writes(tmp_path: Path) -> None:
+def test_lowering_the_replication_factor_below_min_isr_is_refused_on_kafka_3_6(tmp_path: Path) -> None:
     patient = {"broker.session.timeout.ms": "30000"}
     spec = SandboxSpec(
         SandboxMode.KRAFT, tmp_path / "kafka", 2, 1, patient, kafka_version="3.6.2", is_combined=True
@@ -128,7 +128,9 @@ def test_replication_factor_below_min_isr_is_refused_where_it_would_block_writes
         sandbox.down(deletes_data=True, at_once=True)
 
 
-async def test_topic_with_records_in_remote_storage_is_not_reported_as_empty(real: Real, tiered: str) -> None:
+async def test_topic_has_a_last_write_time_and_readable_records_if_all_its_segments_are_remote(
+    real: Real, tiered: str
+) -> None:
     assert "local size 0" in real.done("topic", "describe", tiered)
     async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
         described = (await cluster.snapshot()).topics.get(tiered)
@@ -144,7 +146,7 @@ async def test_topic_with_records_in_remote_storage_is_not_reported_as_empty(rea
             assert previous < offset <= RECORDS
 
 
-def test_delete_records_by_time_keeps_the_records_after_a_partly_deleted_remote_segment(
+def test_delete_records_by_time_keeps_newer_records_if_a_remote_segment_was_partly_deleted(
     real: Real, topic: str
 ) -> None:
     settings = {"remote.storage.enable": "true", "local.retention.ms": "1000"}
@@ -162,7 +164,9 @@ def test_delete_records_by_time_keeps_the_records_after_a_partly_deleted_remote_
     assert real.bounds(topic) == (2, 4)
 
 
-def test_only_turning_tiered_storage_off_deletes_the_remote_records(real: Real, tiered: str) -> None:
+def test_disabling_tiered_storage_warns_that_the_remote_records_will_be_deleted(
+    real: Real, tiered: str
+) -> None:
     change = ("config", "set", "--topic", tiered)
     assert "deleted" not in notes(real, *change, "remote.log.copy.disable=true", "local.retention.ms=-2")
     notes(real, *change, "remote.log.delete.on.disable=true")
@@ -201,7 +205,7 @@ def test_tiered_storage_metadata_topic_is_protected_from_changes(real: Real) -> 
         assert ("every tiered topic" in warnings, "blocked" in warnings) == (True, False), change
 
 
-def test_recently_committing_group_without_members_counts_as_an_active_consumer(
+def test_topic_deletion_lists_a_group_without_members_as_active_if_it_committed_recently(
     real: Real, topic: str
 ) -> None:
     writer, job, left = Writer(real), f"job-{topic}", f"left-{topic}"
@@ -226,7 +230,9 @@ def test_recently_committing_group_without_members_counts_as_an_active_consumer(
         assert ("will overwrite" in warnings, left in warnings) == (True, False), change
 
 
-def test_a_group_counts_as_stopped_only_minutes_after_its_last_commit(real: Real, topic: str) -> None:
+def test_lagging_group_is_reported_as_stopped_once_its_last_commit_is_several_minutes_old(
+    real: Real, topic: str
+) -> None:
     """Its next record is two hours old, but the group is dated by its last commit."""
     writer, key = Writer(real), f"group-behind:{topic}"
     writer.topic(topic, ages_s=[2 * HOUR_S] * RECORDS)
@@ -248,7 +254,9 @@ def test_a_group_counts_as_stopped_only_minutes_after_its_last_commit(real: Real
         live.wait(lambda _: key not in live.feed.picture.problems.by_key)
 
 
-def test_topic_review_suggests_no_deletion_for_a_timestamp_two_hours_ahead(real: Real, topic: str) -> None:
+def test_topic_review_suggests_no_record_deletion_if_a_timestamp_is_only_hours_in_the_future(
+    real: Real, topic: str
+) -> None:
     Writer(real).topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [0, -2.5 * HOUR_S, 0])
     finding = review(real, topic, "future-timestamp")
     assert (finding["command"], finding["reclaimable"]) == (None, False)
@@ -256,7 +264,9 @@ def test_topic_review_suggests_no_deletion_for_a_timestamp_two_hours_ahead(real:
     assert "nothing to delete" in finding["fix"]
 
 
-def test_deleting_records_by_offset_frees_a_segment_with_a_future_timestamp(real: Real, topic: str) -> None:
+def test_topic_review_stops_reporting_a_future_timestamp_after_the_record_is_deleted(
+    real: Real, topic: str
+) -> None:
     writer = Writer(real)
     writer.topic(topic, {"segment.bytes": str(MIB)}, [20 * DAY_S, -365 * DAY_S, *[20 * DAY_S] * 12_000])
     writer.write(topic, [0] * 10)
@@ -269,7 +279,9 @@ def test_deleting_records_by_offset_frees_a_segment_with_a_future_timestamp(real
     assert real.bounds(topic) == (12_002, 12_012)
 
 
-def test_topic_review_fix_for_long_segments_deletes_only_expired_records(real: Real, topic: str) -> None:
+def test_segment_ms_suggested_by_topic_review_lets_kafka_delete_only_the_expired_records(
+    real: Real, topic: str
+) -> None:
     writer = Writer(real)
     writer.topic(
         topic, {"retention.ms": str(HOUR_S * 1000)}, [*[3 * HOUR_S] * 9, HOUR_S - SERVER_PATIENCE_S / 4]
@@ -283,7 +295,7 @@ def test_topic_review_fix_for_long_segments_deletes_only_expired_records(real: R
     assert real.bounds(topic) == (10, 20)
 
 
-def test_topic_review_fix_for_large_segments_keeps_what_retention_bytes_allows(
+def test_config_change_suggested_by_topic_review_lets_kafka_enforce_retention_bytes(
     real: Real, topic: str
 ) -> None:
     Writer(real).topic(topic, {"retention.bytes": str(MIB)})
@@ -294,7 +306,7 @@ def test_topic_review_fix_for_large_segments_keeps_what_retention_bytes_allows(
 
 
 @pytest.mark.parametrize("kind", ["never-written", "idle"])
-def test_topic_review_fix_for_an_unused_topic_deletes_only_that_topic(
+def test_delete_command_suggested_by_topic_review_removes_only_the_unused_topic(
     real: Real, topic: str, kind: str
 ) -> None:
     writer = Writer(real)
@@ -307,14 +319,16 @@ def test_topic_review_fix_for_an_unused_topic_deletes_only_that_topic(
     assert real.bounds(f"{topic}-2") == (0, 1)
 
 
-def test_topic_review_suggests_no_command_for_a_topic_that_a_user_emptied(real: Real, topic: str) -> None:
+def test_topic_review_offers_no_topic_delete_command_if_a_user_deleted_all_the_records(
+    real: Real, topic: str
+) -> None:
     writer = Writer(real)
     writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [0])
     writer.delete_records(topic, 1)
     assert review(real, topic, "emptied")["command"] is None
 
 
-def test_topic_review_suggests_no_command_for_a_topic_emptied_by_short_retention(
+def test_topic_review_offers_no_topic_delete_command_if_short_retention_emptied_the_topic(
     real: Real, topic: str
 ) -> None:
     Writer(real).topic(topic, {"retention.ms": "1000"}, [0])

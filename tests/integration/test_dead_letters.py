@@ -65,7 +65,7 @@ def fill(real: Real, dlq: str, target: str, count: int) -> list[Written]:
     return due
 
 
-def test_spring_quarkus_and_streams_dead_letters_are_counted_and_redriven(
+def test_dlq_redrive_returns_spring_quarkus_and_streams_dead_letters_to_their_source_topics(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq = real.cluster.bootstrap_servers, new_topic(2)
@@ -109,7 +109,7 @@ def test_spring_quarkus_and_streams_dead_letters_are_counted_and_redriven(
     assert (intent["parameters"]["records"], result["outcome"]) == (counts, "done")
 
 
-def test_topic_describe_identifies_a_dead_letter_topic(real: Real) -> None:
+def test_topic_describe_recognizes_a_dead_letter_topic_by_its_name_or_record_headers(real: Real) -> None:
     named, vague, ordinary = (f"{uuid4().hex[:8]}{end}" for end in ("-dlq", "_error", "_errors"))
     for name in (named, vague, ordinary):
         real.client.create(name, 1, 1)
@@ -127,7 +127,7 @@ def test_topic_describe_identifies_a_dead_letter_topic(real: Real) -> None:
         real.client.delete(name)
 
 
-def test_dlq_redrive_is_exactly_once_when_killed_at_each_step_of_a_batch(
+def test_dlq_redrive_delivers_exactly_once_if_ktui_is_killed_at_any_step_and_run_again(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
@@ -156,7 +156,7 @@ def test_dlq_redrive_is_exactly_once_when_killed_at_each_step_of_a_batch(
 
 
 @pytest.mark.matrix
-def test_dlq_redrive_of_ten_thousand_records_is_exactly_once_across_five_kills(
+def test_dlq_redrive_delivers_ten_thousand_records_exactly_once_if_ktui_is_killed_five_times(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
@@ -187,7 +187,7 @@ def test_dlq_redrive_of_ten_thousand_records_is_exactly_once_across_five_kills(
 
 
 @pytest.mark.matrix
-def test_dlq_redrive_partitions_by_key_after_the_destination_topic_gained_partitions(
+def test_dlq_redrive_rehashes_record_keys_if_the_destination_topic_has_gained_partitions(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target, like = real.cluster.bootstrap_servers, new_topic(1), new_topic(2), new_topic(5)
@@ -208,7 +208,7 @@ def test_dlq_redrive_partitions_by_key_after_the_destination_topic_gained_partit
     assert again == {one.key: one.partition for one in read_all(servers, like)}
 
 
-def test_dlq_redrive_ignores_an_inherited_header_that_points_to_another_topic(
+def test_dlq_redrive_requires_an_explicit_destination_if_headers_name_several_source_topics(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, orders, payments = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(1)
@@ -225,7 +225,7 @@ def test_dlq_redrive_ignores_an_inherited_header_that_points_to_another_topic(
 
 
 @pytest.mark.matrix
-def test_dlq_redrive_keeps_partitions_if_the_destination_topic_never_gained_partitions(
+def test_dlq_redrive_sends_records_to_their_original_partitions_if_none_were_added_to_the_topic(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(12)
@@ -246,7 +246,7 @@ def test_dlq_redrive_keeps_partitions_if_the_destination_topic_never_gained_part
 
 
 @pytest.mark.matrix
-def test_dlq_redrive_to_a_second_topic_needs_resend_and_uses_that_topics_partitioner(
+def test_dlq_redrive_requires_the_resend_option_if_the_records_were_already_sent_elsewhere(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, scratch, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(3)
@@ -264,7 +264,9 @@ def test_dlq_redrive_to_a_second_topic_needs_resend_and_uses_that_topics_partiti
 
 
 @pytest.mark.matrix
-def test_console_starts_and_stops_redriving_dead_letters(real: Real, new_topic: NewTopic) -> None:
+def test_dlq_redrive_in_the_console_stops_midway_when_escape_is_pressed(
+    real: Real, new_topic: NewTopic
+) -> None:
     servers, target, dlq = real.cluster.bootstrap_servers, new_topic(1), f"billing-{uuid4().hex[:8]}_error"
     real.client.create(dlq, 1, 3)
     records = [Written(target, 0, b"c%d" % n, b'{"order": %d}' % n) for n in range(3_000)]

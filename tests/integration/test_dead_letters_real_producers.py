@@ -63,7 +63,9 @@ def sink(connect: WithConnect, topic: str, converter: str) -> None:
     connect.wait_for(f"{topic}-sink", "RUNNING", "RUNNING")
 
 
-def test_connect_dead_letters_are_grouped_by_cause_and_redriven_at_most_twice(connect: WithConnect) -> None:
+def test_dlq_redrive_refuses_a_kafka_connect_dead_letter_that_was_already_redriven_twice(
+    connect: WithConnect,
+) -> None:
     real, servers = connect.real, connect.sandbox.bootstrap_servers
     real.client.create("orders", 2, 1)
     real.client.create("orders-dlq", 1, 1)
@@ -163,7 +165,9 @@ def test_share_group_dead_letters_are_redriven_at_most_twice(connect: WithConnec
     assert sorted(named) == [*range(8), *range(9, 13)]
 
 
-def test_dlq_redrive_plan_warns_without_permission_on_the_transactional_id(secured: Secured) -> None:
+def test_dlq_redrive_plan_warns_of_duplicates_if_write_on_the_transactional_id_is_denied(
+    secured: Secured,
+) -> None:
     servers = secured.at(PLAINTEXT)
     for name in ("orders", "orders-dlt"):
         secured.client.create(name, 1, 1)

@@ -117,7 +117,9 @@ def elect_on_the_command_line(real: Real, read: str, unread: str) -> None:
     assert [line for line in real.audit() if line["phase"] == "intent"][-1]["operation"] == "elect-unclean"
 
 
-def test_unclean_election_predicts_the_actual_record_loss(healed: Sandbox, tmp_path: Path) -> None:
+def test_unclean_election_plan_predicts_the_number_of_records_that_are_actually_lost(
+    healed: Sandbox, tmp_path: Path
+) -> None:
     real = Real.of(healed, tmp_path)
     topics = seen, read, unread = [unique(name) for name in ("loss-seen", "loss-read", "loss-unread")]
     for topic in topics:
@@ -158,7 +160,7 @@ def test_unclean_election_predicts_the_actual_record_loss(healed: Sandbox, tmp_p
         real.client.delete(topic)
 
 
-def test_unclean_election_picks_the_first_live_replica_and_not_the_longest_log(
+def test_unclean_election_plan_warns_if_kafka_will_elect_the_replica_with_the_shorter_log(
     healed: Sandbox, tmp_path: Path
 ) -> None:
     real, topic = Real.of(healed, tmp_path), unique("loss-by-order")
@@ -189,7 +191,7 @@ def test_unclean_election_picks_the_first_live_replica_and_not_the_longest_log(
     real.client.delete(topic)
 
 
-def test_one_keystroke_opens_the_unclean_election_from_the_offline_partition_problem(
+def test_unclean_election_for_an_offline_partition_can_be_run_from_the_problems_screen(
     healed: Sandbox, tmp_path: Path
 ) -> None:
     """With min.insync.replicas=2, broker 3 stays eligible on KRaft, where only one topic needs the election."""

@@ -79,7 +79,7 @@ def plan(real: Real, topic: str, ends: dict[int, int]) -> tuple[dict[str, Any], 
 
 
 @pytest.mark.parametrize("mode", SandboxMode)
-def test_unclean_election_advice_prefers_newer_records_to_a_longer_log(
+def test_unclean_election_plan_recommends_the_replica_with_newer_records_over_a_longer_log(
     sandboxes: SharedSandboxes, tmp_path: Path, mode: SandboxMode
 ) -> None:
     """Broker 2 keeps a tail that the next leader never had. An earlier election stages that without a race."""
@@ -111,7 +111,7 @@ def test_unclean_election_advice_prefers_newer_records_to_a_longer_log(
             assert_holds(real, topic, common + newer)
 
 
-def test_partition_whose_eligible_leaders_crashed_recovers_once_the_advised_brokers_return(
+def test_unclean_election_plan_names_the_crashed_brokers_needed_for_a_lossless_recovery(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     topic, values = "orders", [b"%d" % number for number in range(20)]

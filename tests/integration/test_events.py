@@ -55,13 +55,17 @@ def of(topic: str, kind: str) -> Callable[[Document], bool]:
 
 
 @pytest.mark.thorough
-def test_killed_broker_is_reported_first_and_as_the_cause_of_later_events(healed: Sandbox) -> None:
+def test_events_command_reports_a_broker_failure_before_the_resulting_partition_changes(
+    healed: Sandbox,
+) -> None:
     check_cause_comes_first(healed)
 
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_killed_broker_is_reported_first_with_the_live_metadata_log(healed: Sandbox) -> None:
+def test_events_command_with_live_log_reports_a_broker_failure_before_the_partition_changes(
+    healed: Sandbox,
+) -> None:
     """Controllers write the partition changes before the record that fences the broker."""
     check_cause_comes_first(healed, "--live-log")
 

@@ -59,12 +59,12 @@ def run(*arguments: str, code: int = 0) -> str:
     return output
 
 
-def test_every_sample_client_config_file_has_an_expected_result() -> None:
+def test_every_sample_client_config_file_is_covered_by_a_connection_test() -> None:
     assert {*WITH_ADDRESS, *WITHOUT_ADDRESS, *CAUSES} == {sample.name for sample in SAMPLES.iterdir()}
 
 
 @pytest.mark.parametrize("name", [*WITH_ADDRESS, *WITHOUT_ADDRESS])
-def test_existing_client_config_file_connects_to_the_broker(
+def test_topic_list_connects_using_each_supported_kind_of_client_config_file(
     combined: SecuredNode, samples: Path, name: str
 ) -> None:
     address = () if name in WITH_ADDRESS else ("-b", combined.sasl)
@@ -73,19 +73,21 @@ def test_existing_client_config_file_connects_to_the_broker(
 
 
 @pytest.mark.parametrize("name", CAUSES)
-def test_unusable_client_config_file_is_reported_with_the_cause(
+def test_error_for_an_unusable_client_config_file_names_the_file_and_the_cause(
     combined: SecuredNode, samples: Path, name: str
 ) -> None:
     output = run("topic", "list", "-b", combined.sasl, "-c", name, code=2)
     assert any(name in line and CAUSES[name] in line for line in output.splitlines()), output
 
 
-def test_sample_server_properties_file_connects_to_the_broker(samples: Path) -> None:
+def test_topic_list_authenticates_with_the_broker_credentials_from_server_properties(samples: Path) -> None:
     output = run("topic", "list", "--server-config", "server.properties", "--expect-cluster-id", CLUSTER_ID)
     assert "own credentials (admin)" in output
 
 
-def test_start_screen_offers_the_local_broker(combined: SecuredNode, tmp_path: Path) -> None:
+def test_start_screen_offers_to_connect_with_the_credentials_of_the_broker_in_kafka_home(
+    combined: SecuredNode, tmp_path: Path
+) -> None:
     (tmp_path / "config").symlink_to(combined.config.parent)
     env = {"KAFKA_HOME": str(tmp_path), "XDG_CONFIG_HOME": str(tmp_path / "profiles")}
     with Terminal(ktui(), env=env) as terminal:
@@ -109,15 +111,19 @@ def check_server_config(node: SecuredNode, topic: str) -> None:
     wait_until(lambda: topic in (node.topics() or ()), SERVER_PATIENCE_S, "the topic exists")
 
 
-def test_server_config_of_a_combined_node_connects(combined: SecuredNode) -> None:
+def test_ktui_connects_using_the_server_properties_of_a_combined_broker_and_controller(
+    combined: SecuredNode,
+) -> None:
     check_server_config(combined, "by-combined-node")
 
 
-def test_server_config_of_a_kraft_broker_connects(combined: SecuredNode, tmp_path: Path) -> None:
+def test_ktui_connects_using_the_server_properties_of_a_kraft_broker(
+    combined: SecuredNode, tmp_path: Path
+) -> None:
     with kraft_broker(tmp_path, combined.coordinator) as node:
         check_server_config(node, "by-kraft-broker")
 
 
-def test_server_config_of_a_zookeeper_mode_broker_connects(tmp_path: Path) -> None:
+def test_ktui_connects_using_the_server_properties_of_a_zookeeper_mode_broker(tmp_path: Path) -> None:
     with zookeeper_broker(tmp_path) as node:
         check_server_config(node, "by-zookeeper-broker")

@@ -37,7 +37,7 @@ def test_status_fails_when_the_advertised_port_is_closed(node: SingleNode) -> No
 
 
 @pytest.mark.parametrize("command", ["status", "doctor"])
-def test_suggested_listener_setting_makes_the_broker_reachable(
+def test_suggested_address_mapping_lets_ktui_reach_a_broker_that_advertises_a_closed_port(
     node: SingleNode, command: str, tmp_path: Path
 ) -> None:
     bootstrap = f"{HOST}:{node.outer_port}"
@@ -60,7 +60,7 @@ def test_commands_report_an_offsets_topic_replication_factor_above_the_broker_co
     assert "offsets.topic.replication.factor is 3, but the cluster has 1 broker" in done.stdout + done.stderr
 
 
-async def test_transactional_producer_reports_why_there_is_no_transaction_coordinator(
+async def test_producer_error_names_the_transaction_log_replication_factor_if_brokers_are_too_few(
     node: SingleNode,
 ) -> None:
     target = ConnectionConfig(

@@ -79,7 +79,7 @@ def brokers(disk: SmallDisk) -> Iterator[str]:
         disk.run(*ktui, "down", *place)
 
 
-def test_filling_disk_is_a_warning_then_critical_until_space_is_freed(
+def test_broker_disk_usage_is_a_warning_at_90_percent_and_critical_at_97_percent(
     disk: SmallDisk, brokers: str, report: Report
 ) -> None:
     with Live(target(brokers)) as live:

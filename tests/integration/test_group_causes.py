@@ -108,7 +108,9 @@ def lose_broker_3(cluster: Sandbox, sick: ExpectedCause) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("turn", range(TURNS))
-def test_each_cause_of_lag_is_diagnosed(healed: Sandbox, tmp_path: Path, turn: int) -> None:
+def test_lag_diagnosis_names_the_right_cause_for_each_kind_of_unhealthy_consumer_group(
+    healed: Sandbox, tmp_path: Path, turn: int
+) -> None:
     """The groups run concurrently, with different clients in each turn."""
     kinds = kinds_of(healed)
     with UnhealthyGroups(healed.bootstrap_servers) as groups:
@@ -127,7 +129,9 @@ def test_each_cause_of_lag_is_diagnosed(healed: Sandbox, tmp_path: Path, turn: i
 
 
 @pytest.mark.matrix
-def test_rare_causes_of_lag_are_diagnosed(cluster: Sandbox) -> None:
+def test_lag_diagnosis_detects_a_stuck_first_record_a_killed_member_and_imminent_record_loss(
+    cluster: Sandbox,
+) -> None:
     kind = KINDS[0]
     with UnhealthyGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
         makers = (groups.stuck_at_the_first, groups.killed, groups.nearly_full)
@@ -136,7 +140,7 @@ def test_rare_causes_of_lag_are_diagnosed(cluster: Sandbox) -> None:
 
 
 @pytest.mark.matrix
-def test_healthy_groups_get_no_lag_diagnosis(cluster: Sandbox) -> None:
+def test_lag_diagnosis_finds_no_problem_in_healthy_consumer_groups(cluster: Sandbox) -> None:
     kinds = kinds_of(cluster)
     with UnhealthyGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:
         names = list(

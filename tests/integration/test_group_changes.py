@@ -23,7 +23,7 @@ def group(cluster: Sandbox, tmp_path: Path) -> Iterator[Group]:
     made.real.client.delete(made.topic)
 
 
-def test_group_reset_is_a_dry_run_without_execute(group: Group) -> None:
+def test_group_reset_only_prints_the_plan_unless_the_execute_option_is_given(group: Group) -> None:
     result = group.real.ktui("group", "reset", group.name, "--to-earliest")
     assert result.returncode == 0, result.stderr
     first, second = result.stdout.splitlines()
@@ -71,7 +71,7 @@ def test_group_changes_are_refused_while_a_member_is_active(group: Group) -> Non
 
 
 @pytest.mark.matrix
-def test_unconfirmed_group_delete_is_refused_but_confirmed_delete_offsets_succeeds(group: Group) -> None:
+def test_group_delete_is_refused_unless_confirmed_with_the_group_name(group: Group) -> None:
     real = group.real
     assert "was not confirmed" in real.refused(3, "group", "delete", group.name)
     assert "you typed" in real.refused(3, "group", "delete", group.name, "--confirm", "other")

@@ -119,7 +119,9 @@ def test_group_history_lists_every_commit_of_a_group_in_order(real: Real, group:
 
 @pytest.mark.thorough_except("kraft-classic")
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
-def test_historical_lag_matches_what_the_consumer_saw(real: Real, mode: SandboxMode, protocol: str) -> None:
+def test_lag_in_the_group_history_matches_the_lag_that_the_consumer_measured_at_the_time(
+    real: Real, mode: SandboxMode, protocol: str
+) -> None:
     """The consumer reads, stalls and catches up. The history is read only after it has left."""
     if protocol == "consumer" and mode is SandboxMode.ZOOKEEPER:
         pytest.skip("these brokers do not know the protocol")

@@ -43,7 +43,9 @@ def write_transactions(group: Group, *are_committed: bool) -> None:
         (producer.commit_transaction if is_committed else producer.abort_transaction)(WITHIN_S)
 
 
-def test_skip_record_skips_the_first_committed_record_after_an_aborted_transaction(group: Group) -> None:
+def test_skip_record_option_moves_the_group_past_aborted_records_and_one_committed_record(
+    group: Group,
+) -> None:
     write_transactions(group, False, True)
     group.commit({(group.topic, 0): 10})
     words = ("group", "reset-offsets", group.name, "--skip-record", "--topic", f"{group.topic}:0")
@@ -59,7 +61,7 @@ def test_skip_record_skips_the_first_committed_record_after_an_aborted_transacti
     assert group.next_record(0) == 14
 
 
-def test_topic_producers_lists_producers_and_their_open_transactions(group: Group) -> None:
+def test_topic_producers_command_lists_producers_and_their_open_transactions(group: Group) -> None:
     write_transactions(group, True)
     servers = group.real.cluster.bootstrap_servers
     writer = Producer({"bootstrap.servers": servers, "transactional.id": f"second-of-{group.topic}"})
@@ -81,7 +83,9 @@ def test_topic_producers_lists_producers_and_their_open_transactions(group: Grou
     assert document["faults"] == []
 
 
-def test_exported_offsets_are_restored_from_a_file(group: Group, tmp_path: Path) -> None:
+def test_group_reset_restores_previously_exported_offsets_from_a_csv_file(
+    group: Group, tmp_path: Path
+) -> None:
     saved = group.real.done("group", "reset", group.name, "--export")
     assert saved == f"{group.topic},0,3\n{group.topic},1,2\n"
     group.real.done("group", "reset", group.name, "--to-latest", "--execute")
@@ -92,7 +96,9 @@ def test_exported_offsets_are_restored_from_a_file(group: Group, tmp_path: Path)
 
 
 @pytest.mark.matrix
-def test_offset_files_are_interchangeable_with_kafka_consumer_groups(group: Group, tmp_path: Path) -> None:
+def test_ktui_and_the_kafka_consumer_groups_tool_read_each_others_exported_offset_files(
+    group: Group, tmp_path: Path
+) -> None:
     runtime = Runtime(
         find_java(), SandboxMode.ZOOKEEPER, class_path(release_name(WITH_TOOL), lambda line: None)
     )

@@ -85,7 +85,7 @@ def redeploy_repeatedly(groups: UnhealthyGroups, name: str, is_over: Event) -> i
     return count
 
 
-def test_each_group_problem_is_reported_with_its_start_and_clears_on_recovery(
+def test_each_kind_of_group_problem_is_listed_with_its_start_time_until_the_group_recovers(
     console: Console, healed: Sandbox, tmp_path: Path, report: Report
 ) -> None:
     real, is_over = Real.of(healed, tmp_path), Event()

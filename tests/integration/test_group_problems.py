@@ -91,7 +91,7 @@ def commit(servers: str, name: str, *offsets: int) -> None:
 
 
 @pytest.mark.matrix
-def test_group_whose_consumers_are_gone_is_reported_as_critical(
+def test_lagging_group_is_reported_as_critical_after_its_last_consumer_leaves(
     cluster: Sandbox, latest_state: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for module in (health, problems):
@@ -117,7 +117,7 @@ def test_group_whose_consumers_are_gone_is_reported_as_critical(
 
 
 @pytest.mark.matrix
-def test_time_lag_of_future_dated_records_counts_from_when_they_were_first_seen(
+def test_group_time_lag_is_a_lower_bound_if_the_unread_records_have_future_timestamps(
     cluster: Sandbox, latest_state: Callable[[], ClusterState]
 ) -> None:
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
@@ -139,7 +139,7 @@ def test_time_lag_of_future_dated_records_counts_from_when_they_were_first_seen(
 
 
 @pytest.mark.matrix
-def test_group_that_commits_one_offset_too_low_is_reported_as_off_by_one(
+def test_group_is_reported_as_off_by_one_if_it_commits_the_last_read_offset_instead_of_the_next(
     cluster: Sandbox, feed: Feed, latest_state: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(lag, "REFETCH_INTERVAL_S", QUICK_S)

@@ -131,7 +131,7 @@ def reset(real: Real, name: str, *args: str) -> str:
 
 
 @kraft
-def test_group_configs_agree_with_the_kafka_configs_tool(real: Real) -> None:
+def test_ktui_and_the_kafka_configs_tool_see_each_others_group_config_changes(real: Real) -> None:
     real.done("config", "set", "--group", "tuned", f"{RESET}=by_duration:PT1H", f"{LOCK}=20s")
     assert kafka_configs(real, "tuned", "--describe") == {RESET: "by_duration:PT1H", LOCK: "20000"}
     assert kafka_configs(real, "tuned", "--describe", "--all") == ktui_configs(real, "tuned", "--all")
@@ -146,7 +146,7 @@ def test_group_configs_agree_with_the_kafka_configs_tool(real: Real) -> None:
 
 
 @pytest.mark.zookeeper
-def test_group_configs_on_kafka_3_report_the_required_version(tmp_path: Path) -> None:
+def test_group_config_commands_on_kafka_3_report_that_kafka_4_is_required(tmp_path: Path) -> None:
     with single_node(SandboxMode.ZOOKEEPER, tmp_path) as node:
         old = Real(node, tmp_path, Librdkafka(node.inner))  # type: ignore[arg-type]
         for command in (("get",), ("set", f"{RESET}=earliest"), ("delete", RESET)):
@@ -155,7 +155,7 @@ def test_group_configs_on_kafka_3_report_the_required_version(tmp_path: Path) ->
 
 
 @kraft
-def test_a_share_consumer_receives_exactly_the_records_after_a_reset(real: Real) -> None:
+def test_share_consumer_resumes_from_the_new_offsets_after_a_group_reset(real: Real) -> None:
     consume_all(real, "jobs")
     real.produce("jobs", 3, partition=1)  # The group has no start offset in this partition yet.
 
@@ -254,7 +254,7 @@ def test_each_share_and_streams_group_command_needs_exactly_its_documented_acls(
 
 
 @kraft
-def test_a_streams_group_shows_its_topology_and_its_missing_source_topic(real: Real) -> None:
+def test_group_why_reports_a_missing_streams_source_topic_until_the_topic_is_created(real: Real) -> None:
     member = StreamsMember(port(real), "counter", "words", ["counter-counts-changelog"])
     group = described(real, "counter")
     assert (group["state"], group["source_topics"]) == ("NotReady", ["words"])

@@ -79,7 +79,9 @@ def test_group_describe_reports_members_offsets_and_lag(cluster: Sandbox, topic:
 
 
 @pytest.mark.kraft
-def test_group_describe_supports_the_consumer_protocol(cluster: Sandbox, topic: str) -> None:
+def test_group_describe_shows_assignment_and_lag_for_a_group_on_the_new_consumer_protocol(
+    cluster: Sandbox, topic: str
+) -> None:
     group = f"new-{topic}"
     with consuming(cluster, group, topic, **{"group.protocol": "consumer"}):
         document = described(cluster, group)

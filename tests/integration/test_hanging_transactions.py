@@ -294,7 +294,7 @@ def kafka(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     yield from start_cluster(spec, tmp_path_factory.mktemp("state"))
 
 
-def test_a_hanging_transaction_is_listed_and_aborted_from_the_shell(kafka: Cluster) -> None:
+def test_hanging_transaction_can_be_listed_and_aborted_from_the_command_line(kafka: Cluster) -> None:
     topic = kafka.topic()
     kafka.commit_offset(f"{topic}-waits", topic, 0)
     kafka.commit_offset(f"{topic}-reads-uncommitted", topic, 3)
@@ -329,7 +329,9 @@ def test_aborting_a_hanging_transaction_spares_the_same_producers_live_transacti
     assert kafka.first_committed_value(topic, 1) == b"open"
 
 
-def test_hanging_offset_commit_blocks_its_group_until_its_transaction_is_aborted(kafka: Cluster) -> None:
+def test_aborting_a_hanging_transactional_offset_commit_lets_the_group_fetch_offsets_again(
+    kafka: Cluster,
+) -> None:
     topic = kafka.topic()
     kafka.commit_offset(topic, topic, 0)
     kafka.hang_offsets(topic)
@@ -366,7 +368,7 @@ def test_a_live_transaction_cannot_be_aborted_but_its_producer_can_be_fenced(kaf
     assert [kafka.first_committed_value(topic, partition) for partition in (0, 1)] == [b"later", b"later"]
 
 
-def test_transactional_producer_can_be_fenced_without_harming_its_replacement(
+def test_fencing_a_producer_spares_a_new_instance_that_starts_with_the_same_transactional_id(
     kafka: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic, producers, pause = kafka.topic([1]), list[Producer](), WaitPolicy.pause
@@ -392,7 +394,7 @@ def test_transactional_producer_can_be_fenced_without_harming_its_replacement(
     assert kafka.first_committed_value(topic, 0) == b"new"
 
 
-def test_live_transaction_with_a_hidden_transactional_id_is_reported_as_unknown_not_hanging(
+def test_open_transaction_has_unknown_status_if_describe_on_its_transactional_id_is_denied(
     kafka: Cluster,
 ) -> None:
     topic = kafka.topic()
@@ -414,7 +416,7 @@ def test_live_transaction_with_a_hidden_transactional_id_is_reported_as_unknown_
     assert kafka.first_committed_value(topic) == b"open"
 
 
-def test_aborting_a_transaction_with_only_cluster_alter_permission_needs_kafka_3_8(kafka: Cluster) -> None:
+def test_alter_on_cluster_is_sufficient_to_abort_a_transaction_only_since_kafka_3_8(kafka: Cluster) -> None:
     topic = kafka.topic()
     kafka.allow(
         ("Read", "Topic", topic),
@@ -433,7 +435,7 @@ def test_aborting_a_transaction_with_only_cluster_alter_permission_needs_kafka_3
         assert kafka.listed(topic) == (0, [])
 
 
-def test_transaction_list_agrees_with_kafkas_find_hanging_and_the_background_scan(kafka: Cluster) -> None:
+def test_ktui_reports_the_same_hanging_transactions_as_kafkas_find_hanging_command(kafka: Cluster) -> None:
     idle, busy = kafka.topic(), kafka.topic()
     kafka.commit_offset(idle, idle, 0)
     kafka.hang(idle)
@@ -456,7 +458,7 @@ def test_transaction_list_agrees_with_kafkas_find_hanging_and_the_background_sca
     assert [kafka.change(abort_of(row))[0] for row in hanging if row["topic"] == OFFSETS] == [0]
 
 
-def test_committed_transaction_is_hanging_after_an_unclean_election_loses_its_marker(
+def test_transaction_is_reported_as_hanging_after_an_unclean_election_loses_its_commit_marker(
     kafka: Cluster,
 ) -> None:
     sandbox, client = kafka.secured.sandbox, kafka.secured.client
@@ -498,7 +500,7 @@ def test_committed_transaction_is_hanging_after_an_unclean_election_loses_its_ma
     assert kafka.first_committed_value(lossy) == b"later"
 
 
-def test_a_transaction_whose_id_has_expired_is_hanging(kafka: Cluster) -> None:
+def test_open_transaction_is_reported_as_hanging_after_its_transactional_id_expires(kafka: Cluster) -> None:
     def has_expired() -> bool:
         return [(r["verdict"], r["transactional_id"]) for r in kafka.listed(EXPIRED)[1]] == [
             ("hanging", None)
@@ -511,7 +513,7 @@ def test_a_transaction_whose_id_has_expired_is_hanging(kafka: Cluster) -> None:
 
 @pytest.mark.zookeeper
 @pytest.mark.parametrize(("version", "reason"), [("2.4", "Kafka 2.8"), ("2.8", "Kafka 3.0")])
-def test_old_brokers_report_a_partition_blocked_by_a_transaction_but_cannot_abort_it(
+def test_transaction_abort_is_refused_on_kafka_2_with_an_error_naming_the_required_version(
     tmp_path_factory: pytest.TempPathFactory, version: str, reason: str
 ) -> None:
     spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path_factory.mktemp("old"), 1, 1, kafka_version=version)

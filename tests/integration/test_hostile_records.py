@@ -113,7 +113,7 @@ def test_control_characters_in_records_never_reach_the_terminal(
 
 
 @pytest.mark.thorough
-def test_tail_screen_shows_a_hint_for_an_empty_topic_and_omits_deleted_records(
+def test_tail_screen_shows_only_the_remaining_records_after_older_records_are_deleted(
     cluster: Sandbox, new_topic: Topics, tmp_path: Path
 ) -> None:
     empty, late = new_topic(1, 1), new_topic(1, 1, cleanup_policy="compact,delete")

@@ -76,7 +76,7 @@ def interrupt(terminal: Terminal, way: str, message: str) -> None:
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_interrupted_restore_warns_of_missing_records_on_exit_and_on_the_next_attempt(
+def test_interrupted_restore_warns_that_the_target_topic_may_be_missing_records(
     real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, way: str
 ) -> None:
     file, target = str(real.state / "topic.gz"), f"{topic}-v2"
@@ -94,7 +94,7 @@ def test_interrupted_restore_warns_of_missing_records_on_exit_and_on_the_next_at
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_interrupted_backup_before_a_deletion_keeps_the_topic(
+def test_topic_is_kept_if_the_backup_that_precedes_its_deletion_is_interrupted(
     real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, way: str
 ) -> None:
     steps = (

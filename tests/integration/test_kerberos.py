@@ -92,7 +92,9 @@ def config(secured: Secured, options: str, name: str) -> Path:
     return path
 
 
-def test_kerberos_works_with_a_keytab_and_with_a_ticket_cache(centre: Kdc, kerberized: Secured) -> None:
+def test_kerberos_authentication_succeeds_with_either_a_keytab_or_a_ticket_cache(
+    centre: Kdc, kerberized: Secured
+) -> None:
     keytab = centre.keytab_of(ADMIN)
     by_tickets = config(kerberized, "useTicketCache=true", "tickets")
     refusal = kerberized.refused(2, "SASL", by_tickets, "status")
@@ -108,7 +110,9 @@ def keytab_config(secured: Secured, keytab: Path, principal: str, flag: str = "t
     return config(secured, f'useKeyTab={flag} keyTab="{keytab}" principal="{principal}@{REALM}"', principal)
 
 
-def test_kerberos_accepts_librdkafka_settings(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
+def test_kerberos_authentication_succeeds_with_a_librdkafka_style_config_file(
+    centre: Kdc, kerberized: Secured, tmp_path: Path
+) -> None:
     client = tmp_path / "kcat.conf"
     client.write_text(
         f"security.protocol=sasl_ssl\nssl.ca.location={kerberized.file('authority.pem')}\n"
@@ -118,7 +122,9 @@ def test_kerberos_accepts_librdkafka_settings(centre: Kdc, kerberized: Secured, 
     assert centre.logins("kcat", "ISSUE")
 
 
-def test_kerberos_errors_say_what_to_fix(centre: Kdc, kerberized: Secured, tmp_path: Path) -> None:
+def test_kerberos_error_identifies_a_missing_keytab_a_missing_key_or_a_wrong_broker_principal(
+    centre: Kdc, kerberized: Secured, tmp_path: Path
+) -> None:
     def error(client: Path) -> str:
         return kerberized.refused(2, "SASL", client, "topic", "list")
 
@@ -131,7 +137,7 @@ def test_kerberos_errors_say_what_to_fix(centre: Kdc, kerberized: Secured, tmp_p
     assert "host name in the broker's principal" in error(client)
 
 
-def test_two_principals_renew_their_tickets_in_one_process(
+def test_watch_command_renews_the_kerberos_tickets_of_two_profiles_with_different_principals(
     centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     profiles = {
@@ -144,7 +150,7 @@ def test_two_principals_renew_their_tickets_in_one_process(
         wait_until_up(watch, *profiles)
 
 
-def test_rotated_kerberos_key_causes_one_failure_before_the_new_keytab_is_used(
+def test_watch_command_tries_an_outdated_keytab_only_once_and_reconnects_when_it_is_replaced(
     centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     keytab = centre.keytab_of("ops", TICKET_S)
@@ -160,7 +166,7 @@ def test_rotated_kerberos_key_causes_one_failure_before_the_new_keytab_is_used(
     assert centre.logins("ops", FAILED) == 1
 
 
-def test_rejected_keytab_is_retried_on_sigusr1_but_not_after_a_watcher_restart(
+def test_watch_command_retries_a_rejected_keytab_on_sigusr1_but_not_on_restart(
     centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     keytab = centre.keytab_of("stale")

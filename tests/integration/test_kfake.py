@@ -68,7 +68,7 @@ def shell(program: Path, name: str) -> Iterator[Shell]:
         yield shell
 
 
-def test_status_shows_data_missing_from_kfake_as_unknown(shell: Shell, name: str) -> None:
+def test_status_shows_data_that_the_server_does_not_report_as_unknown(shell: Shell, name: str) -> None:
     status, variant = shell.json("status"), VARIANTS[name]
     assert [(broker["state"], broker["version"]) for broker in status["brokers"]] == [("up", None)] * 3
     assert status["unsupported"] == ["controller", *variant.unsupported]
@@ -80,11 +80,11 @@ def test_status_shows_data_missing_from_kfake_as_unknown(shell: Shell, name: str
     assert ("Could not read" in text) == (name == "confluent")
 
 
-def test_doctor_reports_no_kafka_version_for_kfake(shell: Shell) -> None:
+def test_doctor_labels_kfake_as_kafka_compatible_instead_of_naming_a_kafka_version(shell: Shell) -> None:
     assert shell.run("doctor").stdout.count("Kafka-compatible") == 4
 
 
-def test_topic_list_on_kfake_reports_unavailable_log_dirs_once_for_all_brokers(
+def test_topic_list_prints_a_single_warning_if_no_broker_reports_its_log_dirs(
     shell: Shell, name: str
 ) -> None:
     done = shell.run("topic list")
@@ -93,7 +93,7 @@ def test_topic_list_on_kfake_reports_unavailable_log_dirs_once_for_all_brokers(
     assert ("could not read" in done.stderr) == (name == "confluent")
 
 
-def test_produced_records_are_read_back_on_kfake(shell: Shell) -> None:
+def test_tail_finds_a_record_by_key_on_kfake(shell: Shell) -> None:
     assert shell.run("tail orders --key c2").stdout.split()[-2:] == ["c2", "second"]
     assert "3 partitions" in shell.run("topic describe orders").stdout
 
@@ -103,7 +103,7 @@ def test_group_list_and_describe_show_the_lag_on_kfake(shell: Shell) -> None:
     assert "lag 3 " in shell.run(f"group describe {GROUP}").stdout
 
 
-def test_no_kfake_broker_is_reported_as_safe_to_stop(shell: Shell) -> None:
+def test_safe_to_stop_check_answers_unknown_for_a_kfake_broker(shell: Shell) -> None:
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
 
@@ -114,7 +114,7 @@ async def test_every_screen_on_kfake_opens_and_names_any_unsupported_feature(she
         assert {key for key, text in screens.items() if "▲" in text} <= {"may-stop", "why", "group-history"}
 
 
-def test_topic_is_created_through_every_broker_and_deleted_on_kfake(shell: Shell) -> None:
+def test_topic_create_succeeds_on_kfake_whichever_broker_is_the_bootstrap_server(shell: Shell) -> None:
     """kfake does not forward requests, and only one of its brokers is the controller."""
     for broker in shell.json("status")["brokers"]:
         through = Shell(f"{broker['host']}:{broker['port']}")
@@ -122,7 +122,9 @@ def test_topic_is_created_through_every_broker_and_deleted_on_kfake(shell: Shell
     assert "Deleted" in shell.run("topic delete fresh-0 --confirm fresh-0").stdout
 
 
-def test_config_change_on_kfake_is_verified_or_reports_why_not(shell: Shell, name: str) -> None:
+def test_config_set_reports_success_only_if_the_server_then_returns_the_new_value(
+    shell: Shell, name: str
+) -> None:
     code, message = {
         "eventhubs": (1, "the server does not support IncrementalAlterConfigs"),
         "redpanda": (4, "the brokers do not report it yet"),  # The imitation returns fixed configs.
@@ -131,7 +133,9 @@ def test_config_change_on_kfake_is_verified_or_reports_why_not(shell: Shell, nam
     assert message in done.stdout + done.stderr
 
 
-def test_min_isr_above_the_replica_count_is_not_reported_as_healthy(program: Path) -> None:
+def test_under_min_isr_count_is_unknown_on_kfake_if_min_isr_exceeds_the_replication_factor(
+    program: Path,
+) -> None:
     with kfake(program) as address:
         shell = Shell(address)
         created = shell.run("topic create thin --replication-factor 1 --config min.insync.replicas=2")
@@ -141,7 +145,7 @@ def test_min_isr_above_the_replica_count_is_not_reported_as_healthy(program: Pat
     assert "min.insync.replicas" in status["not_known"]
 
 
-def test_without_replica_lists_leaders_are_counted_and_replication_is_unknown(program: Path) -> None:
+def test_status_reports_replication_as_unknown_if_the_server_returns_no_replica_lists(program: Path) -> None:
     with kfake(program, "-like", "eventhubs", "-brokers", "1", "-no-replicas") as address:
         status = Shell(address).json("status")
         verdict = Shell(address).run("broker safe-to-stop 0", code=2).stdout

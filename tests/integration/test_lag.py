@@ -76,7 +76,7 @@ def resume_consuming(cluster: Sandbox, group: str, topic: str, partitions: int) 
     return dict(found)
 
 
-def test_lag_and_loss_match_what_a_consumer_reads_after_records_are_deleted(
+def test_reported_lag_and_lost_records_match_what_a_consumer_finds_after_a_record_deletion(
     cluster: Sandbox, topic: str
 ) -> None:
     group = f"late-{topic}"
@@ -106,7 +106,7 @@ def test_lag_and_loss_match_what_a_consumer_reads_after_records_are_deleted(
 
 
 @pytest.mark.thorough
-def test_transaction_markers_are_not_lag_and_open_transactions_are_reported(
+def test_group_has_no_lag_if_only_a_transaction_marker_follows_its_committed_offset(
     cluster: Sandbox, topic: str
 ) -> None:
     group = f"tx-{topic}"

@@ -78,7 +78,7 @@ def set_in_console(console: Terminal) -> None:
     console.wait_for("in 9m, to its parent's level")
 
 
-def test_temporary_log_level_is_reverted_to_the_inherited_level(node: SingleNode) -> None:
+def test_logger_inherits_its_level_again_after_a_temporary_log_level_expires(node: SingleNode) -> None:
     assert output(node, LOGGER, "debug", "--for", "1s").splitlines() == [
         f"Set {LOGGER} on broker 1 to DEBUG for 1s.",
         RESTORED,
@@ -119,7 +119,9 @@ def test_console_restores_the_log_level_on_every_kind_of_exit(node: SingleNode, 
 
 
 @pytest.mark.kraft
-def test_failed_log_level_restore_prints_the_command_to_run(tmp_path: Path) -> None:
+def test_manual_command_to_restore_the_log_level_is_printed_if_the_broker_is_down_at_exit(
+    tmp_path: Path,
+) -> None:
     with ExitStack() as terminals:
         with start_node(SandboxMode.KRAFT, tmp_path) as node:
             console = terminals.enter_context(

@@ -95,7 +95,7 @@ def run(cut: Cut, words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize(("api", "words", "what"), CHANGES)
-def test_applied_admin_change_is_verified_after_its_response_is_lost(
+def test_admin_command_checks_whether_its_change_was_applied_if_the_response_is_lost(
     cut: Cut, api: int, words: str, what: str
 ) -> None:
     cut.proxy.cut(api)
@@ -116,7 +116,7 @@ def test_applied_admin_change_is_verified_after_its_response_is_lost(
 
 
 @pytest.mark.parametrize(("api", "words", "what"), [CHANGES[0], CHANGES[3]])
-def test_admin_change_whose_request_was_lost_is_not_reported_as_done(
+def test_admin_command_reports_an_unknown_outcome_if_its_request_never_reaches_the_broker(
     cut: Cut, api: int, words: str, what: str
 ) -> None:
     del what
@@ -128,7 +128,7 @@ def test_admin_change_whose_request_was_lost_is_not_reported_as_done(
     assert changed(cut) == set()
 
 
-def test_admin_change_outcome_stays_unknown_while_the_cluster_is_unreachable(cut: Cut) -> None:
+def test_topic_delete_reports_an_unknown_outcome_if_the_cluster_becomes_unreachable_midway(cut: Cut) -> None:
     cut.proxy.cut(DELETE_TOPICS, stays_dark=True)
     ran = run(cut, "topic delete KEPT --confirm KEPT")
     assert (ran.returncode, ran.stdout) == (4, ""), ran.stderr
@@ -137,7 +137,9 @@ def test_admin_change_outcome_stays_unknown_while_the_cluster_is_unreachable(cut
     assert changed(cut) == {"delete"}
 
 
-def test_console_confirms_a_deletion_with_a_lost_response_after_reconnecting(cut: Cut) -> None:
+def test_console_reports_a_topic_as_deleted_only_after_reconnecting_if_the_response_was_lost(
+    cut: Cut,
+) -> None:
     command = ktui("-b", cut.real.cluster.bootstrap_servers, "--topic", cut.kept)
     with Terminal(command, columns=80, rows=24, env=cut.real.env) as terminal:
         terminal.wait_for("[partitions]", 60)

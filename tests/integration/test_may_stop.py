@@ -27,7 +27,7 @@ def real(healed: Sandbox, tmp_path: Path) -> Iterator[Real]:
         made.client.delete(name)
 
 
-def test_safe_to_stop_check_takes_a_broker_that_has_just_died_into_account(real: Real) -> None:
+def test_broker_is_reported_as_unsafe_to_stop_immediately_after_another_broker_is_killed(real: Real) -> None:
     node = stop_verdicts(real, "1")[1]
     assert node["may_stop"], node
     assert {"stop-one-0"} <= named(node, "offline")

@@ -121,7 +121,9 @@ def is_settled(real: Real, topics: Collection[RandomTopic]) -> bool:
     )
 
 
-def test_safe_to_stop_check_predicts_the_impact_of_killing_each_broker(five: Real, report: Report) -> None:
+def test_safe_to_stop_check_predicts_which_partitions_will_go_offline_or_reject_writes(
+    five: Real, report: Report
+) -> None:
     topics, servers = list(random_topics()), five.cluster.bootstrap_servers
     make(five, topics)
     blocks: set[str] = set()
@@ -157,7 +159,7 @@ def test_safe_to_stop_check_predicts_the_impact_of_killing_each_broker(five: Rea
 
 
 @pytest.mark.parametrize("controllers", [3, 5])
-def test_safe_to_stop_check_refuses_the_controller_that_the_majority_needs(
+def test_controller_is_reported_as_unsafe_to_stop_if_the_quorum_would_lose_its_majority(
     tmp_path: Path, controllers: int
 ) -> None:
     """The active controller is killed each time, and may-stop runs during the election."""

@@ -51,7 +51,7 @@ class Partition(NamedTuple):
 
 @pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"])  # an unsafe yes must not be retried away
 @pytest.mark.parametrize("topology", TOPOLOGIES)
-def test_every_node_that_the_safe_to_stop_check_approves_can_be_stopped_safely(
+def test_stopping_a_node_reported_as_safe_to_stop_causes_no_outage_under_random_faults(
     topology: str, tmp_path: Path, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(independent, "is_on_zookeeper", topology == "zookeeper")

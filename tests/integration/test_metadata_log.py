@@ -66,7 +66,7 @@ def work(healed: Sandbox) -> Iterator[LogWorkload]:
     work.clean()
 
 
-def test_metadata_log_matches_broker_metadata_through_topic_changes(
+def test_state_read_from_the_metadata_log_matches_broker_metadata_after_topic_changes(
     cluster: Sandbox, changes: LogWorkload
 ) -> None:
     with Live(log_target(cluster)) as live:
@@ -81,7 +81,7 @@ def test_metadata_log_matches_broker_metadata_through_topic_changes(
 
 
 @pytest.mark.matrix
-def test_metadata_log_matches_broker_metadata_through_a_broker_death_and_a_failover(
+def test_state_read_from_the_metadata_log_stays_correct_after_a_broker_and_a_controller_die(
     healed: Sandbox, work: LogWorkload
 ) -> None:
     with Live(log_target(healed)) as live:
@@ -106,7 +106,7 @@ def test_metadata_log_matches_broker_metadata_through_a_broker_death_and_a_failo
             )
 
 
-def test_following_the_metadata_log_adds_no_quorum_observer(cluster: Sandbox) -> None:
+def test_ktui_does_not_appear_as_a_quorum_observer_while_reading_the_metadata_log(cluster: Sandbox) -> None:
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
         seen = live.wait(lambda s: s.quorum is not None and len(s.quorum.observers) >= 3)
@@ -116,7 +116,7 @@ def test_following_the_metadata_log_adds_no_quorum_observer(cluster: Sandbox) ->
 
 
 @pytest.mark.matrix
-def test_brokers_are_polled_without_a_quorum_and_the_metadata_log_resumes_afterwards(
+def test_ktui_falls_back_from_the_metadata_log_to_polling_brokers_while_the_quorum_is_lost(
     healed: Sandbox, work: LogWorkload
 ) -> None:
     with Live(log_target(healed)) as live:
@@ -147,7 +147,7 @@ def test_brokers_are_polled_without_a_quorum_and_the_metadata_log_resumes_afterw
 
 
 @pytest.mark.matrix
-def test_uncommitted_records_of_an_isolated_quorum_leader_are_never_shown(healed: Sandbox) -> None:
+def test_topic_is_not_shown_if_the_quorum_leader_dies_before_committing_its_creation(healed: Sandbox) -> None:
     """Two of three controllers hang. The leader appends and dies, and its successor lacks those records."""
     with Live(log_target(healed)) as live:
         live.wait(is_followed, 60)
@@ -204,7 +204,7 @@ def _create_at(port: int, name: str) -> None:
     connection.close()
 
 
-def test_metadata_log_events_carry_the_quorum_leaders_timestamps_and_offsets(cluster: Sandbox) -> None:
+def test_event_from_the_metadata_log_has_a_timestamp_and_a_log_offset(cluster: Sandbox) -> None:
     work = LogWorkload(cluster.bootstrap_servers, seed=int(time.time()))
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)

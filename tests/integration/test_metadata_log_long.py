@@ -50,7 +50,7 @@ def busy(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
         sandbox.down(deletes_data=True)
 
 
-def test_metadata_log_stays_exact_through_repeated_broker_deaths_and_failovers(busy: Sandbox) -> None:
+def test_state_read_from_the_metadata_log_stays_correct_through_repeated_node_failures(busy: Sandbox) -> None:
     work = LogWorkload(busy.bootstrap_servers, seed=7)
     with Live(log_target(busy)) as live:
         live.wait(is_followed)
@@ -71,7 +71,7 @@ def test_metadata_log_stays_exact_through_repeated_broker_deaths_and_failovers(b
     work.clean()
 
 
-def test_metadata_log_reader_behind_the_log_start_offset_reports_a_gap_and_recovers(busy: Sandbox) -> None:
+def test_metadata_log_reader_reports_a_gap_if_it_falls_behind_the_log_start_offset(busy: Sandbox) -> None:
     work = LogWorkload(busy.bootstrap_servers, seed=11)
     with Live(log_target(busy)) as live:
         live.wait(is_followed)

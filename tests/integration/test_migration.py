@@ -58,7 +58,7 @@ def wait_for(fetch: Callable[[], dict[str, Any]], fact: Callable[[dict[str, Any]
     return found
 
 
-def test_kraft_migration_status_shows_the_kraft_controller_and_the_dual_write_offset(
+def test_status_shows_the_kraft_controller_and_the_dual_write_offset_during_a_migration(
     migrating: Sandbox,
 ) -> None:
     servers, controllers, ensemble = (

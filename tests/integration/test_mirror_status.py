@@ -221,7 +221,9 @@ def outage(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         return play_outage(TwoProfiles(source, target), tmp_path_factory.mktemp("mirror"))
 
 
-def test_fully_mirrored_topic_has_no_lag_despite_deleted_records_and_markers(outage: Outage) -> None:
+def test_fully_mirrored_topic_has_no_lag_despite_deleted_records_and_transaction_markers(
+    outage: Outage,
+) -> None:
     status = outage.copied
     assert (status.code, status.not_checked) == (0, [])
     assert (status.flow["source"], status.flow["target"]) == ("a", "b")
@@ -238,7 +240,9 @@ def test_only_a_group_with_synced_offsets_on_all_its_topics_is_ready_for_failove
     assert outage.copied.group("unrelated")[0] is None
 
 
-def test_mirror_status_warns_that_a_group_rewound_on_the_source_would_miss_records(outage: Outage) -> None:
+def test_mirror_status_warns_that_a_failover_would_skip_records_if_the_source_group_was_rewound(
+    outage: Outage,
+) -> None:
     assert outage.rewound.group("audit") == ("ahead-on-target", 0, 999)
 
 
@@ -251,7 +255,7 @@ def test_mirror_status_reports_a_killed_mirror_maker_as_stopped_and_lagging(outa
     assert "a → b: stopped" in outage.stopped_text
 
 
-def test_mirror_status_reports_deleted_records_as_lost_before_and_after_a_mirror_maker_restart(
+def test_mirror_status_reports_records_as_lost_if_they_were_deleted_before_being_mirrored(
     outage: Outage,
 ) -> None:
     assert outage.stopped.topic("events") == (300, 200)
@@ -260,11 +264,15 @@ def test_mirror_status_reports_deleted_records_as_lost_before_and_after_a_mirror
     assert outage.restarted.topic("orders") == outage.restarted.topic("payments") == (0, 0)
 
 
-def test_mirror_status_reports_unknown_loss_for_a_recreated_topic(outage: Outage) -> None:
+def test_mirror_status_reports_the_number_of_lost_records_as_unknown_if_a_topic_was_recreated(
+    outage: Outage,
+) -> None:
     assert outage.stopped.topic("recreated", "recreated", "lag", "lost") == (True, 10, None)
 
 
-def test_mirrored_topics_with_fewer_partitions_or_other_configs_are_listed(outage: Outage) -> None:
+def test_mirror_status_lists_partition_count_and_config_differences_between_source_and_target(
+    outage: Outage,
+) -> None:
     weaker = {
         topic["topic"]: [
             (one["kind"], one["config"], one["source"], one["target"]) for one in topic["differences"]
@@ -278,7 +286,7 @@ def test_mirrored_topics_with_fewer_partitions_or_other_configs_are_listed(outag
     }
 
 
-def test_mirror_status_shows_the_flow_but_no_lag_while_the_source_cluster_is_down(outage: Outage) -> None:
+def test_mirror_status_reports_lag_as_unknown_while_the_source_cluster_is_down(outage: Outage) -> None:
     status = outage.source_down
     assert (status.code, status.flow["source_checked"]) == (1, False)
     assert status.not_checked[0].startswith("the cluster prod")
@@ -286,7 +294,7 @@ def test_mirror_status_shows_the_flow_but_no_lag_while_the_source_cluster_is_dow
     assert status.topic("orders", "last_copy_age_s")[0] > 0
 
 
-def test_consumer_reads_exactly_the_duplicates_that_mirror_status_predicts(outage: Outage) -> None:
+def test_mirror_status_predicts_how_many_duplicates_a_consumer_reads_after_a_failover(outage: Outage) -> None:
     duplicates = sum(number < 1_800 for number in outage.consumed)
     assert duplicates > 0
     assert outage.restarted.group("billing") == ("ready", duplicates, 0)
@@ -319,7 +327,7 @@ def assert_lag_and_duplicates(pair: TwoProfiles, copy: str) -> None:
 
 
 @pytest.mark.kraft
-def test_identity_replication_policy_is_recognized_in_one_direction_only(
+def test_mirror_status_detects_the_direction_of_a_flow_that_uses_identity_replication_policy(
     pair: TwoProfiles, tmp_path: Path
 ) -> None:
     unmirrored = pair.ktui("mirror status")
@@ -332,7 +340,7 @@ def test_identity_replication_policy_is_recognized_in_one_direction_only(
 
 
 @pytest.mark.kraft
-def test_mirror_connectors_on_kafka_connect_are_found_without_heartbeats(
+def test_mirror_status_finds_a_flow_that_runs_on_kafka_connect_and_emits_no_heartbeats(
     pair: TwoProfiles, tmp_path: Path
 ) -> None:
     with mirror_maker_on_connect(pair.source, pair.target, tmp_path, "orders"):
@@ -354,7 +362,9 @@ def write(real: Real, topic: str, records: list[tuple[bytes, bytes]], first_ms: 
 
 
 @pytest.mark.kraft
-def test_mirror_status_picks_the_flow_whose_records_match_the_source_cluster(pair: TwoProfiles) -> None:
+def test_mirror_status_picks_the_right_flow_if_the_target_mirrors_a_topic_from_two_clusters(
+    pair: TwoProfiles,
+) -> None:
     """The target also copies `clicks` from `us`, and the source is also copied, further, to `archive`."""
     now_ms, clicks = round(time.time() * 1000), [(b"k", b"v")] * 100
     write(pair.source, "clicks", clicks, now_ms)

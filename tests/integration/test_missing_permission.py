@@ -106,7 +106,7 @@ def test_create_topic_without_permission_is_refused_and_changes_nothing(guarded:
     assert not Librdkafka(guarded.bootstrap_servers).topic(NEW)
 
 
-def test_delete_dialog_reports_the_missing_permission(guarded: Sandbox) -> None:
+def test_topic_delete_dialog_names_the_required_acl_if_delete_permission_is_missing(guarded: Sandbox) -> None:
     with Terminal(
         ktui("-b", guarded.bootstrap_servers, "--topic", GUARDED), columns=100, rows=34
     ) as terminal:
@@ -143,7 +143,7 @@ def as_acl_tuple(one: dict[str, str]) -> tuple[str, str, str, str, str]:
     return (one["principal"], *upper, one["name"], one["host"])
 
 
-def test_acl_list_matches_librdkafka(guarded: Sandbox) -> None:
+def test_acl_list_returns_the_same_acls_as_librdkafka(guarded: Sandbox) -> None:
     listed = document(guarded, "acl", "list")["acls"]
     assert {as_acl_tuple(one) for one in listed} == described_acls(guarded)
     about = document(guarded, "acl", "list", "--topic", GUARDED)["acls"]
@@ -159,7 +159,9 @@ def test_acl_check_reports_allowed_and_denied_operations(guarded: Sandbox) -> No
     assert "Super users bypass ACLs" in why
 
 
-def test_acls_are_created_and_deleted_subject_to_the_safety_guards(guarded: Sandbox) -> None:
+def test_acl_delete_succeeds_only_if_the_principal_is_confirmed_and_read_only_mode_is_off(
+    guarded: Sandbox,
+) -> None:
     words = ("--allow-principal", "User:alice", "--operation", "read", "--operation", "Describe-Configs",
              "--topic", "team-", "--resource-pattern-type", "prefixed")  # fmt: skip
     before = described_acls(guarded)
@@ -181,7 +183,7 @@ def test_acls_are_created_and_deleted_subject_to_the_safety_guards(guarded: Sand
     wait_until(lambda: described_acls(guarded) == before, SERVER_PATIENCE_S, "the rules are gone")
 
 
-def test_user_list_and_quota_list_show_entries_made_by_other_clients(guarded: Sandbox) -> None:
+def test_scram_users_and_quotas_created_by_another_admin_client_are_listed(guarded: Sandbox) -> None:
     admin = AdminClient({"bootstrap.servers": guarded.bootstrap_servers})
     secret = ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 8192)
     change = UserScramCredentialUpsertion("ann", secret, b"secret-of-ann", b"salt-of-ann")
@@ -256,7 +258,7 @@ def change(terminal: Terminal, plan: str, typed: str, end: str) -> None:
     terminal.wait_gone("╭", 20)
 
 
-def test_group_history_reports_the_missing_permission(guarded: Sandbox) -> None:
+def test_group_history_names_the_required_acl_if_read_on_consumer_offsets_is_denied(guarded: Sandbox) -> None:
     consumer = Consumer({"bootstrap.servers": guarded.bootstrap_servers, "group.id": "reader"})
     consumer.commit(offsets=[TopicPartition(GUARDED, 0, 0)], asynchronous=False)
     consumer.close()

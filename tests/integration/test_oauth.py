@@ -84,7 +84,9 @@ def use_up_retries(watch: WatchProcess) -> None:
     wait_until(has_stopped, SERVER_PATIENCE_S, "the last automatic attempt")
 
 
-def test_oauth_errors_say_what_to_fix(broker: Secured, issuer: TokenIssuer, tmp_path: Path) -> None:
+def test_oauth_error_identifies_a_rejected_token_an_expired_token_or_an_invalid_scope(
+    broker: Secured, issuer: TokenIssuer, tmp_path: Path
+) -> None:
     token = tmp_path / "token"
     by_file = config(broker, token.as_uri())
     token.write_text(issuer.token(3_600))
@@ -100,7 +102,7 @@ def test_oauth_errors_say_what_to_fix(broker: Secured, issuer: TokenIssuer, tmp_
     assert "secret" not in error
 
 
-def test_renewed_oauth_token_file_is_used_after_the_last_retry(
+def test_watch_command_reconnects_with_a_renewed_token_file_even_after_exhausting_its_retries(
     broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     token = tmp_path / "token"
@@ -114,7 +116,7 @@ def test_renewed_oauth_token_file_is_used_after_the_last_retry(
         wait_until_up(watch, "ops")
 
 
-def test_renewed_oauth_assertion_is_used_by_a_watcher_that_never_connected(
+def test_watch_command_connects_once_a_rejected_oauth_assertion_file_is_replaced(
     broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     assertion = tmp_path / "assertion"
@@ -127,7 +129,7 @@ def test_renewed_oauth_assertion_is_used_by_a_watcher_that_never_connected(
         wait_until_up(watch, "ops")
 
 
-def test_only_expiring_oauth_tokens_are_fetched_again(
+def test_watch_command_fetches_a_new_oauth_token_only_when_the_current_token_nears_expiry(
     broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     issuer.issued.clear()

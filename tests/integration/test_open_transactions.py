@@ -109,7 +109,9 @@ def test_abort_is_never_suggested_for_a_live_transaction(broker: Secured, topic:
         assert statuses(broker, topic) == ["live", "live"]
 
 
-def test_transaction_is_hanging_although_its_producer_is_busy_elsewhere(broker: Secured, topic: str) -> None:
+def test_hanging_transaction_is_detected_while_its_producer_is_active_on_another_partition(
+    broker: Secured, topic: str
+) -> None:
     asyncio.run(hang(broker, topic, is_known=True, is_busy=True))
     found = cause(broker, topic)
     assert "It is hanging" in found["evidence"]
@@ -117,13 +119,15 @@ def test_transaction_is_hanging_although_its_producer_is_busy_elsewhere(broker: 
     assert statuses(broker, topic) == ["hanging", "live"]
 
 
-def test_transaction_is_hanging_if_its_coordinator_never_saw_it_begin(broker: Secured, topic: str) -> None:
+def test_open_transaction_is_reported_as_hanging_if_its_state_on_the_coordinator_is_empty(
+    broker: Secured, topic: str
+) -> None:
     """In the state Empty, the coordinator reports a start time of -1."""
     asyncio.run(hang(broker, topic, is_known=True))
     assert statuses(broker, topic) == ["hanging"]
 
 
-def test_unknown_producers_transaction_is_hanging_only_if_all_transactional_ids_are_visible(
+def test_orphaned_transaction_is_reported_as_hanging_only_with_describe_on_all_transactional_ids(
     broker: Secured, topic: str
 ) -> None:
     def wait_for_guest(status: str, reason: str = "") -> None:

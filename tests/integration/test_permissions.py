@@ -217,7 +217,7 @@ def test_each_read_operation_needs_its_documented_permission(guest: Guest, use: 
         assert PROBES[use.what](guest) is None
 
 
-def test_hot_key_sampling_needs_read_permission_but_not_describe_configs(guest: Guest) -> None:
+def test_topic_keys_command_needs_read_permission_but_not_describe_configs(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_TOPIC})
     code, out, err = guest.run("topic", "keys", TOPIC, "--json")
     assert (code, out) == (1, "")
@@ -227,7 +227,7 @@ def test_hot_key_sampling_needs_read_permission_but_not_describe_configs(guest: 
     assert (found["null_key_share"], found["max_message_bytes"], found["compacted"]) == (1, None, None)
 
 
-def test_keyed_produce_needs_no_read_permission_unless_the_partitioner_is_inferred(guest: Guest) -> None:
+def test_producing_keyed_records_needs_read_permission_only_with_the_auto_partitioner(guest: Guest) -> None:
     guest.secured.client.create("write-only", 2, 1)
     write(guest.secured, "write-only")
     guest.rights.set({RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)})
@@ -238,7 +238,7 @@ def test_keyed_produce_needs_no_read_permission_unless_the_partitioner_is_inferr
     assert (code, "requires Read" in errors) == (2, True), errors
 
 
-def test_group_on_an_unauthorized_topic_is_not_reported_as_caught_up(guest: Guest) -> None:
+def test_group_lag_is_reported_as_unknown_if_describe_on_the_consumed_topic_is_denied(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_GROUP})
     code, out, err = guest.run("group", "describe", GROUP, "--json")
     (described,) = json.loads(out)["groups"]
@@ -424,7 +424,7 @@ def go(terminal: Terminal, where: str) -> None:
         terminal.press(where)
 
 
-def test_every_screen_reports_the_missing_permission(guest: Guest) -> None:
+def test_each_screen_names_the_permission_it_needs_if_the_principal_has_no_acls(guest: Guest) -> None:
     guest.rights.set(())
     listener, config = guest.words
     with Terminal(
@@ -449,7 +449,9 @@ def joined(lines: list[str]) -> str:
     return " ".join(" ".join(lines).split())
 
 
-def test_monitoring_permissions_are_enough_for_every_screen(guest: Guest) -> None:
+def test_no_screen_shows_a_permission_error_if_the_monitoring_and_topic_read_acls_are_granted(
+    guest: Guest,
+) -> None:
     guest.rights.set((*MONITORING_PERMISSIONS, READ_TOPIC))
     assert guest.status() == {}
     listener, config = guest.words
@@ -484,7 +486,7 @@ def test_console_uses_newly_granted_permissions_without_a_restart(guest: Guest) 
             terminal.wait_for("◆ 101", 30)
 
 
-def test_doctor_lists_the_features_that_missing_permissions_disable(guest: Guest) -> None:
+def test_doctor_lists_each_missing_permission_with_the_features_that_require_it(guest: Guest) -> None:
     guest.rights.set((DESCRIBE_GROUP,))
     code, out, _ = guest.run("doctor")
     assert code == 0
@@ -497,7 +499,7 @@ def test_doctor_lists_the_features_that_missing_permissions_disable(guest: Guest
     )
 
 
-def test_acls_in_the_manual_are_enough_for_status(guest: Guest) -> None:
+def test_status_has_no_permission_errors_after_the_acl_commands_from_the_manual_are_run(guest: Guest) -> None:
     """The test runs the commands in docs/permissions.md for the guest principal."""
     guest.rights.set(())
     manual = (Path(__file__).parents[2] / "docs" / "permissions.md").read_text()

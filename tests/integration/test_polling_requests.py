@@ -18,7 +18,9 @@ MAX_REQUESTS_PER_S = 9.0
 MAX_BYTES_PER_S = 20_000.0
 
 
-async def test_cluster_snapshot_requests_metadata_for_all_topics_once(cluster: Sandbox) -> None:
+async def test_loading_the_cluster_state_sends_at_most_one_full_metadata_request_per_second(
+    cluster: Sandbox,
+) -> None:
     started = time.monotonic()
     async with open_cluster(target(cluster.bootstrap_servers)) as opened:
         snapshot = await opened.snapshot()

@@ -52,7 +52,7 @@ def assert_writes_work(watcher: Watcher, topic: str) -> None:
 
 
 @pytest.mark.both_kinds
-def test_killed_broker_is_critical_with_its_offline_partitions_until_it_restarts(
+def test_killed_broker_is_reported_as_critical_if_it_leaves_partitions_offline(
     watcher: Watcher, alone: str
 ) -> None:
     """Other tests' topics may also have partitions only on this broker."""
@@ -85,7 +85,7 @@ def test_killed_broker_is_critical_with_its_offline_partitions_until_it_restarts
 
 
 @pytest.mark.matrix
-def test_killed_brokers_are_reported_as_missing_and_the_last_as_cluster_unreachable(
+def test_missing_broker_problems_are_replaced_by_cluster_unreachable_when_the_last_broker_dies(
     watcher: Watcher, alone: str
 ) -> None:
     cluster = watcher.real.cluster
@@ -107,7 +107,9 @@ def test_killed_brokers_are_reported_as_missing_and_the_last_as_cluster_unreacha
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_killed_controllers_are_a_warning_until_the_quorum_is_lost(watcher: Watcher, alone: str) -> None:
+def test_losing_one_of_three_controllers_is_a_warning_and_losing_two_is_critical(
+    watcher: Watcher, alone: str
+) -> None:
     cluster, first = watcher.real.cluster, watcher.live.snapshot.controller
     assert first is not None
     others = [number for number in (101, 102, 103) if number != first.id]
@@ -134,7 +136,7 @@ def test_killed_controllers_are_a_warning_until_the_quorum_is_lost(watcher: Watc
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_killed_zookeeper_is_critical_while_writes_continue(
+def test_zookeeper_outage_is_reported_as_critical_even_though_producers_can_still_write(
     healed: Sandbox, new_topic: Callable[..., str], tmp_path: Path, report: Report
 ) -> None:
     assert healed.zookeeper is not None
@@ -150,7 +152,9 @@ def test_killed_zookeeper_is_critical_while_writes_continue(
 
 
 @pytest.mark.matrix
-def test_group_stuck_on_a_record_is_critical_and_suggests_the_group_why_command(watcher: Watcher) -> None:
+def test_status_suggests_the_group_why_command_for_a_group_that_is_stuck_on_a_record(
+    watcher: Watcher,
+) -> None:
     with UnhealthyGroups(watcher.real.cluster.bootstrap_servers) as groups:
         sick = groups.stuck_record(KINDS[1])
         key = f"red group-stuck:{sick.group}"
@@ -162,7 +166,7 @@ def test_group_stuck_on_a_record_is_critical_and_suggests_the_group_why_command(
 
 
 @pytest.mark.matrix
-def test_leftover_throttle_is_a_warning_until_it_is_cleared(
+def test_leftover_replication_throttle_is_reported_as_a_warning_until_removed(
     watcher: Watcher, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(throttles, "PERIOD_S", 2.0)

@@ -53,7 +53,7 @@ def test_produce_writes_each_line_as_a_record_with_key_and_headers(own_topic: Ow
 
 
 @pytest.mark.kraft
-def test_produce_partitions_keys_like_the_java_producer(own_topic: OwnTopic) -> None:
+def test_produce_assigns_keys_to_the_same_partitions_as_the_java_producer(own_topic: OwnTopic) -> None:
     keys = [os.urandom(random.randrange(1, 30)).hex() for _ in range(300)]
     assert (
         own_topic.produce("\n".join(f"{key} v" for key in keys).encode(), "--key-separator", " ").returncode
@@ -72,7 +72,7 @@ def test_produce_partitions_keys_like_the_java_producer(own_topic: OwnTopic) -> 
 
 
 @pytest.mark.thorough
-def test_json_produce_preserves_null_empty_bytes_headers_partition_and_timestamp(own_topic: OwnTopic) -> None:
+def test_produce_from_json_preserves_null_empty_and_binary_keys_and_values(own_topic: OwnTopic) -> None:
     lines = [
         {"partition": 3, "timestamp": 1_000, "key": None, "value": None, "headers": []},
         {"partition": 3, "timestamp": 2_000, "key": "", "value": "", "headers": [["a", None], ["a", "x"]]},
@@ -96,7 +96,9 @@ def test_json_produce_preserves_null_empty_bytes_headers_partition_and_timestamp
 
 
 @pytest.mark.thorough
-def test_produce_errors_have_a_message_and_exit_code_and_create_no_topic(own_topic: OwnTopic) -> None:
+def test_produce_fails_with_a_specific_message_if_the_topic_partition_or_record_is_invalid(
+    own_topic: OwnTopic,
+) -> None:
     cases = [
         ((b"v",), {"topic": "never-there"}, 1, "Topic never-there does not exist"),
         ((b"v", "--partition", "9"), {}, 2, "partition 9 does not exist"),
@@ -150,7 +152,9 @@ def test_produce_writes_each_line_as_soon_as_it_arrives(own_topic: OwnTopic) -> 
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_produce_reports_written_records_after_an_interrupt_or_a_stdout_error(own_topic: OwnTopic) -> None:
+def test_produce_reports_how_many_records_it_wrote_even_if_interrupted_or_stdout_fails(
+    own_topic: OwnTopic,
+) -> None:
     command, env = own_topic.command("produce", own_topic.topic, "--json")
     with subprocess.Popen(
         command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
@@ -198,7 +202,7 @@ def test_produce_neither_loses_nor_duplicates_records_when_a_broker_dies(
     assert numbers == list(range(total))
 
 
-def test_produced_tombstones_go_to_the_partitions_where_librdkafka_wrote_their_keys(
+def test_auto_partitioner_sends_tombstones_to_the_partitions_where_librdkafka_wrote_the_keys(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     topic = compacted_by_librdkafka(cluster, tmp_path)
@@ -216,7 +220,7 @@ def test_produced_tombstones_go_to_the_partitions_where_librdkafka_wrote_their_k
     assert (inferred.returncode, inferred.stderr, live_keys()) == (0, "", 0)
 
 
-def test_record_import_warns_of_retention_and_of_keys_that_change_partition(
+def test_produce_from_json_warns_if_records_are_past_retention_or_would_change_partition(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     topic = OwnTopic(cluster, f"restored-{random.randrange(10**9)}", tmp_path)

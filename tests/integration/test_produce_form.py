@@ -64,7 +64,7 @@ def assert_written(own_topic: OwnTopic) -> None:
     assert [line["outcome"] for line in lines if line.get("outcome")] == ["done", "done"]
 
 
-def test_produce_form_asks_before_sending_a_tombstone_to_a_partition_without_its_key(
+def test_produce_form_warns_if_a_tombstone_would_miss_the_partition_that_holds_its_key(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     topic = compacted_by_librdkafka(cluster, tmp_path)

@@ -48,7 +48,7 @@ def write_dead_letters(real: Real, dlq: str, target: str) -> None:
     assert producer.flush(SERVER_PATIENCE_S) == 0
 
 
-def test_dlq_redrive_plan_omits_a_timestamp_that_the_destination_topic_would_reject(
+def test_dlq_redrive_with_keep_timestamp_skips_a_record_that_is_too_old_for_the_destination(
     real: Real, new_topic: NewTopic
 ) -> None:
     dlq, target = new_topic(), new_topic(2, message_timestamp_before_max_ms=str(HOUR_MS))
@@ -63,7 +63,7 @@ def test_dlq_redrive_plan_omits_a_timestamp_that_the_destination_topic_would_rej
 
 
 @pytest.mark.parametrize("without_transactions", [False, True])
-async def test_producer_reports_a_rejected_record_and_sends_the_others_exactly_once(
+async def test_dlq_redrive_sends_the_other_records_exactly_once_if_the_broker_rejects_one_record(
     real: Real, new_topic: NewTopic, without_transactions: bool
 ) -> None:
     dlq, target = new_topic(), new_topic(2, replicas=1)
@@ -81,7 +81,9 @@ async def test_producer_reports_a_rejected_record_and_sends_the_others_exactly_o
     assert values(real, target) == [b"a", b"b", b"c"]
 
 
-def test_record_that_fits_only_compressed_is_redriven_from_the_dlq(real: Real, new_topic: NewTopic) -> None:
+def test_dlq_redrive_compresses_a_record_that_would_otherwise_exceed_max_message_bytes(
+    real: Real, new_topic: NewTopic
+) -> None:
     dlq, target = new_topic(), new_topic(max_message_bytes="20000")
     headers = connect_headers(target, 0, 0, "X", "no")
     letters = [Written(dlq, 0, b"k", value, headers) for value in (b"small", LARGE, os.urandom(30_000))]
@@ -93,7 +95,9 @@ def test_record_that_fits_only_compressed_is_redriven_from_the_dlq(real: Real, n
     assert values(real, target) == [b"small", LARGE]
 
 
-def test_a_record_that_fits_only_compressed_is_produced(real: Real, new_topic: NewTopic) -> None:
+def test_produce_compresses_a_record_that_would_otherwise_exceed_max_message_bytes(
+    real: Real, new_topic: NewTopic
+) -> None:
     topic, far_repeats = new_topic(), os.urandom(300_000).hex() * 4  # Only zstd finds these repeats.
     real.done("produce", topic, typed=f"first\n{LARGE.decode()}\n{far_repeats}\nlast\n")
     copy = new_topic()
@@ -102,7 +106,7 @@ def test_a_record_that_fits_only_compressed_is_produced(real: Real, new_topic: N
 
 
 @pytest.mark.kraft
-def test_a_record_that_fits_only_compressed_is_resent_from_the_console(
+def test_console_can_resend_a_record_that_exceeds_max_message_bytes_unless_compressed(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, topic = real.cluster.bootstrap_servers, new_topic(max_message_bytes="20000")
@@ -118,7 +122,7 @@ def test_a_record_that_fits_only_compressed_is_resent_from_the_console(
 
 
 @pytest.mark.kraft
-def test_producer_loses_and_duplicates_nothing_when_throttling_outlasts_the_timeout(
+def test_produce_writes_each_record_exactly_once_if_quota_throttling_outlasts_the_timeout(
     real: Real, new_topic: NewTopic
 ) -> None:
     topic, lines = new_topic(replicas=1), [f"{number:01000}" for number in range(200)]

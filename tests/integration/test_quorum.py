@@ -123,7 +123,7 @@ def change_when_ready(real: Real, *words: str) -> subprocess.CompletedProcess[st
 
 
 @pytest.mark.parametrize("is_combined", [False, True], ids=["dedicated", "combined"])
-def test_following_the_advice_after_a_disk_replacement_restores_three_voters(
+def test_suggested_quorum_commands_restore_a_voter_after_its_disk_is_replaced(
     tmp_path: Path, is_combined: bool
 ) -> None:
     brokers, voters = (3, {1, 2, 3}) if is_combined else (1, {101, 102, 103})
@@ -153,7 +153,7 @@ def test_following_the_advice_after_a_disk_replacement_restores_three_voters(
         assert [line["operation"] for line in real.audit()] == ["remove-voter"] * 2 + ["add-voter"] * 2
 
 
-def test_quorum_keeps_its_majority_while_voters_are_removed_and_added(tmp_path: Path) -> None:
+def test_quorum_remove_is_refused_only_if_the_quorum_would_lose_its_majority(tmp_path: Path) -> None:
     with running(tmp_path, 1, 4) as real, traffic(real, 1):
         change_when_ready(real, "remove", "104")
         wait_for_voters(real, {101, 102, 103})
@@ -198,13 +198,13 @@ def test_each_quorum_command_needs_exactly_its_documented_permission(tmp_path: P
         wait_for_voters(real, {101, 102, 103})
 
 
-def test_quorum_commands_explain_the_limits_of_a_static_quorum(tmp_path: Path) -> None:
+def test_quorum_remove_is_refused_if_the_quorum_is_static(tmp_path: Path) -> None:
     with running(tmp_path, 1, 1, release_version="3.8") as real:
         assert described(real)["dynamic"] is False
         assert "the quorum is static" in real.refused(1, "quorum", "remove", "101", "--execute")
 
 
-def test_status_marks_a_cordoned_broker(tmp_path: Path) -> None:
+def test_status_shows_a_broker_as_cordoned_if_all_its_log_dirs_are_cordoned(tmp_path: Path) -> None:
     with running(tmp_path, 2, 1, is_combined=True) as real:
         real.done("config", "set", "--broker", "2", "cordoned.log.dirs=*")
 

@@ -23,7 +23,7 @@ def wait_for(live: Live, fact: Callable[[ProblemsSnapshot], object], within_s: f
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_quorum_loss_reports_the_missing_controllers_and_clears_on_restart(healed: Sandbox) -> None:
+def test_problem_list_names_the_dead_controllers_while_the_quorum_is_lost(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
         live.wait(is_fully_loaded)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
@@ -49,7 +49,7 @@ def test_quorum_loss_reports_the_missing_controllers_and_clears_on_restart(heale
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_zookeeper_outage_is_reported_and_clears_on_restart(healed: Sandbox) -> None:
+def test_problem_list_reports_a_zookeeper_outage_until_the_server_is_restarted(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(is_fully_loaded)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)

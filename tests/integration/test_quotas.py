@@ -42,7 +42,7 @@ def limits(real: Real, **entity: str | None) -> dict[str, float]:
     return next((one["limits"] for one in listed(real) if one["entity"] == named), {})
 
 
-def test_quota_is_listed_until_it_is_deleted(real: Real) -> None:
+def test_quota_list_reflects_each_quota_set_and_quota_delete_command(real: Real) -> None:
     ann = ("--user", "ann", "--client-defaults")
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")
     tried = real.done("quota", "set", *ann, *words, "--validate-only")
@@ -61,7 +61,7 @@ def test_quota_is_listed_until_it_is_deleted(real: Real) -> None:
 
 
 @pytest.mark.thorough
-def test_default_user_and_ip_quotas_are_set_and_deleted(real: Real) -> None:
+def test_quotas_can_be_set_and_deleted_for_the_default_user_and_for_an_ip_address(real: Real) -> None:
     real.done("quota", "set", "--user-defaults", "--producer-rate", "50M")
     real.done("quota", "set", "--ip", "10.1.2.3", "--connection-rate", "50")
     assert "connection_creation_rate" in real.refused(
@@ -75,7 +75,7 @@ def test_default_user_and_ip_quotas_are_set_and_deleted(real: Real) -> None:
 
 
 @pytest.mark.matrix
-def test_producer_above_its_quota_is_throttled(real: Real) -> None:
+def test_broker_throttles_a_producer_after_quota_set_limits_its_byte_rate(real: Real) -> None:
     real.client.create("held", 1, 1)
     throttled: list[float] = []
     settings = {"bootstrap.servers": real.cluster.bootstrap_servers, "client.id": "hasty"}
@@ -95,7 +95,7 @@ def test_producer_above_its_quota_is_throttled(real: Real) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("size", [100, 200_000], ids=["within-quota", "over-quota"])
-def test_commands_that_fetch_succeed_or_report_the_exceeded_quota(
+def test_commands_that_read_records_report_throttling_if_a_batch_exceeds_the_consumer_quota(
     real: Real, new_topic: Callable[..., str], size: int
 ) -> None:
     """A broker never serves a batch that is larger than ten seconds of the quota."""

@@ -67,7 +67,7 @@ def is_close(found: float, truth: float) -> bool:
     return abs(found - truth) <= max(TOLERANCE * truth, RECORDS)
 
 
-def test_message_rates_count_every_produced_record_and_return_to_zero(
+def test_message_rate_samples_add_up_to_the_number_of_records_produced(
     cluster: Sandbox, names: Mapping[str, str]
 ) -> None:
     """The console is checked exactly, and a concurrent command's measurement roughly."""
@@ -91,7 +91,7 @@ def test_message_rates_count_every_produced_record_and_return_to_zero(
 
 
 @pytest.mark.matrix
-def test_steady_message_rates_are_accurate_and_their_start_and_end_are_detected(
+def test_measured_message_rates_match_the_actual_rates_of_steady_producers(
     cluster: Sandbox, names: Mapping[str, str]
 ) -> None:
     """Both the console and a concurrent ten-second measurement by a command are checked."""
@@ -167,7 +167,7 @@ def _has_the_steps(
 
 
 @pytest.mark.matrix
-def test_hung_and_killed_brokers_leave_rate_gaps_only_on_their_own_topics(
+def test_message_rate_history_has_gaps_only_for_topics_led_by_a_hung_or_killed_broker(
     healed: Sandbox, names: Mapping[str, str]
 ) -> None:
     client, suffix = Librdkafka(healed.bootstrap_servers), uuid4().hex[:8]
@@ -233,7 +233,9 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
 
 
 @pytest.mark.matrix
-def test_log_truncation_and_topic_recreation_cause_no_negative_rate_or_spike(cluster: Sandbox) -> None:
+def test_message_rate_neither_spikes_nor_goes_negative_after_record_deletion_or_topic_recreation(
+    cluster: Sandbox,
+) -> None:
     name, client = f"harmed-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
     settings = {"cleanup.policy": "compact,delete", "segment.ms": "1000", "retention.ms": "1000"}
     client.create(name, 2, 3, settings=settings)

@@ -81,7 +81,9 @@ def test_new_quorum_leader_is_shown_promptly(healed: Sandbox, report: Report) ->
 
 
 @pytest.mark.zookeeper
-def test_new_controller_znode_is_shown_promptly(healed: Sandbox, report: Report) -> None:
+def test_console_shows_the_new_controller_promptly_after_the_controller_znode_changes(
+    healed: Sandbox, report: Report
+) -> None:
     ensemble = healed.zookeeper
     assert ensemble is not None
     took: list[float] = []
@@ -106,7 +108,7 @@ def test_new_controller_znode_is_shown_promptly(healed: Sandbox, report: Report)
     assert max(took) < SOON_S
 
 
-def test_dead_and_hung_brokers_leave_rate_gaps_without_delaying_other_samples(
+def test_message_rates_of_a_healthy_broker_keep_updating_while_other_brokers_are_dead_or_hung(
     healed: Sandbox, report: Report
 ) -> None:
     """One broker is dead and one hangs. Their samples become gaps at once, and the third's keep arriving."""
@@ -156,7 +158,7 @@ def created_and_drawn(terminal: Terminal, servers: str) -> Iterator[tuple[str, f
 
 
 @pytest.mark.zookeeper
-def test_created_topic_is_shown_promptly(healed: Sandbox, report: Report) -> None:
+def test_console_shows_a_new_topic_promptly_when_watching_znodes(healed: Sandbox, report: Report) -> None:
     ensemble = healed.zookeeper
     assert ensemble is not None
     after_ack, after_write = list[float](), list[float]()
@@ -176,7 +178,9 @@ def test_created_topic_is_shown_promptly(healed: Sandbox, report: Report) -> Non
 
 
 @pytest.mark.kraft
-def test_created_topic_is_shown_promptly_from_the_metadata_log(healed: Sandbox, report: Report) -> None:
+def test_console_shows_a_new_topic_promptly_when_following_the_metadata_log(
+    healed: Sandbox, report: Report
+) -> None:
     with Terminal(ktui("-b", healed.bootstrap_servers, "--live-log")) as terminal:
         terminal.wait_for(LOGGED, 30)
         terminal.press("3")
@@ -186,7 +190,9 @@ def test_created_topic_is_shown_promptly_from_the_metadata_log(healed: Sandbox, 
 
 
 @pytest.mark.kraft
-def test_fenced_broker_is_shown_promptly_from_the_metadata_log(healed: Sandbox, report: Report) -> None:
+def test_console_shows_a_broker_as_fenced_promptly_when_following_the_metadata_log(
+    healed: Sandbox, report: Report
+) -> None:
     """The delay counts from when the controller wrote the record, slightly before it was committed."""
     took: list[float] = []
     with (
@@ -240,7 +246,7 @@ def test_killed_broker_is_shown_as_missing_promptly(healed: Sandbox, report: Rep
     assert max(took) < SOON_S
 
 
-def test_a_hung_broker_freezes_no_screen(healed: Sandbox, report: Report) -> None:
+def test_every_screen_stays_responsive_while_a_broker_hangs(healed: Sandbox, report: Report) -> None:
     client, took = Librdkafka(healed.bootstrap_servers), list[float]()
     for number in range(2):
         client.create(f"manners-{number}", 3, 3)

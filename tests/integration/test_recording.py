@@ -122,7 +122,7 @@ def set_secrets(sandbox: Sandbox, mark: str = "") -> None:
 
 
 @pytest.mark.thorough
-def test_recording_of_a_killed_recorder_is_complete_and_has_no_secret(
+def test_recording_replays_up_to_the_last_cluster_state_after_the_recording_process_is_killed(
     healed: Sandbox, tmp_path: Path
 ) -> None:
     client = plant(healed, tmp_path)
@@ -173,7 +173,7 @@ def check_appending(sandbox: Sandbox, path: Path) -> None:
 
 
 @pytest.mark.kraft
-def test_console_records_groups_and_connectors_into_a_recording_directory(
+def test_recording_made_by_the_console_includes_group_lag_and_connector_failures(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     """The worker is a stub whose trace repeats a password; the long run has a real one."""
@@ -207,7 +207,9 @@ def test_console_records_groups_and_connectors_into_a_recording_directory(
 
 
 @pytest.mark.kraft
-def test_replaying_a_nodes_metadata_log_gives_the_live_state(cluster: Sandbox) -> None:
+def test_replaying_metadata_log_files_from_disk_reproduces_the_current_cluster_state(
+    cluster: Sandbox,
+) -> None:
     """The logs of a controller and a broker are read while they are still being written."""
     with Live(target_of(cluster)) as live:
         live.wait(is_fully_loaded, SERVER_PATIENCE_S)

@@ -204,7 +204,9 @@ def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float
 
 
 @pytest.mark.timeout(int(60 * MINUTES + 1_500))
-def test_recording_captures_a_long_run_of_faults(busy: WithConnect, tmp_path: Path, report: Report) -> None:
+def test_replay_matches_what_the_live_console_showed_during_a_long_run_of_faults(
+    busy: WithConnect, tmp_path: Path, report: Report
+) -> None:
     folder, sandbox = tmp_path / "recordings", busy.sandbox
     folder.mkdir()
     plant_a_leak(busy)

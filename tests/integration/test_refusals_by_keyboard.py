@@ -92,7 +92,9 @@ def test_read_only_console_refuses_every_change(filled: FilledTopic) -> None:
     assert filled.has_sent_nothing
 
 
-def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTopic) -> None:
+def test_console_refuses_changes_to_a_production_cluster_until_the_cluster_name_is_typed(
+    filled: FilledTopic,
+) -> None:
     with filled.console(environment="production") as terminal:
         wait_until_ready(terminal)
         terminal.press("ctrl+d")
@@ -118,7 +120,9 @@ def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTo
         terminal.wait_for("Changes are locked. Press L to unlock them.", PATIENCE_S)
 
 
-def test_unlocked_console_locks_itself_after_a_timeout(filled: FilledTopic) -> None:
+def test_console_locks_a_production_cluster_against_changes_again_when_the_unlock_expires(
+    filled: FilledTopic,
+) -> None:
     with filled.console(command=[sys.executable, "-c", SOON_LOCKED], environment="production") as terminal:
         wait_until_ready(terminal)
         terminal.press("L")
@@ -148,7 +152,9 @@ def test_console_refuses_changes_to_a_protected_topic(filled: FilledTopic) -> No
     assert filled.has_sent_nothing
 
 
-def test_console_refuses_a_cluster_with_an_unexpected_id(filled: FilledTopic) -> None:
+def test_console_refuses_to_connect_if_the_cluster_id_differs_from_the_expected_id(
+    filled: FilledTopic,
+) -> None:
     with filled.console(expect_cluster_id="other") as terminal:
         terminal.wait_for("not other as", 60)
         go(terminal, f"delete {filled.topic}", "Not connected to the cluster yet.")
@@ -173,7 +179,9 @@ def test_topic_recreated_while_the_delete_dialog_is_open_is_not_deleted(filled: 
 
 
 @pytest.mark.zookeeper
-def test_deletion_that_waits_for_a_broker_is_reported_as_queued(healed: Sandbox, tmp_path: Path) -> None:
+def test_console_reports_a_topic_deletion_as_queued_while_a_broker_with_a_replica_is_down(
+    healed: Sandbox, tmp_path: Path
+) -> None:
     real = Real.of(healed, tmp_path)
     real.client.create("stuck", assignment=[[1, 2], [3, 1]])
     healed.inject_fault(FaultAction.STOP, "broker-2")

@@ -93,13 +93,13 @@ def remote(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         cluster.sandbox.down(deletes_data=True)
 
 
-def test_status_reaches_every_broker_over_a_slow_network(remote: Remote) -> None:
+def test_status_reports_a_healthy_cluster_with_no_unknown_values_over_a_slow_network(remote: Remote) -> None:
     output = remote.run("status")
     assert output.splitlines()[0] == "No problems found", output
     assert "unknown" not in output, output
 
 
-def test_topics_and_groups_are_complete_over_a_slow_network(remote: Remote) -> None:
+def test_topic_and_group_commands_report_correct_offsets_and_lag_over_a_slow_network(remote: Remote) -> None:
     assert TOPIC in remote.run("topic", "list").split()
     topic = json.loads(remote.run("topic", "describe", TOPIC, "--json"))
     assert [partition["latest"] for partition in topic["topics"][0]["partitions"]] == [10] * 3
@@ -112,7 +112,7 @@ def test_tail_reads_large_batches_over_a_slow_network(remote: Remote) -> None:
     assert len(lines) == 30
 
 
-def test_admin_changes_are_planned_and_applied_over_a_slow_network(remote: Remote) -> None:
+def test_topic_create_and_produce_succeed_over_a_slow_network(remote: Remote) -> None:
     remote.run("topic", "create", "fresh", "--partitions", "1", "--replication-factor", "3")
     assert len(remote.cluster.client.topic("fresh")) == 1
     remote.run("produce", "fresh", stdin="hello\n")
@@ -157,7 +157,7 @@ class Observers:
         return f"{self.console.screen()}\n{self.watch.printed}"
 
 
-def test_slow_and_dropped_network_raises_no_false_problem_but_a_dead_broker_is_reported(
+def test_console_and_watch_report_no_broker_failure_if_a_slow_network_drops_briefly(
     remote: Remote, tmp_path: Path
 ) -> None:
     console = Terminal(ktui(*remote.options), columns=160, rows=45, env=remote.cluster.env)

@@ -99,7 +99,9 @@ def counted(healed: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
                 deleted.exception(PROCESS_PATIENCE_S)
 
 
-def test_status_and_topic_commands_send_no_request_per_topic(counted: Counted) -> None:
+def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_per_topic(
+    counted: Counted,
+) -> None:
     limits = {"Metadata": 2, "DescribeConfigs": BROKERS + 4, "DescribeLogDirs": BROKERS}
     counted.run("status", limits={**limits, "DescribeLogDirs": 2 * BROKERS}, uncounted=HEALTH)
     listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]
@@ -126,7 +128,7 @@ def test_status_and_topic_commands_send_no_request_per_topic(counted: Counted) -
     assert counted.largest("DescribeLogDirs") < 500
 
 
-def test_group_commands_send_no_request_per_group(counted: Counted) -> None:
+def test_group_commands_batch_their_requests_instead_of_sending_one_per_group(counted: Counted) -> None:
     limits = {"Metadata": 1, "ListGroups": BROKERS}
     counted.run("group", "list", limits=limits)
 
@@ -141,7 +143,7 @@ def test_group_commands_send_no_request_per_group(counted: Counted) -> None:
     assert lags == [(RECORDS - 1, True)] * COUNT
 
 
-def test_tail_produce_and_topic_create_stay_within_their_request_limits(counted: Counted) -> None:
+def test_tail_produce_and_topic_create_each_send_only_a_few_requests(counted: Counted) -> None:
     topic, new_topic = counted.names[0], f"{counted.names[0]}-new"
     limits = {"Metadata": 2, "ListOffsets": 3, "Fetch": 2}
     assert counted.run("tail", topic, "--from", "-2", limits=limits).count("value") == 2

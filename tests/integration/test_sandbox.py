@@ -35,7 +35,7 @@ def state_of(sandbox: Sandbox, name: str) -> NodeState:
     return next(node.state for node in sandbox.status().nodes if node.name == name)
 
 
-def test_second_sandbox_up_changes_nothing_and_status_lists_every_node(cluster: Sandbox) -> None:
+def test_sandbox_up_restarts_no_node_if_the_sandbox_is_already_running(cluster: Sandbox) -> None:
     status = cluster.status()
     wait_for(lambda: brokers_seen(cluster) == {1, 2, 3})
     assert cluster.up().was_running
@@ -65,7 +65,9 @@ def test_sandbox_nodes_listen_only_on_loopback(cluster: Sandbox) -> None:
 
 
 @pytest.mark.matrix
-def test_each_sandbox_fault_changes_only_the_state_of_its_node(healed: Sandbox) -> None:
+def test_sandbox_can_hang_kill_restart_and_stop_a_broker_without_restarting_other_nodes(
+    healed: Sandbox,
+) -> None:
     def fault(action: FaultAction) -> NodeState:
         healed.inject_fault(action, "broker-3")
         return state_of(healed, "broker-3")
@@ -89,14 +91,18 @@ def test_each_sandbox_fault_changes_only_the_state_of_its_node(healed: Sandbox) 
 
 
 @pytest.mark.matrix
-def test_sandbox_metadata_node_restarts_after_a_kill_and_a_stop(healed: Sandbox) -> None:
+def test_sandbox_can_restart_a_killed_or_stopped_node_that_stores_the_cluster_metadata(
+    healed: Sandbox,
+) -> None:
     name = healed.status().nodes[-1].name
     for action in (FaultAction.KILL, FaultAction.RESTART, FaultAction.STOP, FaultAction.RESTART):
         healed.inject_fault(action, name)
     assert state_of(healed, name) is NodeState.RUNNING
 
 
-def test_sandbox_fault_rejects_an_unknown_node_or_action_in_one_line(cluster: Sandbox) -> None:
+def test_sandbox_fault_command_prints_a_one_line_error_for_an_unknown_node_or_action(
+    cluster: Sandbox,
+) -> None:
     folder = str(cluster.status().data_dir)
     node = ktui_sandbox("fault", "kill", "broker-9", "--data-dir", folder)
     assert (node.returncode, node.stdout) == (2, "")
@@ -108,7 +114,9 @@ def test_sandbox_fault_rejects_an_unknown_node_or_action_in_one_line(cluster: Sa
     assert len(action.stderr.splitlines()) == len(node.stderr.splitlines()) == 1
 
 
-def test_sandbox_up_refuses_a_data_directory_with_another_topology(cluster: Sandbox) -> None:
+def test_sandbox_up_fails_if_the_data_directory_was_created_for_a_different_broker_count(
+    cluster: Sandbox,
+) -> None:
     result = ktui_sandbox("up", "--brokers", "5", "--data-dir", str(cluster.status().data_dir))
     assert result.returncode == 2
     assert ", 3 brokers, " in result.stderr

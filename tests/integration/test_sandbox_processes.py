@@ -74,7 +74,9 @@ def folder(tmp_path: Path) -> Iterator[Path]:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("mode", KINDS)
-def test_sandbox_keeps_its_topics_across_down_and_up(mode: SandboxMode, folder: Path) -> None:
+def test_sandbox_keeps_its_topics_after_being_stopped_and_started_again(
+    mode: SandboxMode, folder: Path
+) -> None:
     sandbox = small(mode, folder)
     first = sandbox.up()
     admin = AdminClient({"bootstrap.servers": first.bootstrap_servers})
@@ -96,7 +98,7 @@ def test_sandbox_keeps_its_topics_across_down_and_up(mode: SandboxMode, folder: 
     pytest.param(SandboxMode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
     pytest.param(SandboxMode.ZOOKEEPER, "broker-1 exited during startup", marks=pytest.mark.zookeeper),
 ])  # fmt: skip
-def test_sandbox_startup_failure_reports_the_nodes_error_and_leaves_no_process(
+def test_sandbox_up_reports_the_kafka_error_if_a_node_fails_to_start(
     mode: SandboxMode, said: str, folder: Path
 ) -> None:
     sandbox = small(mode, folder, **{"num.io.threads": "0"})
@@ -110,7 +112,9 @@ def test_sandbox_startup_failure_reports_the_nodes_error_and_leaves_no_process(
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("mode", KINDS)
-def test_killing_the_sandbox_owner_leaves_no_process(mode: SandboxMode, folder: Path) -> None:
+def test_sandbox_servers_exit_when_the_process_that_started_them_is_killed(
+    mode: SandboxMode, folder: Path
+) -> None:
     with owner(mode, folder) as process:
         assert len(running_in(folder)) == 2
         process.kill()
@@ -136,7 +140,7 @@ def test_sandbox_status_finds_orphaned_servers_and_offers_to_stop_them(folder: P
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_sandbox_up_adopts_orphaned_servers(folder: Path) -> None:
+def test_sandbox_up_reuses_servers_left_running_by_an_earlier_ktui_process(folder: Path) -> None:
     leave_orphans(SandboxMode.ZOOKEEPER, folder)
     before = Sandbox.at(folder).status()
     up = ktui_sandbox("up", "--data-dir", str(folder))
@@ -170,7 +174,9 @@ def test_sandbox_down_stops_servers_even_without_the_state_file(folder: Path) ->
 
 
 @pytest.mark.zookeeper
-def test_sandbox_without_a_terminal_prints_the_status_and_stops(tmp_path: Path) -> None:
+def test_sandbox_command_prints_the_cluster_status_and_shuts_down_if_there_is_no_terminal(
+    tmp_path: Path,
+) -> None:
     state = tmp_path.resolve()
     done = ktui_sandbox("--mode", "zookeeper", "--brokers", "1", "--no-traffic", XDG_STATE_HOME=str(state))
     assert done.returncode == 0, done.stderr
@@ -181,7 +187,9 @@ def test_sandbox_without_a_terminal_prints_the_status_and_stops(tmp_path: Path) 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
 @pytest.mark.parametrize("end", ["left", "console killed", "terminal lost"])
-def test_sandbox_stops_when_its_console_ends(end: str, folder: Path) -> None:
+def test_sandbox_servers_stop_when_the_console_quits_is_killed_or_loses_its_terminal(
+    end: str, folder: Path
+) -> None:
     words = ["--mode", "zookeeper", "--brokers", "1", "--data-dir", str(folder)]
     with Terminal(ktui("sandbox", *words)) as terminal:
         terminal.wait_for("1/1 brokers", WAIT_S)
@@ -201,7 +209,9 @@ def test_sandbox_stops_when_its_console_ends(end: str, folder: Path) -> None:
 @pytest.mark.thorough_except("15")
 @pytest.mark.kraft
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
-def test_signal_during_sandbox_startup_leaves_no_process(number: signal.Signals, folder: Path) -> None:
+def test_no_server_is_left_running_if_a_signal_interrupts_sandbox_startup(
+    number: signal.Signals, folder: Path
+) -> None:
     words = ["--data-dir", str(folder), "--brokers", "1", "--controllers", "1"]
     process = subprocess.Popen(
         [sys.executable, "-m", "ktui", "sandbox", *words],
@@ -218,7 +228,9 @@ def test_signal_during_sandbox_startup_leaves_no_process(number: signal.Signals,
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_sandbox_runs_on_the_packaged_java_without_a_system_java(folder: Path, tmp_path: Path) -> None:
+def test_sandbox_uses_the_packaged_java_runtime_if_no_system_java_is_found(
+    folder: Path, tmp_path: Path
+) -> None:
     empty = tmp_path / "bin"
     empty.mkdir()
     done = ktui_sandbox(

@@ -95,7 +95,9 @@ def set_compatibility(registry: Apicurio, rule: str) -> None:
         pass
 
 
-def test_schema_subjects_are_listed_compared_and_checked(registry: Apicurio, tmp_path: Path) -> None:
+def test_schema_commands_list_subjects_diff_versions_and_check_compatibility(
+    registry: Apicurio, tmp_path: Path
+) -> None:
     item = {"name": "shop.Item", "subject": "item", "version": 1}
     currency = {"name": "currency", "type": "string", "default": "EUR"}
     more = {**ORDER, "fields": [*ORDER["fields"], currency]}  # type: ignore[misc]
@@ -161,7 +163,7 @@ ITEM_JSON = {"type": "object", "properties": {"sku": {"type": "string"}}}
         ("json", "item.json", ITEM_JSON, ORDER_BY_REF),
     ],
 )
-def test_schema_references_are_registered_shown_and_block_deletion(
+def test_schema_delete_is_refused_if_another_subject_references_the_schema(
     cluster: Sandbox, registry: Apicurio, tmp_path: Path, kind: str, name: str, item: object, order: object
 ) -> None:
     files = {"item": item, "order": order}
@@ -185,7 +187,9 @@ def test_schema_references_are_registered_shown_and_block_deletion(
     )
 
 
-def test_compatibility_levels_are_set_and_subjects_are_deleted(cluster: Sandbox, registry: Apicurio) -> None:
+def test_schema_commands_can_set_compatibility_levels_and_permanently_delete_subjects(
+    cluster: Sandbox, registry: Apicurio
+) -> None:
     address = ("-b", cluster.bootstrap_servers)
     for text in ('"int"', '"long"', '"double"'):
         registry.register("orders-value", text)

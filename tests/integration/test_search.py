@@ -43,7 +43,7 @@ def steps(cluster: Sandbox, new_topic: Callable[..., str]) -> list[str]:
     return topics
 
 
-def test_multi_topic_search_finds_keys_and_traces_in_timestamp_order(
+def test_multi_topic_search_by_key_or_trace_id_prints_its_matches_in_timestamp_order(
     cluster: Sandbox, steps: list[str]
 ) -> None:
     first, gap, last = steps
@@ -67,7 +67,7 @@ def test_multi_topic_search_finds_keys_and_traces_in_timestamp_order(
     assert f"Topic {gap}x does not exist" in slip.stderr
 
 
-def test_search_does_not_report_a_record_as_absent_if_misplaced_or_behind_an_open_transaction(
+def test_search_is_reported_as_incomplete_if_an_open_transaction_blocks_later_records(
     cluster: Sandbox, steps: list[str]
 ) -> None:
     first, gap, _ = steps
@@ -93,7 +93,9 @@ def test_search_does_not_report_a_record_as_absent_if_misplaced_or_behind_an_ope
 
 
 @pytest.mark.matrix
-def test_multi_topic_search_follows_until_interrupted(cluster: Sandbox, steps: list[str]) -> None:
+def test_multi_topic_search_in_follow_mode_prints_new_matches_until_interrupted(
+    cluster: Sandbox, steps: list[str]
+) -> None:
     with begin(cluster, *steps, "--key", "c42", "--from", "earliest", "-f", "--json") as process:
         try:
             assert process.stdout is not None
@@ -115,7 +117,7 @@ def test_multi_topic_search_follows_until_interrupted(cluster: Sandbox, steps: l
 
 
 @pytest.mark.matrix
-def test_long_record_search_announces_its_size_and_prints_its_matches_when_interrupted(
+def test_multi_topic_search_prints_the_matches_found_so_far_when_interrupted(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     """The match is newer than the whole large topic, so it is held back until the search is stopped."""

@@ -65,7 +65,9 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     ],
     ids=["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"],
 )
-async def test_sasl_plain_and_scram_authenticate(node: Node, properties: str) -> None:
+async def test_client_authenticates_with_sasl_plain_and_both_scram_mechanisms(
+    node: Node, properties: str
+) -> None:
     pool = node.pool("SASL_PLAINTEXT", properties)
     await ask(pool)
     await pool.close()
@@ -81,7 +83,7 @@ async def test_sasl_plain_and_scram_authenticate(node: Node, properties: str) ->
         login("SCRAM-SHA-512", SCRAM, "nobody", "wrong"),
     ],
 )
-async def test_wrong_credentials_fail_at_the_sasl_step_without_leaking_the_password(
+async def test_wrong_credentials_cause_a_sasl_error_that_does_not_contain_the_password(
     node: Node, properties: str
 ) -> None:
     error = await refusal(node.pool("SASL_PLAINTEXT", properties))
@@ -90,7 +92,7 @@ async def test_wrong_credentials_fail_at_the_sasl_step_without_leaking_the_passw
     assert "wrong" not in str(error)
 
 
-async def test_expiring_sasl_session_is_renewed_without_a_failed_request(node: Node) -> None:
+async def test_requests_keep_succeeding_while_expiring_sasl_sessions_are_renewed(node: Node) -> None:
     """KIP-368: requests succeed on every lane across several sessions."""
     pool = node.pool("SASL_PLAINTEXT", ALICE)
     try:
@@ -117,7 +119,9 @@ async def test_client_connects_with_mutual_tls(node: Node) -> None:
     await pool.close()
 
 
-async def test_missing_client_certificate_fails_at_the_tls_step(node: Node) -> None:
+async def test_tls_error_mentions_the_client_certificate_if_none_is_sent_to_an_mtls_listener(
+    node: Node,
+) -> None:
     error = await refusal(node.pool("SSL", f"security.protocol=SSL\n{TRUST}"))
     assert error.step is ConnectStep.TLS
     assert "client certificate" in error.reason
@@ -129,24 +133,32 @@ async def test_server_certificate_from_an_unknown_ca_is_rejected(node: Node) -> 
     assert error.reason.startswith("the server's certificate was rejected")
 
 
-async def test_tls_to_a_plaintext_listener_reports_that_it_does_not_use_tls(node: Node) -> None:
+async def test_tls_client_reports_that_the_listener_does_not_use_tls_if_the_listener_is_plaintext(
+    node: Node,
+) -> None:
     error = await refusal(node.pool("PLAINTEXT", f"security.protocol=SSL\n{TRUST}"))
     assert error.step is ConnectStep.TLS
     assert "does not use TLS" in error.reason
 
 
-async def test_plaintext_to_a_tls_listener_reports_that_it_uses_tls(node: Node) -> None:
+async def test_connection_error_mentions_tls_if_a_plaintext_client_connects_to_a_tls_listener(
+    node: Node,
+) -> None:
     error = await refusal(node.pool("SSL", ""))
     assert "TLS" in str(error)
 
 
-async def test_sasl_to_a_plaintext_listener_reports_that_it_does_not_use_sasl(node: Node) -> None:
+async def test_sasl_client_reports_that_the_listener_does_not_use_sasl_if_the_listener_is_plaintext(
+    node: Node,
+) -> None:
     error = await refusal(node.pool("PLAINTEXT", ALICE))
     assert error.step is ConnectStep.SASL
     assert error.reason == "this listener does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
-async def test_missing_credentials_on_a_sasl_listener_suggest_authentication(node: Node) -> None:
+async def test_connection_error_suggests_authenticating_if_a_sasl_listener_gets_no_credentials(
+    node: Node,
+) -> None:
     pool = node.pool("SASL_PLAINTEXT", "")
     with pytest.raises(ConnectionLostError, match="the listener may require authentication"):
         await ask(pool)

@@ -49,12 +49,14 @@ PAUSE_S: Final = 0.5
 
 @MATRIX
 @pytest.mark.parametrize("way", WAYS)
-def test_main_features_work_with_every_authentication_method(secured: Secured, way: str) -> None:
+def test_managing_topics_producing_and_tailing_work_with_every_authentication_method(
+    secured: Secured, way: str
+) -> None:
     check_main_features(secured, WAYS[way], secured.way(way), f"by-{way}")
 
 
 @MATRIX
-def test_main_features_work_with_scram_without_tls(secured: Secured) -> None:
+def test_managing_topics_producing_and_tailing_work_with_scram_over_sasl_plaintext(secured: Secured) -> None:
     config = secured.changed("scram-sha-512", (SASL_TLS, "security.protocol=SASL_PLAINTEXT"))
     check_main_features(secured, "SCRAM", config, "by-scram-alone")
 
@@ -103,7 +105,7 @@ def tokens(secured: Secured, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callab
     server.server_close()
 
 
-def test_oauth_client_credentials_get_a_token_and_a_wrong_secret_is_reported(
+def test_oauth_client_credentials_login_succeeds_only_with_the_correct_client_secret(
     secured: Secured, tokens: Callable[[str], Path]
 ) -> None:
     assert "TOPIC" in secured.done("SASL", tokens("secret-of-me"), "topic", "list")
@@ -253,7 +255,7 @@ class Watching(Live):
 
 @MATRIX
 @pytest.mark.parametrize("way", ["plain", "scram-sha-512", "tokens"])
-def test_metadata_polling_and_tails_continue_across_sasl_reauthentication(
+def test_metadata_polling_and_tailing_continue_without_errors_when_sasl_sessions_expire(
     secured: Secured, tokens: Callable[[str], Path], way: str
 ) -> None:
     """KIP-368: sessions of 3 seconds, or tokens of 4. The feed, a tail and the console's tail miss nothing."""

@@ -65,7 +65,9 @@ def node(stores: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nod
 
 
 @pytest.mark.parametrize("name", VARIANTS)
-async def test_every_keystore_variant_connects(node: Node, stores: Path, name: str) -> None:
+async def test_client_connects_over_mtls_with_every_supported_kind_of_keystore(
+    node: Node, stores: Path, name: str
+) -> None:
     if not (stores / VARIANTS[name].keystore).exists():
         pytest.skip("creating this store needs a JDK")
     pool = node.pool("SSL", VARIANTS[name].properties(stores))
@@ -74,14 +76,14 @@ async def test_every_keystore_variant_connects(node: Node, stores: Path, name: s
 
 
 @pytest.mark.parametrize("alias", ["a-expired", "b-foreign", "c-server-only"])
-async def test_broker_rejects_tls_when_the_alias_selects_another_keystore_entry(
+async def test_tls_handshake_fails_if_the_keystore_alias_selects_an_unusable_client_certificate(
     node: Node, stores: Path, alias: str
 ) -> None:
     properties = f"{VARIANTS['jks-several-entries'].properties(stores)}ssl.keystore.alias={alias}"
     assert (await refusal(node.pool("SSL", properties))).step is ConnectStep.TLS
 
 
-def test_commands_reach_the_broker_and_the_controller_with_keystores(
+def test_ktui_connects_to_the_broker_and_the_controller_using_a_separate_keystore_for_each(
     node: Node, stores: Path, tmp_path: Path
 ) -> None:
     for name, variant in (("broker", "jks-several-entries"), ("controller", "pkcs12-java8-rsa")):
@@ -99,7 +101,9 @@ def test_commands_reach_the_broker_and_the_controller_with_keystores(
     assert ConnectStep.TLS in check.steps
 
 
-async def test_zookeeper_accepts_jks_and_pkcs12_keystores(stores: Path, tmp_path: Path) -> None:
+async def test_ktui_connects_to_zookeeper_over_mtls_with_a_jks_or_pkcs12_keystore(
+    stores: Path, tmp_path: Path
+) -> None:
     overrides = {
         f"ssl.{store}.{key}": value
         for store, name in (("keyStore", "server.jks"), ("trustStore", "trust.jks"))

@@ -48,7 +48,7 @@ def described(real: Real, name: str) -> dict[str, Any]:
     return group
 
 
-def test_share_group_is_described_and_can_be_deleted_only_when_empty(real: Real) -> None:
+def test_share_group_can_be_deleted_only_after_its_last_member_leaves(real: Real) -> None:
     real.client.create("shared", 1)
     topic_id = id_of(real, "shared")
     member = ShareMember(port(real), "sharing", "shared")
@@ -96,7 +96,7 @@ def part_of(real: Real) -> tuple[int, int, int, int]:
     return part["partition"], part["committed"], part["end"], part["lag"]
 
 
-def test_streams_group_is_described_and_can_be_deleted_only_when_empty(real: Real) -> None:
+def test_streams_group_can_be_deleted_only_after_its_last_member_leaves(real: Real) -> None:
     real.client.create("streamed", 3)
     member = StreamsMember(port(real), "app", "streamed")
     wait_until(lambda: sorted(member.tasks()) == [0, 1, 2], WITHIN_S, "it has all tasks")

@@ -176,7 +176,7 @@ def assert_stalling_broker_is_blamed(real: Real) -> None:
         assert detailed.brokers[leader]["waits_for"] == [2]
 
 
-def test_latency_diagnosis_blames_only_the_stalling_broker_and_clears_afterwards(real: Real) -> None:
+def test_latency_diagnosis_reports_a_stalling_broker_as_slow_until_the_broker_recovers(real: Real) -> None:
     assert_stalling_broker_is_blamed(real)
     after = Why(real)
     assert after.verdicts == [False, False, False]
@@ -205,7 +205,7 @@ def test_latency_diagnosis_attributes_quota_throttling_to_the_client_and_not_a_b
         assert "greedy" in why.causes(broker)["throttled"]
 
 
-def test_latency_diagnosis_blames_a_follower_that_responds_promptly_but_fetches_late(real: Real) -> None:
+def test_latency_diagnosis_blames_the_follower_whose_slow_fetches_delay_produce_requests(real: Real) -> None:
     restart(real, 2, {"replica.fetch.min.bytes": "1000000", "replica.fetch.wait.max.ms": "800"})
     try:
         with producing(real):
@@ -216,7 +216,7 @@ def test_latency_diagnosis_blames_a_follower_that_responds_promptly_but_fetches_
     assert "slow-follower" in why.causes(2)
 
 
-def test_broker_restart_leaves_no_stale_or_negative_latency(real: Real) -> None:
+def test_broker_latency_metrics_are_neither_stale_nor_negative_after_a_broker_restart(real: Real) -> None:
     seen: list[BrokerLatency] = []
 
     def wait_for_requests(condition: Callable[[int], bool]) -> None:
@@ -238,7 +238,9 @@ def test_broker_restart_leaves_no_stale_or_negative_latency(real: Real) -> None:
         assert min([activity.produce_requests, activity.gc_share, *activity.produce_ms.values()]) >= 0
 
 
-def test_slow_metrics_endpoint_is_read_but_polled_less_often(real: Real) -> None:
+def test_interval_between_metrics_scrapes_is_at_least_ten_times_the_duration_of_a_slow_scrape(
+    real: Real,
+) -> None:
     port = urlsplit(real.cluster.status().nodes[0].metrics_url).port
     with slow_exporter(20, lambda: fetch(port, "/metrics")) as (url, starts):
         why = Why(real, metrics=f"1={url}")
@@ -248,7 +250,7 @@ def test_slow_metrics_endpoint_is_read_but_polled_less_often(real: Real) -> None
     assert "a tenth of the time" in why.run.stderr
 
 
-def test_a_broker_that_stays_slow_is_alerted_and_recorded(real: Real, tmp_path: Path) -> None:
+def test_watch_command_fires_a_single_alert_for_a_broker_that_stays_slow(real: Real, tmp_path: Path) -> None:
     key, servers = "slow-broker:3", real.cluster.bootstrap_servers
     with (
         Webhook() as hook,
@@ -279,7 +281,7 @@ def test_latency_diagnosis_identifies_the_slowed_broker_in_at_least_18_of_20_tri
     assert wrong == 0
 
 
-def test_one_distant_broker_causes_no_slow_broker_warning_in_ten_healthy_minutes(
+def test_healthy_broker_with_constantly_high_network_latency_is_not_reported_as_slow(
     real: Real, report: Report
 ) -> None:
     status, states = real.cluster.status(), []

@@ -84,7 +84,9 @@ def test_brokers_and_partitions_match_librdkafka_before_during_and_after_a_broke
 
 @pytest.mark.both_kinds
 @pytest.mark.parametrize("way", ["brokers", "zookeeper"])
-def test_each_metadata_source_alone_shows_the_same_cluster(cluster: Sandbox, topic: str, way: str) -> None:
+def test_cluster_state_matches_librdkafka_whether_bootstrapped_from_brokers_or_from_znodes(
+    cluster: Sandbox, topic: str, way: str
+) -> None:
     if way == "zookeeper" and cluster.zookeeper is None:
         pytest.skip("a KRaft cluster has no ZooKeeper")
     of = target(cluster.bootstrap_servers) if way == "brokers" else target(zookeeper=cluster.zookeeper)
@@ -95,7 +97,7 @@ def test_each_metadata_source_alone_shows_the_same_cluster(cluster: Sandbox, top
 
 
 @pytest.mark.matrix
-def test_partitions_become_at_min_isr_under_min_isr_or_offline_until_brokers_return(
+def test_partitions_are_reported_as_at_min_isr_and_then_under_min_isr_as_two_brokers_die(
     healed: Sandbox, topic: str
 ) -> None:
     client = Librdkafka(healed.bootstrap_servers)
@@ -120,7 +122,9 @@ def test_partitions_become_at_min_isr_under_min_isr_or_offline_until_brokers_ret
 
 
 @pytest.mark.matrix
-def test_partition_with_a_shrunken_isr_above_min_isr_is_under_replicated(healed: Sandbox) -> None:
+def test_partition_is_reported_as_under_replicated_if_its_isr_shrinks_but_stays_above_min_isr(
+    healed: Sandbox,
+) -> None:
     name = f"loose-{uuid4().hex[:8]}"
     client = Librdkafka(healed.bootstrap_servers)
     client.create(name, 2, 3, settings={"min.insync.replicas": "1"})
@@ -179,7 +183,7 @@ def test_reported_controller_matches_the_zookeeper_znode_across_a_failover(heale
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_brokers_are_still_polled_without_a_quorum_leader(healed: Sandbox) -> None:
+def test_ktui_keeps_polling_the_brokers_after_all_controllers_are_killed(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
         first = live.wait(is_fully_loaded).controller
         assert first is not None
@@ -196,7 +200,9 @@ def test_brokers_are_still_polled_without_a_quorum_leader(healed: Sandbox) -> No
         wait_until(lambda: (live.feed.heard_at() or 0) > (before or 0), 10, "brokers go on answering")
 
 
-def test_hung_broker_does_not_delay_updates_from_other_brokers(healed: Sandbox, topic: str) -> None:
+def test_cluster_state_keeps_updating_from_the_other_brokers_while_one_broker_hangs(
+    healed: Sandbox, topic: str
+) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(is_fully_loaded)
         healed.inject_fault(FaultAction.HANG, "broker-1")

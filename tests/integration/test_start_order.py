@@ -15,7 +15,9 @@ from tests.support.patience import SERVER_PATIENCE_S
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 
-def test_status_advises_starting_the_replica_that_stopped_last_first(healed: Sandbox, tmp_path: Path) -> None:
+def test_status_advises_starting_the_last_leader_first_if_all_replicas_of_a_partition_are_down(
+    healed: Sandbox, tmp_path: Path
+) -> None:
     real, name = Real.of(healed, tmp_path), "start-order"
     real.client.create(name, assignment=[[2, 3]])
     try:

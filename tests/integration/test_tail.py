@@ -33,7 +33,7 @@ def test_tail_reads_every_record_exactly_as_produced(cluster: Sandbox, new_topic
     assert view.partitions_read == (0, 1, 2, 3)
 
 
-def test_running_tail_applies_a_new_filter_and_start_position(
+def test_filter_and_start_position_can_be_changed_while_a_tail_is_running(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(3)

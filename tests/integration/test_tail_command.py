@@ -51,7 +51,7 @@ def is_blocked(process: psutil.Process) -> bool:
     return before == (process.io_counters().write_chars, process.cpu_times()[:2])
 
 
-def test_tail_json_preserves_every_kind_of_record_and_prints_a_summary(
+def test_tail_json_prints_all_records_unchanged_and_a_summary_on_stderr(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(4)

@@ -26,7 +26,7 @@ def client(cluster: Sandbox) -> AdminClient:
 
 
 @pytest.mark.matrix
-def test_tail_reads_every_record_once_when_a_broker_dies(
+def test_tail_reads_every_record_exactly_once_if_a_broker_is_killed(
     new_topic: Callable[..., str], healed: Sandbox
 ) -> None:
     """The dead broker's partitions get new leaders during the tail."""
@@ -155,7 +155,7 @@ def test_tail_reads_a_20_mb_record_and_truncates_it_only_while_following(
         assert as_sent(record) in pen.sent
 
 
-def test_tail_finishes_on_an_empty_topic_and_skips_deleted_offsets(
+def test_tail_starts_at_the_log_start_offset_if_the_requested_offset_was_deleted(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     empty = read(cluster, whole(new_topic(3, 1)))
@@ -223,7 +223,9 @@ def test_tail_starts_at_a_timestamp_and_filters_by_time_range(
     assert read(cluster, whole(name, start=Since(4_000_000_000_000))).counts.seen == 0
 
 
-def test_tail_creates_no_group_offset_or_topic(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_creates_no_consumer_group_or_topic_and_commits_no_offsets(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(3, 3)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     for number in range(30):

@@ -37,7 +37,7 @@ ROWS: Final = [
 ]
 
 
-def test_tail_detects_the_formats_of_java_serializers_connect_and_streams(
+def test_tail_auto_decodes_records_written_by_java_serializers_or_connect_or_streams(
     cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path
 ) -> None:
     clicks, topic = new_topic(), new_topic(retention_ms="-1")

@@ -60,7 +60,7 @@ def of_key(*sent: Sequence[Sent]) -> list[Sent]:
         pytest.param("fnv1a_random", marks=pytest.mark.matrix),
     ],
 )
-def test_key_search_reads_one_partition_and_a_tenth_of_the_bytes(
+def test_key_search_reads_only_the_partition_that_the_key_hashes_to(
     cluster: Sandbox, new_topic: Callable[..., str], partitioner: str
 ) -> None:
     name = new_topic(12, 1)
@@ -97,7 +97,7 @@ def test_key_search_reads_all_partitions_if_samples_show_a_second_partitioner(
     assert "murmur2 matches" in (view.evidence.why_all or "")
 
 
-def test_key_search_detects_a_second_partitioner_in_the_middle_of_the_log(
+def test_key_search_reads_all_partitions_if_another_partitioner_was_used_for_a_while(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(4, 1)
@@ -113,7 +113,7 @@ def test_key_search_detects_a_second_partitioner_in_the_middle_of_the_log(
     assert "several partitioners" in (view.evidence.why_all or "")
 
 
-def test_key_search_reads_all_partitions_of_an_expanded_topic(
+def test_key_search_reads_all_partitions_if_the_partition_count_was_increased_earlier(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(6, 1)
@@ -167,7 +167,7 @@ def test_running_key_search_widens_to_all_partitions_when_partitions_are_added(
         watched.wait(lambda view: view.counts.matched == 9_000)
 
 
-def test_running_key_search_switches_to_another_key_and_to_all_partitions(
+def test_running_key_search_switches_partitions_when_the_searched_key_is_changed(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(6, 1)

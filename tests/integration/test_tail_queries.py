@@ -87,7 +87,7 @@ def topic(cluster: Sandbox, new_topic: Callable[..., str]) -> Topic:
 
 
 @pytest.mark.matrix
-def test_record_count_excludes_aborted_records_and_is_incomplete_with_an_open_transaction(
+def test_record_count_includes_only_committed_records_by_default(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name, total = new_topic(), "select count(*) from records"
@@ -136,7 +136,7 @@ def test_latest_per_key_query_is_the_same_before_and_after_compaction(
     assert topic.csv("--count") == topic.sql("select count(*) from records")
 
 
-def test_latest_per_key_query_reports_a_key_that_is_in_two_partitions(topic: Topic) -> None:
+def test_latest_per_key_query_warns_if_a_key_is_in_two_partitions(topic: Topic) -> None:
     for partition in (0, 2, 0):
         topic.pen.write(b"k", b"", partition=partition)
     done = topic.tail("--latest-per-key", "--key", "k", "--fields", "partition,offset")
@@ -188,7 +188,7 @@ def use_profile(topic: Topic, settings: str, directory: Path, monkeypatch: pytes
     monkeypatch.setenv("XDG_CONFIG_HOME", str(directory))
 
 
-def test_count_by_field_agrees_for_json_avro_and_protobuf(
+def test_count_by_field_gives_the_same_counts_for_json_avro_and_protobuf_records(
     topic: Topic, new_topic: Callable[..., str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     avro, proto = Topic(topic.cluster, new_topic()), Topic(topic.cluster, new_topic())
@@ -208,7 +208,7 @@ def test_count_by_field_agrees_for_json_avro_and_protobuf(
     assert topic.json(avro.name, proto.name, "--count") == {"count": 9, "complete": True}
 
 
-def test_masked_fields_are_hidden_from_count_by_and_field_selection(
+def test_count_by_and_fields_options_never_print_the_value_of_a_masked_field(
     topic: Topic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     use_profile(topic, 'masks = { "*" = [".card.number"] }', tmp_path, monkeypatch)
@@ -220,7 +220,7 @@ def test_masked_fields_are_hidden_from_count_by_and_field_selection(
         assert "secret" not in done.stdout + done.stderr
 
 
-def test_tail_csv_and_tables_escape_formulas_and_control_characters(topic: Topic) -> None:
+def test_tail_escapes_formulas_in_csv_and_control_characters_in_tables(topic: Topic) -> None:
     for value in (b'a,"b"', b"two\nlines", b"\x1b[2J", b"=1+1"):
         topic.pen.write(b"k", value)
     assert topic.csv("--fields", "value") == topic.sql("select replace(value, '=', '''=') from records")
@@ -245,7 +245,7 @@ def test_latest_per_key_query_and_counts_match_sqlite_on_random_updates(topic: T
     )
 
 
-async def test_console_record_count_handles_large_values_and_follows_new_records(topic: Topic) -> None:
+async def test_console_count_by_field_stays_exact_as_large_records_arrive(topic: Topic) -> None:
     brokers = create_broker_lookup(target(topic.cluster.bootstrap_servers))
     await brokers.find_once()
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()

@@ -82,7 +82,7 @@ def test_console_reports_a_closed_port_and_an_unresolvable_host() -> None:
             leave(terminal)
 
 
-def test_console_first_paint_and_quit_do_not_wait_for_a_response() -> None:
+def test_console_opens_and_quits_even_if_the_server_never_responds() -> None:
     with non_kafka_servers.black_hole() as server:
         command = ktui("-b", server.address, "--timeout", str(ENDLESS_TIMEOUT_S))
         with Terminal(command, keeps_bytes=True) as terminal:
@@ -130,7 +130,7 @@ def test_console_reports_a_hung_broker_and_every_screen_still_opens(healed: Sand
 
 
 @pytest.mark.matrix
-def test_console_reports_a_hung_bootstrap_broker_and_still_quits(healed: Sandbox) -> None:
+def test_console_shows_a_timeout_and_can_be_quit_if_the_bootstrap_broker_hangs(healed: Sandbox) -> None:
     healed.inject_fault(FaultAction.HANG, "broker-1")
     only = healed.bootstrap_servers.split(",")[0]
     with Terminal(
@@ -142,7 +142,7 @@ def test_console_reports_a_hung_bootstrap_broker_and_still_quits(healed: Sandbox
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_console_reports_a_lost_zookeeper_and_still_quits(healed: Sandbox) -> None:
+def test_console_reports_the_outage_and_stays_responsive_after_zookeeper_is_killed(healed: Sandbox) -> None:
     assert healed.zookeeper is not None
     with live(healed) as terminal:
         healed.inject_fault(FaultAction.KILL, "zookeeper-1")
@@ -158,7 +158,7 @@ def test_console_reports_a_lost_zookeeper_and_still_quits(healed: Sandbox) -> No
 
 @pytest.mark.thorough_except("kraft-15-143")
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129)])
-def test_signal_ends_the_console_with_its_exit_code_and_a_restored_terminal(
+def test_console_restores_the_terminal_and_exits_143_on_sigterm_or_129_on_sighup(
     cluster: Sandbox, number: signal.Signals, code: int
 ) -> None:
     with live(cluster) as terminal:
@@ -183,7 +183,7 @@ def test_terminal_hangup_ends_the_console(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_console_detects_a_lost_terminal_without_a_signal(cluster: Sandbox) -> None:
+def test_console_exits_on_a_terminal_hangup_even_if_sighup_is_ignored(cluster: Sandbox) -> None:
     command = addressed(cluster)
     ignoring = f"import os, signal; signal.signal(signal.SIGHUP, signal.SIG_IGN); os.execv({command[0]!r}, {command!r})"
     with Terminal([sys.executable, "-c", ignoring], keeps_bytes=True) as terminal:
@@ -229,7 +229,7 @@ def test_no_color_variable_disables_colour_output(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_sixteen_colour_terminal_receives_only_those_colours(cluster: Sandbox) -> None:
+def test_console_uses_only_basic_colours_on_a_16_colour_terminal(cluster: Sandbox) -> None:
     with live(cluster, TERM="xterm") as terminal:
         visit_all(terminal)
         assert COLOUR.search(bytes(terminal.raw))
@@ -252,7 +252,7 @@ def test_every_screen_fits_80x24(cluster: Sandbox) -> None:
 
 
 @pytest.mark.thorough
-def test_terminal_resizing_keeps_the_header_and_footer(cluster: Sandbox) -> None:
+def test_header_and_footer_stay_visible_after_the_terminal_is_resized(cluster: Sandbox) -> None:
     with live(cluster, "--screen", "topics") as terminal:
         for columns, rows in ((60, 18), (200, 50), (80, 24)):
             terminal.resize(columns, rows)

@@ -217,12 +217,16 @@ def logs(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-def test_test_data_includes_records_that_kafkas_timestamp_lookup_misses(logs: Logs, name: str) -> None:
+def test_fixture_topics_contain_records_that_kafkas_own_timestamp_lookup_misses(
+    logs: Logs, name: str
+) -> None:
     times = range(logs.start_ms, logs.start_ms + RECORDS * STEP_MS, STEP_MS)
     assert any(logs.broker_misses(name, at_ms) for at_ms in times)
 
 
-async def test_delete_records_by_time_keeps_the_first_record_at_or_after_the_timestamp(logs: Logs) -> None:
+async def test_plan_to_delete_records_by_time_stops_at_the_first_record_at_or_after_the_timestamp(
+    logs: Logs,
+) -> None:
     async def look_up(name: str, at_ms: int) -> Offsets:
         firsts = {index: first for index, (first, _) in enumerate(logs.bounds[name])}
         try:
@@ -271,7 +275,7 @@ async def test_topic_review_time_lookup_finds_the_first_record_at_or_after_the_t
         await logs.compare(look_up)
 
 
-async def test_group_history_finds_the_past_end_offsets(logs: Logs) -> None:
+async def test_end_offsets_looked_up_for_a_past_time_match_a_full_scan_of_the_log(logs: Logs) -> None:
     async def look_up(name: str, at_ms: int) -> Offsets:
         await past.fetch([at_ms])
         ends = {index: end for (topic, index), end in past.at(at_ms).items() if topic == name}
@@ -317,9 +321,7 @@ def test_tail_from_a_time_starts_at_the_first_record_at_or_after_the_timestamp(l
 
 
 @pytest.mark.parametrize("name", CONFIGS)
-def test_delete_records_by_time_never_removes_a_record_at_or_after_the_timestamp(
-    logs: Logs, name: str
-) -> None:
+def test_delete_records_by_time_keeps_every_record_at_or_after_the_timestamp(logs: Logs, name: str) -> None:
     for at_ms in [logs.start_ms - 7 * 86_400_000, *sorted(logs.random_time() for _ in range(4))]:
         before, cutoffs = logs.records[name], logs.expected(name, at_ms)
         logs.real.ktui("topic", "delete-records", name, "--before", str(at_ms), "--confirm", name)

@@ -79,7 +79,7 @@ def fault_target(healed: Sandbox, tmp_path: Path) -> Real:
 
 
 @pytest.mark.both_kinds
-def test_topic_is_created_as_requested_then_deleted_and_both_are_audited(real: Real) -> None:
+def test_topic_creation_and_deletion_take_effect_and_are_written_to_the_audit_log(real: Real) -> None:
     words = ("--partitions", "3", "--replication-factor", "2", "--config", "retention.ms=3600000")
     made = real.ktui("create", "made", *words, "--config", "min.insync.replicas=1")
     assert (made.returncode, made.stdout) == (0, "Created made: 3 partitions, replication factor 2.\n"), (
@@ -99,7 +99,7 @@ def test_topic_is_created_as_requested_then_deleted_and_both_are_audited(real: R
     ]
 
 
-def test_deleting_a_topic_saves_its_definition(real: Real) -> None:
+def test_deleting_a_topic_saves_its_partition_count_and_configs_to_a_file(real: Real) -> None:
     real.client.create("again", 4, 2, settings={"cleanup.policy": "compact"})
     assert real.ktui("delete", "again", "--confirm", "again").returncode == 0
     saved = real.audit()[-2]["parameters"]
@@ -151,7 +151,7 @@ def test_invalid_topic_command_prints_one_error_line_and_changes_nothing(
     assert real.replicas() == before
 
 
-def test_topic_change_with_validate_only_changes_nothing(real: Real) -> None:
+def test_topic_create_with_validate_only_creates_no_topic(real: Real) -> None:
     before = real.replicas()
     done = real.ktui("create", "tried", "--partitions", "2", "--replication-factor", "2", "--validate-only")
     assert done.returncode == 0, done.stderr
@@ -196,7 +196,9 @@ async def test_topic_recreated_between_plan_and_confirmation_is_not_deleted(real
 
 
 @pytest.mark.matrix
-async def test_with_a_broker_down_only_zookeeper_mode_queues_a_topic_deletion(fault_target: Real) -> None:
+async def test_topic_deletion_with_a_broker_down_is_queued_on_zookeeper_but_completes_on_kraft(
+    fault_target: Real,
+) -> None:
     assignment = [[1, 2], [2, 3], [3, 1]]
     await asyncio.to_thread(lambda: fault_target.client.create("stuck", assignment=assignment))
     await asyncio.to_thread(fault_target.cluster.inject_fault, FaultAction.STOP, "broker-2")

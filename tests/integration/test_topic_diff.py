@@ -55,7 +55,9 @@ def diff(pair: TwoProfiles, patterns: str = "") -> tuple[int, list[tuple[Any, ..
     return ran.returncode, [tuple(one.values()) for one in document["differences"]], document["not_checked"]
 
 
-def test_topic_diff_lists_every_kind_of_difference_with_both_values(pair: TwoProfiles) -> None:
+def test_topic_diff_lists_missing_and_extra_topics_and_differing_partitions_and_configs(
+    pair: TwoProfiles,
+) -> None:
     expected = [
         ("new", "extra", None, None, None),
         ("old", "missing", None, None, None),
@@ -66,11 +68,13 @@ def test_topic_diff_lists_every_kind_of_difference_with_both_values(pair: TwoPro
     assert pair.ktui("topic diff old").stdout.split()[-4:] == ["old", "topic", "exists", "missing"]
 
 
-def test_topic_diff_ignores_throttles_list_order_and_config_sources(pair: TwoProfiles) -> None:
+def test_topic_diff_ignores_throttles_and_config_sources_and_the_order_of_list_values(
+    pair: TwoProfiles,
+) -> None:
     assert diff(pair, "sa*") == (0, [], [])
 
 
-def test_topic_diff_fails_when_both_sides_are_one_cluster(pair: TwoProfiles) -> None:
+def test_topic_diff_fails_if_source_and_target_are_the_same_cluster(pair: TwoProfiles) -> None:
     ran = pair.ktui("topic diff same", target="prod")
     assert (ran.returncode, ran.stdout) == (2, "")
     assert "same cluster" in ran.stderr
@@ -81,7 +85,7 @@ def test_topic_diff_fails_when_its_pattern_matches_no_topic(pair: TwoProfiles) -
     assert (code, differences, len(not_checked)) == (2, [], 1)
 
 
-def test_topic_diff_reports_a_hidden_topic_and_unreadable_configs_as_unknown(pair: TwoProfiles) -> None:
+def test_topic_diff_lists_topics_and_configs_hidden_by_acls_as_not_checked(pair: TwoProfiles) -> None:
     for name in ("hidden", "guarded"):
         pair.source.client.create(name, settings={"retention.ms": "1000"})
         pair.target.client.create(name)
@@ -105,7 +109,7 @@ def test_topic_diff_reports_a_hidden_topic_and_unreadable_configs_as_unknown(pai
     ]
 
 
-def test_topic_diff_rejects_an_unknown_profile_or_a_third_cluster(pair: TwoProfiles) -> None:
+def test_topic_diff_rejects_an_unknown_target_or_an_additional_profile_option(pair: TwoProfiles) -> None:
     misspelt, third = pair.ktui("topic diff", target="stanby"), pair.ktui("topic diff -p prod")
     assert (misspelt.returncode, third.returncode) == (2, 2)
     assert "--target stanby" in misspelt.stderr

@@ -59,7 +59,7 @@ def test_key_sampling_finds_a_hot_key_and_its_partition(real: Real, new_topic: N
 
 
 @pytest.mark.parametrize(("count", "cause"), [(10_000, "none"), (5, "few-keys")])
-def test_key_sampling_blames_evenly_used_keys_for_skew_only_if_there_are_few(
+def test_key_sampling_reports_too_few_keys_for_5_distinct_keys_but_not_for_10000(
     real: Real, new_topic: NewTopic, count: int, cause: str
 ) -> None:
     topic = new_topic(12, 1)
@@ -69,7 +69,7 @@ def test_key_sampling_blames_evenly_used_keys_for_skew_only_if_there_are_few(
     assert found["keys"][0]["share"] == pytest.approx(1 / count)
 
 
-def test_key_sampling_finds_nothing_in_an_empty_topic_and_reports_mostly_null_keys(
+def test_key_sampling_attributes_skew_to_null_keys_if_most_records_have_no_key(
     real: Real, new_topic: NewTopic
 ) -> None:
     topic = new_topic(3, 1, retention_ms="-1")
@@ -110,7 +110,7 @@ def test_key_sampling_counts_only_committed_records_with_every_codec(real: Real,
     assert [key["share"] for key in found["keys"]] == pytest.approx([1 / 6] * 6)
 
 
-def test_key_sampling_masks_key_fields_and_notes_compaction(
+def test_key_sampling_hides_masked_key_fields_in_every_output_format(
     real: Real, new_topic: NewTopic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic = new_topic(1, 1, cleanup_policy="compact")
@@ -128,7 +128,7 @@ def test_key_sampling_masks_key_fields_and_notes_compaction(
     assert "Compaction removes" in outputs[0]
 
 
-def test_key_sampling_finds_a_hot_partition_whose_older_records_were_deleted(
+def test_key_sampling_finds_a_hot_key_even_if_most_of_its_records_were_deleted(
     real: Real, new_topic: NewTopic
 ) -> None:
     topic, began_ms = new_topic(3, 1), round(time.time() * 1000) - 60_000

@@ -168,7 +168,9 @@ def review(kafka: Cluster) -> Json:
         return kafka.review()
 
 
-def test_topic_review_flags_exactly_the_wasteful_topics(kafka: Cluster, review: Json) -> None:
+def test_topic_review_reports_exactly_the_expected_findings_for_each_fixture_topic(
+    kafka: Cluster, review: Json
+) -> None:
     found = {(finding["topic"], finding["kind"]) for finding in review["findings"]}
     # Only Kafka 3.0 and later report the timestamp of a segment whose future record was deleted.
     deleted = set() if kafka.version == "2.4.1" else {("deleted-future", "future-timestamp")}
@@ -192,7 +194,9 @@ def test_topic_review_flags_exactly_the_wasteful_topics(kafka: Cluster, review: 
     assert (review["complete"], review["unknown"], review["faults"]) == (True, [], [])
 
 
-def test_topic_review_sizes_include_every_replica_exactly_once(kafka: Cluster, review: Json) -> None:
+def test_topic_review_size_of_a_topic_equals_the_disk_usage_of_all_its_replicas(
+    kafka: Cluster, review: Json
+) -> None:
     sizes = [finding["bytes"] for finding in review["findings"]]
     assert sizes == sorted(sizes, reverse=True)
     on_disk = kafka.real.cluster.status().data_dir.glob("**/idle-0/*.log")
@@ -210,7 +214,7 @@ def test_topic_review_idle_threshold_is_configurable(kafka: Cluster, review: Jso
     assert findings(kafka.review("idl*", "--idle", "60d"), "idle").keys() == {"no-consumer-seen"}
 
 
-def test_topic_review_states_that_it_cannot_detect_consumers_without_a_group(review: Json) -> None:
+def test_topic_review_warns_that_consumers_that_commit_no_offsets_are_invisible(review: Json) -> None:
     finding = findings(review, "unread")["no-consumer-seen"]
     assert "No consumer seen" in finding["evidence"]
     assert "commit no offsets are not visible" in finding["caveat"]
@@ -225,7 +229,7 @@ def test_topic_review_reports_the_offset_of_a_record_with_a_future_timestamp(
     assert ("message.timestamp.after.max.ms" in finding["fix"]) is (kafka.version != "2.4.1")
 
 
-def test_topic_review_reports_the_broker_without_a_log_cleaner(review: Json) -> None:
+def test_topic_review_names_the_broker_that_fails_to_compact_a_topic(review: Json) -> None:
     assert findings(review, "uncleaned")["cleaner-stalled"]["summary"] == "broker 2 does not compact it"
 
 
@@ -235,14 +239,18 @@ def test_partition_skew_findings_distinguish_a_hot_key_from_few_keys(review: Jso
     assert hot["skew"] == pytest.approx(7.6, abs=0.2)
 
 
-def test_topic_review_fix_for_long_segments_resolves_the_finding(kafka: Cluster, review: Json) -> None:
+def test_finding_that_segments_outlast_retention_clears_after_the_suggested_fix_is_run(
+    kafka: Cluster, review: Json
+) -> None:
     finding = findings(review, "outlasting")["long-segments"]
     assert finding["summary"] == "keeps records for 3h, not 1h"
     kafka.run_fix(finding)
     kafka.wait_for("outlasting", lambda review: review["complete"] and not review["findings"])
 
 
-def test_an_open_transaction_blocks_compaction_until_it_ends(kafka: Cluster, review: Json) -> None:
+def test_topic_review_reports_compaction_as_blocked_until_an_open_transaction_commits(
+    kafka: Cluster, review: Json
+) -> None:
     finding = findings(review, "blocked")["compaction-blocked"]
     assert (finding["partition"], finding["offset"]) == (0, 3)
     assert finding["command"].startswith("ktui transaction list --topic blocked ")

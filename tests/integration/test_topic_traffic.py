@@ -140,7 +140,7 @@ def points(topic: Json) -> list[tuple[int | None, bool]]:
     return [(point["messages"], point["complete"]) for point in topic["points"][:60]]
 
 
-def test_traffic_history_matches_the_records_through_a_burst_and_a_silence(
+def test_traffic_history_gives_exact_counts_per_minute_for_a_topic_with_bursty_traffic(
     kafka: Topics, traffic: Json
 ) -> None:
     truth, bursty = kafka.read_all("bursty", 4), traffic["bursty"]
@@ -157,7 +157,7 @@ def test_traffic_history_counts_transaction_markers(traffic: Json) -> None:
     assert sum(point["messages"] for point in traffic["transactional"]["points"]) == 2
 
 
-def test_traffic_history_is_unknown_where_records_were_removed(traffic: Json) -> None:
+def test_traffic_history_is_unknown_for_periods_whose_records_expired_or_were_deleted(traffic: Json) -> None:
     assert points(traffic["expired"]) == [(None, False)] * 60
     assert (
         points(traffic["deleted"])
@@ -166,7 +166,7 @@ def test_traffic_history_is_unknown_where_records_were_removed(traffic: Json) ->
     assert "Retention" in traffic["expired"]["notes"][0]
 
 
-def test_traffic_history_is_unknown_where_records_were_compacted(traffic: Json) -> None:
+def test_traffic_history_is_unknown_for_periods_whose_records_were_compacted(traffic: Json) -> None:
     assert points(traffic["compacted"])[:50] == [(None, False)] * 49 + [(1, False)]
     assert "compacted" in traffic["compacted"]["notes"][-1]
 

@@ -128,7 +128,7 @@ class TestRunningApplication:
         assert f"input of Kafka Streams application {protocol}-app." in addition
 
 
-def test_offset_reset_of_a_stopped_streams_application_warns_about_its_state(
+def test_offset_reset_of_a_streams_application_warns_that_its_changelog_keeps_its_state(
     source: Real, tmp_path: Path
 ) -> None:
     with word_counts(source, tmp_path):
@@ -153,7 +153,7 @@ def test_deletion_plans_count_the_records_not_yet_mirrored(source: Real, target:
     assert "may not have been copied" not in plan(source, f"{truncation} {RECORDS}")
 
 
-def test_mirror_maker_is_reported_as_a_topic_user_on_both_source_and_target_clusters(
+def test_mirror_maker_is_reported_as_consumer_of_the_source_topic_and_producer_of_the_copy(
     source: Real, target: Real
 ) -> None:
     assert users(source, "orders") == {
@@ -171,7 +171,7 @@ def test_offset_reset_on_the_mirror_target_warns_about_mirror_maker_offset_sync(
     assert "Flink" not in reset
 
 
-def test_topic_review_suggests_deleting_neither_a_mirrored_topic_nor_its_copy(
+def test_topic_review_suggests_no_deletion_of_an_idle_topic_used_by_mirror_maker(
     source: Real, target: Real
 ) -> None:
     for real, topic in ((source, "events"), (target, "a.events")):
@@ -182,7 +182,7 @@ def test_topic_review_suggests_deleting_neither_a_mirrored_topic_nor_its_copy(
 
 
 @pytest.mark.usefixtures("target")
-def test_change_to_unused_topic_gets_no_warning(source: Real) -> None:
+def test_plan_to_change_an_unused_topic_has_no_streams_or_mirror_maker_warning(source: Real) -> None:
     source.client.create("unused")
     assert users(source, "unused") == set()
     assert source.done("topic", "describe", "unused", "--timeout", "60").endswith("to list all)\n")

@@ -144,7 +144,9 @@ def open_dialog(terminal: Terminal, name: str) -> None:
 
 
 @pytest.mark.both_kinds
-def test_topic_is_created_and_deleted_by_keyboard_only(watched: WatchedCluster, console: Terminal) -> None:
+def test_console_creates_and_deletes_a_topic_with_the_keyboard_alone(
+    watched: WatchedCluster, console: Terminal
+) -> None:
     name = new_name()
     open_form(console)
     settings = {"retention": "36h", "more": "max.message.bytes=123456"}
@@ -175,7 +177,9 @@ def test_topic_is_created_and_deleted_by_keyboard_only(watched: WatchedCluster, 
 
 
 @pytest.mark.thorough
-def test_open_topic_screen_does_not_auto_create_the_deleted_topic(watched: WatchedCluster) -> None:
+def test_refreshing_the_screen_of_a_deleted_topic_does_not_auto_create_the_topic(
+    watched: WatchedCluster,
+) -> None:
     requested_name = new_name()
     request_auto_creation(watched, requested_name)
     wait_until(
@@ -234,7 +238,7 @@ def test_create_topic_form_rejects_an_invalid_name_or_replication_factor(
 
 
 @pytest.mark.thorough
-def test_create_topic_form_shows_the_controllers_error_and_stays_open(
+def test_create_topic_form_stays_open_with_an_error_if_kafka_rejects_a_config(
     watched: WatchedCluster, console: Terminal
 ) -> None:
     before, name = watched.topics(), new_name()

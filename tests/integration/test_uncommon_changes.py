@@ -104,7 +104,7 @@ def test_commands_assign_replicas_drain_a_broker_and_elect_all_preferred_leaders
 
 
 @pytest.mark.kraft
-def test_broker_drain_skips_a_cordoned_broker_and_respects_the_disk_limit(real: Real) -> None:
+def test_broker_drain_moves_no_replicas_to_a_cordoned_broker(real: Real) -> None:
     real.client.create("cordoned", assignment=[[1], [1], [2]])
     real.produce("cordoned", 200, partition=2, size=1_000)
     drain = ("partition", "reassign", "--topic", "cordoned", "--from-broker", "1")

@@ -89,7 +89,7 @@ async def test_undo_command_for_topic_creation_spares_a_topic_with_a_similar_nam
     assert real.bounds(f"{name}-v1") == (0, 1)
 
 
-async def test_undo_advice_for_a_longer_retention_warns_that_it_deletes_records(
+async def test_undo_advice_for_a_retention_increase_warns_that_undoing_deletes_records(
     real: Real, name: str
 ) -> None:
     writer, segments = Writer(real), {"segment.ms": "3600000"}
@@ -108,7 +108,7 @@ async def test_undo_advice_for_a_longer_retention_warns_that_it_deletes_records(
     assert {topic: real.client.settings(topic) for topic in before} == before
 
 
-def test_reassignment_rollback_removes_a_replica_but_no_records(real: Real, name: str) -> None:
+def test_reassignment_rollback_moves_the_replica_back_without_losing_records(real: Real, name: str) -> None:
     Writer(real).topic(name, ages_s=[0] * 5)
     options = ("--assignment", f"{name}:0=2", "--execute", "--timeout", "60")
     moved = real.ktui("partition", "reassign", *options)
@@ -135,7 +135,7 @@ async def check_undo(real: Real, noun: str, earlier: Change, change: Change) -> 
     assert listed(real, noun) == before
 
 
-async def test_undo_command_for_a_quota_keeps_the_earlier_quotas(real: Real, name: str) -> None:
+async def test_undo_command_for_a_quota_change_restores_the_earlier_quotas(real: Real, name: str) -> None:
     earlier = SetQuota({"user": name}, {"producer_byte_rate": 1e6, "request_percentage": 50.0})
     change = SetQuota({"user": name}, {"producer_byte_rate": 2e6, "consumer_byte_rate": 3e6})
     await check_undo(real, "quota", earlier, change)
@@ -158,7 +158,7 @@ async def test_undo_command_for_acl_creation_keeps_preexisting_acls(real: Real, 
     )
 
 
-async def test_undo_commands_for_a_connector_and_its_offsets_spare_other_connectors(
+async def test_undoing_a_connector_creation_or_offset_change_leaves_other_connectors_intact(
     connect: WithConnect, real: Real, name: str, tmp_path: Path
 ) -> None:
     worker = ConnectWorker(parse_web_address(connect.url, ""), timeout_s=SERVER_PATIENCE_S, words=connect.at)

@@ -119,7 +119,7 @@ def check_behind_a_firewall(cluster: Upgrading) -> tuple[bool | None, list[str]]
         return asyncio.run(check())
 
 
-def test_upgrade_check_tracks_each_step_of_the_documented_kraft_migration(guided: Upgrading) -> None:
+def test_upgrade_check_names_the_next_step_at_each_stage_of_a_kraft_migration(guided: Upgrading) -> None:
     assert "controller-settings" in findings(guided.expect("start-migration"), "warning")
     guided.sandbox.migrate()
     report = guided.expect("migrate-brokers", "do-not-finalize")
@@ -142,7 +142,7 @@ def test_upgrade_check_tracks_each_step_of_the_documented_kraft_migration(guided
         guided.sandbox.upgrade("4.4", ["broker-1"])
 
 
-def test_leftover_znode_blocks_the_upgrade_until_its_suggested_fix_is_applied(
+def test_upgrade_check_reports_a_leftover_migration_znode_until_the_znode_is_deleted(
     guided: Upgrading, tmp_path: Path
 ) -> None:
     with zookeeper_client(guided) as zookeeper:

@@ -33,7 +33,7 @@ LATER = ("segment-bytes", "min-isr-lowered")
 """The blockers for the steps after the migration."""
 
 
-def test_ignoring_each_upgrade_blocker_has_the_predicted_effect(
+def test_ignoring_an_upgrade_blocker_causes_the_failure_that_the_upgrade_check_predicted(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     """The five trials share one cluster, because each continues from the state that the previous one leaves."""

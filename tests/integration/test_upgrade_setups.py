@@ -24,7 +24,7 @@ def test_upgrade_check_tells_an_old_zookeeper_cluster_to_upgrade_to_3_9_first(
         assert "none (ZooKeeper mode)" in cluster.real.done("upgrade", "features")
 
 
-def test_combined_node_keeps_its_min_isr_through_an_upgrade(
+def test_min_isr_is_unchanged_after_finalizing_an_upgrade_on_a_combined_kraft_node(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     """The storage is formatted for a release without a dynamic quorum."""
@@ -53,7 +53,7 @@ def test_combined_node_keeps_its_min_isr_through_an_upgrade(
         assert cluster.real.ktui(*finalize, "4.4").returncode == 0
 
 
-def test_upgrade_check_never_reports_ready_for_a_principal_without_permissions(
+def test_upgrade_check_reports_readiness_as_unknown_if_the_principal_lacks_permissions(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     sandboxes.stop()

@@ -64,7 +64,7 @@ def topic(real: Real) -> Iterator[str]:
     real.client.delete(name)
 
 
-def test_status_reports_the_version_and_the_mode(real: Real) -> None:
+def test_status_reports_the_kafka_version_and_the_metadata_mode(real: Real) -> None:
     sandbox = real.cluster.status()
     document = json.loads(real.done("status", "--json"))
     assert document["mode"].lower() == sandbox.mode
@@ -104,7 +104,7 @@ def tailed(real: Real, *words: str) -> set[str]:
     return {json.loads(line)["value"] for line in real.done("tail", *words, "--json").splitlines()}
 
 
-def test_group_is_shown_reset_and_deleted_on_each_kafka_version(real: Real, topic: str) -> None:
+def test_group_list_reset_and_delete_commands_work_on_each_kafka_version(real: Real, topic: str) -> None:
     group = f"readers-of-{topic}"
     real.client.create(topic)
     real.produce(topic, 10)
@@ -119,7 +119,7 @@ def test_group_is_shown_reset_and_deleted_on_each_kafka_version(real: Real, topi
     assert group not in real.done("group", "list")
 
 
-def test_topic_producers_lists_producers_or_reports_the_required_version(real: Real, topic: str) -> None:
+def test_topic_producers_command_lists_a_producer_only_on_kafka_2_8_or_later(real: Real, topic: str) -> None:
     real.client.create(topic)
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "enable.idempotence": True})
     producer.produce(topic, "x")
@@ -146,7 +146,9 @@ def lag(real: Real, group: str) -> int:
     return int(described["lag"])
 
 
-def test_deny_acl_blocks_writes_until_it_is_deleted(real: Real, topic: str) -> None:
+def test_producing_fails_after_a_deny_acl_is_created_and_succeeds_after_its_deletion(
+    real: Real, topic: str
+) -> None:
     def refusal() -> str:
         """Produce a record, and return the error output."""
         return real.ktui("produce", topic, typed="x\n").stderr
@@ -160,7 +162,7 @@ def test_deny_acl_blocks_writes_until_it_is_deleted(real: Real, topic: str) -> N
     wait_until(lambda: not refusal(), WITHIN_S, "everybody may write")
 
 
-def test_quota_is_listed_until_deleted_or_reports_the_required_version(real: Real) -> None:
+def test_quota_can_be_set_and_deleted_only_on_kafka_2_6_or_later(real: Real) -> None:
     words = ("quota", "set", "--user", "ann", "--producer-rate", "20M")
     if real.cluster.status().kafka_version == "2.4.1":
         assert "requires Kafka 2.6 or later" in real.refused(1, *words)
@@ -171,7 +173,7 @@ def test_quota_is_listed_until_deleted_or_reports_the_required_version(real: Rea
     assert "ann" not in real.done("quota", "list")
 
 
-def test_leftover_broker_throttle_is_changed_reported_and_cleared(real: Real) -> None:
+def test_reassignments_command_reports_and_clears_a_leftover_broker_throttle(real: Real) -> None:
     for rate in ("1000000", "2000000"):
         real.done("config", "set", "--broker", "1", f"leader.replication.throttled.rate={rate}")
     wait_until(lambda: real.throttles(), WITHIN_S, "a broker is throttled")
@@ -184,7 +186,9 @@ def clear_throttle(real: Real) -> None:
     wait_until(lambda: not real.throttles(), WITHIN_S, "no broker is throttled")
 
 
-def test_throttled_reassignment_is_slow_and_survives_a_broker_restart(real: Real, topic: str) -> None:
+def test_reassignment_throttle_slows_replication_and_survives_a_broker_restart(
+    real: Real, topic: str
+) -> None:
     def copied() -> int:
         """Bytes that the new replica has on its disk."""
         folder = real.cluster.status().data_dir / "data" / "broker-2" / f"{topic}-0"

@@ -172,7 +172,7 @@ def test_remote_cluster_is_unreachable_without_a_tunnel(by_ssh: Far) -> None:
 
 @pytest.mark.thorough
 @WAYS
-def test_every_screen_works_through_the_ssh_tunnel(far: Far) -> None:
+def test_every_screen_opens_without_an_error_through_a_tunnel(far: Far) -> None:
     client = Librdkafka(far.node.inner)
     if not client.topic(TOPIC):
         client.create(TOPIC, 1)
@@ -192,9 +192,7 @@ def test_every_screen_works_through_the_ssh_tunnel(far: Far) -> None:
 
 @pytest.mark.thorough
 @WAYS
-def test_records_are_produced_and_tailed_through_the_ssh_tunnel(
-    far: Far, request: pytest.FixtureRequest
-) -> None:
+def test_records_are_produced_and_tailed_through_a_tunnel(far: Far, request: pytest.FixtureRequest) -> None:
     """A following tail loses no record."""
     topic = f"records-{request.node.callspec.indices['far']}"  # "ssh" in the name would look like an error
     far.run("topic", "create", topic, "--partitions", "3")
@@ -243,7 +241,7 @@ def test_console_reconnects_after_an_ssh_outage(by_ssh: Far) -> None:
 
 
 @pytest.mark.zookeeper
-def test_zookeeper_host_name_is_resolved_through_the_ssh_tunnel(cluster: Sandbox) -> None:
+def test_zookeeper_host_name_is_resolved_by_the_proxy_instead_of_locally(cluster: Sandbox) -> None:
     assert cluster.zookeeper is not None
     keeper = cluster.zookeeper.replace("127.0.0.1", "keeper.invalid")
     with Socks() as proxy:

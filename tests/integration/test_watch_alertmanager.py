@@ -63,7 +63,7 @@ async def test_alertmanager_pages_separately_for_a_second_missing_broker(tmp_pat
     assert [(one.path, len(one.document["alerts"])) for one in pager.posted] == [("/pager", 1)] * 2
 
 
-async def test_alert_resolution_survives_a_restart_of_alertmanager(
+async def test_resolved_notification_reaches_the_pager_even_if_alertmanager_restarts(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sender, "REPEAT_S", 0.0)

@@ -201,7 +201,7 @@ def lose_quorum_and_brokers(cluster: Sandbox, watch: WatchProcess, pager: Pager)
 
 
 @pytest.mark.timeout(3_600)
-def test_ten_faults_each_fire_and_resolve_one_alert_across_watcher_restarts(
+def test_each_fault_fires_and_resolves_exactly_one_alert_even_if_ktui_watch_restarts(
     connect: WithConnect, tmp_path: Path, report: Report
 ) -> None:
     with Webhook() as direct, Webhook() as behind, alertmanager(tmp_path / "alertmanager", behind.url) as url:
@@ -220,7 +220,7 @@ def test_ten_faults_each_fire_and_resolve_one_alert_across_watcher_restarts(
         pager.check(report)
 
 
-def test_watcher_restart_does_not_reset_the_authentication_backoff(tmp_path: Path) -> None:
+def test_restarting_ktui_watch_does_not_reset_the_backoff_after_failed_authentication(tmp_path: Path) -> None:
     """Failures are counted in the broker's log. Retries are due after half a minute, then ten more."""
     (tmp_path / "state").mkdir()
     secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path / "state")

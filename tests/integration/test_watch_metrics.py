@@ -57,7 +57,9 @@ def watching(cluster: Sandbox, home: Path, *words: str) -> Iterator[WatchProcess
         assert "Traceback" not in watch.printed
 
 
-def test_metrics_include_an_empty_group_and_drop_a_deleted_topic(cluster: Sandbox, tmp_path: Path) -> None:
+def test_offset_and_lag_metrics_of_a_topic_are_exported_until_the_topic_is_deleted(
+    cluster: Sandbox, tmp_path: Path
+) -> None:
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 5})

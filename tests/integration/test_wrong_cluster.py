@@ -264,7 +264,9 @@ def test_every_change_is_refused_when_a_broker_address_leads_to_another_cluster(
     assert crossed.is_named_in(line["detail"])
 
 
-def test_expected_cluster_id_is_verified_at_the_advertised_address(crossed: Clusters) -> None:
+def test_expect_cluster_id_refuses_a_change_if_an_advertised_address_leads_to_another_cluster(
+    crossed: Clusters,
+) -> None:
     code, output = run(f"{CHANGES['delete-group']} -b {crossed.servers} --expect-cluster-id={crossed.ids[0]}")
     assert (code, crossed.is_named_in(output)) == (WRONG_CLUSTER, True), output
 
@@ -277,7 +279,7 @@ def test_no_command_prints_data_from_a_cluster_with_an_unexpected_id(crossed: Cl
     assert ONLY_IN_B not in output
 
 
-def test_health_checks_fail_when_a_broker_address_leads_to_another_cluster(
+def test_status_and_doctor_fail_if_a_broker_address_leads_to_another_cluster(
     crossed: Clusters, tmp_path: Path
 ) -> None:
     (tmp_path / "ktui").mkdir(exist_ok=True)
@@ -295,7 +297,9 @@ def test_health_checks_fail_when_a_broker_address_leads_to_another_cluster(
         assert (code, crossed.is_named_in(output)) == (2, True), output
 
 
-def test_metadata_sources_of_another_cluster_are_refused(crossed: Clusters) -> None:
+def test_commands_fail_if_the_metadata_source_and_the_brokers_belong_to_different_clusters(
+    crossed: Clusters,
+) -> None:
     b = crossed.b
     option = (
         f"-z {b.zookeeper}" if b.zookeeper else f"--live-log --bootstrap-controller {b.bootstrap_controllers}"
@@ -325,7 +329,7 @@ def test_console_shows_a_cluster_id_mismatch_and_refuses_changes(crossed: Cluste
     assert [line["phase"] for line in audit_log()] == ["refused", "refused"]
 
 
-def test_forms_without_a_confirmation_dialog_refuse_changes_on_a_cluster_id_mismatch(
+def test_produce_and_create_topic_forms_are_refused_on_a_cluster_id_mismatch(
     crossed: Clusters,
 ) -> None:
     with Terminal(ktui("-b", crossed.servers, "--topic", "orders"), columns=200, rows=45) as terminal:
@@ -345,7 +349,9 @@ def test_forms_without_a_confirmation_dialog_refuse_changes_on_a_cluster_id_mism
     ]
 
 
-def test_console_rejects_another_cluster_when_its_port_forward_is_redirected(crossed: Clusters) -> None:
+def test_console_refuses_changes_after_its_port_forward_is_redirected_to_another_cluster(
+    crossed: Clusters,
+) -> None:
     crossed.uncross()
     with Terminal(ktui("-b", crossed.a.outer), columns=200, rows=45, keeps_bytes=True) as terminal:
         terminal.wait_for("live", SERVER_PATIENCE_S)

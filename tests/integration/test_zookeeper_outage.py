@@ -87,7 +87,7 @@ def run(state: dict[str, str], *words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize("has_zookeeper_address", [True, False], ids=["with-z", "without-z"])
-def test_brokers_keep_serving_while_ktui_polls_during_the_outage(
+def test_polling_during_the_outage_blocks_at_most_one_request_handler_per_broker(
     sandbox: Sandbox,
     tmp_path: Path,
     has_zookeeper_address: bool,
@@ -130,7 +130,7 @@ def test_brokers_keep_serving_while_ktui_polls_during_the_outage(
         )
 
 
-def test_dead_controller_is_reported_missing_without_zookeepers_address(
+def test_controller_killed_during_a_zookeeper_outage_is_no_longer_shown_as_the_controller(
     sandbox: Sandbox, tmp_path: Path
 ) -> None:
     address, state = ("-b", sandbox.bootstrap_servers), {"XDG_STATE_HOME": str(tmp_path / "state")}

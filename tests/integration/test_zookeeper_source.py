@@ -149,7 +149,7 @@ async def test_cluster_lookup_returns_the_cluster_id_and_brokers_from_znodes(
     assert found.cluster_id
 
 
-async def test_partitions_match_librdkafka_from_topic_creation_to_deletion(
+async def test_partition_states_read_from_znodes_match_those_that_librdkafka_reports(
     healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"states-{uuid4().hex[:8]}"
@@ -209,7 +209,7 @@ async def test_controller_and_brokers_match_the_znodes_across_a_controller_failo
 
 
 @pytest.mark.matrix
-async def test_hung_zookeeper_makes_the_state_stale_but_not_empty(
+async def test_last_known_topics_and_brokers_are_kept_while_zookeeper_hangs(
     healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
     before = (loaded_source.topics, loaded_source.brokers, loaded_source.controller)
@@ -223,7 +223,7 @@ async def test_hung_zookeeper_makes_the_state_stale_but_not_empty(
     await loaded_source.until(lambda: not loaded_source.faults)
 
 
-async def test_zookeeper_is_read_again_after_a_restart(
+async def test_new_topic_is_detected_after_zookeeper_restarts(
     healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
     await asyncio.to_thread(healed.inject_fault, FaultAction.KILL, ZOOKEEPER)

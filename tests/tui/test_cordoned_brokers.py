@@ -15,7 +15,7 @@ OPEN, CORDONED = (LogDirUsage("/data", None, 100, 50, is_cordoned=each) for each
 SNAPSHOT = cluster(with_isr("orders"), sizes=DiskSizes(directories={1: (CORDONED,), 2: (CORDONED, OPEN)}))
 
 
-def test_status_marks_only_a_broker_whose_directories_are_all_cordoned() -> None:
+def test_status_marks_a_broker_as_cordoned_only_if_all_its_log_dirs_are_cordoned() -> None:
     brokers = status_document(SNAPSHOT, limit=None)["brokers"]
 
     assert [each["cordoned"] for each in brokers] == [True, False, None]
@@ -29,7 +29,7 @@ async def test_brokers_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> 
         await ui.until(lambda: "cordoned" in ui.text)
 
 
-async def test_broker_state_column_fits_the_cordoned_marker_beside_the_response_times() -> None:
+async def test_cordoned_state_is_not_truncated_when_the_response_time_column_is_shown() -> None:
     async with console(SNAPSHOT, first_screen="brokers") as ui:
         ui.feed.publish(latency=LatencySnapshot({1: BrokerLatency(1)}))
         await ui.until(lambda: "RESPONSE" in ui.text)

@@ -32,7 +32,7 @@ def test_status_shows_unsupported_data_as_unknown_on_a_mock_cluster(shell: Shell
     assert unknown == {"under_min_isr", "at_min_isr", "moving"}
 
 
-def test_doctor_reports_no_kafka_version_for_a_mock_cluster(shell: Shell) -> None:
+def test_doctor_labels_mock_brokers_as_kafka_compatible_instead_of_giving_a_version(shell: Shell) -> None:
     assert shell.run("doctor").stdout.count("Kafka-compatible") == 4
 
 
@@ -48,14 +48,16 @@ def test_produced_records_are_read_back_on_a_mock_cluster(shell: Shell) -> None:
     assert sum(int(row.split()[-2]) for row in described[2:]) == 3
 
 
-def test_topic_review_reports_no_topic_as_unused_on_a_mock_cluster(shell: Shell) -> None:
+def test_topic_review_is_incomplete_and_has_no_findings_if_describe_configs_is_unsupported(
+    shell: Shell,
+) -> None:
     review = shell.json("topic review ord*")
     assert (review["complete"], review["findings"], review["topics"]) == (False, [], 1)
     assert "does not support DescribeConfigs" in review["unknown"][0]["reason"]
     assert "matches 'odrers'" in shell.run("topic review odrers", code=1).stderr
 
 
-def test_no_mock_cluster_broker_is_reported_as_safe_to_stop(shell: Shell) -> None:
+def test_safe_to_stop_answers_unknown_on_a_mock_cluster(shell: Shell) -> None:
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
 

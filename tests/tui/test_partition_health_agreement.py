@@ -83,7 +83,7 @@ async def test_every_screen_shows_the_same_under_replicated_partition_total() ->
             assert counts == [("under-replicated", "6"), ("at min ISR", "5"), ("last replica", "2")], keys
 
 
-def test_status_prints_one_count_for_each_partition_health_class() -> None:
+def test_status_text_and_json_agree_on_the_under_replicated_and_at_min_isr_counts() -> None:
     snapshot = broker_2_down()
     text = "\n".join(problem_list_lines(ProblemDetector().check(snapshot, now=NOW), NOW, limit=None))
     counts = status_document(snapshot, limit=None)["counts"]
@@ -91,7 +91,7 @@ def test_status_prints_one_count_for_each_partition_health_class() -> None:
     assert re.findall(r"(\d+) (?:partitions )?(?:at min ISR|under-replicated)", text) == ["5", "6"]
 
 
-def test_status_labels_a_problem_of_warning_severity_as_a_warning() -> None:
+def test_status_labels_a_broker_outage_that_leaves_partitions_at_min_isr_as_a_warning() -> None:
     _, _, row, _ = problem_list_lines(ProblemDetector().check(broker_2_down(), now=NOW), NOW, limit=None)
     assert row.split()[0] == "warning"
 
@@ -126,13 +126,13 @@ async def test_healthy_reassignment_is_never_shown_as_under_replicated() -> None
         assert ui.line_with("clicks").endswith("reassigning")
 
 
-def test_reassigning_partition_gets_the_warning_colour_only_if_an_original_replica_is_missing() -> None:
+def test_isr_of_a_moving_partition_is_highlighted_only_if_an_original_replica_is_out_of_sync() -> None:
     topics = (moving(isr=(1, 2)), moving(isr=(1,)))
     tones = [isr_cell(partition_at(one.table, 0), topic=one).tone for one in topics]
     assert tones == [Tone.MUTED, Tone.WARN]
 
 
-def test_a_reassignment_that_lacks_an_original_replica_is_a_problem() -> None:
+def test_moving_partition_counts_as_under_replicated_if_an_original_replica_is_out_of_sync() -> None:
     clicks = replace(moving(isr=(1,)), adding=((0, (3,)),))
     snapshot = kraft([clicks])
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
@@ -144,7 +144,7 @@ def test_a_reassignment_that_lacks_an_original_replica_is_a_problem() -> None:
     assert re.findall(UNDER_REPLICATED, metrics(snapshot)) == ["1"]
 
 
-async def test_stalled_partition_is_shown_as_stalled_in_every_view() -> None:
+async def test_console_and_cli_commands_all_report_a_partition_whose_writes_are_stalled() -> None:
     snapshot = stalled()
     assert (listed_states(snapshot), described_states(snapshot)) == (["1 stalled"], ["writes stalled", "ok"])
     assert status_document(snapshot, limit=None)["counts"]["stalled"] == 1
@@ -165,7 +165,7 @@ def test_a_topic_that_is_being_deleted_is_neither_offline_nor_stalled() -> None:
     assert (counts["offline"], counts["stalled"]) == (0, 0)
 
 
-async def test_problems_screen_lists_all_problems_again_when_it_is_reopened() -> None:
+async def test_problems_screen_returns_to_its_all_tab_when_reopened() -> None:
     brokers = (broker(1), broker(2, silent_since=NOW - 20), broker(3))
     async with console(kraft([topic("a", [partition(0, (1, 3))])], brokers=brokers)) as ui:
         await ui.press("5", "tab", "tab")

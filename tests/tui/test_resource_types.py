@@ -71,11 +71,11 @@ def test_core_modules_do_not_reference_resource_specific_screens_or_commands(
     assert {path: names & own for path, names in names_in_core_modules().items() if names & own} == {}
 
 
-def test_every_screen_name_has_a_screen() -> None:
+def test_every_screen_name_constant_belongs_to_a_registered_screen() -> None:
     assert set(ScreenName) <= {screen.name for kind in KINDS for screen in kind.screens}
 
 
-def test_delete_and_edit_keys_resolve_to_the_command_for_the_selected_resource_type() -> None:
+def test_delete_and_edit_keys_run_the_command_specific_to_the_selected_group_or_connector() -> None:
     delete, edit = BY_NAME["delete"], BY_NAME["edit-config"]
     assert resolve_command(delete, None) is delete
     assert resolve_command(delete, SelectedGroup("billing")).name == "delete-group"
@@ -85,7 +85,7 @@ def test_delete_and_edit_keys_resolve_to_the_command_for_the_selected_resource_t
     assert resolve_command(delete, None, "group").name == "delete-group", "in a list without any"
 
 
-def test_grant_command_always_resolves_to_acl_creation() -> None:
+def test_grant_command_maps_to_the_same_operation_as_adding_an_acl() -> None:
     assert BY_WORD["grant"].name == "make-rule"
     assert resolve_command(BY_NAME["add-rule"], None).operation == BY_WORD["grant"].operation
 
@@ -98,6 +98,6 @@ def test_resource_type_names_are_unique() -> None:
 @pytest.mark.parametrize(
     "command", [command for command in COMMANDS if command.opens], ids=lambda each: each.name
 )
-def test_every_dialog_opener_of_a_command_exists(command: Command) -> None:
+def test_every_command_that_opens_a_dialog_refers_to_an_existing_function(command: Command) -> None:
     module, _, name = command.opens.rpartition(".")
     assert callable(getattr(import_module(f"ktui.tui.{module}"), name))

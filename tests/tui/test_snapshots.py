@@ -111,5 +111,5 @@ def saved_snapshot_names(folder: Path) -> Iterator[str]:
     return (file.stem for file in folder.glob("*.txt"))
 
 
-def test_no_snapshot_directory_is_stale() -> None:
+def test_snapshot_directories_correspond_exactly_to_the_tested_scenarios() -> None:
     assert {folder.name for folder in FOLDER.iterdir()} == {make.__name__ for make in ALL}

@@ -41,7 +41,9 @@ def is_stopped(pid: int) -> bool:
     return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "T"
 
 
-def test_the_console_survives_resizes_and_suspension_and_exits_on_hangup(console: Terminal) -> None:
+def test_console_redraws_completely_after_rapid_resizes_and_after_suspend_and_resume(
+    console: Terminal,
+) -> None:
     for number in range(RESIZES):
         console.resize(40 + number, 10 + number % 50)
     console.resize(101, 31)

@@ -25,7 +25,7 @@ def moving() -> Terminal:
     return Terminal(command, env={"PYTHONPATH": PATHS, "COLORTERM": "truecolor"}, keeps_bytes=True)
 
 
-def test_terminal_output_is_small_at_startup_and_per_change_and_zero_when_idle(
+def test_bytes_written_to_the_terminal_stay_within_budget_at_startup_and_per_update(
     moving: Terminal,
 ) -> None:
     with moving as terminal:

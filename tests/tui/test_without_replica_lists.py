@@ -15,20 +15,20 @@ def snapshot() -> ClusterSnapshot:
     return kraft([topic("orders", [partition(index, (), leader=1) for index in range(3)])])
 
 
-def test_leaders_are_counted_from_the_leader_field_without_replica_lists() -> None:
+def test_leaders_per_broker_are_counted_even_if_metadata_has_no_replica_lists() -> None:
     assert {broker: share.leaders for broker, share in snapshot().shares.items()} == {1: 3}
 
 
-def test_partitions_without_replica_lists_are_not_reported_as_in_sync() -> None:
+def test_isr_is_shown_as_unknown_if_metadata_has_no_replica_lists() -> None:
     assert "in sync" not in no_problems_message(snapshot())
     assert topic_health_text(snapshot().topics.health).text == "ISR unknown"
     assert isr_cell(partition(0, (), leader=1)).text == "?"
 
 
-def test_replication_is_unknown_without_replica_lists() -> None:
+def test_health_check_lists_replicas_as_unknown_if_metadata_has_no_replica_lists() -> None:
     assert "replicas" in ProblemDetector().check(snapshot(), now=NOW).not_known
 
 
-def test_counts_that_need_replica_lists_are_unknown() -> None:
+def test_under_replicated_and_min_isr_counts_are_unknown_if_metadata_has_no_replica_lists() -> None:
     unknown = {name for name, count in partition_counts(snapshot()).items() if count is None}
     assert unknown == {"under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader", "stalled"}

@@ -21,7 +21,7 @@ def wait_for_notes(notes: Path, expected: str) -> None:
     )
 
 
-def test_table_sends_nothing_for_equal_rows_and_one_line_for_a_changed_row(tmp_path: Path) -> None:
+def test_table_update_writes_only_the_changed_row_to_the_terminal(tmp_path: Path) -> None:
     notes = tmp_path / "notes"
     paths = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "COLORTERM": "truecolor"}
     command = [sys.executable, "-m", APP, str(notes)]

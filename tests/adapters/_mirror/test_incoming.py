@@ -58,7 +58,7 @@ def test_stopped_mirror_maker_flow_is_a_warning_for_a_week_and_then_informationa
     assert check(after(-age_s, -age_s)) == ([("mirror-stopped:eu", severity)], False)
 
 
-def test_mirror_flow_with_unreadable_heartbeats_is_reported_as_unknown_unless_it_is_ignored():
+def test_mirror_flow_health_is_reported_as_unknown_if_the_heartbeats_are_unreadable():
     assert check(FlowHeartbeat("eu")) == ([], True)
     assert check(FlowHeartbeat("eu"), "mirror-stopped:eu") == ([], False)
     assert check(after(-600, -600), "mirror-stopped") == ([], False)
@@ -74,7 +74,9 @@ def test_mirror_flow_with_unreadable_heartbeats_is_reported_as_unknown_unless_it
         pytest.param([], ("eu.heartbeats",), False, id="hidden-by-an-acl"),
     ],
 )
-def test_alert_resolves_only_on_evidence_about_its_own_mirror_maker_flow(later, hidden, is_resolved):
+def test_stopped_flow_alert_resolves_only_when_that_flows_heartbeats_resume_or_are_deleted(
+    later, hidden, is_resolved
+):
     detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
     for second in range(0, 400, 10):
         flows = detector._flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))

@@ -68,7 +68,7 @@ def state(
         pytest.param(state(9, [], None, 10), None, 0, id="source unreadable"),
     ],
 )
-def test_mirror_lag_and_data_loss_are_computed_from_positions_and_the_last_offset_sync(
+def test_unmirrored_and_lost_records_are_counted_from_mirror_maker_offsets_and_offset_syncs(
     partition, uncopied, lost
 ):
     assert (partition.uncopied, count_lost([partition], may_be_compacted=False)) == (uncopied, lost)
@@ -81,7 +81,7 @@ def test_offset_gap_in_a_compacted_mirrored_topic_is_not_data_loss():
     )
 
 
-def test_mirror_position_beyond_the_end_means_that_the_topic_was_recreated():
+def test_source_topic_counts_as_recreated_if_mirror_makers_offset_is_beyond_the_end_offset():
     partition = state(49, [(49, 49)], (0, 10), 50)
     assert (partition.is_recreated, partition.uncopied) == (True, range(10))
     assert count_overlap(partition, 5, 50, None) is None
@@ -101,13 +101,13 @@ def test_mirror_position_beyond_the_end_means_that_the_topic_was_recreated():
         pytest.param(state(1499, [], None, 1500), 1200, 1118, (82, 0), id="source down"),
     ],
 )
-def test_mirror_failover_counts_duplicates_and_skipped_records_across_offset_gaps(
+def test_failover_forecast_counts_the_records_that_a_group_would_reread_or_skip(
     partition, committed, resumes_at, expected
 ):
     assert count_overlap(partition, committed, resumes_at, None) == expected
 
 
-def test_mirror_failover_does_not_count_transaction_markers_as_skipped_while_the_source_is_down():
+def test_failover_forecast_shows_no_skipped_records_for_a_group_exactly_at_its_checkpoint():
     assert count_overlap(state(31, [], None, 30), 11, 10, Checkpoint("g", "a.t", 0, 11, 10)) == (0, 0)
 
 
@@ -124,7 +124,7 @@ def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_com
     return group.readiness, group.duplicates, group.missed
 
 
-def test_mirror_failover_counts_unmirrored_records_as_missed_only_if_they_are_old():
+def test_group_is_not_ready_for_failover_if_records_have_waited_ten_minutes_to_be_mirrored():
     standby = GroupOffsets({("a.t", 0): 40}, False)
     assert forecast(standby) == (Readiness.READY, 10, 0)
     assert forecast(standby, backlog_age_s=600) == (Readiness.UNCOPIED, 10, 10)
@@ -134,7 +134,7 @@ def test_group_with_a_checkpoint_but_no_target_cluster_offsets_is_not_ready_for_
     assert forecast(None) == (Readiness.NOT_SYNCED, None, None)
 
 
-def test_failover_readiness_is_unknown_for_a_group_that_the_target_cluster_may_hide():
+def test_failover_readiness_is_unknown_if_the_target_clusters_group_list_is_incomplete():
     assert forecast(None, is_complete=False) == (Readiness.UNKNOWN, None, None)
 
 
@@ -144,9 +144,7 @@ def test_failover_forecast_reports_a_group_with_members_on_the_target_cluster_as
 
 
 @pytest.mark.parametrize(("committed", "expected"), [(0, Readiness.READY), (50, Readiness.NO_CHECKPOINT)])
-def test_failover_needs_a_checkpoint_for_an_empty_mirrored_topic_only_if_the_group_consumed_records(
-    committed, expected
-):
+def test_group_at_offset_zero_is_ready_for_failover_without_a_checkpoint(committed, expected):
     partitions, backlogs = {KEY: state(None, [], (0, 100), 0)}, {KEY: Backlog(range(100), 1.0)}
     flow = PairedFlow("a", "b", IncomingFlow(), {}, {"t": "a.t"})
     progress = FlowProgress((), partitions, backlogs, has_source=True)
@@ -181,13 +179,13 @@ COPIED = state(99, [(0, 0)], (0, 100), 100)
 UNKNOWN = (Readiness.UNKNOWN, None, None, None)
 
 
-def test_without_the_source_cluster_failover_duplicates_are_known_but_missed_records_are_not():
+def test_failover_forecast_still_counts_duplicates_if_the_source_cluster_is_unreachable():
     partitions = {KEY: state(99, [], None, 100)}
     assert judge(partitions, None, {COPY: 40}) == (Readiness.SYNCED, None, 10, None)
     assert judge(partitions, None, {COPY: 90}) == (Readiness.AHEAD, False, 0, 40)
 
 
-def test_failover_readiness_is_unknown_if_unread_unmirrored_records_have_an_unknown_age():
+def test_failover_readiness_is_unknown_if_the_age_of_the_unmirrored_records_is_unknown():
     partitions, backlog = {KEY: state(99, [(0, 0)], (0, 110), 100)}, Backlog(range(100, 110), None)
     assert judge(partitions, {KEY: 50}, {COPY: 40}, backlog=backlog) == (Readiness.UNKNOWN, None, 10, None)
     assert judge(partitions, {KEY: 110}, {COPY: 100}, backlog=backlog)[0] is Readiness.READY
@@ -202,7 +200,9 @@ def test_failover_readiness_is_unknown_if_unread_unmirrored_records_have_an_unkn
         pytest.param((100, 100), 100, Readiness.READY, id="only consumed records have expired"),
     ],
 )
-def test_group_with_an_offset_outside_the_mirrored_topic_is_not_ready_for_failover(copy, committed, expected):
+def test_group_is_not_ready_for_failover_if_its_offset_is_out_of_range_on_the_target_cluster(
+    copy, committed, expected
+):
     partitions = {KEY: COPIED._replace(copy=OffsetRange(*copy))}
     assert judge(partitions, {KEY: committed}, {COPY: 40})[0] is expected
 
@@ -221,7 +221,7 @@ def test_failover_readiness_is_unknown_if_a_target_topic_is_unreadable_but_not_i
     assert judge(partitions, {KEY: 50}, {}, topics=missing)[0] is Readiness.NOT_SYNCED
 
 
-def test_group_consuming_a_mirrored_topic_on_the_target_cluster_has_unknown_failover_readiness():
+def test_failover_readiness_is_unknown_if_a_group_consumes_topics_mirrored_in_both_directions():
     on_source = {KEY: 50, ("b.t", 0): 7}
     assert judge({KEY: COPIED}, on_source, {COPY: 40})[0] is Readiness.NO_CHECKPOINT
     assert judge({KEY: COPIED}, on_source, {COPY: 40, KEY: 3}) == UNKNOWN

@@ -43,11 +43,11 @@ def stopped(*topics: str, **fields) -> GroupDetail:
         pytest.param(replace(stopped("eu.orders"), name="other"), None, id="no-checkpoint"),
     ],
 )
-def test_a_group_is_a_standby_only_if_mirror_maker_alone_moves_its_offsets(detail, source):
+def test_group_is_marked_as_a_standby_if_only_mirror_maker_commits_its_offsets(detail, source):
     assert as_standby(detail, CHECKPOINTED).standby_of == source
 
 
-def test_mirror_maker_standby_group_keeps_its_lag_but_is_not_a_problem():
+def test_lag_of_a_mirror_maker_standby_group_is_shown_but_not_reported_as_a_problem():
     view, marker = GroupsSnapshot(details={"billing": stopped("eu.orders")}), StandbyMarker()
     marked = marker.mark(view, CHECKPOINTED)
     detail = marked.details["billing"]
@@ -60,7 +60,7 @@ def test_mirror_maker_standby_group_keeps_its_lag_but_is_not_a_problem():
     ("translated", "is_latest", "source"),
     [(5, True, "eu"), (8, True, "eu"), (2, True, None), (2, False, "eu")],
 )
-async def test_cli_detects_that_a_group_has_consumed_beyond_its_mirror_checkpoint(
+async def test_group_is_not_marked_as_a_standby_if_it_has_consumed_beyond_the_latest_checkpoint(
     translated, is_latest, source, monkeypatch
 ):
     async def read_compacted(*_: object) -> CompactedLog[Checkpoint]:
@@ -76,7 +76,7 @@ async def test_cli_detects_that_a_group_has_consumed_beyond_its_mirror_checkpoin
     assert (await mark_standby_groups(None, topics, ["billing"], caught_up))["billing"].standby_of == source
 
 
-async def test_cluster_without_mirror_maker_gets_no_mirror_status_requests():
+async def test_mirror_monitoring_sends_no_requests_if_the_cluster_has_no_mirror_maker_topics():
     snapshot = kraft([topic(name) for name in ("orders", "eu.orders", "heartbeats", "app.heartbeats")])
     view, unusable_client = GroupsSnapshot(details={"billing": stopped("eu.orders")}), None
     poller = FlowPoller(unusable_client, lambda: snapshot, lambda: view)

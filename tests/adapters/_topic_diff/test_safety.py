@@ -20,12 +20,14 @@ from ktui.adapters._topic_diff.unchecked import Unchecked
         (DifferenceKind.CONFIG, "unclean.leader.election.enable", "false", "true"),
     ],
 )
-def test_topic_diff_flags_a_config_as_weaker_only_in_the_less_safe_direction(kind, config, stronger, weaker):
+def test_topic_diff_flags_lower_durability_or_retention_on_the_target_as_weaker(
+    kind, config, stronger, weaker
+):
     assert is_weaker(Difference("t", kind, config, stronger, weaker))
     assert not is_weaker(Difference("t", kind, config, weaker, stronger))
 
 
-def test_topic_diff_does_not_flag_a_tuning_config_as_weaker():
+def test_topic_diff_does_not_flag_a_smaller_segment_size_as_less_safe():
     assert not is_weaker(Difference("t", DifferenceKind.CONFIG, "segment.bytes", "2000", "1000"))
 
 

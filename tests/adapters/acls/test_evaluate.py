@@ -24,7 +24,7 @@ def decision(
     ).answer  # type: ignore[arg-type]
 
 
-def test_a_resource_without_acls_is_left_to_the_authorizer_default() -> None:
+def test_access_check_reports_that_no_acl_applies_if_all_acls_are_for_other_resources() -> None:
     assert decision([], AclOperation.READ) is AccessDecision.NO_RULE
     assert decision([make_acl(AclOperation.READ, name="other")], AclOperation.READ) is AccessDecision.NO_RULE
     assert (
@@ -58,7 +58,7 @@ def test_literal_prefixed_and_wildcard_acls_allow_access(entry: AclEntry) -> Non
     assert entry.text in verdict.explanation
 
 
-def test_a_star_prefix_is_not_a_wildcard_and_a_literal_is_not_a_prefix() -> None:
+def test_topic_matches_neither_a_prefixed_acl_for_an_asterisk_nor_a_literal_acl_for_its_prefix() -> None:
     assert (
         decision([make_acl(AclOperation.READ, name="*", pattern=AclPatternType.PREFIXED)], AclOperation.READ)
         is AccessDecision.NO_RULE
@@ -81,7 +81,7 @@ def test_a_deny_acl_overrides_every_allow_acl() -> None:
 
 
 @pytest.mark.parametrize(("implied", "by"), [(i, by) for i, many in IMPLIED_BY.items() for by in many])
-def test_operations_are_implied_by_allow_acls_but_not_by_deny_acls(
+def test_allow_acls_cover_implied_operations_such_as_describe_but_deny_acls_do_not(
     implied: AclOperation, by: AclOperation
 ) -> None:
     assert decision([make_acl(by)], implied) is AccessDecision.ALLOWED
@@ -105,7 +105,7 @@ def test_a_host_specific_acl_applies_only_to_that_host() -> None:
     assert "The result differs for some hosts" in verdict.explanation
 
 
-def test_every_operation_of_a_resource_type_is_evaluated() -> None:
+def test_access_check_returns_a_result_for_every_operation_of_the_resource_type() -> None:
     for kind in ResourceKind:
         assert list(evaluate_all_operations([], ALICE, kind, "x")) == list(OPERATIONS[kind])
 
@@ -135,7 +135,7 @@ def reference_decision(entries: list[AclEntry], operation: AclOperation) -> Acce
     )
 
 
-def test_evaluate_access_agrees_with_a_reference_implementation() -> None:
+def test_access_check_agrees_with_a_reference_authorizer_on_pairs_of_acls() -> None:
     shapes = product(
         (ALICE, BOB, ALL_USERS),
         ("orders", "ord", "*", "other"),

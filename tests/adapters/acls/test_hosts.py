@@ -42,7 +42,9 @@ READ = AclOperation.READ
         ("10.0.0.0/8", "app.example", None),
     ],
 )
-def test_acl_hosts_are_matched_as_in_kafka_4_4(acl_host: str, client: str, matches: bool | None) -> None:
+def test_cidr_ranges_in_acls_match_the_same_client_addresses_as_in_kafka_4_4(
+    acl_host: str, client: str, matches: bool | None
+) -> None:
     assert host_matches(acl_host, client, has_cidr=True) is matches
 
 
@@ -107,13 +109,13 @@ def test_cidr_support_is_inferred_from_the_metadata_version_and_broker_releases(
 
 
 @pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER, Mode.UNKNOWN])
-def test_cidr_support_is_unknown_on_a_compatible_server(mode: Mode) -> None:
+def test_cidr_acl_support_is_unknown_on_a_kafka_compatible_server(mode: Mode) -> None:
     broker = Broker(1, "h", 9092, None, BrokerState.UP, version=KAFKA_COMPATIBLE)
     snapshot = ClusterSnapshot(mode=mode, metadata_version="4.4-IV2", brokers=(broker,))
     assert cluster_supports_cidr(snapshot) is None
 
 
-def test_only_acl_hosts_that_cannot_match_get_a_warning() -> None:
+def test_acl_for_a_cidr_range_gets_a_warning_only_if_the_brokers_lack_cidr_support() -> None:
     for host in ("10.0.0.0/8", "2001:db8::/32", "2001:db8:0:0:0:0:0:1", "10.0.0.1"):
         assert not list(ineffective_acl_warnings(make_acl(READ, host=host), has_cidr=True))
     (warning,) = ineffective_acl_warnings(make_acl(READ, host="10.0.0.0/8"), has_cidr=False)

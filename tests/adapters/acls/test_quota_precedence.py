@@ -52,11 +52,13 @@ def test_list_of_fallback_quotas_stops_at_the_first_quota_that_covers_all_affect
         ("controller_mutation_rate", 0.5, "0.5/s"), ("newer_limit", 1234, "1,234"),
     ],
 )  # fmt: skip
-def test_quota_values_are_formatted_exactly(key: str, value: float | None, text: str) -> None:
+def test_quota_values_are_formatted_with_their_unit_and_without_rounding(
+    key: str, value: float | None, text: str
+) -> None:
     assert value_text(key, value) == text
 
 
-def test_quota_entities_and_values_are_listed_in_conventional_order() -> None:
+def test_quota_text_lists_user_before_client_id_and_byte_rate_before_request_percentage() -> None:
     assert entity_text({"client-id": None, "user": "ann "}) == 'user "ann ", client-id (default)'
     limits = {"request_percentage": 50.0, "newer": 1.0, KEY: 5e6}
     assert limits_text(limits) == "producer rate 5 MB/s, request percentage 50%, newer 1"

@@ -34,7 +34,7 @@ def alerts(seconds: int, snapshot_at: Callable[[int], ClusterSnapshot]) -> list[
     return changes
 
 
-def test_long_broker_catch_up_is_one_alert_until_its_last_topic_is_in_sync() -> None:
+def test_lagging_broker_raises_one_alert_that_resolves_when_all_its_replicas_are_in_sync() -> None:
     changes = alerts(1_000, lambda at: LAGGING if at < 400 else ONE_LAGGING if at < 900 else HEALTHY)
 
     assert changes == [(300, "amber broker-catching-up:3"), (960, "resolved broker-catching-up:3")]
@@ -62,13 +62,13 @@ def test_ordinary_broker_restart_raises_no_alert() -> None:
     assert alerts(600, lambda at: DOWN if 10 <= at < 60 else LAGGING if 60 <= at < 300 else HEALTHY) == []
 
 
-def test_short_broker_outages_that_are_minutes_apart_are_one_alert() -> None:
+def test_repeated_short_outages_of_a_broker_raise_a_single_flapping_alert() -> None:
     changes = alerts(1_500, lambda at: DOWN if at < 1_000 and 10 <= at % 120 < 20 else HEALTHY)
 
     assert changes == [(430, "amber broker-flapping:3"), (1_330, "resolved broker-flapping:3")]
 
 
-def test_broker_cut_off_from_the_quorum_is_one_alert_whichever_broker_supplies_the_metadata() -> None:
+def test_broker_cut_off_from_the_quorum_raises_one_alert_across_stale_and_fresh_metadata() -> None:
     faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
     stale = cluster(with_isr("a"), faults=faults)
     fresh = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.FENCED}, faults=faults)
@@ -76,13 +76,13 @@ def test_broker_cut_off_from_the_quorum_is_one_alert_whichever_broker_supplies_t
     assert alerts(300, lambda at: stale if at < 100 else fresh) == [(60, "red broker-cut-off:3")]
 
 
-def test_out_of_sync_topic_raises_an_alert_although_another_topic_lags_intermittently() -> None:
+def test_lagging_broker_raises_one_alert_if_one_topic_lags_constantly_and_another_at_times() -> None:
     changes = alerts(600, lambda at: LAGGING if at % 120 >= 110 else ONE_LAGGING)
 
     assert changes == [(410, "amber broker-catching-up:3")]
 
 
-def test_short_broker_outages_that_reject_writes_become_critical_while_the_broker_flaps() -> None:
+def test_flapping_broker_raises_a_critical_alert_if_writes_are_rejected_during_its_outages() -> None:
     rejecting = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.MISSING})
 
     changes = alerts(600, lambda at: rejecting if at % 40 >= 30 else HEALTHY)
@@ -91,7 +91,7 @@ def test_short_broker_outages_that_reject_writes_become_critical_while_the_broke
     assert changes[-1][0] <= 280  # Seven drops of ten seconds
 
 
-def test_clock_jump_does_not_count_as_time_in_which_writes_were_rejected() -> None:
+def test_clock_jump_does_not_shorten_the_pending_period_of_a_critical_alert() -> None:
     state = ClusterState(REJECTING, problems=ProblemDetector().check(REJECTING, now=NOW))
     tracker, sightings = AlertTracker("prod"), list(problem_sightings(state, lambda _: {}))
     for second in range(20):

@@ -62,7 +62,7 @@ def test_every_problem_kind_has_an_alert_pending_period_or_is_informational() ->
     assert set(ProblemKind) - PENDING_PERIODS_S.keys() == notes | {ProblemKind.GROUP_OFF_BY_ONE}
 
 
-def test_missing_broker_and_its_effects_are_one_alert_cause() -> None:
+def test_missing_broker_raises_one_alert_without_separate_alerts_for_its_partitions() -> None:
     (seen,) = problem_sightings(
         cluster_state(without_broker_2(small())), lambda problem: {"summary": problem.key}
     )
@@ -70,21 +70,21 @@ def test_missing_broker_and_its_effects_are_one_alert_cause() -> None:
     assert seen.annotations == {"summary": "broker-missing:2"}
 
 
-def test_fenced_broker_is_the_same_alert_cause_as_a_missing_one() -> None:
+def test_fenced_broker_is_tracked_under_the_same_alert_as_a_missing_broker() -> None:
     fenced = replace(small(), brokers=(broker(1), broker(2, BrokerState.FENCED), broker(3)))
     (seen,) = problem_sightings(cluster_state(fenced), lambda _: {})
     assert (seen.key, seen.cause) == ("broker-fenced:2", "broker-missing:2")
 
 
 @pytest.mark.parametrize("kind", PENDING_PERIODS_S)
-def test_alert_recovery_is_not_confirmed_without_cluster_state(kind: ProblemKind) -> None:
+def test_no_alert_resolves_before_the_cluster_state_has_been_read(kind: ProblemKind) -> None:
     assert not is_confirmed_recovered(kind, "1", ClusterState(), LONG_S)
     scanned = replace(cluster_state(small(), view()), transactions=TransactionsSnapshot(scanned_at=NOW))
     measured = replace(scanned, latency=LatencySnapshot(diagnosed(FAST)))
     assert is_confirmed_recovered(kind, "1", measured, LONG_S)
 
 
-def test_topic_alert_does_not_resolve_when_its_problem_is_attributed_to_a_broker() -> None:
+def test_under_min_isr_alert_stays_active_while_a_missing_broker_keeps_the_isr_too_small() -> None:
     assert not is_confirmed_recovered(
         ProblemKind.UNDER_MIN_ISR, "orders", cluster_state(without_broker_2(small())), LONG_S
     )
@@ -97,7 +97,7 @@ def test_topic_alert_does_not_resolve_when_its_problem_is_attributed_to_a_broker
     ("in_sync", "least", "is_well"),
     [((), 2, False), ((1,), None, False), ((1, 2), 2, True), ((1, 2, 3), None, True)],
 )
-def test_under_min_isr_alert_does_not_resolve_when_offline_or_when_min_isr_is_unknown(
+def test_under_min_isr_alert_stays_active_if_the_partition_is_offline_or_min_isr_is_unknown(
     in_sync: tuple[int, ...], least: int | None, is_well: bool
 ) -> None:
     orders = builders.topic(
@@ -122,7 +122,7 @@ def test_disk_full_alert_does_not_resolve_when_the_disk_fails() -> None:
     )
 
 
-def test_failed_tasks_are_the_same_alert_cause_as_their_failed_connector() -> None:
+def test_failed_connector_and_its_failed_tasks_share_one_alert() -> None:
     kinds = (ProblemKind.TASK_FAILED, ProblemKind.CONNECTOR_FAILED)
     both = ProblemsSnapshot(
         tuple(Problem(kind, ProblemSubject(connector="sink"), Severity.RED) for kind in kinds)
@@ -140,7 +140,7 @@ def test_full_disk_alert_does_not_resolve_while_its_usage_or_growth_is_unknown()
     assert not is_confirmed_recovered(ProblemKind.DISK_FULL, "1", cluster_state(small()), 600)
 
 
-def test_group_alert_does_not_resolve_before_it_is_evaluated() -> None:
+def test_stuck_group_alert_resolves_only_after_the_group_has_been_observed_for_long_enough() -> None:
     late = view(listed("g"), details={"g": detail("g", part(0, 5, 900))})
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 100)
     assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 600)
@@ -148,7 +148,9 @@ def test_group_alert_does_not_resolve_before_it_is_evaluated() -> None:
 
 
 @pytest.mark.parametrize(("committed", "is_well"), [(5, False), (900, True)])
-def test_stuck_group_alert_does_not_resolve_when_its_consumers_die(committed: int, is_well: bool) -> None:
+def test_stuck_group_alert_stays_active_if_all_consumers_leave_while_lag_remains(
+    committed: int, is_well: bool
+) -> None:
     left = part(0, committed, 900, member=None, status=LagStatus.OK if is_well else LagStatus.STOPPED)
     empty = cluster_state(small(), view(listed("g"), details={"g": detail("g", left, members=())}))
     assert not empty.problems.of(ProblemKind.GROUP_STUCK)
@@ -156,7 +158,7 @@ def test_stuck_group_alert_does_not_resolve_when_its_consumers_die(committed: in
 
 
 @pytest.mark.parametrize("is_partial", [False, True])
-def test_lag_alert_of_a_group_without_members_or_offsets_resolves_unless_offsets_are_unreadable(
+def test_lag_alert_resolves_once_the_group_is_known_to_have_no_members_and_no_offsets(
     is_partial: bool,
 ) -> None:
     bare = replace(detail("g", members=()), is_partial=is_partial)
@@ -164,20 +166,20 @@ def test_lag_alert_of_a_group_without_members_or_offsets_resolves_unless_offsets
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100) is not is_partial
 
 
-def test_empty_group_alert_does_not_resolve_while_its_offsets_are_unreadable() -> None:
+def test_lag_alert_of_an_empty_group_stays_active_while_the_coordinator_is_loading() -> None:
     unread = replace(detail("g", members=()), reason="the coordinator is loading")
     seen = cluster_state(small(), view(listed("g"), details={"g": unread}))
     assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100)
 
 
 @pytest.mark.parametrize("behind_s", [None, 2.0])
-def test_group_lag_alert_resolves_after_a_dip_only_once_the_time_lag_is_known(behind_s: float | None) -> None:
+def test_group_lag_alert_stays_active_while_the_time_lag_is_unknown(behind_s: float | None) -> None:
     dips = detail("g", part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s))
     seen = cluster_state(small(), view(listed("g"), details={"g": dips}))
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, LONG_S) is (behind_s is not None)
 
 
-def test_a_group_is_not_considered_deleted_while_its_coordinator_is_unresponsive() -> None:
+def test_alert_of_an_unlisted_group_stays_active_while_a_coordinator_is_unresponsive() -> None:
     silent = cluster_state(small(), view(stale_coordinators=frozenset({1})))
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "unlisted", silent, LONG_S)
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", silent, LONG_S)
@@ -197,7 +199,7 @@ def test_topics_hidden_by_acls_raise_an_alert() -> None:
     assert (seen.key, seen.annotations["description"]) == ("watcher-blind:topics", hidden.reason)
 
 
-def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
+def test_alert_is_raised_if_min_isr_is_unreadable_for_an_under_replicated_topic() -> None:
     short = builders.topic(
         "orders", [partition(0, (1, 2, 3), (1,))], settings=replace(SETTINGS, min_isr=None)
     )
@@ -210,7 +212,7 @@ def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
 @pytest.mark.parametrize(
     "reason", [f"1 or more topics: {NOT_REPORTED}", "the server does not support DescribeConfigs"]
 )
-def test_a_server_without_min_isr_raises_no_permanent_alert(reason: str) -> None:
+def test_no_alert_is_raised_if_a_kafka_compatible_server_does_not_report_min_isr(reason: str) -> None:
     old = [replace(broker(number), version=KAFKA_COMPATIBLE) for number in (1, 2, 3)]
     absent = ReadFailure(MIN_ISR, "topics", reason, NOW)
     healthy = cluster_state(replace(small(), brokers=tuple(old), faults=(absent,)))
@@ -218,7 +220,7 @@ def test_a_server_without_min_isr_raises_no_permanent_alert(reason: str) -> None
     assert not list(partly_blind_sightings(healthy))
 
 
-def test_unreadable_groups_are_attributed_to_a_missing_broker_but_topics_and_connectors_are_not() -> None:
+def test_broker_outage_suppresses_the_alert_for_unreadable_groups_but_not_for_hidden_topics() -> None:
     snapshot = replace(
         without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
     )
@@ -231,7 +233,7 @@ def test_unreadable_groups_are_attributed_to_a_missing_broker_but_topics_and_con
 
 
 @pytest.mark.parametrize("before", [BrokerState.SHUTTING_DOWN, BrokerState.UP])
-def test_a_controlled_shutdown_in_the_timeline_marks_the_outage_as_planned(before: BrokerState) -> None:
+def test_broker_outage_counts_as_planned_if_it_began_with_a_controlled_shutdown(before: BrokerState) -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(topic("a"), brokers=())
     for state in (BrokerState.UP, before, BrokerState.FENCED):
@@ -242,7 +244,7 @@ def test_a_controlled_shutdown_in_the_timeline_marks_the_outage_as_planned(befor
     assert (seen.cause, seen.is_planned) == ("broker-missing:2", before is BrokerState.SHUTTING_DOWN)
 
 
-def test_the_alert_of_a_topic_ends_when_it_is_deleted_and_not_when_it_is_hidden() -> None:
+def test_topic_alert_resolves_if_the_topic_is_deleted_but_not_if_acls_hide_the_topic() -> None:
     assert is_confirmed_recovered(
         ProblemKind.UNDER_MIN_ISR, "deleted", cluster_state(small()), LONG_S, {"secret"}
     )

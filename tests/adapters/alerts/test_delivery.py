@@ -71,7 +71,9 @@ class Scenario:
         await AlertSender(receiver, self.book, lambda: None, lambda _: None).deliver()
 
 
-def test_a_webhook_receives_a_version_4_payload_at_its_full_url(hook: Webhook) -> None:
+def test_webhook_receives_firing_and_resolved_alerts_in_the_alertmanager_webhook_format(
+    hook: Webhook,
+) -> None:
     receiver = web(f"http://me:p%40ss@{hook.place}/a/b?token=s3cret")
     receiver.send([ALERT, replace(ALERT, ends_at=BEGIN + 90.5)])
     first, second = hook.posted
@@ -95,14 +97,16 @@ def test_a_webhook_receives_a_version_4_payload_at_its_full_url(hook: Webhook) -
 @pytest.mark.parametrize(
     ("status", "error"), [(302, AlertRejectedError), (401, AlertRejectedError), (503, AlertDeliveryError)]
 )
-def test_only_a_2xx_response_counts_as_delivered(hook: Webhook, status: int, error: type[Exception]) -> None:
+def test_webhook_delivery_fails_with_the_http_status_on_a_redirect_or_error_response(
+    hook: Webhook, status: int, error: type[Exception]
+) -> None:
     hook.status = status
     with pytest.raises(AlertDeliveryError, match=f"^it returned HTTP {status} [A-Za-z ]+$") as raised:
         web(f"{hook.url}?token=s3cret").send([ALERT])
     assert raised.type is error
 
 
-def test_rejected_webhook_credentials_are_retried_indefinitely_with_backoff(
+def test_webhook_delivery_is_retried_with_backoff_after_repeated_http_401_responses(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     now = 0.0
@@ -119,7 +123,7 @@ def test_rejected_webhook_credentials_are_retried_indefinitely_with_backoff(
     receiver.send([ALERT])
 
 
-def test_an_unreachable_webhook_reports_connection_refused(hook: Webhook) -> None:
+def test_webhook_delivery_fails_with_connection_refused_if_the_port_is_closed(hook: Webhook) -> None:
     with pytest.raises(AlertDeliveryError, match=r"^connection refused$"):
         web(f"http://{closed_port()}/s3cret").send([ALERT])
 
@@ -127,13 +131,13 @@ def test_an_unreachable_webhook_reports_connection_refused(hook: Webhook) -> Non
 @pytest.mark.parametrize(
     "url", ["", "s3cret", "ftp://h/s3cret", "http://h:x/s3cret", "http://h/s3cret\nb", "http://ü/"]
 )
-def test_an_invalid_webhook_url_is_rejected_without_echoing_it(url: str) -> None:
+def test_error_for_an_invalid_webhook_url_does_not_reveal_the_url(url: str) -> None:
     with pytest.raises(ConfigError, match="--alert: expected a URL") as raised:
         web(url)
     assert "s3cret" not in str(raised.value)
 
 
-def test_an_alert_command_reads_stdin_and_runs_without_a_shell(tmp_path: Path) -> None:
+def test_alert_command_runs_without_a_shell_and_receives_the_alert_as_json_on_stdin(tmp_path: Path) -> None:
     file = tmp_path / "$HOME; told"
     copies = "import sys; open(sys.argv[1], 'w').write(sys.stdin.read())"
     CommandReceiver(shlex.join((sys.executable, "-c", copies, str(file))), "-").send([ALERT])
@@ -146,7 +150,9 @@ def test_alert_command_output_goes_to_stderr(capfd: pytest.CaptureFixture[str]) 
     assert tuple(capfd.readouterr()) == ("", "sent\n")
 
 
-def test_an_alert_command_that_fails_or_hangs_is_a_failed_delivery(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_alert_delivery_fails_if_the_alert_command_exits_with_an_error_or_times_out(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     with pytest.raises(AlertRejectedError, match="it exited with status 1"):
         CommandReceiver("false", "-").send([ALERT])
     monkeypatch.setattr(receivers, "COMMAND_TIMEOUT_S", 0.05)
@@ -154,7 +160,7 @@ def test_an_alert_command_that_fails_or_hangs_is_a_failed_delivery(monkeypatch: 
         CommandReceiver("sleep 1000", "-").send([ALERT])
 
 
-async def test_a_webhook_receives_each_change_once_and_in_order_after_an_outage(hook: Webhook) -> None:
+async def test_recovered_webhook_receives_each_missed_notification_once_and_in_order(hook: Webhook) -> None:
     scenario, receiver = Scenario(), web(hook.url)
     scenario.set_problems("a")
     await scenario.deliver(receiver)
@@ -200,7 +206,7 @@ async def test_firing_and_resolved_alerts_are_periodically_resent_to_alertmanage
     assert lasts == [{"a": True, "b": True}, {"a": True, "b": False}, {"a": True, "b": False}]
 
 
-async def test_a_resolved_alert_is_repeated_for_five_minutes_even_across_a_restart(
+async def test_resolved_alert_is_resent_to_alertmanager_for_five_minutes(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     scenario, receiver = Scenario(), web(f"http://{hook.place}/api/v2/alerts")
@@ -243,7 +249,7 @@ async def test_undelivered_alert_resolution_is_dropped_if_the_alert_fires_again(
     assert receiver.taken == [("firing", "a"), ("firing", "a")]
 
 
-async def test_many_refused_alert_resolutions_do_not_delay_a_firing_alert() -> None:
+async def test_new_alerts_are_delivered_even_if_the_receiver_rejects_every_resolved_notification() -> None:
     scenario, receiver = Scenario(), PagesOnly()
     for keys in ("abcdefgh", "", "hz"):
         scenario.set_problems(*keys)
@@ -267,7 +273,7 @@ class RejectingReceiver(Receiver):
         self.taken.append(alerts[0].key)
 
 
-async def test_a_rejected_alert_does_not_block_other_alerts() -> None:
+async def test_next_alert_is_still_delivered_after_the_receiver_rejects_an_alert() -> None:
     scenario, receiver = Scenario(), RejectingReceiver()
     receiver.may_end.set()
     scenario.set_problems("bad", "good")
@@ -305,7 +311,7 @@ async def test_an_alert_in_flight_at_shutdown_is_not_sent_again(
     assert receiver.taken == ["a"]
 
 
-def test_reason_in_an_alert_receiver_error_is_kept_without_secrets(hook: Webhook) -> None:
+def test_webhook_error_includes_the_response_body_with_secrets_masked(hook: Webhook) -> None:
     hook.status = 400
     hook.body = b"no channel\n for /hooks/T0123456789?token=s3cret as me:p@ss " + b"x" * 10_000
     with pytest.raises(AlertRejectedError, match=r"Bad Request$") as raised:

@@ -43,18 +43,18 @@ def test_an_alert_fires_after_its_pending_period_and_resolves_a_minute_after_rec
     assert alert_changes((GONE, 600), (HEALTHY, 600)) == [(60, "amber"), (660, "amber over")]
 
 
-def test_a_problem_shorter_than_its_pending_period_never_fires() -> None:
+def test_no_alert_fires_if_a_problem_ends_within_the_pending_period() -> None:
     assert alert_changes((GONE, 59), (HEALTHY, 100), (GONE, 59), (HEALTHY, 100)) == []
 
 
-def test_a_flapping_broker_is_one_alert_and_only_downtime_counts() -> None:
+def test_flapping_broker_fires_one_alert_once_its_total_downtime_reaches_the_pending_period() -> None:
     assert alert_changes(*[(GONE, 25), (HEALTHY, 50)] * 10, (HEALTHY, 60)) == [
         (160, "amber"),
         (760, "amber over"),
     ]
 
 
-def test_a_problem_that_recurs_after_resolving_fires_again() -> None:
+def test_resolved_alert_fires_again_if_the_problem_recurs() -> None:
     assert [words for _, words in alert_changes(*[(GONE, 70), (HEALTHY, 70)] * 2)] == [
         "amber",
         "amber over",
@@ -70,40 +70,40 @@ def test_alert_does_not_resolve_while_its_problem_is_unknown_or_attributed_to_an
     assert alert_changes((GONE, 100), (EXPLAINED, 500), (UNKNOWN, 500)) == [(60, "amber")]
 
 
-def test_alert_pending_period_of_a_problem_detected_late_counts_from_its_start() -> None:
+def test_pending_period_counts_from_when_a_problem_began_rather_than_when_it_was_detected() -> None:
     assert alert_changes((replace(GONE, hold_s=300, held_from=BEGIN - 70), 400)) == [(230, "amber")]
     assert alert_changes((replace(GONE, held_from=BEGIN - 3_600), 2), (EXPLAINED, 100)) == []
 
 
-def test_escalation_fires_a_critical_alert_that_resolves_together_with_the_warning_alert() -> None:
+def test_warning_alert_and_later_critical_alert_resolve_together_when_the_problem_ends() -> None:
     assert alert_changes((GONE, 100), (RED, 100), (GONE, 50), (RED, 50), (HEALTHY, 100)) == [
         (60, "amber"), (130, "red"), (360, "amber over"), (360, "red over"),
     ]  # fmt: skip
 
 
-def test_each_critical_episode_fires_an_alert_while_the_warning_alert_stays_active() -> None:
+def test_new_critical_alert_fires_each_time_an_ongoing_warning_becomes_critical() -> None:
     assert alert_changes((GONE, 100), (RED, 40), (GONE, 160), (RED, 100), (HEALTHY, 100)) == [
         (60, "amber"), (130, "red"), (200, "red over"), (330, "red"), (460, "amber over"), (460, "red over"),
     ]  # fmt: skip
 
 
-def test_an_alert_that_began_as_critical_is_downgraded_to_a_warning() -> None:
+def test_critical_alert_is_replaced_by_a_warning_a_minute_after_the_severity_drops() -> None:
     assert alert_changes((RED, 100), (GONE, 100), (RED, 100)) == [
         (60, "red"), (160, "red over"), (160, "amber"), (230, "red"),
     ]  # fmt: skip
 
 
-def test_a_critical_alert_is_not_downgraded_by_a_minute_with_unknown_state() -> None:
+def test_time_with_unknown_cluster_state_does_not_count_toward_downgrading_a_critical_alert() -> None:
     assert alert_changes((RED, 100), (GONE, 40), (UNKNOWN, 40), (GONE, 40)) == [(60, "red")]
 
 
-def test_alert_pending_period_pauses_while_a_problem_is_not_observed() -> None:
+def test_alert_pending_period_pauses_while_the_cluster_state_is_unknown() -> None:
     assert alert_changes((GONE, 10), (UNKNOWN, 200), (GONE, 100)) == [(260, "amber")]
     assert alert_changes((GONE, 10), (UNKNOWN, 100), (RESTART, 100), (GONE, 100)) == [(260, "amber")]
 
 
 @pytest.mark.parametrize("absence", [UNKNOWN, RESTART])
-def test_alert_pending_period_starts_again_after_a_long_absence(absence: str) -> None:
+def test_alert_pending_period_starts_over_after_a_long_gap_in_monitoring(absence: str) -> None:
     assert alert_changes((GONE, 50), (absence, 1_000), (GONE, 100)) == [(1_110, "amber")]
 
 
@@ -112,13 +112,13 @@ def test_restarting_ktui_watch_does_not_delay_a_pending_alert() -> None:
     assert alert_changes((GONE, 10), *restart, *restart, (GONE, 100)) == [(60, "amber")]
 
 
-def test_planned_shutdown_alert_is_pending_for_ten_minutes_unless_it_becomes_critical() -> None:
+def test_alert_for_a_planned_shutdown_waits_ten_minutes_unless_the_outage_becomes_critical() -> None:
     planned = replace(GONE, is_planned=True)
     assert alert_changes((planned, 10), (RESTART, 5), (GONE, 700)) == [(600, "amber")]
     assert alert_changes((planned, 100), (RED, 100)) == [(103, "red")]
 
 
-def test_an_alert_resolves_if_its_problem_ended_while_the_watcher_was_down() -> None:
+def test_alert_resolves_if_the_problem_ended_while_ktui_watch_was_stopped() -> None:
     assert alert_changes((GONE, 100), (RESTART, 5_000), (HEALTHY, 100)) == [
         (60, "amber"),
         (5_160, "amber over"),
@@ -138,7 +138,7 @@ def test_restarting_ktui_watch_shifts_alert_times_by_only_a_few_seconds(seed: in
     assert [at for at, _ in restarted] == pytest.approx([at for at, _ in plain], abs=7)
 
 
-def test_a_resolved_alert_is_kept_until_delivered_to_all_receivers_or_for_a_day() -> None:
+def test_resolved_alert_is_kept_for_a_day_if_a_receiver_has_not_been_notified() -> None:
     tracker = AlertTracker("prod")
     for now in range(BEGIN, BEGIN + 200):
         tracker.update([GONE] if now < BEGIN + 100 else [], lambda *_: True, now)

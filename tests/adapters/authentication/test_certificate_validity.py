@@ -33,7 +33,7 @@ def first_certificate(path: Path) -> str:
 
 
 @pytest.mark.parametrize("path", CERTIFICATES, ids=lambda path: path.stem)
-def test_certificate_validity_matches_openssl(path: Path, tmp_path: Path) -> None:
+def test_parsed_certificate_validity_dates_match_those_from_openssl(path: Path, tmp_path: Path) -> None:
     alone = tmp_path / "alone.pem"
     alone.write_text(first_certificate(path))
     read = ssl._ssl._test_decode_cert(str(alone))  # type: ignore[attr-defined]
@@ -70,7 +70,7 @@ def test_parsing_a_corrupt_certificate_never_raises() -> None:
         (9, -1, True),
     ],
 )
-def test_certificate_is_near_expiry_only_with_under_30_days_and_a_quarter_of_its_lifetime_left(
+def test_certificate_is_near_expiry_in_its_last_30_days_or_last_quarter_whichever_is_shorter(
     days: float, left: float, is_near: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
@@ -81,7 +81,7 @@ def test_certificate_is_near_expiry_only_with_under_30_days_and_a_quarter_of_its
 @pytest.mark.parametrize(
     ("days", "left", "is_urgent"), [(365, 8, False), (365, 6, True), (1, 0.2, False), (1, 0.05, True)]
 )
-def test_certificate_expiry_is_urgent_with_seven_days_left_or_later_if_it_is_short_lived(
+def test_certificate_expiry_is_urgent_in_the_last_week_or_the_last_hours_of_a_one_day_certificate(
     days: float, left: float, is_urgent: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
@@ -98,7 +98,9 @@ def test_certificate_expiry_is_urgent_with_seven_days_left_or_later_if_it_is_sho
         (None, "is not valid before 2026-"),
     ],
 )
-def test_certificate_validity_is_described_in_words(left: float | None, words: str) -> None:
+def test_time_until_certificate_expiry_is_shown_in_days_hours_or_minutes(
+    left: float | None, words: str
+) -> None:
     life = (
         CertificateValidity(NOW + DAY, NOW + 9 * DAY)
         if left is None
@@ -107,7 +109,9 @@ def test_certificate_validity_is_described_in_words(left: float | None, words: s
     assert life.describe(NOW).startswith(words)
 
 
-def test_a_not_yet_valid_client_certificate_is_named_in_the_error(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tls_error_explains_that_the_rejected_client_certificate_is_not_yet_valid(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Servers only report an unknown certificate."""
     security = Security(SecurityProtocol.SSL, tls=TlsSettings(identity=Secret(CLIENT.read_text())))
     monkeypatch.setattr(reasons.time, "time", lambda: 0.0)

@@ -49,13 +49,13 @@ def test_credentials_missing_from_a_client_config_are_taken_from_kafka_opts_with
     "text",
     ["", "acks=all", "security.protocol: SSL", "client.rack=a", SASL + "sasl.username=me\nsasl.password=p"],
 )
-def test_client_config_that_needs_no_further_credentials_silently_ignores_kafka_opts(text: str) -> None:
+def test_kafka_opts_is_ignored_if_the_client_config_needs_no_further_credentials(text: str) -> None:
     Path("my jaas").unlink()
     assert read_security(written(text)) == parse_security(text, "client")
     assert not list(ClientFile("client").notes())
 
 
-def test_inline_client_config_text_never_gets_the_credentials_in_kafka_opts() -> None:
+def test_credentials_in_kafka_opts_are_not_used_for_a_pasted_client_config() -> None:
     with pytest.raises(ConfigError, match="required for PLAIN"):
         parse_security(SASL + "sasl.mechanism=PLAIN", "pasted text")
 
@@ -92,7 +92,9 @@ def test_librdkafka_kerberos_settings_are_accepted(text: str, login: KerberosLog
         ("tls: true", "no Kafka client properties"),
     ],
 )
-def test_client_config_never_silently_defaults_to_plaintext(text: str, cause: str) -> None:
+def test_wrong_kind_of_client_config_file_gets_a_notice_that_plaintext_will_be_used(
+    text: str, cause: str
+) -> None:
     (note,) = ClientFile(written(text)).notes()
     assert "PLAINTEXT" in note
     assert cause in note
@@ -106,7 +108,7 @@ def test_named_pipe_is_rejected_as_a_client_config_file_because_it_is_readable_o
         ClientFile("pipe")
 
 
-def test_checking_a_client_config_file_does_not_open_its_key_files() -> None:
+def test_missing_security_protocol_is_reported_even_if_the_configured_key_file_is_missing() -> None:
     file = ClientFile(written("ssl.key.location=missing"))
     assert "no security.protocol" in next(file.notes())
 
@@ -119,6 +121,6 @@ def test_named_pipe_under_dev_shm_is_rejected_as_a_client_config_file(
         ClientFile("/dev/shm/ktui-no-such-pipe")
 
 
-def test_kerberos_ticket_needs_no_jaas_client_section() -> None:
+def test_kerberos_uses_the_ticket_cache_if_the_jaas_file_has_no_kafka_client_section() -> None:
     Path("my jaas").write_text(JAAS.replace("KafkaClient", "Client"))
     assert read_security(written(SASL + "sasl.mechanisms=GSSAPI")).login == KerberosLogin("kafka")

@@ -54,7 +54,7 @@ def test_properties_without_a_security_protocol_mean_plaintext() -> None:
     )
 
 
-def test_read_security_loads_a_properties_file_and_reports_a_missing_file(
+def test_client_properties_file_is_loaded_if_it_exists_and_named_in_an_error_otherwise(
     tmp_path: Path,
 ) -> None:
     file = tmp_path / "client.properties"
@@ -175,7 +175,7 @@ def test_invalid_properties_are_reported_with_line_and_setting(lines: list[str],
     assert error_of(*lines).startswith(expected)
 
 
-def test_a_jceks_store_says_how_to_convert_it(tmp_path: Path) -> None:
+def test_jceks_truststore_is_rejected_with_a_keytool_conversion_command(tmp_path: Path) -> None:
     store = tmp_path / "trust.jks"
     store.write_bytes(b"\xce\xce\xce\xce\0\0\0\2")
     message = error_of(
@@ -192,7 +192,9 @@ def test_trailing_whitespace_in_a_password_is_trimmed_as_in_java() -> None:
     assert password == Secret("hunter2\N{NO-BREAK SPACE}")
 
 
-def test_keystore_format_is_detected_by_content_not_by_type(tmp_path: Path) -> None:
+def test_truststore_format_is_detected_from_the_content_regardless_of_the_configured_type(
+    tmp_path: Path,
+) -> None:
     security = read("security.protocol=SSL", f"ssl.truststore.location={CA_FILE}", "ssl.truststore.type=JKS")
     assert security.tls.trusted == CA_FILE.read_text(encoding="ascii")
     other = tmp_path / "x.bcfks"
@@ -218,7 +220,7 @@ def test_inline_pem_on_one_line_is_accepted() -> None:
     assert "PRIVATE" not in repr(security)
 
 
-def test_hostname_verification_is_on_unless_the_algorithm_is_empty() -> None:
+def test_hostname_is_verified_unless_ssl_endpoint_identification_algorithm_is_empty() -> None:
     key = "ssl.endpoint.identification.algorithm"
     assert read("security.protocol=SSL").tls.checks_host_name
     assert read("security.protocol=SSL", f"{key}=HTTPS").tls.checks_host_name
@@ -233,7 +235,7 @@ KERBEROS = (
 )
 
 
-def test_kerberos_requires_a_service_name_and_its_optional_dependency(
+def test_kerberos_config_is_rejected_if_the_service_name_or_the_kerberos_extra_is_missing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: True)

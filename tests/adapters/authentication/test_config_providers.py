@@ -49,7 +49,7 @@ def test_placeholders_are_kept_as_literal_text_without_config_providers() -> Non
     assert security("${env:PW}", "").login.password.reveal() == "${env:PW}"
 
 
-def test_a_rotated_secret_is_reloaded() -> None:
+def test_rereading_the_config_picks_up_a_rotated_password_from_the_file_provider() -> None:
     before = security("${file:secrets:pw}")
     Path("secrets").write_text("pw=rotated")
     assert before.reread().login.password.reveal() == "rotated"

@@ -42,7 +42,7 @@ def test_jaas_modules_and_options_are_parsed(text: str, name: str, options: dict
         ("Mod required a=„hunter2“;".encode("cp1252").decode("latin-1"), "^„ is a typographic quote"),
     ],
 )
-def test_invalid_jaas_is_rejected_without_quoting_values(text: str, reason: str) -> None:
+def test_error_for_an_invalid_jaas_config_does_not_reveal_option_values(text: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason) as caught:
         parse_jaas(text)
     assert "hunter2" not in str(caught.value)

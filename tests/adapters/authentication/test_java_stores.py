@@ -89,7 +89,9 @@ def authenticated_name(client: ssl.SSLContext, server: ssl.SSLContext) -> str:
 
 
 @pytest.mark.parametrize("name", VARIANTS)
-def test_every_java_keystore_variant_authenticates(name: str, server: ssl.SSLContext) -> None:
+def test_mtls_authentication_succeeds_with_every_java_keystore_variant(
+    name: str, server: ssl.SSLContext
+) -> None:
     loaded = settings(VARIANTS[name].properties())
     assert authenticated_name(create_ssl_context(loaded), server) == VARIANTS[name].common_name
     assert "PRIVATE" not in repr(loaded)
@@ -111,7 +113,7 @@ def test_ca_certificate_bundled_with_a_key_in_a_pkcs12_file_is_not_trusted(tmp_p
 
 
 @pytest.mark.parametrize("name", ["several.jks", "several.p12"])
-def test_chosen_keystore_key_is_reported_and_an_alias_overrides_the_choice(name: str) -> None:
+def test_ssl_keystore_alias_overrides_the_automatic_choice_among_several_keys(name: str) -> None:
     stores = (keystore(STORES / name), truststore(STORES / "trust.jks"))
     chosen, named = settings(*stores), settings(*stores, "ssl.keystore.alias=b-foreign")
     assert re.fullmatch(
@@ -121,7 +123,7 @@ def test_chosen_keystore_key_is_reported_and_an_alias_overrides_the_choice(name:
     assert "has no key with the alias 'x', only '" in error_of(*stores, "ssl.keystore.alias=x")
 
 
-async def test_rejected_client_certificate_error_reports_the_chosen_keystore_key() -> None:
+async def test_error_suggests_ssl_keystore_alias_if_the_server_rejects_the_automatically_chosen_key() -> None:
     other = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     other.load_cert_chain(CERTIFICATES / "server.pem")
     other.verify_mode = ssl.CERT_REQUIRED
@@ -161,7 +163,7 @@ def test_pkcs12_stores_from_openssl_are_loaded(options: str, password: str, tmp_
     assert loaded.identity.reveal().count("BEGIN CERTIFICATE") == 2
 
 
-def test_keystore_parser_reads_indefinite_lengths_and_segmented_strings(tmp_path: Path) -> None:
+def test_ber_encoded_pkcs12_truststore_is_loaded(tmp_path: Path) -> None:
     def as_ber(element: Element) -> bytes:
         if element.children:
             return bytes([element.tag, 0x80]) + b"".join(map(as_ber, element.children)) + b"\0\0"
@@ -182,7 +184,7 @@ def test_keystore_parser_reads_indefinite_lengths_and_segmented_strings(tmp_path
         ("88bca90e90875a7f0f79c384627bafb2", "0000000000000000", "2269552ab0f85ca6"),
     ],
 )
-def test_rc2_matches_the_vectors_of_rfc_2268(key: str, plain: str, encrypted: str) -> None:
+def test_rc2_decryption_matches_the_test_vectors_of_rfc_2268(key: str, plain: str, encrypted: str) -> None:
     assert decrypt_rc2_cbc(bytes.fromhex(key), bytes(8), bytes.fromhex(encrypted)).hex() == plain
 
 
@@ -241,7 +243,9 @@ def test_zookeeper_tls_config_loads_java_keystores(server: ssl.SSLContext, tmp_p
         parse_zk_config(f"{text}ssl.trustStore.password=x", "zk.properties")
 
 
-async def test_registries_and_connect_workers_use_the_java_keystores(server: ssl.SSLContext) -> None:
+async def test_schema_registry_and_connect_clients_use_the_java_keystores_from_the_client_config(
+    server: ssl.SSLContext,
+) -> None:
     security = parse_security(VARIANTS["jks-ec-key-password"].properties(), "client.properties")
     target = ConnectionConfig((Address("127.0.0.1", 1),), security=security)
     with serving(server) as web:
@@ -252,7 +256,7 @@ async def test_registries_and_connect_workers_use_the_java_keystores(server: ssl
         assert await worker.cluster_id() == "id"
 
 
-def test_the_token_endpoint_has_a_truststore_of_its_own() -> None:
+def test_truststore_for_the_oauth_token_endpoint_is_read_from_the_jaas_options() -> None:
     options = f'ssl.truststore.location="{STORES / "trust.p12"}" ssl.truststore.password="{PASSWORD}"'
     login = parse_security(
         "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
@@ -283,7 +287,7 @@ def written(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("name", ["jks-rsa", "pkcs12-key-password"])
-def test_without_memfd_a_private_key_is_written_to_disk_only_encrypted(
+def test_keystore_key_is_encrypted_in_its_temporary_file_if_memfd_is_unavailable(
     name: str, server: ssl.SSLContext, written: list[str], tmp_path: Path
 ) -> None:
     context = create_ssl_context(settings(VARIANTS[name].properties()))
@@ -292,7 +296,7 @@ def test_without_memfd_a_private_key_is_written_to_disk_only_encrypted(
     assert list(tmp_path.iterdir()) == []
 
 
-def test_pem_keys_are_also_protected_on_systems_without_memfd(written: list[str]) -> None:
+def test_pem_key_is_encrypted_in_its_temporary_file_if_memfd_is_unavailable(written: list[str]) -> None:
     plain, encrypted = ((CERTIFICATES / name).read_text() for name in ("client.pem", "client-encrypted.pem"))
     create_ssl_context(TlsSettings(identity=Secret(plain + encrypted)))
     with pytest.raises(ConfigError, match=r"the private key requires ssl\.key\.password"):
@@ -302,7 +306,7 @@ def test_pem_keys_are_also_protected_on_systems_without_memfd(written: list[str]
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs memfd_create")
 @pytest.mark.parametrize("is_portable_build", [False, True])
-def test_private_key_is_loaded_on_linux_without_a_file_system(
+def test_loading_a_private_key_on_linux_needs_no_temporary_directory(
     is_portable_build: bool, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     if is_portable_build:
@@ -311,7 +315,7 @@ def test_private_key_is_loaded_on_linux_without_a_file_system(
     create_ssl_context(settings(VARIANTS["jks-rsa"].properties()))
 
 
-def test_private_key_loads_where_memfd_is_denied(
+def test_private_key_is_loaded_through_an_encrypted_file_if_memfd_create_is_denied(
     written: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     def deny(name: str) -> int:
@@ -323,7 +327,7 @@ def test_private_key_loads_where_memfd_is_denied(
     assert re.findall(r"BEGIN (.*KEY)", "".join(written)) == ["ENCRYPTED PRIVATE KEY"]
 
 
-def test_cryptography_is_not_loaded_for_jks() -> None:
+def test_reading_a_jks_keystore_does_not_import_the_cryptography_package() -> None:
     script = (
         "import sys; from ktui.adapters.authentication import client_properties, tls\n"
         f"client_properties.parse_security({VARIANTS['jks-rsa'].properties()!r}, 'f')\n"
@@ -363,12 +367,14 @@ OVER_A_LIMIT: Final = {
 
 
 @pytest.mark.parametrize("message", OVER_A_LIMIT)
-def test_keystore_parser_rejects_input_beyond_its_limits(message: str, tmp_path: Path) -> None:
+def test_truststore_is_rejected_if_it_exceeds_a_resource_limit_of_the_parser(
+    message: str, tmp_path: Path
+) -> None:
     (tmp_path / "store").write_bytes(OVER_A_LIMIT[message])
     assert message in error_of(truststore(tmp_path / "store"))
 
 
-def test_keystore_iteration_limit_covers_encrypted_certificates_and_keys(
+def test_keystore_is_rejected_if_its_total_key_derivation_iterations_exceed_the_limit(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """The MAC, the certificates and each key take 10,000 iterations each."""
@@ -382,7 +388,7 @@ def test_keystore_iteration_limit_covers_encrypted_certificates_and_keys(
 
 
 @pytest.mark.parametrize("setting", ["ssl.keystore.password", "ssl.key.password"])
-def test_failed_keystore_key_derivation_is_not_repeated(
+def test_retrying_a_wrong_keystore_password_returns_the_cached_error(
     setting: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     lines = (keystore(STORES / "rsa.p12"), f"{setting}=outdated")
@@ -419,7 +425,7 @@ def mutations(data: bytes, rng: random.Random, count: int) -> Iterator[bytes]:
 @pytest.mark.thorough_except("0-*")
 @pytest.mark.parametrize("name", ["several.jks", "rsa.jks", "trust-open.p12", "openssl"])
 @pytest.mark.parametrize("seed", range(5))
-def test_fuzzed_keystores_give_only_clear_errors_in_bounded_memory(
+def test_randomly_corrupted_keystores_raise_only_config_errors_and_use_bounded_memory(
     name: str, seed: int, tmp_path: Path
 ) -> None:
     """No store password is given, so that damage gets past the integrity check and reaches the parsers."""

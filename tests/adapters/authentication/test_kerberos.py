@@ -20,7 +20,7 @@ from ktui.adapters.authentication.security import KerberosLogin
         (None, "Client's credentials have been revoked", False),
     ],
 )
-async def test_only_keytab_preauthentication_failure_counts_as_a_rejection(
+async def test_kerberos_error_counts_as_rejected_credentials_only_if_keytab_preauthentication_failed(
     keytab: str | None, says: str, is_refusal: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def talk(*_: object) -> Generator[tuple[bytes, bool], bytes | None, None]:

@@ -58,7 +58,7 @@ def test_truststore_certificates_are_read_the_same_in_any_encoding_and_line_endi
         ((CERTIFICATES / "client.p12").read_bytes(), StorePurpose.IDENTITY, "set ssl.keystore.password"),
     ],
 )  # fmt: skip
-def test_unusable_keystore_is_reported_with_its_actual_format(
+def test_error_for_an_unusable_keystore_says_what_is_wrong_with_the_file(
     data: bytes, role: StorePurpose, sentence: str, tmp_path: Path
 ) -> None:
     assert sentence in error_of(tmp_path, data, role)
@@ -72,7 +72,9 @@ def error_of(folder: Path, data: bytes, role: StorePurpose) -> str:
     return str(raised.value)
 
 
-def test_suggested_openssl_command_produces_a_readable_keystore(tmp_path: Path) -> None:
+def test_openssl_command_suggested_for_an_unsupported_truststore_converts_it_to_valid_pem(
+    tmp_path: Path,
+) -> None:
     pem, folder = CA_FILE.encode(), tmp_path / "Application Support"
     folder.mkdir()
     for data in (

@@ -31,14 +31,14 @@ async def rejections(revoked_after: int, *bursts: Iterable[int]) -> int:
     return attempts - revoked_after
 
 
-async def test_burst_of_concurrent_logins_causes_at_most_eight_authentication_failures() -> None:
+async def test_revoking_a_password_during_64_concurrent_logins_causes_at_most_eight_failures() -> None:
     assert max([await rejections(accepted, range(64)) for accepted in range(64)]) == 8
 
 
 @pytest.mark.parametrize(
     ("before", "after", "expected"), [([0], [0, 0, 0], 1), ([0], [1, 2, 3], 2), ([0, 1], [1, 1, 0], 2)]
 )
-async def test_recent_successful_authentication_does_not_raise_the_limit_on_failed_attempts(
+async def test_password_revoked_just_after_a_successful_login_is_tried_at_most_twice(
     before: list[int], after: list[int], expected: int
 ) -> None:
     assert await rejections(len(before), before, after) == expected

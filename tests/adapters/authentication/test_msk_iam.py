@@ -129,7 +129,7 @@ def test_the_aws_region_is_taken_from_the_broker_host(host: str, region: str) ->
     assert msk_iam.aws_region(host) == region
 
 
-def test_iam_login_module_options_are_parsed_or_rejected() -> None:
+def test_msk_iam_accepts_profile_and_role_options_but_rejects_an_external_id() -> None:
     options = 'awsProfileName="dev" awsRoleArn="arn:aws:iam::1:role/r" awsRoleSessionName="me"'
     security = parse_security(AS_JAVA.replace("required;", f"required {options};"), "x")
     assert security.login == AwsLogin("dev", "arn:aws:iam::1:role/r", "me")
@@ -137,7 +137,9 @@ def test_iam_login_module_options_are_parsed_or_rejected() -> None:
         parse_security(AS_JAVA.replace("required;", 'required awsRoleExternalId="7";'), "x")
 
 
-def test_missing_msk_iam_dependency_is_reported_with_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_msk_iam_error_names_the_extra_to_install_if_the_dependency_is_missing(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
     with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[msk-iam\]'"):
         parse_security(AS_JAVA, "x")

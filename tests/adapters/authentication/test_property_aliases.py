@@ -14,12 +14,12 @@ from ktui.adapters.common.secret import Secret
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 
 
-def test_confluent_cloud_credentials_are_accepted() -> None:
+def test_librdkafka_style_sasl_credentials_from_confluent_cloud_are_accepted() -> None:
     text = 'security.protocol=SASL_SSL\nsasl.mechanisms=PLAIN\nsasl.username=KEY\nsasl.password=se"cret \n'
     assert parse_security(text, "x").login == PasswordLogin(Mechanism.PLAIN, "KEY", Secret('se"cret'))
 
 
-def test_aiven_certificate_settings_are_accepted() -> None:
+def test_librdkafka_style_certificate_settings_from_aiven_are_accepted() -> None:
     tls = parse_security(
         f"""security.protocol=ssl
 ssl.ca.location={CERTIFICATES / "authority.pem"}
@@ -44,7 +44,9 @@ ssl.endpoint.identification.algorithm=none
         ('{"security.protocol": "SASL_SSL"}', '{"security.protocol"'),
     ],
 )
-def test_a_prefixed_or_renamed_security_protocol_is_rejected(text: str, key: str) -> None:
+def test_config_is_rejected_if_the_security_protocol_key_is_prefixed_or_misspelled(
+    text: str, key: str
+) -> None:
     with pytest.raises(ConfigError) as caught:
         parse_security(text, "client.properties")
     assert f"line {text.count(chr(10)) + 1}: {key}: property names must have no prefix" in str(caught.value)

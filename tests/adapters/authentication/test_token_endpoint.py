@@ -31,7 +31,7 @@ async def token(endpoint: type[TokenEndpoint], *lines: str) -> str:
     ("options", "setting"),
     [(f' ssl.truststore.type="PEM" ssl.truststore.location="{CA_FILE}"', ""), ("", CA_FILE)],
 )
-async def test_a_token_endpoint_with_a_private_ca_is_trusted(
+async def test_oauth_token_is_fetched_from_an_endpoint_whose_private_ca_is_in_a_truststore(
     options: str, setting: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The CA is set in the JAAS options, as in Java, or in the truststore for brokers."""
@@ -61,7 +61,7 @@ async def test_a_token_endpoint_with_a_private_ca_is_trusted(
         ),
     ],
 )
-async def test_a_signed_assertion_replaces_the_client_secret(
+async def test_token_request_sends_the_configured_jwt_assertion_instead_of_a_client_secret(
     more: str, sent: dict[str, str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")

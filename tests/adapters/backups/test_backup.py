@@ -66,7 +66,7 @@ def files(path: Path) -> list[str]:
     return [one.name for one in path.parent.iterdir()]
 
 
-async def test_a_backup_of_many_partitions_with_compacted_tails_is_complete(
+async def test_backup_is_complete_even_if_compaction_removed_the_last_offsets_of_each_partition(
     cluster: LogCluster, path: Path
 ) -> None:
     for index, log in enumerate(cluster.create("orders", 40)):
@@ -89,7 +89,7 @@ async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: LogClust
     assert (await values(result), files(path)) == ([b"a", b"c"], ["orders.gz.incomplete"])
 
 
-async def test_backup_does_not_mistake_a_corrupt_batch_for_a_transaction_marker(
+async def test_backup_reports_an_offset_gap_if_corruption_sets_the_control_bit_of_a_batch(
     cluster: LogCluster, path: Path
 ) -> None:
     batches = cluster.topics["orders"][0].batches
@@ -108,7 +108,9 @@ async def test_backup_omits_aborted_records_and_transaction_markers(cluster: Log
     assert (result.is_complete, await values(result)) == (True, [b"a", b"b", b"c"])
 
 
-async def test_backup_waits_for_a_transaction_that_ends_soon(cluster: LogCluster, path: Path) -> None:
+async def test_backup_waits_for_an_open_transaction_to_commit_and_includes_its_records(
+    cluster: LogCluster, path: Path
+) -> None:
     (log,) = cluster.topics["orders"]
     log.begin_transaction(value=b"d")
     asyncio.get_running_loop().call_later(0.1, lambda: log.end_transaction(commit=True))
@@ -116,7 +118,9 @@ async def test_backup_waits_for_a_transaction_that_ends_soon(cluster: LogCluster
     assert (result.is_complete, (await values(result))[-1]) == (True, b"d")
 
 
-async def test_backup_checks_free_disk_space_before_reading(cluster: LogCluster, path: Path) -> None:
+async def test_backup_fails_before_fetching_if_the_topic_is_larger_than_the_free_disk_space(
+    cluster: LogCluster, path: Path
+) -> None:
     with pytest.raises(ConfigError, match="--skip-space-check"):
         await take(cluster, path, size=1 << 60)
     assert (cluster.fetches, files(path)) == ([], [])
@@ -146,7 +150,7 @@ async def test_cancelled_backup_leaves_no_file(cluster: LogCluster, path: Path) 
 
 
 @pytest.mark.parametrize("has_hard_links", [True, False])
-async def test_backup_does_not_overwrite_a_file_created_while_it_runs(
+async def test_backup_fails_instead_of_overwriting_a_file_that_appears_during_the_backup(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, has_hard_links: bool
 ) -> None:
     if not has_hard_links:
@@ -157,13 +161,13 @@ async def test_backup_does_not_overwrite_a_file_created_while_it_runs(
     assert await values(await take(cluster, path.with_name("other"))) == [b"a", b"b", b"c"]
 
 
-async def test_backup_of_a_masked_topic_is_refused(cluster: LogCluster, path: Path) -> None:
+async def test_backup_is_refused_if_the_topic_has_masked_fields(cluster: LogCluster, path: Path) -> None:
     with pytest.raises(GuardError, match="masks"):
         await take(cluster, path, mask_rules=(MaskRule("ORD*", ".card"),))
     assert files(path) == []
 
 
-async def test_backup_writes_no_line_that_it_could_not_read_back(
+async def test_backup_fails_if_a_record_exceeds_the_line_size_limit_of_the_file_format(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(file_writer, "MAX_LINE_BYTES", 3_000)
@@ -176,7 +180,7 @@ async def test_backup_writes_no_line_that_it_could_not_read_back(
 
 
 @pytest.mark.parametrize("new_values", [[], [b"x", b"y", b"z"]])
-async def test_backup_leaves_no_file_if_a_topic_without_an_id_is_recreated(
+async def test_backup_fails_if_the_topic_is_recreated_midway_on_a_cluster_without_topic_ids(
     cluster: LogCluster, path: Path, new_values: list[bytes]
 ) -> None:
     def recreate() -> None:
@@ -191,7 +195,7 @@ async def test_backup_leaves_no_file_if_a_topic_without_an_id_is_recreated(
     assert files(path) == [path.name]
 
 
-async def test_final_group_offsets_in_a_backup_replace_the_earlier_offsets(
+async def test_saving_newer_group_offsets_into_a_finished_backup_replaces_the_earlier_offsets(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     earlier = TopicGroups({"stopped": {0: 1}, "moving": {0: 1}, "unread": {0: 2}}, active=["stopped"])

@@ -44,7 +44,9 @@ def indented(data: bytes) -> bytes:
     [TEXT + b"\n", TEXT[:-1], codecs.BOM_UTF8 + TEXT, (TEXT + b"\n\n").replace(b"\n", b"\r\n")],
     ids=["blank line", "no last newline", "byte order mark", "CRLF"],
 )
-async def test_backup_reader_undoes_changes_made_by_a_text_editor(tmp_path: Path, text: bytes) -> None:
+async def test_backup_stays_readable_after_an_editor_adds_a_bom_or_changes_line_endings(
+    tmp_path: Path, text: bytes
+) -> None:
     (tmp_path / "file").write_bytes(text)
     resaved, original = await verify_backup(tmp_path / "file"), await verify_backup(FORMAT_1)
     assert (resaved.sha256, list(resaved.read_records())) == (original.sha256, list(original.read_records()))
@@ -62,7 +64,7 @@ async def test_backup_reader_undoes_changes_made_by_a_text_editor(tmp_path: Path
         ("jq", indented),
     ],
 )
-def test_suggested_repair_command_fixes_a_resaved_backup(
+def test_suggested_repair_command_makes_a_recompressed_or_reformatted_backup_readable(
     tmp_path: Path, program: str, convert: Callable[[bytes], bytes]
 ) -> None:
     (path := tmp_path / "my backup").write_bytes(convert(TEXT))
@@ -75,7 +77,7 @@ def test_suggested_repair_command_fixes_a_resaved_backup(
     assert asyncio.run(verify_backup(next(tmp_path.glob("repaired*")))).record_count == 4
 
 
-def test_second_backup_repair_does_not_overwrite_its_input(
+def test_suggested_repair_command_preserves_a_backup_that_has_the_default_output_name(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -87,7 +89,7 @@ def test_second_backup_repair_does_not_overwrite_its_input(
     assert path.read_bytes() == data
 
 
-def test_backup_verification_explains_a_topic_definition_or_directory_given_as_a_backup(
+def test_backup_verification_explains_the_mistake_if_given_a_topic_definition_or_a_directory(
     tmp_path: Path,
 ) -> None:
     save_definition(TopicDefinition("orders", None, ((1,),), {}), tmp_path, cluster_id="c", recreate="")

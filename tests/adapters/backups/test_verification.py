@@ -20,7 +20,7 @@ from tests.support.backups import FORMAT_1, stored, write_backup
 GZIP_HEADER_BYTES = 10
 
 
-async def test_a_format_1_backup_is_read_completely() -> None:
+async def test_backup_in_format_version_1_is_read_with_all_records_configs_and_group_offsets() -> None:
     backup = await verify_backup(FORMAT_1)
     header = backup.header
     assert (header.topic, header.replication_factor) == ("backup-sample", 1)
@@ -97,7 +97,9 @@ async def test_backup_verification_rejects_invalid_content_despite_a_valid_check
 
 
 @pytest.mark.parametrize("lines_before", [0, 2])
-async def test_backup_verification_does_not_load_an_oversized_line(tmp_path: Path, lines_before: int) -> None:
+async def test_backup_verification_rejects_a_1_gib_line_without_loading_it_into_memory(
+    tmp_path: Path, lines_before: int
+) -> None:
     start = b"".join(gzip.decompress(FORMAT_1.read_bytes()).splitlines(keepends=True)[:lines_before])
     (tmp_path / "file").write_bytes(gzip.compress(start) + gzip.compress(b"x" * (1 << 20)) * 1024)
     tracemalloc.start()
@@ -109,7 +111,7 @@ async def test_backup_verification_does_not_load_an_oversized_line(tmp_path: Pat
         tracemalloc.stop()
 
 
-async def test_backup_records_that_changed_after_verification_are_not_returned(tmp_path: Path) -> None:
+async def test_reading_a_backup_fails_if_the_file_changed_after_verification(tmp_path: Path) -> None:
     backup = await verify_backup(write_backup(tmp_path / "file", [stored(0)]))
     write_backup(backup.path, [stored(0, value="w")])
     with pytest.raises(DamagedBackupError, match="changed"):
@@ -125,7 +127,7 @@ async def test_backup_records_that_changed_after_verification_are_not_returned(t
     ],
     ids=["epoch milliseconds", "UUID", "Avro"],
 )
-async def test_backup_does_not_mistake_a_number_for_a_schema_id(
+async def test_backup_verification_detects_schema_ids_in_avro_values_but_not_in_longs_or_uuids(
     tmp_path: Path, value: bytes, has_schema_id: bool
 ) -> None:
     path = write_backup(tmp_path / "file", [stored(0, value={"base64": base64.b64encode(value).decode()})])

@@ -22,7 +22,7 @@ def lines(path: Path) -> list[dict[str, object]]:
     return [json.loads(line) for line in path.read_text("utf-8").splitlines()]
 
 
-def test_audit_log_records_intent_and_result_with_user_and_host(
+def test_audit_log_records_who_made_a_change_before_it_starts_and_the_result_afterwards(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("SUDO_USER", "ada")
@@ -58,7 +58,7 @@ def test_audit_log_is_append_only(tmp_path: Path) -> None:
     assert [line.get("kept") for line in lines(path)] == [1, None]
 
 
-def test_audit_log_line_cut_off_by_a_killed_writer_does_not_swallow_the_next(tmp_path: Path) -> None:
+def test_audit_entry_starts_on_a_new_line_if_the_previous_line_was_truncated(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
     path.write_text('{"phase":"int')
     AuditLog(path).write_intent(INTENT)
@@ -73,7 +73,7 @@ def test_invalid_unicode_and_newlines_stay_within_one_audit_line(tmp_path: Path)
     assert lines(path)[0]["parameters"] == {"configs": {"a": "1\n2\udc80"}}
 
 
-def test_unwritable_audit_log_refuses_the_change(tmp_path: Path) -> None:
+def test_change_is_refused_if_the_audit_log_is_unwritable(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     audit = AuditLog(tmp_path / "file" / "audit.jsonl")
     with pytest.raises(GuardError, match="Nothing was changed") as caught:
@@ -82,7 +82,9 @@ def test_unwritable_audit_log_refuses_the_change(tmp_path: Path) -> None:
     assert "could not be written" in (audit.write_result(INTENT, "done", "") or "")
 
 
-def test_short_audit_write_refuses_the_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_change_is_refused_if_its_audit_entry_is_only_partly_written(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(os, "write", lambda handle, data: len(data) - 1)
     with pytest.raises(GuardError, match="the disk may be full"):
         AuditLog(tmp_path / "audit.jsonl").write_intent(INTENT)

@@ -35,7 +35,9 @@ def killed(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.mark.parametrize("name", EXAMPLES)
 @pytest.mark.parametrize("step", STEPS)
-def test_change_intent_is_in_the_audit_log_after_a_kill(killed: Path, step: str, name: str) -> None:
+def test_audit_log_shows_the_attempted_change_even_if_ktui_is_killed_midway(
+    killed: Path, step: str, name: str
+) -> None:
     folder = killed / step / name
     assert int((folder / "ended").read_text()) == -signal.SIGKILL
     audit = folder / "audit.jsonl"

@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import GuardError
     ("high_watermark", "log_end", "refusal"),
     [(5, 5, None), (6, 6, "since the backup began"), (5, 6, "above its high watermark")],
 )
-async def test_topic_deletion_with_a_backup_is_refused_if_the_backup_lacks_a_record(
+async def test_topic_deletion_is_refused_if_the_topic_has_records_newer_than_its_backup(
     monkeypatch, high_watermark, log_end, refusal
 ):
     topic = TopicDescription("orders", None, False, (SimpleNamespace(index=0, leader=1),))

@@ -35,7 +35,7 @@ async def outcome_after(lost: str | None, *reported: int | None) -> ChangeOutcom
     )
 
 
-async def test_change_is_done_once_the_requested_value_is_observed() -> None:
+async def test_change_is_reported_as_done_once_the_requested_value_is_read_back() -> None:
     assert await outcome_after(None, 1, None, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.")
     assert await outcome_after(LOST, None, 1, 5) == ChangeOutcome(
         OutcomeState.DONE, "It is 5.", notes=(LOST,)
@@ -43,14 +43,16 @@ async def test_change_is_done_once_the_requested_value_is_observed() -> None:
 
 
 @pytest.mark.parametrize("told", [1, None])
-async def test_change_is_not_confirmed_by_another_value_or_a_failed_read(told: int | None) -> None:
+async def test_change_stays_unconfirmed_if_reading_it_back_fails_or_returns_another_value(
+    told: int | None,
+) -> None:
     assert await outcome_after(None, told) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
     with pytest.raises(UnknownOutcomeError, match=r"The connection was lost\. Is it\?"):
         await outcome_after(LOST, told)
 
 
 @pytest.mark.parametrize("is_seen", [True, False])
-def test_partial_change_is_reported_as_neither_done_nor_queued(is_seen: bool) -> None:
+def test_partly_applied_change_is_reported_as_incomplete(is_seen: bool) -> None:
     evidence = ChangeEvidence(
         None, is_seen, pending=OutcomeState.QUEUED, is_whole=False, notes=("One was refused.",)
     )
@@ -58,7 +60,7 @@ def test_partial_change_is_reported_as_neither_done_nor_queued(is_seen: bool) ->
     assert (outcome.state, outcome.notes) == (OutcomeState.INCOMPLETE, ("One was refused.",))
 
 
-def test_unknown_change_outcome_includes_its_notices() -> None:
+def test_unknown_outcome_error_includes_notes_such_as_a_leftover_throttle() -> None:
     with pytest.raises(UnknownOutcomeError, match=r"lost\. Is it\? The throttle stays on\.$"):
         evaluate_evidence(ChangeEvidence(LOST, False, unknown="Is it?", notes=("The throttle stays on.",)))
 

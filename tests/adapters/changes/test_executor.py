@@ -34,7 +34,7 @@ def impact_of(plan: ChangePlan) -> TopicImpact:
     return plan.impact
 
 
-async def test_create_topic_plan_is_complete_and_sends_nothing(
+async def test_topic_creation_plan_shows_the_request_and_equivalent_commands_without_sending_it(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     target = ConnectionConfig(
@@ -64,7 +64,9 @@ async def test_create_topic_plan_is_complete_and_sends_nothing(
     assert audit_lines(paths) == []
 
 
-async def test_create_topic_plan_labels_cluster_defaults(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_topic_creation_plan_says_which_values_come_from_the_cluster_defaults(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request == (
         "CreateTopics: orders, partitions from the cluster default (1), replication factor from the cluster "
@@ -121,7 +123,7 @@ async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmi
         await operator.apply(plan)
 
 
-async def test_change_outcome_reports_brokers_with_stale_metadata(
+async def test_topic_creation_and_deletion_report_that_some_brokers_do_not_show_the_change_yet(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     operator = operator_of()
@@ -203,7 +205,7 @@ async def test_create_topic_is_refused_if_the_name_was_taken_after_planning(
         (ChangeResult(9999), "error 9999"),
     ],
 )
-async def test_each_create_topics_error_has_its_own_message(
+async def test_create_topics_errors_are_explained_the_same_way_in_dry_runs_and_real_runs(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
 ) -> None:
     operator = operator_of()
@@ -220,7 +222,7 @@ async def test_each_create_topics_error_has_its_own_message(
     assert phases(paths) == [("intent", None), ("result", "refused")]
 
 
-async def test_topic_validation_timeout_raises_connection_lost_error_saying_that_validation_failed(
+async def test_dry_run_reports_that_the_change_cannot_be_validated_if_the_request_times_out(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def time_out(*_: object, **__: object) -> ChangeResult:
@@ -231,7 +233,7 @@ async def test_topic_validation_timeout_raises_connection_lost_error_saying_that
         await operator_of().validate(CreateTopic("orders", 1, 1))
 
 
-async def test_dry_run_changes_nothing_and_returns_the_would_be_result(
+async def test_topic_creation_dry_run_returns_the_partition_and_replica_counts_without_creating_it(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.answer = ChangeResult(partitions=6, replication_factor=3)
@@ -251,7 +253,7 @@ async def test_dry_run_changes_nothing_and_returns_the_would_be_result(
         (ConnectionConfig(), None, GuardName.NAME),
     ],
 )
-async def test_refused_deletion_is_audited_and_not_sent(
+async def test_topic_deletion_blocked_by_a_safety_check_is_recorded_in_the_audit_log(
     admin: FakeAdmin,
     operator_of: Make,
     paths: ChangePaths,
@@ -272,7 +274,9 @@ async def test_refused_deletion_is_audited_and_not_sent(
     assert not paths.definitions.exists()
 
 
-async def test_cluster_id_is_rechecked_just_before_sending(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_topic_deletion_is_refused_if_the_cluster_id_changed_after_planning(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of(ConnectionConfig(expect_cluster_id="cluster-a"))
     plan = await operator.plan(DeleteTopic("orders"))
@@ -333,7 +337,9 @@ async def test_topic_recreated_after_planning_is_not_deleted(
     assert list(paths.definitions.iterdir()) == []
 
 
-async def test_topic_recreated_right_after_deletion_is_reported(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_topic_deletion_reports_a_new_topic_that_immediately_appears_under_the_same_name(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
@@ -359,7 +365,7 @@ async def test_topic_recreated_right_after_deletion_is_reported(admin: FakeAdmin
         (ChangeResult(89), "Try again shortly"),
     ],
 )
-async def test_each_delete_topics_error_has_its_own_message(
+async def test_failed_topic_deletion_explains_the_brokers_error_code(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
 ) -> None:
     admin.put("orders", ((1, 2),))
@@ -412,7 +418,7 @@ async def test_zookeeper_topic_deletion_is_done_once_the_delete_topic_znode_is_g
         (("payments.*",), False),
     ],
 )
-async def test_plan_warns_of_a_topic_pattern_that_was_meant_as_a_regular_expression(
+async def test_deletion_plan_warns_if_a_protected_topic_pattern_would_match_only_as_a_regex(
     admin: FakeAdmin, operator_of: Make, patterns: tuple[str, ...], warns: bool
 ) -> None:
     admin.put("orders", ((1, 2),))

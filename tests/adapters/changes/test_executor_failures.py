@@ -39,7 +39,7 @@ async def test_create_topic_is_done_if_the_topic_exists_after_a_lost_connection(
     assert "Checking whether" in stages[-1].sentence
 
 
-async def test_create_topic_is_unknown_if_the_topic_is_absent_after_a_lost_connection(
+async def test_topic_creation_outcome_is_unknown_if_the_topic_is_absent_after_a_lost_connection(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -50,7 +50,7 @@ async def test_create_topic_is_unknown_if_the_topic_is_absent_after_a_lost_conne
     assert phases(paths)[-1] == ("result", "unknown")
 
 
-async def test_create_topic_is_unknown_if_the_topic_differs_after_a_lost_connection(
+async def test_topic_creation_outcome_is_unknown_if_the_partition_count_differs_after_a_disconnect(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     operator = operator_of()
@@ -61,7 +61,9 @@ async def test_create_topic_is_unknown_if_the_topic_differs_after_a_lost_connect
         await operator.apply(plan)
 
 
-async def test_delete_topic_is_verified_after_a_lost_connection(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_topic_deletion_succeeds_after_a_lost_connection_only_if_the_topic_is_gone(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
@@ -72,7 +74,7 @@ async def test_delete_topic_is_verified_after_a_lost_connection(admin: FakeAdmin
     assert (await operator.apply(plan, typed="orders")).is_done
 
 
-async def test_create_topic_is_verified_after_a_controller_timeout(
+async def test_topic_creation_succeeds_if_the_topic_exists_after_a_controller_timeout(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     operator = operator_of()
@@ -84,7 +86,7 @@ async def test_create_topic_is_verified_after_a_controller_timeout(
     assert "did not finish before the request timed out" in outcome.notes[0]
 
 
-async def test_connect_failure_is_audited_as_not_sent(
+async def test_change_is_audited_as_not_sent_if_the_connection_is_refused(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -95,7 +97,7 @@ async def test_connect_failure_is_audited_as_not_sent(
     assert phases(paths)[-1] == ("result", "not sent")
 
 
-async def test_authorization_error_lists_all_required_permissions(
+async def test_topic_deletion_error_lists_all_required_permissions_if_describe_is_denied(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     admin.describe_error = AuthorizationError(
@@ -107,7 +109,7 @@ async def test_authorization_error_lists_all_required_permissions(
         await operator_of().plan(DeleteTopic("orders"))
 
 
-async def test_saved_definition_is_removed_if_the_deletion_was_not_sent(
+async def test_saved_topic_definition_is_discarded_if_the_delete_request_was_never_sent(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.put("orders", ((1,),))
@@ -119,7 +121,7 @@ async def test_saved_definition_is_removed_if_the_deletion_was_not_sent(
     assert list(paths.definitions.iterdir()) == []
 
 
-async def test_interrupted_change_is_audited_as_unknown(
+async def test_audit_log_records_an_unknown_outcome_if_a_change_is_interrupted_after_sending(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -138,7 +140,7 @@ async def test_interrupted_change_is_audited_as_unknown(
     assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, message)
 
 
-def test_interrupted_change_message_matches_the_stage_reached() -> None:
+def test_interrupted_deletion_is_reported_as_unknown_only_if_the_request_was_already_sent() -> None:
     spec = DeleteTopic("orders")
     messages = {stage: operation_for(spec).interruption_message(spec, stage) for stage in ChangeStage}
     assert messages[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
@@ -146,7 +148,7 @@ def test_interrupted_change_message_matches_the_stage_reached() -> None:
     assert messages[ChangeStage.SENT] == messages[ChangeStage.LOST] == unknown
 
 
-async def test_failure_to_audit_a_change_result_is_reported(
+async def test_change_succeeds_with_a_notice_if_its_result_cannot_be_written_to_the_audit_log(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
@@ -169,7 +171,7 @@ async def test_failure_to_audit_a_change_result_is_reported(
         (Reassign({("orders", 0): (2, 3), ("others", 0): (2, 3)}), "2 topics were not moved"),
     ],
 )
-async def test_error_before_sending_states_that_nothing_was_changed(
+async def test_connection_error_says_that_nothing_was_changed_if_the_request_was_not_yet_sent(
     admin: FakeAdmin, operator_of: Make, change: Change, undone: str
 ) -> None:
     """All brokers went down after planning. The connection error alone would leave the outcome

@@ -58,7 +58,7 @@ async def test_finalize_upgrade_is_refused_if_a_broker_disappears_after_planning
     assert not cluster.admin.link.changes
 
 
-async def test_running_kraft_migration_can_be_neither_finalized_nor_reverted(
+async def test_finalize_upgrade_is_refused_while_a_migration_from_zookeeper_is_in_progress(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.is_migrating, cluster.finalized = True, {"metadata.version": 21}
@@ -67,7 +67,7 @@ async def test_running_kraft_migration_can_be_neither_finalized_nor_reverted(
     assert "cannot be undone" in plan.undo
 
 
-async def test_finalize_upgrade_is_refused_for_a_node_of_an_unknown_release(
+async def test_finalize_upgrade_is_refused_if_a_node_runs_a_newer_release_than_ktui_knows(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.other_apis[ApiKey.FETCH] = VersionRange(0, 99)
@@ -94,6 +94,8 @@ async def test_finalize_upgrade_reports_a_controller_validation_error(
         await executor.plan(FinalizeUpgrade("4.4"))
 
 
-async def test_finalize_upgrade_refuses_an_unknown_release(executor: ChangeExecutor) -> None:
+async def test_finalize_upgrade_is_refused_if_the_target_release_is_newer_than_ktui_knows(
+    executor: ChangeExecutor,
+) -> None:
     with pytest.raises(ConfigError, match="newer than this version of ktui"):
         await executor.plan(FinalizeUpgrade("4.5"))

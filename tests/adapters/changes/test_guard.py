@@ -29,7 +29,7 @@ def refusing_guards(guard: ChangeGuard, change: GuardedChange) -> list[GuardName
     return [refusal.guard for refusal in guard.refusals(change)]
 
 
-def test_change_guard_allows_a_change_that_matches_no_restriction() -> None:
+def test_change_to_an_unprotected_topic_on_the_expected_cluster_is_allowed() -> None:
     assert (
         refusing_guards(
             ChangeGuard.from_config(ConnectionConfig(expect_cluster_id="a", protected_topics=("pay*",))),
@@ -46,14 +46,14 @@ def test_change_is_refused_for_an_unknown_or_unexpected_cluster_id(cluster_id: s
     ]
 
 
-def test_check_same_cluster_rejects_a_different_cluster_id() -> None:
+def test_cluster_mismatch_error_names_the_planned_and_the_connected_cluster() -> None:
     check_same_cluster("a", "a")
     with pytest.raises(GuardError, match="planned for cluster a, but ktui is now connected to cluster b"):
         check_same_cluster("a", "b")
 
 
 @pytest.mark.parametrize("name", ["__consumer_offsets", "__transaction_state", "__cluster_metadata"])
-def test_kafka_internal_topics_are_protected_from_changes_by_name(name: str) -> None:
+def test_internal_topics_are_recognized_by_name_and_protected_from_changes(name: str) -> None:
     assert refusing_guards(ChangeGuard(), guarded_change(ChangeSubject.topics("orders", name))) == [
         GuardName.INTERNAL
     ]
@@ -71,13 +71,13 @@ def test_topic_flagged_internal_by_the_broker_is_protected_from_changes() -> Non
 
 
 @pytest.mark.parametrize("typed", [None, "", "order", "Orders", "orders ", "orders\n"])
-def test_confirmation_topic_name_must_match_exactly(typed: str | None) -> None:
+def test_deletion_is_refused_unless_the_typed_topic_name_matches_exactly(typed: str | None) -> None:
     with pytest.raises(GuardError, match="orders was not deleted") as caught:
         check_confirmation(ORDERS, "deleted", Confirmation.name("orders"), typed)
     assert caught.value.guard is GuardName.NAME
 
 
-def test_confirmation_accepts_only_the_expected_yes_or_phrase() -> None:
+def test_change_is_refused_if_the_required_confirmation_is_missing_or_mistyped() -> None:
     check_confirmation(ORDERS, "deleted", NO_CONFIRMATION, None)
     check_confirmation(ORDERS, "deleted", YES, "yes")
     several = ChangeSubject.topics("a", "b")
@@ -92,14 +92,14 @@ def test_confirmation_accepts_only_the_expected_yes_or_phrase() -> None:
 
 
 @pytest.mark.parametrize("pattern", ["[o]rders", "orders.*", "rder", "(orders|x)", "order"])
-def test_protected_patterns_support_only_star_and_question_mark(pattern: str) -> None:
+def test_protected_topic_patterns_support_wildcards_but_not_regexes_or_substrings(pattern: str) -> None:
     assert refusing_guards(ChangeGuard(protected_topics=(pattern,)), guarded_change()) == []
     assert refusing_guards(ChangeGuard(protected_topics=("order?",)), guarded_change()) == [
         GuardName.PROTECTED
     ]
 
 
-def test_protected_patterns_apply_only_to_topics() -> None:
+def test_protected_topic_patterns_do_not_apply_to_group_names() -> None:
     guard = ChangeGuard(protected_topics=("*",))
     assert refusing_guards(guard, guarded_change(ChangeSubject(SubjectKind.GROUP, ("orders",)))) == []
 

@@ -96,12 +96,14 @@ def test_every_change_operation_has_exactly_one_test_example() -> None:
         assert operation_for(example.change).name == name
 
 
-def test_every_mutating_command_names_a_registered_operation() -> None:
+def test_every_command_that_changes_the_cluster_maps_to_a_registered_operation() -> None:
     assert {command.operation for command in COMMANDS if command.changes_cluster} <= set(OPERATIONS_BY_NAME)
 
 
 @EVERY
-async def test_plan_of_every_operation_is_complete_and_sends_nothing(gate: Gate) -> None:
+async def test_every_operations_plan_describes_the_request_and_its_undo_without_sending_anything(
+    gate: Gate,
+) -> None:
     plan = await gate.plan()
     assert plan.refusals == ()
     assert plan.operation == gate.operation.name
@@ -115,7 +117,7 @@ async def test_plan_of_every_operation_is_complete_and_sends_nothing(gate: Gate)
 
 
 @EVERY
-async def test_read_only_profile_refuses_every_operation(gate: Gate) -> None:
+async def test_every_operation_is_refused_in_read_only_mode(gate: Gate) -> None:
     operator = gate.operator(ConnectionConfig(is_read_only=True))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.READ_ONLY]
@@ -123,7 +125,9 @@ async def test_read_only_profile_refuses_every_operation(gate: Gate) -> None:
 
 
 @EVERY
-async def test_a_production_cluster_is_locked_until_it_is_unlocked(gate: Gate) -> None:
+async def test_every_operation_on_a_production_cluster_is_refused_except_during_a_timed_unlock(
+    gate: Gate,
+) -> None:
     target = ConnectionConfig(environment="production")
     now = [0.0]
     lock = WriteLock(is_locked=target.is_locked, monotonic=lambda: now[0])
@@ -138,7 +142,7 @@ async def test_a_production_cluster_is_locked_until_it_is_unlocked(gate: Gate) -
 
 
 @EVERY
-async def test_unlocking_does_not_override_read_only(gate: Gate) -> None:
+async def test_read_only_mode_refuses_changes_even_if_the_production_cluster_is_unlocked(gate: Gate) -> None:
     lock = WriteLock(is_locked=True)
     lock.unlock(60)
     operator = gate.operator(ConnectionConfig(environment="production", is_read_only=True), lock)
@@ -146,7 +150,9 @@ async def test_unlocking_does_not_override_read_only(gate: Gate) -> None:
 
 
 @EVERY
-async def test_unexpected_cluster_id_refuses_every_operation(gate: Gate) -> None:
+async def test_every_operation_is_refused_if_the_cluster_id_differs_from_the_configured_id(
+    gate: Gate,
+) -> None:
     operator = gate.operator(ConnectionConfig(expect_cluster_id="other"))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.CLUSTER]
@@ -154,7 +160,7 @@ async def test_unexpected_cluster_id_refuses_every_operation(gate: Gate) -> None
 
 
 @EVERY
-async def test_cluster_id_change_after_planning_refuses_every_operation(gate: Gate) -> None:
+async def test_every_operation_is_refused_if_the_cluster_id_changed_after_planning(gate: Gate) -> None:
     operator = gate.operator()
     plan = await gate.plan(operator)
     gate.admin.cluster_id = "cluster-b"
@@ -170,7 +176,9 @@ async def test_operation_on_a_protected_topic_is_refused(gate: Gate) -> None:
 
 
 @ABOUT_TOPICS
-async def test_internal_topic_is_refused_by_operations_that_protect_internal_topics(gate: Gate) -> None:
+async def test_operation_on_consumer_offsets_is_refused_unless_it_is_allowed_on_internal_topics(
+    gate: Gate,
+) -> None:
     change = gate.example.internal
     assert change is not None
     gate.admin.put("__consumer_offsets", ((1, 2), (2, 3)), is_internal=True, leaders=(2, 3))
@@ -221,7 +229,7 @@ async def test_operation_is_refused_if_the_confirmation_does_not_match_exactly(
 
 
 @EVERY
-async def test_unwritable_audit_log_refuses_every_operation(gate: Gate) -> None:
+async def test_every_operation_is_refused_if_the_audit_log_is_unwritable(gate: Gate) -> None:
     gate.paths.audit.mkdir(parents=True)
     operator = gate.operator()
     plan = await gate.plan(operator)
@@ -231,7 +239,9 @@ async def test_unwritable_audit_log_refuses_every_operation(gate: Gate) -> None:
 
 @EVERY
 @pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER])
-async def test_audit_intent_is_written_before_anything_is_sent(gate: Gate, mode: Mode) -> None:
+async def test_every_operation_writes_an_audit_entry_before_sending_its_first_change(
+    gate: Gate, mode: Mode
+) -> None:
     if mode not in gate.example.modes:
         return
     gate.admin.mode = mode

@@ -117,7 +117,9 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeResponses:
     return made
 
 
-async def test_kraft_changes_go_to_any_broker(context: FakeResponses) -> None:
+async def test_topic_creation_and_deletion_are_sent_to_any_broker_in_kraft_mode(
+    context: FakeResponses,
+) -> None:
     admin = BrokerAdmin(context.pool)
     answer = await admin.create(CreateTopic("a", 2, 3), validate_only=False, timeout_s=1)
     assert (answer.code, answer.partitions, answer.replication_factor, answer.throttled_s) == (0, 2, 3, 1.5)
@@ -128,7 +130,9 @@ async def test_kraft_changes_go_to_any_broker(context: FakeResponses) -> None:
     ).receiver == "any broker, which forwards the request to the active controller"
 
 
-async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(context: FakeResponses) -> None:
+async def test_topic_creation_is_resent_to_the_controller_after_a_not_controller_error(
+    context: FakeResponses,
+) -> None:
     context.controllers, context.codes = [2], [41, 0]
     answer = await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
     assert answer.code == 0
@@ -144,7 +148,9 @@ async def test_validate_only_request_detects_whether_a_topic_is_marked_for_delet
     assert [is_dry for _, is_dry in context.sent] == [True]
 
 
-async def test_deletion_marker_is_read_from_zookeeper_when_available(context: FakeResponses) -> None:
+async def test_pending_topic_deletion_is_looked_up_in_zookeeper_if_zookeeper_is_reachable(
+    context: FakeResponses,
+) -> None:
     async def pending() -> Collection[str]:
         return {"a"}
 
@@ -154,7 +160,7 @@ async def test_deletion_marker_is_read_from_zookeeper_when_available(context: Fa
     assert context.sent == []
 
 
-async def test_deletion_marker_check_falls_back_to_a_dry_run_without_zookeeper(
+async def test_pending_topic_deletion_is_detected_by_a_dry_run_creation_if_zookeeper_is_unreadable(
     context: FakeResponses,
 ) -> None:
     async def pending() -> None:
@@ -166,7 +172,9 @@ async def test_deletion_marker_check_falls_back_to_a_dry_run_without_zookeeper(
 
 
 @pytest.mark.parametrize("name", ["", "a b", "\udc80", "x" * 250])
-async def test_invalid_topic_name_is_not_sent_to_the_broker(context: FakeResponses, name: str) -> None:
+async def test_looking_up_a_topic_with_an_invalid_name_returns_none(
+    context: FakeResponses, name: str
+) -> None:
     assert await BrokerAdmin(context.pool).topic(name) is None
 
 
@@ -225,7 +233,7 @@ async def test_group_permissions_are_read_from_the_coordinator(
 
 
 @pytest.mark.parametrize("told", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
-async def test_empty_cluster_permissions_are_treated_as_unknown(
+async def test_cluster_permissions_are_unknown_if_the_broker_reports_no_authorized_operations(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch, told: frozenset[AclOperation]
 ) -> None:
     """Kafka returns 0 to a principal without Describe on the cluster, even if it has
@@ -273,7 +281,7 @@ async def test_topic_defaults_come_from_the_first_responsive_broker(
     assert await BrokerAdmin(context.pool).defaults() == TopicDefaults(6, 3, None, False, None)
 
 
-async def test_topic_defaults_are_unknown_without_permission(
+async def test_topic_defaults_are_unknown_if_reading_the_broker_configs_is_denied(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
@@ -298,7 +306,7 @@ def topic_with_leaders(*leaders: int) -> TopicDescription:
     return TopicDescription("orders", None, False, rows)
 
 
-async def test_topic_size_is_the_sum_over_the_leaders_or_unknown(
+async def test_topic_size_is_the_sum_of_the_leader_replicas_if_all_their_sizes_are_known(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = {1: {"orders": {0: 10, 1: 99}}, 2: {"orders": {1: 5}}}

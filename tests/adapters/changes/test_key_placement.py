@@ -30,7 +30,7 @@ def tombstones(partitioner: str | None = None) -> Produce:
         (len, "No known partitioner"),
     ],
 )
-async def test_produce_plan_warns_if_keys_would_miss_their_existing_partitions(
+async def test_produce_plan_warns_if_keys_would_land_in_other_partitions_than_their_earlier_records(
     admin: FakeAdmin, operator_of: Make, place: Callable[[bytes], int], advice: str
 ) -> None:
     fill(admin, place)
@@ -40,7 +40,7 @@ async def test_produce_plan_warns_if_keys_would_miss_their_existing_partitions(
 
 
 @pytest.mark.parametrize("partitioner", ["auto", "crc32"])
-async def test_matching_partitioner_sends_every_key_to_its_existing_partition(
+async def test_produce_keeps_keys_in_their_crc32_partitions_with_the_auto_or_crc32_partitioner(
     admin: FakeAdmin, operator_of: Make, partitioner: str
 ) -> None:
     fill(admin, crc32)
@@ -51,7 +51,7 @@ async def test_matching_partitioner_sends_every_key_to_its_existing_partition(
     assert [record.partition for record in admin.writer_made.stored] == [crc32(key) % 6 for key in KEYS]
 
 
-async def test_key_placement_check_does_not_read_an_uncompacted_topic(
+async def test_produce_plan_skips_the_partitioner_check_if_the_topic_is_not_compacted(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     fill(admin, crc32, "delete")
@@ -59,12 +59,14 @@ async def test_key_placement_check_does_not_read_an_uncompacted_topic(
     assert [api for api, _ in admin.link.sent] == [ApiKey.DESCRIBE_CONFIGS]
 
 
-async def test_auto_partitioner_warns_when_it_has_to_guess(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_auto_partitioner_assumes_murmur2_with_a_warning_if_the_topic_is_empty(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     fill(admin, crc32, keys=0)
     assert "Assuming murmur2" in (await operator_of().plan(tombstones("auto"))).warnings[0]
 
 
-async def test_key_placement_check_covers_other_keys_when_a_partition_is_offline(
+async def test_produce_plan_detects_a_partitioner_mismatch_even_if_one_partition_is_offline(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     fill(admin, crc32)
@@ -72,7 +74,7 @@ async def test_key_placement_check_covers_other_keys_when_a_partition_is_offline
     assert "--partitioner crc32" in (await operator_of().plan(tombstones())).warnings[-1]
 
 
-async def test_only_the_auto_partitioner_requires_read_permission(
+async def test_produce_requires_read_permission_only_with_the_auto_partitioner(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     fill(admin, crc32)

@@ -15,7 +15,7 @@ def test_production_cluster_starts_locked_unless_writes_are_allowed() -> None:
 @pytest.mark.parametrize(
     "word", ["Production", "PRODUCTION", " prod ", "Prd", "LIVE", "eu-prod", "prod_2", "EUprod", "usprd1"]
 )
-def test_production_environment_is_recognized_in_any_spelling(word: str) -> None:
+def test_cluster_starts_locked_if_its_environment_is_named_like_prod_prd_or_live(word: str) -> None:
     assert WriteLock.from_config(ConnectionConfig(environment=word)).is_locked
 
 
@@ -38,7 +38,7 @@ def test_non_production_environments_are_not_locked(word: str | None) -> None:
     assert not WriteLock.from_config(ConnectionConfig()).is_locked
 
 
-def test_production_unlock_expires_after_its_duration() -> None:
+def test_production_cluster_locks_again_when_the_unlock_period_ends() -> None:
     now = [100.0]
     lock = WriteLock(is_locked=True, monotonic=lambda: now[0])
     assert (lock.is_locked, lock.remaining_s) == (True, None)
@@ -50,7 +50,7 @@ def test_production_unlock_expires_after_its_duration() -> None:
     assert (lock.is_locked, lock.remaining_s) == (True, None)
 
 
-def test_production_lock_takes_effect_immediately() -> None:
+def test_locking_an_unlocked_cluster_takes_effect_immediately() -> None:
     lock = WriteLock(is_locked=False)
     assert lock.remaining_s is None
     lock.lock()

@@ -44,7 +44,7 @@ def test_numbers_that_do_not_look_like_timestamps_are_accepted_as_offsets(number
         (ResetOffsets("billing", ResetTarget.OFFSET, 1797937200000), "--to-time"),
     ],
 )
-async def test_a_time_is_refused_where_an_offset_is_expected(
+async def test_record_deletion_and_offset_reset_refuse_an_offset_that_looks_like_a_timestamp(
     stage: Stage, change: Change, option: str
 ) -> None:
     with pytest.raises(
@@ -58,7 +58,7 @@ async def test_a_time_is_refused_where_an_offset_is_expected(
     [DeleteRecords("orders", time_ms=99), ResetOffsets("billing", ResetTarget.TIME, 99)],
     ids=["delete", "reset"],
 )
-async def test_a_change_is_refused_when_a_lookup_by_time_is_inconclusive(
+async def test_deletion_and_reset_by_time_are_refused_if_the_broker_cannot_look_up_timestamps(
     stage: Stage, change: Change
 ) -> None:
     InMemoryCluster(stage.admin, has_times=False)
@@ -67,6 +67,6 @@ async def test_a_change_is_refused_when_a_lookup_by_time_is_inconclusive(
     assert caught.value.code == ErrorCode.INVALID_TIMESTAMP
 
 
-async def test_non_timestamp_offset_beyond_the_log_end_deletes_all_records(stage: Stage) -> None:
+async def test_record_deletion_up_to_long_max_value_is_planned_up_to_the_end_offsets(stage: Stage) -> None:
     plan = await stage.plan(DeleteRecords("orders", 2**63 - 1))
     assert plan.change.before == {0: 10, 1: 10}  # type: ignore[attr-defined]

@@ -85,7 +85,9 @@ def stage(tmp_path: Path) -> Stage:
 
 
 @EVERY
-async def test_successful_change_is_done_and_audited(stage: Stage, name: str) -> None:
+async def test_every_successful_operation_is_recorded_as_done_in_the_audit_log(
+    stage: Stage, name: str
+) -> None:
     EXAMPLES[name].prepare(stage.admin)
     outcome = await stage.run(EXAMPLES[name].change)
     assert outcome.is_done, outcome
@@ -94,7 +96,9 @@ async def test_successful_change_is_done_and_audited(stage: Stage, name: str) ->
 
 
 @EVERY
-async def test_applied_change_is_done_despite_a_lost_connection(stage: Stage, name: str) -> None:
+async def test_change_succeeds_after_a_lost_connection_if_the_cluster_applied_the_change(
+    stage: Stage, name: str
+) -> None:
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
     stage.admin.link.breaks = {REQUESTS[name]}
@@ -108,7 +112,9 @@ async def test_applied_change_is_done_despite_a_lost_connection(stage: Stage, na
 
 
 @EVERY
-async def test_unconfirmed_change_is_unknown_after_a_lost_connection(stage: Stage, name: str) -> None:
+async def test_change_has_an_unknown_outcome_if_the_connection_is_lost_and_no_effect_is_visible(
+    stage: Stage, name: str
+) -> None:
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
     stage.admin.takes_effect = False
@@ -127,7 +133,7 @@ async def test_unconfirmed_change_is_unknown_after_a_lost_connection(stage: Stag
         (31, None, AuthorizationError),
     ],
 )
-async def test_refusal_includes_the_broker_error_message(
+async def test_error_includes_the_brokers_message_if_the_broker_rejects_a_change(
     stage: Stage, name: str, code: int, words: str | None, kind: type[RequestError]
 ) -> None:
     EXAMPLES[name].prepare(stage.admin)
@@ -150,7 +156,9 @@ async def test_refusal_includes_the_broker_error_message(
         DeleteRecords("orders", 5),
     ],
 )
-async def test_change_by_topic_name_is_refused_for_a_recreated_topic(stage: Stage, change: Change) -> None:
+async def test_topic_change_is_refused_if_the_topic_was_recreated_after_planning(
+    stage: Stage, change: Change
+) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(change)
@@ -161,7 +169,7 @@ async def test_change_by_topic_name_is_refused_for_a_recreated_topic(stage: Stag
 
 
 @pytest.mark.parametrize(("first", "offsets"), [(0, 20), (4, 12), (10, 0)])
-async def test_topic_is_empty_only_if_its_offset_range_is_empty(
+async def test_deletion_plan_shows_a_tiered_topic_as_empty_only_if_start_and_end_offsets_are_equal(
     stage: Stage, first: int, offsets: int
 ) -> None:
     """No leader reports a newest record, as when all records are in tiered storage."""
@@ -181,7 +189,7 @@ async def test_topic_is_empty_only_if_its_offset_range_is_empty(
     )
 
 
-async def test_topic_with_a_leaderless_partition_is_not_reported_as_empty(stage: Stage) -> None:
+async def test_deletion_plan_shows_an_unknown_record_count_if_a_partition_has_no_leader(stage: Stage) -> None:
     stage.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     InMemoryCluster(stage.admin, first=10)
     plan = await stage.operator.plan(DeleteTopic("orders"))
@@ -201,7 +209,7 @@ async def test_topic_with_a_leaderless_partition_is_not_reported_as_empty(stage:
         (None, 10, None),
     ],
 )
-async def test_bulk_topic_deletion_mentions_the_topics_that_may_still_be_written(
+async def test_bulk_deletion_plan_warns_about_topics_that_may_still_have_active_producers(
     stage: Stage, monkeypatch: pytest.MonkeyPatch, age_s: int | None, first: int, warning: str | None
 ) -> None:
     async def last_write(_: object, topic: TopicDescription) -> int | None:
@@ -244,7 +252,7 @@ async def test_broker_retention_change_warns_of_permanent_deletion(
     assert any(warning.startswith(f"{key}: ") and "permanently" in warning for warning in plan.warnings)
 
 
-async def test_unregister_plan_warns_that_a_down_broker_may_return(stage: Stage) -> None:
+async def test_unregister_plan_warns_that_the_broker_would_need_a_restart_to_rejoin(stage: Stage) -> None:
     InMemoryCluster(stage.admin)
     stage.operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("held", 4, brokers=(9,))]))
     plan = await stage.operator.plan(UnregisterBroker(9))
@@ -256,7 +264,9 @@ async def test_unregister_plan_warns_that_a_down_broker_may_return(stage: Stage)
     )
 
 
-async def test_secret_values_are_neither_shown_nor_audited(stage: Stage) -> None:
+async def test_broker_password_config_is_masked_in_the_plan_the_outcome_and_the_audit_log(
+    stage: Stage,
+) -> None:
     InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "hunter2"}))
     shown = " ".join((plan.request, plan.undo, plan.command, str(plan.kafka_command), *plan.facts))
@@ -285,7 +295,9 @@ async def test_secret_values_are_neither_shown_nor_audited(stage: Stage) -> None
         (UnregisterBroker(77), "not registered"),
     ],
 )
-async def test_impossible_change_is_refused_during_planning(stage: Stage, change: Change, part: str) -> None:
+async def test_planning_fails_for_impossible_changes_such_as_removing_partitions(
+    stage: Stage, change: Change, part: str
+) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     with pytest.raises(RequestError, match=part):
@@ -347,7 +359,7 @@ async def test_delete_records_shows_the_cutoff_with_its_time_zone(stage: Stage) 
     ("policy", "is_taken"),
     [("", True), ("delete", True), ("compact,delete", True), ("compact", False)],
 )
-async def test_records_are_deleted_unless_a_topic_is_compacted_only(
+async def test_record_deletion_is_refused_if_the_cleanup_policy_is_compact_without_delete(
     stage: Stage, policy: str, is_taken: bool
 ) -> None:
     with_orders(stage.admin)
@@ -380,7 +392,7 @@ async def test_refused_reassignment_leaves_no_throttle_behind(stage: Stage) -> N
     assert not any(fake_cluster.brokers.values())
 
 
-async def test_reassignment_without_waiting_is_reported_as_started(stage: Stage) -> None:
+async def test_reassignment_is_reported_as_started_if_ktui_does_not_wait_for_completion(stage: Stage) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000, waits=False))
@@ -388,7 +400,7 @@ async def test_reassignment_without_waiting_is_reported_as_started(stage: Stage)
     assert "--clear-throttle" in outcome.notes[-1]
 
 
-async def test_bulk_deletion_keeps_the_saved_definition_of_a_topic_whose_outcome_is_unknown(
+async def test_bulk_deletion_keeps_a_topics_saved_definition_if_the_topic_may_have_been_deleted(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with_orders(stage.admin)

@@ -39,7 +39,7 @@ async def test_best_effort_read_returns_unknown_rather_than_none_on_timeout_or_f
     assert await best_effort(question, within_s=0.01) is told
 
 
-def test_unknown_read_result_has_no_truth_value() -> None:
+def test_using_an_unknown_read_result_as_a_boolean_raises_type_error() -> None:
     with pytest.raises(TypeError, match="UNKNOWN has no truth value"):
         bool(UNKNOWN)
     assert unknown_to_none(UNKNOWN) is None
@@ -47,7 +47,7 @@ def test_unknown_read_result_has_no_truth_value() -> None:
 
 
 @pytest.mark.parametrize(("timeout_s", "size"), [(60, 4096), (10, None)])
-def test_optional_reads_during_planning_respect_the_timeout(
+def test_deletion_plan_omits_the_topic_size_if_reading_it_takes_longer_than_the_timeout(
     timeout_s: float, size: int | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     admin = FakeAdmin()

@@ -42,12 +42,14 @@ async def test_skip_record_is_refused_if_only_aborted_records_follow(
     )
 
 
-async def test_skip_record_is_refused_at_an_open_transaction(cluster: LogCluster, log: FakePartition) -> None:
+async def test_skipping_a_record_is_refused_if_an_open_transaction_blocks_the_partition(
+    cluster: LogCluster, log: FakePartition
+) -> None:
     log.begin_transaction()
     assert "an open transaction blocks orders 0 at offset 2." in await refusal(cluster, log)
 
 
-async def test_skip_record_is_refused_if_the_search_stops_before_the_next_record(
+async def test_skipping_a_record_is_refused_if_no_record_is_found_within_the_fetch_limit(
     cluster: LogCluster, log: FakePartition, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     log.append([(None, b"committed")])

@@ -38,36 +38,36 @@ async def run_check(*descriptions: Sequence[TopicDescription | None]) -> int:
     return brokers.requests
 
 
-async def test_topic_identity_check_passes_at_once_if_all_brokers_report_the_same_topic_id() -> None:
+async def test_check_for_a_recreated_topic_passes_at_once_if_all_brokers_report_the_expected_id() -> None:
     assert await run_check([OLD, OLD, OLD]) == 1
 
 
-async def test_topic_identity_check_detects_a_recreated_topic_despite_one_stale_broker() -> None:
+async def test_recreated_topic_is_detected_even_if_one_broker_still_reports_the_old_topic_id() -> None:
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await run_check([OLD, NEW, NEW])
 
 
-async def test_topic_identity_check_fails_if_all_brokers_report_another_topic_id() -> None:
+async def test_recreated_topic_is_detected_if_all_brokers_report_a_new_topic_id() -> None:
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await run_check([NEW, NEW])
 
 
-async def test_topic_identity_check_waits_for_a_broker_with_stale_metadata() -> None:
+async def test_check_for_a_recreated_topic_retries_until_the_brokers_agree_on_the_topic_id() -> None:
     assert await run_check([OLD, None], [OLD, OLD]) == 2
     assert await run_check([OLD, NEW], [OLD, OLD]) == 2
 
 
-async def test_topic_identity_check_fails_if_the_brokers_never_agree() -> None:
+async def test_check_for_a_recreated_topic_fails_if_only_some_brokers_ever_report_the_topic() -> None:
     with pytest.raises(RequestError, match="Only some brokers report topic orders"):
         await run_check([OLD, None])
 
 
-async def test_topic_identity_check_fails_if_the_topic_was_deleted() -> None:
+async def test_check_for_a_recreated_topic_fails_if_the_topic_no_longer_exists() -> None:
     with pytest.raises(RequestError, match="Topic orders does not exist"):
         await run_check([None, None])
 
 
-async def test_topic_identity_check_is_skipped_without_describe_permission() -> None:
+async def test_check_for_a_recreated_topic_is_skipped_if_describe_is_denied() -> None:
     class Hidden(Brokers):
         async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
@@ -75,7 +75,7 @@ async def test_topic_identity_check_is_skipped_without_describe_permission() -> 
     await check_topic_unchanged(Hidden([]), "orders", FIRST_ID, BRIEF)
 
 
-async def test_topic_identity_check_requires_only_existence_without_topic_ids() -> None:
+async def test_check_for_a_recreated_topic_tests_only_existence_if_the_cluster_has_no_topic_ids() -> None:
     bare = replace(OLD, id=None)
     await check_topic_unchanged(Brokers([bare, bare]), "orders", None, BRIEF)
     with pytest.raises(RequestError, match="Topic orders does not exist"):

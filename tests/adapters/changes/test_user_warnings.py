@@ -82,7 +82,7 @@ def cluster(admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change).__name__)
-async def test_plan_warnings_ignore_applications_that_use_other_topics(
+async def test_plan_does_not_mention_mirror_maker_or_streams_if_they_use_only_other_topics(
     cluster: Cluster, change: Change
 ) -> None:
     alone = await cluster.warnings(change)
@@ -98,7 +98,7 @@ async def test_plan_warnings_ignore_applications_that_use_other_topics(
     ("change", "count"),
     [(DeleteTopic("orders"), 7), (DeleteRecords("orders", 6), 3), (DeleteRecords("orders", 3), None)],
 )
-async def test_deletion_plans_count_records_not_covered_by_the_last_mirror_offset_syncs(
+async def test_deletion_plan_warns_how_many_records_mirror_maker_may_not_have_copied_yet(
     cluster: Cluster, change: Change, count: int | None
 ) -> None:
     cluster.sync(0, 9)
@@ -111,7 +111,7 @@ async def test_deletion_plans_count_records_not_covered_by_the_last_mirror_offse
     )
 
 
-async def test_mirror_offset_sync_beyond_the_log_end_is_attributed_to_an_earlier_topic(
+async def test_deletion_plan_counts_a_partition_as_unmirrored_if_its_offset_sync_is_past_the_log_end(
     cluster: Cluster,
 ) -> None:
     cluster.sync(0, 9)
@@ -119,7 +119,7 @@ async def test_mirror_offset_sync_beyond_the_log_end_is_attributed_to_an_earlier
     assert "Up to 10 records may not" in await cluster.warnings(DeleteTopic("orders"))
 
 
-async def test_deletion_plan_labels_the_topic_owner_a_guess_until_a_record_confirms_it(
+async def test_deletion_plan_confirms_from_the_records_that_a_topic_holds_mirror_makers_offsets(
     cluster: Cluster,
 ) -> None:
     positions = "mm2-offsets.a.internal"
@@ -135,14 +135,16 @@ async def test_deletion_plan_labels_the_topic_owner_a_guess_until_a_record_confi
     [DeleteTopic(CHANGELOG), DeleteRecords(CHANGELOG, 6), AddPartitions(CHANGELOG, 2)],
     ids=lambda change: type(change).__name__,
 )
-async def test_changelog_topic_warning_identifies_its_streams_application(
+async def test_plan_guesses_the_owning_streams_application_from_the_name_of_a_changelog_topic(
     cluster: Cluster, change: Change
 ) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     assert "changelog of Kafka Streams application billing (a guess" in await cluster.warnings(change)
 
 
-async def test_streams_topology_identifies_the_application_that_owns_a_topic(cluster: Cluster) -> None:
+async def test_deletion_plan_finds_the_owner_of_a_changelog_topic_in_a_streams_groups_topology(
+    cluster: Cluster,
+) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     cluster.groups.types["billing"] = "streams"
     part = {"subtopology_id": "0", "state_changelog_topics": [{"name": CHANGELOG}]}
@@ -151,7 +153,9 @@ async def test_streams_topology_identifies_the_application_that_owns_a_topic(clu
     assert "changelog of Kafka Streams application billing." in await cluster.warnings(DeleteTopic(CHANGELOG))
 
 
-async def test_offset_reset_plan_warns_that_application_state_is_not_reset(cluster: Cluster) -> None:
+async def test_offset_reset_plan_warns_if_the_group_keeps_streams_state_in_a_changelog_topic(
+    cluster: Cluster,
+) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     assert f"keeps its state in {CHANGELOG}" in await cluster.warnings(REWIND)
 
@@ -164,7 +168,7 @@ async def test_offset_reset_plan_warns_that_mirror_checkpoints_may_undo_the_rese
 
 
 @pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change).__name__)
-async def test_failed_topic_usage_check_is_listed_and_does_not_block_the_change(
+async def test_plan_warns_that_mirror_maker_was_not_checked_if_reading_its_checkpoints_times_out(
     cluster: Cluster, change: Change
 ) -> None:
     cluster.checkpoint("billing", 0, 3)
@@ -190,7 +194,9 @@ async def test_deletion_plans_for_several_topics_download_the_topic_list_once(
         assert download.await_count == attempt
 
 
-async def test_running_consumer_is_not_taken_for_the_streams_application(cluster: Cluster) -> None:
+async def test_changelog_topic_is_not_attributed_to_a_plain_consumer_group_with_a_matching_name(
+    cluster: Cluster,
+) -> None:
     cluster.admin.put(CHANGELOG, ((1,),))
     cluster.groups.members["billing"] = [{"member_id": "one"}]
     warnings = await cluster.warnings(DeleteTopic(CHANGELOG))
@@ -216,7 +222,7 @@ async def test_topic_deletion_plan_lists_the_connectors_that_use_the_topic(
 
 
 @pytest.mark.parametrize(("status", "is_listed"), [(500, True), (409, True), (403, False), (404, False)])
-async def test_deletion_plan_reports_a_failed_check_of_the_active_topics_of_connectors(
+async def test_deletion_plan_warns_of_unchecked_connectors_if_the_worker_fails_to_list_their_topics(
     cluster: Cluster, worker: StubWorker, monkeypatch: pytest.MonkeyPatch, status: int, is_listed: bool
 ) -> None:
     monkeypatch.setattr("ktui.adapters.connectors.worker._REBALANCE_TIMEOUT_S", 0)
@@ -225,7 +231,7 @@ async def test_deletion_plan_reports_a_failed_check_of_the_active_topics_of_conn
     assert ("Could not check connectors" in await cluster.warnings(DeleteTopic("orders"))) is is_listed
 
 
-async def test_topic_deletion_plan_lists_the_schema_subjects(
+async def test_topic_deletion_plan_lists_the_schema_subjects_that_will_be_left_behind(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(SubjectRegistry, "names", lambda _: ("orders-value", "orders-eu-value"))

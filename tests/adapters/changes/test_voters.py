@@ -55,7 +55,7 @@ def executor(cluster: InMemoryQuorum, tmp_path: Path) -> ChangeExecutor:
         (RemoveVoter(102), (103,), "0 → no majority"),
     ],
 )
-async def test_voter_change_plan_counts_only_live_voters_in_the_tolerated_failures(
+async def test_voter_change_plan_computes_fault_tolerance_from_the_voters_that_are_up(
     cluster: InMemoryQuorum, executor: ChangeExecutor, change: Change, down: tuple[int, ...], tolerated: str
 ) -> None:
     cluster.silent_ms = dict.fromkeys(down, DOWN_MS)
@@ -97,7 +97,7 @@ async def test_removing_the_only_voter_and_adding_a_lagging_observer_are_refused
             await executor.apply(await executor.plan(change), typed="yes")
 
 
-async def test_voter_removal_warns_about_the_leader_and_about_brokers_that_know_no_other_voter(
+async def test_voter_removal_plan_warns_if_the_voter_is_the_leader_and_the_only_bootstrap_controller(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.bootstrap_servers = "c101:9093"
@@ -108,7 +108,7 @@ async def test_voter_removal_warns_about_the_leader_and_about_brokers_that_know_
         assert (warning in of_leader, warning in of_follower) == (True, False)
 
 
-async def test_voter_removal_warns_about_brokers_whose_only_other_voter_is_down(
+async def test_voter_removal_plan_warns_if_the_only_other_bootstrap_controller_is_down(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.voters, cluster.silent_ms = {101, 102, 103, 104}, {102: DOWN_MS}
@@ -122,7 +122,7 @@ async def test_voter_removal_warns_about_brokers_whose_only_other_voter_is_down(
     [(DOWN_MS, 0, True), (0, DOWN_MS, False), (0, 0, False)],
     ids=["new disk", "previous disk", "two processes"],
 )
-async def test_add_voter_suggests_removing_the_existing_voter_only_if_its_disk_was_replaced(
+async def test_adding_a_duplicate_voter_suggests_removing_the_old_entry_if_the_disk_was_replaced(
     cluster: InMemoryQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
 ) -> None:
     cluster.silent_ms, cluster.other_disks = {103: voter_ms}, {103: observer_ms}
@@ -136,7 +136,7 @@ async def test_add_voter_suggests_removing_the_existing_voter_only_if_its_disk_w
 
 @pytest.mark.parametrize("is_committed", [False, True])
 @pytest.mark.parametrize("code", [ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER])
-async def test_unacknowledged_voter_change_is_done_only_once_the_new_voters_are_committed(
+async def test_voter_removal_succeeds_after_a_timeout_only_if_the_new_voter_set_is_committed(
     cluster: InMemoryQuorum, executor: ChangeExecutor, code: ErrorCode, *, is_committed: bool
 ) -> None:
     def append_and_fail(_: object) -> dict[str, object]:
@@ -176,14 +176,14 @@ async def test_voter_addition_sends_the_registered_listener_and_the_observers_di
         (RemoveVoter(103, OLD_DISK), f"not {OLD_DISK}"),
     ],
 )
-async def test_impossible_voter_change_is_refused_with_a_reason(
+async def test_voter_change_is_refused_for_a_wrong_node_id_directory_id_or_listener(
     executor: ChangeExecutor, change: Change, reason: str
 ) -> None:
     with pytest.raises(RequestError, match=reason):
         await executor.plan(change)
 
 
-async def test_adding_a_voter_again_changes_nothing(executor: ChangeExecutor) -> None:
+async def test_adding_an_existing_voter_reports_nothing_to_do(executor: ChangeExecutor) -> None:
     with pytest.raises(NothingToDoError):
         await executor.plan(AddVoter(103))
 
@@ -207,7 +207,7 @@ def test_voter_listener_needs_a_name_a_host_and_a_port(text: str) -> None:
 @pytest.mark.parametrize(
     ("auto_join", "silent_ms", "rejoins"), [("true", 0, True), ("true", DOWN_MS, False), ("false", 0, False)]
 )
-async def test_voter_removal_warns_if_the_controller_would_rejoin(
+async def test_voter_removal_plan_warns_that_a_running_controller_will_rejoin_if_auto_join_is_on(
     cluster: InMemoryQuorum, executor: ChangeExecutor, auto_join: str, silent_ms: int, *, rejoins: bool
 ) -> None:
     cluster.auto_join, cluster.silent_ms = auto_join, {103: silent_ms}
@@ -215,7 +215,7 @@ async def test_voter_removal_warns_if_the_controller_would_rejoin(
     assert ("will rejoin" in " ".join((await executor.plan(RemoveVoter(103))).warnings)) is rejoins
 
 
-async def test_refused_voter_removal_does_not_advise_starting_a_replaced_voter(
+async def test_voter_removal_is_refused_while_another_voter_is_still_listed_with_its_old_disk(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.silent_ms, cluster.other_disks = {103: DOWN_MS}, {103: 0}
@@ -224,7 +224,7 @@ async def test_refused_voter_removal_does_not_advise_starting_a_replaced_voter(
         await executor.apply(await executor.plan(RemoveVoter(102)), typed="yes")
 
 
-async def test_voter_removal_error_says_that_an_unresponsive_quorum_may_have_no_leader(
+async def test_voter_removal_error_says_the_quorum_may_have_no_leader_if_describe_quorum_times_out(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     def hang(_: object) -> dict[str, object]:

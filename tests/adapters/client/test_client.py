@@ -108,7 +108,7 @@ async def test_client_follows_and_remembers_a_moved_partition_leader(
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
 
 
-async def test_offset_search_retries_a_moved_leader_but_not_an_unresponsive_leader(
+async def test_offset_lookup_is_retried_if_the_leader_moved_but_not_if_the_leader_timed_out(
     cluster: FakeCluster,
 ) -> None:
     client = KafkaClient(cluster, timeout_s=0.05)
@@ -123,7 +123,7 @@ async def test_offset_search_retries_a_moved_leader_but_not_an_unresponsive_lead
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) <= 1
 
 
-async def test_offset_search_does_not_mistake_a_missing_end_offset_for_an_empty_log(
+async def test_end_offset_lookup_reports_an_error_if_the_broker_returns_no_offset(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     response = {"topics": [{"name": "orders", "partitions": [{"partition_index": 0, "offset": -1}]}]}
@@ -166,7 +166,7 @@ async def test_client_fails_only_the_partitions_of_an_unresponsive_broker(cluste
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
 
 
-async def test_client_reaches_the_new_leader_even_if_a_timeout_outlasts_the_retries(
+async def test_client_retries_on_the_new_leader_even_if_a_timeout_used_up_the_retry_period(
     cluster: FakeCluster,
 ) -> None:
     client = KafkaClient(cluster, timeout_s=0.02, retry=RetryPolicy(0.001))
@@ -175,7 +175,7 @@ async def test_client_reaches_the_new_leader_even_if_a_timeout_outlasts_the_retr
     assert await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders) == ENDS
 
 
-async def test_client_reports_why_a_partition_cannot_be_routed(
+async def test_offset_lookup_errors_distinguish_a_missing_leader_partition_and_topic(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     cluster.leaders["orders"][0] = -1
@@ -187,7 +187,7 @@ async def test_client_reports_why_a_partition_cannot_be_routed(
     ]
 
 
-async def test_client_read_with_retries_waits_for_a_leader_election(
+async def test_fetch_from_a_leaderless_partition_can_wait_until_a_leader_is_elected(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     cluster.leaders["orders"][0] = -1
@@ -204,7 +204,9 @@ async def test_client_read_with_retries_waits_for_a_leader_election(
     assert send.sent == [(3, Lane.FETCH)]
 
 
-async def test_client_does_not_read_a_recreated_topic(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_offset_lookup_fails_if_the_topic_was_deleted_and_recreated(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     leaders = await leaders_of(client)
     cluster.topic_id, cluster.leaders["orders"] = UUID(int=2), [2, 3, 1]
     for _ in range(2):
@@ -235,7 +237,7 @@ async def test_client_reports_a_partition_omitted_from_the_response_as_an_error(
         (error_for_code(ErrorCode.NOT_LEADER_OR_FOLLOWER), [2]),
     ],
 )
-async def test_client_redirects_a_change_to_a_new_leader_only_if_it_was_not_sent(
+async def test_client_retries_a_write_on_the_new_leader_only_if_the_request_was_never_sent(
     cluster: FakeCluster, client: KafkaClient, error: AdapterError, receivers: list[int]
 ) -> None:
     leaders, send = await leaders_of(client), Script(error, "ok")
@@ -258,7 +260,7 @@ async def test_client_sends_controller_requests_to_any_broker_in_kraft_mode(
     "rejection",
     [NOT_CONTROLLER, {"a": NOT_CONTROLLER}, [NOT_CONTROLLER], error_for_code(ErrorCode.NOT_CONTROLLER)],
 )
-async def test_client_uses_the_reported_controller_where_brokers_do_not_forward(
+async def test_client_resends_to_the_controller_after_a_broker_returns_not_controller(
     cluster: FakeCluster, client: KafkaClient, rejection: object
 ) -> None:
     cluster.controllers, send = [3], Script(rejection, "ok")
@@ -305,11 +307,11 @@ async def test_client_does_not_resend_a_change_after_an_error_unrelated_to_routi
     assert len(send.sent) == 2
 
 
-async def test_client_reports_a_controller_that_keeps_moving(client: KafkaClient) -> None:
+async def test_client_returns_the_not_controller_error_once_its_retries_time_out(client: KafkaClient) -> None:
     assert await client.on_controller(Script(NOT_CONTROLLER), 0.02) == NOT_CONTROLLER
 
 
-async def test_client_sends_no_controller_request_without_a_controller(
+async def test_admin_request_fails_without_being_sent_if_the_cluster_has_no_controller(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     cluster.is_kraft, cluster.controllers, send = False, [-1], Script("ok")
@@ -321,7 +323,7 @@ async def test_client_sends_no_controller_request_without_a_controller(
 @pytest.mark.parametrize(
     ("is_absent", "cause"), [(True, ", and the cluster has no active controller"), (False, "")]
 )
-async def test_a_timeout_mentions_a_controller_that_is_known_to_be_missing(
+async def test_timeout_error_mentions_the_controller_only_if_the_cluster_is_known_to_have_none(
     cluster: FakeCluster, is_absent: bool, cause: str
 ) -> None:
     client = KafkaClient(cluster, has_no_controller=lambda: is_absent)
@@ -329,7 +331,7 @@ async def test_a_timeout_mentions_a_controller_that_is_known_to_be_missing(
         await client.on_controller(Script(ConnectionLostError("no response within 1 s")), PATIENCE_S)
 
 
-async def test_connection_loss_during_a_broker_lookup_is_not_reported_as_a_possibly_sent_change(
+async def test_change_counts_as_unsent_if_the_connection_drops_while_looking_up_the_broker(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     cluster.failing = {1: ConnectionLostError("gone")}
@@ -338,14 +340,18 @@ async def test_connection_loss_during_a_broker_lookup_is_not_reported_as_a_possi
     assert not isinstance(raised.value, ConnectionLostError)
 
 
-async def test_a_known_coordinator_needs_no_lookup(cluster: FakeCluster, client: KafkaClient) -> None:
+async def test_client_skips_find_coordinator_if_the_coordinator_is_already_known(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
     send = Script("ok")
     await client.on_coordinator(ApiKey.OFFSET_FETCH, "billing", send, coordinator=3)
     assert send.sent == [(3, Lane.GROUPS)]
     assert cluster.receivers(ApiKey.FIND_COORDINATOR) == []
 
 
-async def test_client_follows_a_coordinator_while_it_moves_and_loads(client: KafkaClient) -> None:
+async def test_offset_commit_is_retried_until_the_new_coordinator_has_finished_loading(
+    client: KafkaClient,
+) -> None:
     loading = {("orders", 0): ChangeResult(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)}
     send = Script(error_for_code(ErrorCode.NOT_COORDINATOR), loading, "ok")
     assert await client.on_coordinator(ApiKey.OFFSET_COMMIT, "billing", send, coordinator=3) == "ok"
@@ -381,7 +387,7 @@ async def test_slow_and_large_reads_do_not_use_the_metadata_connection(
     assert send.sent == [(2, Lane.WHOLE)]
 
 
-async def test_groups_are_listed_once_the_broker_has_loaded_them(client: KafkaClient) -> None:
+async def test_list_groups_is_retried_while_the_coordinator_is_loading(client: KafkaClient) -> None:
     send = Script(error_for_code(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), "ok")
     assert await client.on_broker(ApiKey.LIST_GROUPS, 2, send) == "ok"
     with pytest.raises(ConnectError):

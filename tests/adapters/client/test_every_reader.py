@@ -299,7 +299,7 @@ def test_every_record_reader_waits_out_a_brief_throttle(name: str, monkeypatch: 
 
 
 @every_reader
-def test_every_record_reader_reports_the_quota_after_a_long_throttle(
+def test_record_readers_either_wait_or_give_up_when_throttled_for_a_minute(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()
@@ -331,7 +331,7 @@ def test_every_record_reader_reports_an_unresponsive_broker(
 
 
 @every_reader
-def test_every_record_reader_reads_from_the_successor_of_an_unresponsive_leader(
+def test_every_record_reader_switches_to_the_new_leader_if_the_old_leader_is_unresponsive(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()
@@ -340,7 +340,7 @@ def test_every_record_reader_reads_from_the_successor_of_an_unresponsive_leader(
 
 
 @every_reader
-def test_record_behind_an_open_transaction_is_not_reported_as_absent(
+def test_read_committed_readers_report_the_open_transaction_that_blocks_a_record(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     result = outcome(name, cluster_with_record(behind_open_transaction=True), monkeypatch)
@@ -374,7 +374,7 @@ def test_record_readers_do_not_decode_all_compressed_batches_at_once(
 
 @pytest.mark.parametrize("name", sorted(STREAMING))
 @pytest.mark.parametrize(("local_start", "ends"), [(0, True), (10, False)])
-def test_record_stream_ends_at_a_compacted_tail_but_waits_for_tiered_storage(
+def test_empty_fetch_ends_a_stream_if_the_offsets_were_compacted_but_not_if_they_are_tiered(
     name: str, local_start: int, ends: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()

@@ -121,21 +121,23 @@ def test_producer_reports_an_unknown_outcome_after_lost_responses(cluster: Clust
     assert len(cluster.batches) > 1
 
 
-def test_produce_rejection_after_a_possible_append_is_an_unknown_outcome(cluster: Cluster) -> None:
+def test_producer_reports_an_unknown_outcome_if_the_retry_after_a_timeout_is_rejected(
+    cluster: Cluster,
+) -> None:
     codes = {1: ErrorCode.REQUEST_TIMED_OUT}
     cluster.respond(lambda number, _: with_code(codes.get(number, ErrorCode.NOT_ENOUGH_REPLICAS)))
     with pytest.raises(UnknownOutcomeError):
         cluster.write(cluster.writer(), record(1))
 
 
-def test_producer_treats_not_enough_replicas_as_a_rejection(cluster: Cluster) -> None:
+def test_producer_error_names_min_insync_replicas_if_too_few_replicas_stay_in_sync(cluster: Cluster) -> None:
     cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
     with pytest.raises(RequestError, match=r"^t: .* min\.insync\.replicas requires \(retried for 3s\)$"):
         cluster.write(cluster.writer(), record(1))
 
 
 @pytest.mark.parametrize("error", [ConnectError, NoResponseError])
-def test_records_for_an_unreachable_or_missing_leader_are_not_sent(
+def test_producer_writes_the_other_partitions_and_fails_if_one_leader_is_unavailable(
     cluster: Cluster, error: type[AdapterError]
 ) -> None:
     cluster.admin.dead.add(2)
@@ -201,7 +203,9 @@ def test_producer_stops_accepting_records_while_a_leader_is_down(cluster: Cluste
     assert len(accepted) == 3
 
 
-def test_without_a_producer_id_only_rejected_batches_are_resent(cluster: Cluster) -> None:
+def test_non_idempotent_producer_resends_after_a_rejection_but_not_after_a_lost_response(
+    cluster: Cluster,
+) -> None:
     cluster.deny_producer_id()
     codes = [ErrorCode.NOT_ENOUGH_REPLICAS]
     cluster.logs.rejects = lambda _: codes.pop() if codes else 0
@@ -214,7 +218,9 @@ def test_without_a_producer_id_only_rejected_batches_are_resent(cluster: Cluster
 
 
 @pytest.mark.parametrize("code", AFTER_APPEND)
-def test_without_a_producer_id_a_possible_append_is_not_retried(cluster: Cluster, code: int) -> None:
+def test_non_idempotent_producer_does_not_resend_a_batch_that_may_have_been_stored(
+    cluster: Cluster, code: int
+) -> None:
     cluster.deny_producer_id()
     cluster.respond(lambda *_: with_code(code))
     with pytest.raises(UnknownOutcomeError):
@@ -222,14 +228,14 @@ def test_without_a_producer_id_a_possible_append_is_not_retried(cluster: Cluster
     assert cluster.values == [b"1"]
 
 
-def test_producer_reports_the_missing_permission(cluster: Cluster) -> None:
+def test_producer_error_names_the_write_permission_if_the_topic_is_not_authorized(cluster: Cluster) -> None:
     cluster.deny_producer_id()
     cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
     with pytest.raises(AuthorizationError, match=r"Write on topic t\b"):
         cluster.write(cluster.writer(), record(1))
 
 
-def test_producer_reports_the_config_of_a_topic_in_an_old_message_format(cluster: Cluster) -> None:
+def test_producer_error_names_message_format_version_if_the_topic_format_is_too_old(cluster: Cluster) -> None:
     cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, None)
     with pytest.raises(RequestError, match=r"message\.format\.version is older than 0\.11.* every consumer"):
         cluster.write(cluster.writer(), record(1))

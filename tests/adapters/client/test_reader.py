@@ -52,7 +52,9 @@ async def test_batch_larger_than_the_memory_limit_is_fetched_once_and_decoded_in
     assert len(cluster.fetches) == 1
 
 
-async def test_record_reader_gets_each_partition_from_its_own_leader(cluster: LogCluster) -> None:
+async def test_fetch_from_two_leaders_returns_records_or_an_error_for_each_partition(
+    cluster: LogCluster,
+) -> None:
     cluster.topics["t"][0].log_start = 5
     cluster.topics["t"][1].append([(None, b"v")])
     results = await reader_of(cluster).fetch_many({0: 4, 1: 0}, 100, 100)
@@ -62,7 +64,7 @@ async def test_record_reader_gets_each_partition_from_its_own_leader(cluster: Lo
     assert (results[1].next_offset, len(cluster.fetches)) == (1, 2)
 
 
-async def test_record_reader_does_not_read_a_recreated_topic(cluster: LogCluster) -> None:
+async def test_fetch_fails_if_the_topic_was_deleted_and_recreated(cluster: LogCluster) -> None:
     reader = reader_of(cluster)
     cluster.create("t")[0].append([(None, b"of another topic")])
     with pytest.raises(RequestError, match="deleted and created again"):
@@ -101,7 +103,7 @@ async def test_empty_fetch_response_before_the_log_end_is_an_error(cluster: LogC
 
 @pytest.mark.parametrize("list_offsets_version", [7, 8])
 @pytest.mark.parametrize("is_held_back", [False, True])
-async def test_record_reader_treats_a_compacted_tail_without_records_as_the_log_end(
+async def test_record_stream_advances_to_the_log_end_if_the_last_offsets_were_compacted_away(
     cluster: LogCluster, list_offsets_version: int, is_held_back: bool
 ) -> None:
     cluster.versions[ApiKey.LIST_OFFSETS] = VersionRange(list_offsets_version, list_offsets_version)
@@ -115,7 +117,7 @@ async def test_record_reader_treats_a_compacted_tail_without_records_as_the_log_
     assert (stream.position, stream.is_held_back) == (5, is_held_back)
 
 
-async def test_empty_partition_in_a_full_fetch_response_does_not_advance_the_read_position(
+async def test_partition_keeps_its_position_if_another_partition_fills_the_fetch_response(
     cluster: LogCluster,
 ) -> None:
     full, empty = cluster.topics["t"]
@@ -127,7 +129,9 @@ async def test_empty_partition_in_a_full_fetch_response_does_not_advance_the_rea
     assert result.next_offset == 0
 
 
-async def test_tiered_storage_offset_is_fetched_again_with_time_to_read_it(cluster: LogCluster) -> None:
+async def test_record_stream_waits_long_enough_for_a_slow_read_from_tiered_storage(
+    cluster: LogCluster,
+) -> None:
     """Kafka 3.6 and 3.7 use the fetch's maximum wait as the deadline for tiered storage."""
     log = cluster.topics["t"][0]
     log.append([(None, b"v")])

@@ -13,14 +13,14 @@ def identified(
     return ClusterIdentified(Stamp(source, 1.0), None, mode, migration=migration)
 
 
-def test_polled_zookeeper_mode_does_not_hide_a_kraft_migration() -> None:
+def test_mode_stays_migrating_if_brokers_report_zookeeper_mode_during_a_kraft_migration() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     snapshot = kinds.take(snapshot, identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, identified(SourceName.POLL, Mode.ZOOKEEPER))
     assert (snapshot.mode, snapshot.migration) == (Mode.MIGRATING, MIGRATION)
 
 
-def test_polled_cluster_mode_applies_once_zookeeper_stops_reporting_a_migration() -> None:
+def test_mode_changes_to_kraft_only_after_zookeeper_stops_reporting_a_migration() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     snapshot = kinds.take(snapshot, identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, identified(SourceName.POLL, Mode.KRAFT))
@@ -29,7 +29,7 @@ def test_polled_cluster_mode_applies_once_zookeeper_stops_reporting_a_migration(
     assert (snapshot.mode, snapshot.migration) == (Mode.KRAFT, None)
 
 
-def test_replaying_cluster_mode_events_reproduces_the_mode_in_another_tracker() -> None:
+def test_migrating_mode_is_restored_by_replaying_the_exported_events() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     for event in (
         identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION), identified(SourceName.POLL, Mode.ZOOKEEPER),

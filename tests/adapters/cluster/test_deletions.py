@@ -38,10 +38,10 @@ def test_partitions_of_a_topic_being_deleted_count_as_healthy() -> None:
     assert replace(offline, is_deleting=False).health.offline == 1
 
 
-def test_no_broker_blocks_a_topic_deletion_while_brokers_are_unknown() -> None:
+def test_topic_deletion_reports_no_blockers_before_the_broker_list_is_loaded() -> None:
     assert not find_deletion_blockers(MARKED, ClusterSnapshot())
 
 
-def test_topic_map_lists_only_the_topics_being_deleted() -> None:
+def test_list_of_pending_deletions_contains_only_topics_marked_for_deletion() -> None:
     topics = TopicMap.of([MARKED, replace(MARKED, name="a", is_deleting=False)])
     assert topics.deleting == (topics.get("orders"),)

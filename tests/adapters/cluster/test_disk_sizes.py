@@ -19,7 +19,7 @@ def test_topic_size_is_the_sum_of_its_leader_replicas() -> None:
     assert store.follow(topics).by_topic == {"a": 100, "b": 0}
 
 
-def test_unknown_topic_size_is_absent_rather_than_zero() -> None:
+def test_topic_size_is_unknown_if_the_size_of_one_partition_is_missing() -> None:
     store, topics = SizeStore(), TopicMap.of([topic("a", 2)])
     store.take(observed(1, a=100))
     assert store.follow(topics).by_topic == {}
@@ -35,7 +35,7 @@ def test_unchanged_topic_sizes_reuse_the_cached_size_map() -> None:
     assert store.follow(topics).revision == first.revision + 1
 
 
-def test_topics_loaded_after_the_sizes_get_their_size() -> None:
+def test_topic_size_is_known_even_if_log_dirs_arrive_before_the_topic_metadata() -> None:
     store = SizeStore()
     store.take(observed(1, a=100))
     assert store.follow(TopicMap()).by_topic == {}

@@ -26,7 +26,7 @@ def test_failure_in_an_old_recording_is_classified_by_its_message() -> None:
     assert (failure.is_denied, failure.is_authentication, failure.broker) == (True, False, 2)
 
 
-def test_a_dead_broker_does_not_hide_that_another_rejects_the_credentials() -> None:
+def test_authentication_failure_on_one_broker_takes_precedence_over_a_refused_connection() -> None:
     dead = ConnectError("a:1", ConnectStep.CONNECT, "nothing listens", FailureKind.REFUSED)
     rejecting = ConnectError("b:1", ConnectStep.SASL, "Ticket expired", FailureKind.TICKET)
     assert AllAddressesFailedError([dead, dead]).is_refused

@@ -42,7 +42,7 @@ def test_partition_gets_the_worst_applicable_health_class(
     assert classify_partition(partition(0, leader, replicas=replicas, isr=isr), min_isr) is expected
 
 
-def test_healthy_topic_returns_the_shared_all_healthy_object() -> None:
+def test_health_check_returns_the_all_healthy_constant_for_a_healthy_topic() -> None:
     assert compute_health(table(100), 2) is ALL_HEALTHY
 
 
@@ -70,7 +70,7 @@ def test_topic_health_counts_and_lists_unhealthy_partitions_by_category() -> Non
     ]  # fmt: skip
 
 
-def test_short_isrs_are_not_classified_without_a_known_min_isr() -> None:
+def test_partition_with_a_shrunken_isr_is_merely_under_replicated_if_min_isr_is_unknown() -> None:
     health = compute_health(table(3, isr=(1,)), None)
     assert (health.under_min_isr, health.at_min_isr, health.under_replicated, health.unjudged) == (0, 0, 3, 3)
     assert health.worst is PartitionClass.UNDER_REPLICATED

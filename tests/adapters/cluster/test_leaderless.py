@@ -32,7 +32,7 @@ def test_leaderless_partition_has_an_electable_replica_unless_all_replicas_are_o
 
 
 @pytest.mark.parametrize(("up", "expected", "scans"), [({2}, False, 0), ({1, 2}, True, 1)])
-def test_leaderless_partition_check_does_not_scan_all_of_a_large_outage(
+def test_search_for_an_electable_replica_needs_at_most_one_scan_for_1000_offline_topics(
     up: set[int], expected: bool, scans: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topics = kraft([offline_topic(f"topic-{number:04}", (3,)) for number in range(1_000)]).topics

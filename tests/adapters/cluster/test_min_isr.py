@@ -54,7 +54,9 @@ def cluster(*releases: str) -> TimelineReducer:
 
 
 @pytest.mark.parametrize("releases", [("3.6", "3.6", "3.6"), ("3.9", "3.6", "3.9")])
-def test_a_topic_that_refuses_every_write_is_a_problem(releases: tuple[str, ...]) -> None:
+def test_topic_with_fewer_replicas_than_min_isr_is_unhealthy_if_any_broker_predates_3_7(
+    releases: tuple[str, ...],
+) -> None:
     snapshot = cluster(*releases).snapshot
     assert snapshot.topics.health == PartitionHealth(under_min_isr=1, troubled=1)
     problems = [(topic.name, row.index, which) for topic, row, which in unhealthy_partitions(snapshot)]
@@ -69,7 +71,7 @@ def test_min_isr_is_capped_at_the_replication_factor_from_kafka_3_7() -> None:
     assert not list(unhealthy_partitions(snapshot))
 
 
-def test_topic_is_healthy_once_the_last_old_broker_is_upgraded() -> None:
+def test_topic_with_fewer_replicas_than_min_isr_becomes_healthy_once_no_broker_predates_3_7() -> None:
     reducer = cluster("3.9", "3.6", "3.9")
     assert reducer.snapshot.topics.health.under_min_isr == 1
     after = reducer.apply([VersionsInferred(stamp(200), {2: "3.9"})])
@@ -86,6 +88,6 @@ def test_under_min_isr_count_on_old_brokers_is_updated_when_topics_change() -> N
     assert again.topics.health.under_min_isr == 1
 
 
-def test_exit_code_is_unhealthy_if_strict_min_isr_blocks_writes() -> None:
+def test_exit_code_is_unhealthy_if_min_isr_exceeds_the_replication_factor_before_kafka_3_7() -> None:
     assert health_exit_code(cluster("3.6", "3.6", "3.6").snapshot) is ExitCode.UNHEALTHY
     assert health_exit_code(cluster("3.7", "3.7", "3.7").snapshot) is ExitCode.DONE

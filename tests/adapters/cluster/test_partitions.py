@@ -9,7 +9,7 @@ from ktui.adapters.cluster import partitions as p
 from tests.adapters.cluster.clusters import partition, table
 
 
-def test_partition_table_round_trips_rows_in_any_order() -> None:
+def test_partition_table_returns_shuffled_rows_in_partition_order() -> None:
     rows = [partition(i, i % 4, replicas=(i, i + 1), isr=(i,), epoch=i * 2) for i in range(50)]
     shuffled = rows[:]
     random.Random(1).shuffle(shuffled)
@@ -18,7 +18,7 @@ def test_partition_table_round_trips_rows_in_any_order() -> None:
     assert list(p.partitions(packed)) == rows
 
 
-def test_omitted_partition_index_is_not_loaded() -> None:
+def test_partition_table_marks_gaps_in_the_partition_numbers_as_not_loaded() -> None:
     packed = p.build_table([partition(2)])
     assert [row.is_loaded for row in p.partitions(packed)] == [False, False, True]
 

@@ -36,7 +36,7 @@ def test_reassigning_partition_is_unhealthy_only_if_an_original_replica_is_missi
 
 
 @pytest.mark.parametrize(("isr", "factor"), [((1, 2), 2), ((1,), None)])
-def test_replication_factor_of_a_fully_reassigning_topic_is_inferred_or_unknown(
+def test_replication_factor_is_inferred_from_the_isr_if_possible_while_all_partitions_move(
     isr: tuple[int, ...], factor: int | None
 ) -> None:
     assert topic("clicks", [partition(0, (1, 3, 2), isr=isr)], moving=(0,)).replication_factor == factor
@@ -62,7 +62,7 @@ def test_topic_json_has_a_replication_factor_while_every_partition_is_reassignin
 @pytest.mark.parametrize(
     ("isr", "under_replicated"), [((1, 2), 0), ((1, 2, 3), 0), ((1, 3), 0), ((1,), 1), ((3,), 1)]
 )
-def test_isr_is_compared_with_the_original_replication_factor(
+def test_reassigning_partition_is_under_replicated_only_below_its_original_replica_count(
     isr: tuple[int, ...], under_replicated: int
 ) -> None:
     growing = topic("clicks", [partition(0, (3, 4, 1, 2), isr=isr)], moving=(0,), settings=TopicSettings(1))
@@ -70,7 +70,7 @@ def test_isr_is_compared_with_the_original_replication_factor(
     assert (growing.replication_factor, growing.health.under_replicated) == (2, under_replicated)
 
 
-def test_health_follows_isr_changes_and_the_end_of_a_reassignment() -> None:
+def test_lagging_new_replica_counts_as_under_replication_only_after_the_reassignment_ends() -> None:
     def under_replicated_with(isr: tuple[int, ...]) -> int:
         table = topic("clicks", [partition(0, (1, 3, 2), isr=isr)]).table
         event = TopicsReplaced(stamp(), [TopicState("clicks", None, False, table)], is_complete=True)
@@ -82,7 +82,7 @@ def test_health_follows_isr_changes_and_the_end_of_a_reassignment() -> None:
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.under_replicated == 1
 
 
-def test_recordings_keep_the_replicas_being_added() -> None:
+def test_adding_replicas_of_a_reassignment_round_trip_through_a_recording() -> None:
     state = TopicState("clicks", None, False, topic("clicks", 1).table, (0,), adding=((0, (3,)),))
     blobs: list[bytes] = []
     written = json.loads(json.dumps(encode_topics([state], blobs)))

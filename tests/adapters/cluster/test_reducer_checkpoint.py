@@ -16,7 +16,7 @@ DERIVED = {"_served"}
 """Derived from the other fields."""
 
 
-def test_cluster_state_reducer_restored_from_a_checkpoint_has_an_empty_timeline() -> None:
+def test_timeline_is_empty_after_the_cluster_state_is_restored_from_a_checkpoint() -> None:
     reducer = TimelineReducer()
     for batch in history(3):
         reducer.apply(batch)
@@ -27,7 +27,7 @@ def test_cluster_state_reducer_restored_from_a_checkpoint_has_an_empty_timeline(
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_restored_cluster_state_reducer_continues_like_the_original(seed: int) -> None:
+def test_restored_cluster_state_matches_the_original_after_the_same_further_events(seed: int) -> None:
     batches = list(history(seed))
     reducer = TimelineReducer()
     for batch in batches[: 10 + seed]:
@@ -45,7 +45,7 @@ def test_every_reducer_field_is_declared_as_checkpointed_reset_or_derived() -> N
     assert set(vars(TimelineReducer())) == CHECKPOINTED | RESET_ON_RESTORE | DERIVED
 
 
-def test_empty_cluster_state_reducer_round_trips_through_a_checkpoint() -> None:
+def test_empty_cluster_state_round_trips_through_a_checkpoint() -> None:
     assert snapshot_content(
         TimelineReducer.from_checkpoint(TimelineReducer().checkpoint()).snapshot
     ) == snapshot_content(TimelineReducer().snapshot)

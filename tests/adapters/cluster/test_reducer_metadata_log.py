@@ -39,7 +39,7 @@ def test_metadata_log_topics_take_precedence_over_polled_topics() -> None:
     assert names(polled_then_logged("logged").snapshot) == ["logged"]
 
 
-def test_stale_metadata_log_is_shown_until_a_complete_poll_arrives() -> None:
+def test_topics_from_the_metadata_log_are_kept_after_a_read_failure_until_the_next_full_poll() -> None:
     """A poll from before the log became available is out of date."""
     reducer = polled_then_logged("logged")
     assert names(reducer.apply([lost()])) == ["logged"]
@@ -67,7 +67,7 @@ def test_polled_reassignments_do_not_override_the_metadata_log() -> None:
     assert snapshot.topics.get("a").moving == (1,)  # type: ignore[union-attr]
 
 
-def test_brokers_come_from_the_metadata_log_with_polled_addresses_and_liveness() -> None:
+def test_broker_list_combines_racks_from_the_metadata_log_with_polled_addresses_and_states() -> None:
     reducer = TimelineReducer()
     inside = [
         replace(broker(node), host="inside", port=1, rack="r", state=state_)

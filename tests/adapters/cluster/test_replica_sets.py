@@ -43,7 +43,7 @@ def test_interned_replica_sets_and_their_ids_correspond_one_to_one() -> None:
 
 
 @pytest.mark.parametrize("sets", [SETS, SETS[:5]])
-def test_preferred_leaders_of_replica_sets_are_returned_as_a_column(sets: list[tuple[int, ...]]) -> None:
+def test_bulk_lookup_of_preferred_leaders_matches_individual_lookups(sets: list[tuple[int, ...]]) -> None:
     numbers = array("i", map(intern_replicas, sets))
     assert (
         preferred_leader_column(memoryview(numbers))
@@ -84,7 +84,7 @@ def test_single_replica_check_detects_a_one_replica_set_with_any_broker_id() -> 
         assert may_have_single_replica(memoryview(array("i", [*several, intern_replicas(one)])))
 
 
-def test_concurrent_threads_intern_a_replica_set_under_one_number() -> None:
+def test_threads_that_intern_the_same_replica_set_concurrently_get_the_same_id() -> None:
     met = [(each, each + 1, each + 2, each + 3) for each in range(200_000, 202_000)]
     interval = sys.getswitchinterval()
     sys.setswitchinterval(1e-6)
@@ -97,7 +97,7 @@ def test_concurrent_threads_intern_a_replica_set_under_one_number() -> None:
     assert [lookup_replicas(number) for number in results[0]] == met
 
 
-def test_replica_set_filter_matches_sets_with_a_given_broker_and_all_oversized_sets() -> None:
+def test_filter_by_broker_keeps_matching_replica_sets_and_all_sets_of_more_than_three() -> None:
     column = array("i", map(intern_replicas, SETS)).tobytes()
     marks = membership_mask(column, {1, 9})
     assert [bool(mark) for mark in marks] == [len(each) > 3 or 1 in each or 70_000 in each for each in SETS]

@@ -28,7 +28,7 @@ def test_partitions_are_offline_and_keep_their_last_isr_if_all_brokers_are_down(
     assert partition_at(served.get("orders").table, 0).isr == (1, 2)
 
 
-def test_unknown_leader_becomes_no_leader_if_the_whole_isr_is_down():
+def test_partition_with_an_unknown_leader_is_leaderless_if_its_whole_isr_is_down():
     rows = [partition(index, NOT_LOADED, isr=isr) for index, isr in enumerate([(1,), (1, 2), ()])]
     reported = TopicMap.of([replace(topic("orders"), table=build_table(rows))])
     served = ServedTopics().follow(reported, {1}).get("orders").table
@@ -36,7 +36,7 @@ def test_unknown_leader_becomes_no_leader_if_the_whole_isr_is_down():
     assert leaders == [NO_LEADER, NOT_LOADED, NOT_LOADED]
 
 
-def test_unaffected_topic_map_is_returned_as_the_same_object():
+def test_topic_map_is_reused_if_no_down_broker_is_a_leader_or_in_an_isr():
     reported = TopicMap.of([topic("orders", isr=(1, 2))])
     served = ServedTopics()
     assert served.follow(reported, ()) is reported
@@ -56,7 +56,7 @@ def test_changing_one_topic_recomputes_only_its_chunk_of_the_topic_map():
 
 
 @pytest.mark.parametrize("gone", [{1}, {1, 2}, {2, 9}])
-def test_per_broker_replica_counts_are_derived_without_recounting(gone: set[int]) -> None:
+def test_per_broker_replica_counts_match_a_full_recount_after_brokers_go_down(gone: set[int]) -> None:
     reported = TopicMap.of([topic("orders", 3), topic("elsewhere", isr=(2, 3))])
     served = ServedTopics().follow(reported, gone)
     assert served.has_shares

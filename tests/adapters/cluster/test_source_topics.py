@@ -12,7 +12,7 @@ from ktui.adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSetti
 from tests.adapters.cluster.clusters import partition, stamp, state
 
 
-def test_offline_replica_change_updates_the_topic_and_reuses_its_health() -> None:
+def test_topic_health_is_not_recomputed_if_only_the_offline_replicas_change() -> None:
     rows = [partition(0), partition(1, isr=(1, 2))]
     view = SourceTopics()
     view.take(TopicsReplaced(stamp(), [state("a", build_table(rows))]), {}, {})

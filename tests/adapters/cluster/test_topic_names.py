@@ -31,7 +31,7 @@ def test_illegal_topic_name_errors_give_the_reason_in_printable_ascii(name: str,
     assert fault.isprintable()
 
 
-def test_topic_name_collision_is_found_in_both_directions() -> None:
+def test_topic_names_collide_if_they_differ_only_by_dot_versus_underscore() -> None:
     assert topic_collision_error("a.b", ["x", "a_b"]) == (
         "a.b collides with existing topic a_b: Kafka's metric names treat '.' and '_' as the same."
     )
@@ -45,6 +45,6 @@ def test_unrelated_or_identical_topic_names_do_not_collide(name: str, others: li
     assert topic_collision_error(name, others) is None
 
 
-def test_only_known_kafka_topics_are_classified_as_internal_by_name() -> None:
+def test_double_underscore_prefix_alone_does_not_make_a_topic_internal() -> None:
     assert is_internal_name("__consumer_offsets")
     assert not is_internal_name("__mine")

@@ -13,7 +13,7 @@ def many(count: int, partitions: int = 3) -> TopicMap:
     return TopicMap.of(topic(f"t{i:06}", partitions) for i in range(count))
 
 
-def test_topic_map_row_numbers_map_to_topics_and_partitions_and_back() -> None:
+def test_row_number_converts_to_a_topic_partition_and_back() -> None:
     topics = TopicMap.of(topic(f"t{i:04}", i % 5) for i in range(1000))
     rows = [(t.name, index) for t in topics for index in range(t.partition_count)]
     assert topics.partition_count == len(rows)
@@ -36,7 +36,7 @@ def test_topic_map_finds_topics_by_name_and_by_position() -> None:
     assert TopicMap().get("a") is None
 
 
-def test_topic_map_update_shares_every_unchanged_chunk() -> None:
+def test_updating_the_topic_map_does_not_copy_chunks_of_unchanged_topics() -> None:
     before = many(10 * CHUNK_SIZE)
     after = before.updated([topic("t000001", 9)], ["t000002"])
     assert len(after) == len(before) - 1

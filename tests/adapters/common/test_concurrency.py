@@ -14,7 +14,7 @@ async def test_shielded_task_propagates_results_and_errors() -> None:
         await shielded(asyncio.create_task(asyncio.to_thread(int, "seven")))
 
 
-async def test_shielded_task_error_after_the_caller_was_cancelled_is_not_reported(
+async def test_shielded_task_logs_no_error_if_it_fails_after_its_caller_is_cancelled(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     loop, reported = asyncio.get_running_loop(), []

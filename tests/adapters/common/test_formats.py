@@ -9,7 +9,7 @@ from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.text.formats import size
 
 
-def test_formatted_amount_parses_back_to_the_same_value():
+def test_formatted_sizes_and_rates_parse_back_to_within_five_percent():
     chance = random.Random(1)
     for amount in (int(10 ** chance.uniform(3.1, 14)) for _ in range(2000)):
         for text in (size(amount), format_size(amount), format_throughput(amount).removesuffix("/s")):
@@ -22,7 +22,7 @@ def test_configured_rate_is_formatted_without_rounding(amount):
     assert parse_size_bytes(format_throughput(amount, is_exact=True).removesuffix("/s")) == amount
 
 
-def test_formatted_limit_keeps_the_units_in_which_it_was_set():
+def test_size_limit_is_formatted_in_binary_or_decimal_units_whichever_is_exact():
     assert [format_limit(64 << 20), format_limit(1536), format_limit(2 * 10**9)] == [
         "64 MiB",
         "1.5 KiB",
@@ -37,7 +37,7 @@ def test_abbreviated_lists_show_the_count_of_omitted_names():
 
 
 @pytest.mark.parametrize("text", ["1000 MiB", "1.25 GiB", "1.234567 MB", "999.9 MB", "1 kB", "12 bytes"])
-def test_configured_limit_is_formatted_without_rounding(text):
+def test_size_limit_is_formatted_without_rounding(text):
     assert format_limit(parse_size_bytes(text)) == text
 
 

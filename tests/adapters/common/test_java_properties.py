@@ -42,7 +42,7 @@ def test_parse_properties_follows_java_syntax(text: str, expected: dict[str, str
     assert {key: entry.value for key, entry in parse_properties(text, "x").items()} == expected
 
 
-def test_a_property_records_the_line_on_which_it_starts() -> None:
+def test_parsed_property_has_the_number_of_its_first_line() -> None:
     entries = parse_properties("# one\na=1\\\n  2\n\nb=3", "x")
     assert (entries["a"].line, entries["b"].line) == (2, 5)
 

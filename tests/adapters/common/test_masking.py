@@ -69,14 +69,14 @@ def test_a_value_is_flagged_as_masked_only_if_something_was_hidden() -> None:
     assert (by_schema.is_masked, by_schema.shows_bytes) == (False, False)
 
 
-def test_the_whole_value_is_masked_without_a_field_path_or_if_unparsable() -> None:
+def test_whole_value_is_masked_if_the_rule_names_no_field_or_the_value_is_not_a_json_object() -> None:
     assert masked([MaskRule("payments")], '{"a":1}') == "***"
     assert masked([MaskRule("payments", ".")], '{"schema":null,"payload":{"a":1}}') == "***"
     for unreadable in ("card 4711", '{"card":', "4711", '"4711"'):
         assert masked([MaskRule("payments", ".card")], unreadable) == "***"
 
 
-def test_record_mask_applies_only_to_its_topic_and_record_part() -> None:
+def test_mask_for_the_keys_of_one_topic_leaves_values_and_other_topics_visible() -> None:
     rule = MaskRule("pay?ents", part=RecordPart.KEY)
     assert masked([rule], "secret", part=RecordPart.KEY) == "***"
     assert masked([rule], "open") == "open"

@@ -18,5 +18,5 @@ from ktui.adapters.common.secret import Secret
         ("sec\N{NO-BREAK SPACE}ret", "contains a no-break space"),
     ],
 )
-def test_stray_whitespace_in_a_password_is_described(password: str, hint: str | None) -> None:
+def test_password_hint_names_the_kind_of_stray_whitespace(password: str, hint: str | None) -> None:
     assert describe_stray_whitespace(Secret(password)) == hint

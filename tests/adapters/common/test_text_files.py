@@ -53,7 +53,7 @@ def test_utf_16_is_detected_from_the_first_bytes() -> None:
     )
 
 
-def test_an_oversized_file_is_reported_with_the_limit(tmp_path: Path) -> None:
+def test_error_for_an_oversized_file_states_the_size_limit(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_bytes(b"#" * 2049)
     with pytest.raises(ConfigError, match=r"client\.properties exceeds the size limit of 2 KiB"):

@@ -18,5 +18,5 @@ def test_topic_wildcards_match_as_in_a_shell() -> None:
 
 
 @pytest.mark.timeout(10)
-def test_a_pattern_with_many_wildcards_terminates() -> None:
+def test_pattern_with_30_wildcards_is_evaluated_without_hanging() -> None:
     assert not matches("*a" * 30 + "!", "a" * 249)

@@ -11,7 +11,7 @@ from ktui.adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPrior
 from tests.support.patience import PATIENCE_S
 
 
-def test_background_work_does_not_wait_without_a_console_ui() -> None:
+def test_background_work_proceeds_while_the_screen_is_idle() -> None:
     way = ScreenPriority()
     assert list(way.iterate(range(3))) == [0, 1, 2]
 

@@ -13,7 +13,7 @@ MOVING = kraft(
 )
 
 
-def test_a_drain_plans_from_the_target_of_a_running_reassignment() -> None:
+def test_drain_plan_starts_from_the_target_replicas_of_a_running_reassignment() -> None:
     assert plan_broker_drain(MOVING, 3, None, RUNNING) == {}
     assert plan_broker_drain(MOVING, 2, None, RUNNING) == {("orders", 0): (1, 5, 4)}
 
@@ -22,7 +22,7 @@ def test_a_replica_being_removed_does_not_count_toward_the_replication_factor() 
     assert plan_replication_factor(MOVING, ["orders"], 3, RUNNING) == {}
 
 
-def test_reassignment_moves_only_the_selected_partition_indexes() -> None:
+def test_replication_factor_plan_includes_only_the_selected_partitions() -> None:
     snapshot = kraft([topic("orders", 3), topic("payments", 3)])
     assert list(plan_replication_factor(snapshot, {"orders": (1,)}, 2, {})) == [("orders", 1)]
     assert len(plan_replication_factor(snapshot, ["orders"], 2, {})) == 3

@@ -23,17 +23,17 @@ def brokers(**load: int) -> CandidateBrokers:
     return CandidateBrokers(RACKS, Counter({int(name[1:]): count for name, count in load.items()}))
 
 
-def test_a_new_replica_goes_to_another_rack_then_to_the_emptiest_broker() -> None:
+def test_new_replica_goes_to_the_least_loaded_broker_in_another_rack() -> None:
     assert assign_replication_factor(rows(row(1)), 2, brokers(b2=5, b5=1, b3=9, b6=9)) == {("t", 0): (1, 5)}
     assert assign_replication_factor(rows(row(1, 2)), 3, brokers(b3=1)) == {("t", 0): (1, 2, 6)}
 
 
-def test_planned_replicas_count_as_broker_load() -> None:
+def test_new_replicas_of_several_partitions_are_spread_over_different_brokers() -> None:
     moves = assign_replication_factor(rows(row(1), row(1), row(1), row(1)), 2, brokers())
     assert [new[1] for new in moves.values()] == [2, 3, 5, 6]
 
 
-def test_planner_removes_out_of_sync_replicas_first_then_rack_duplicates_then_followers() -> None:
+def test_lowering_the_replication_factor_drops_out_of_sync_and_same_rack_replicas_first() -> None:
     assert assign_replication_factor(rows(row(1, 2, 3, isr=(1, 3))), 2, brokers()) == {("t", 0): (1, 3)}
     assert assign_replication_factor(rows(row(1, 4, 2)), 2, brokers()) == {("t", 0): (1, 2)}
     assert assign_replication_factor(rows(row(3, 2, 1)), 1, brokers()) == {("t", 0): (3,)}
@@ -44,7 +44,7 @@ def test_planner_removes_out_of_sync_replicas_first_then_rack_duplicates_then_fo
     [((2, 3), 2, (2, 3)), ((2, 3), 1, (2,)), ((1, 2, 3), 2, (2, 3)), ((1,), 1, (1,))],
     ids=["out of sync", "to one", "not yet out of sync", "the only one in sync"],
 )
-def test_a_dead_preferred_leader_is_removed_before_in_sync_replicas(
+def test_lowering_the_replication_factor_drops_a_down_broker_unless_it_is_the_only_isr_member(
     isr: tuple[int, ...], factor: int, left: tuple[int, ...]
 ) -> None:
     up = CandidateBrokers({broker: rack for broker, rack in RACKS.items() if broker != 1})
@@ -81,7 +81,7 @@ def test_a_drain_with_too_few_remaining_brokers_is_rejected() -> None:
         assign_off_broker(many, 1, CandidateBrokers({1: None, 2: None, 3: None}))
 
 
-def test_every_reassignment_plan_is_a_valid_assignment() -> None:
+def test_reassignment_plans_put_each_partition_on_distinct_known_brokers() -> None:
     state = brokers()
     many = rows(*(row(1 + i % 6, 1 + (i + 1) % 6) for i in range(60)))
     for moves in (assign_replication_factor(many, 3, state), assign_off_broker(many, 2, state)):
@@ -92,7 +92,7 @@ def test_every_reassignment_plan_is_a_valid_assignment() -> None:
     assert all(len({RACKS[broker] for broker in new}) == 3 for key, new in threes.items())
 
 
-def test_large_replicas_are_placed_by_bytes_and_small_replicas_by_count() -> None:
+def test_drain_balances_large_replicas_by_disk_usage_and_small_ones_by_replica_count() -> None:
     mib = 1 << 20
     stored = Counter({1: 500 * mib, 2: 30 * mib, 3: 90 * mib})
     takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter({1: 3, 2: 40, 3: 5}), stored)
@@ -102,13 +102,13 @@ def test_large_replicas_are_placed_by_bytes_and_small_replicas_by_count() -> Non
     assert list(moves.values()) == [(2,), (3,), (3,)]
 
 
-def test_replicas_are_placed_by_count_when_broker_sizes_are_unknown() -> None:
+def test_drain_picks_the_broker_with_the_fewest_replicas_if_disk_usage_is_unknown() -> None:
     takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter({1: 2, 2: 40, 3: 5}))
     moves = assign_off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 1 << 30, 1: 1 << 30}})
     assert list(moves.values()) == [(3,), (3,)]
 
 
-def test_a_large_replica_skips_a_small_disk() -> None:
+def test_drain_avoids_a_broker_with_too_little_free_space_for_the_replica() -> None:
     gib = 1 << 30
     stored = Counter({1: 500 * gib, 2: 80 * gib, 3: 400 * gib})
     takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter(), stored, {2: 15 * gib, 3: 900 * gib})

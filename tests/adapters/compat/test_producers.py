@@ -96,7 +96,7 @@ async def test_legacy_record_writer_produces_over_connections_that_the_caller_op
     assert not any(connection.is_open for connection in opened)
 
 
-async def test_legacy_batch_writer_stores_only_committed_records_and_raises_on_rejection() -> None:
+async def test_legacy_batch_writer_keeps_committed_records_and_discards_aborted_ones() -> None:
     logs = with_dead_letters(FakeAdmin(), 0)
     context = ApplyContext(logs.admin, WaitPolicy(), 5, lambda _: None)
     writer = released("changes.dead_letters.writer").BatchWriter(context, logs.admin.topics, "id")

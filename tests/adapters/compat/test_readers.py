@@ -68,7 +68,7 @@ async def test_legacy_lookup_of_the_first_unread_record_skips_an_aborted_record(
     assert found[where].offset == 2
 
 
-async def test_legacy_readers_of_surrounding_and_earlier_records_find_only_committed_records(
+async def test_legacy_readers_skip_aborted_records_when_reading_backwards_from_an_offset(
     cluster: LogCluster,
 ) -> None:
     lookup, (_, topic) = create_topic_lookup(cluster.pool, cluster, "t"), link_and_topic(cluster)

@@ -44,7 +44,7 @@ def target(*stubs: StubWorker, timeout_s: float = 10) -> ConnectionConfig:
     )
 
 
-async def test_every_connect_cluster_is_queried_and_connectors_name_their_cluster(
+async def test_connectors_of_all_connect_clusters_are_listed_with_their_cluster_url(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     result = await list_all_connectors(create_workers(target(*two)))
@@ -57,7 +57,7 @@ async def test_every_connect_cluster_is_queried_and_connectors_name_their_cluste
     }
 
 
-async def test_two_connect_workers_of_one_cluster_list_each_connector_once(
+async def test_connectors_are_listed_once_if_two_urls_belong_to_the_same_connect_cluster(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     with pytest.raises(ConfigError, match="Several Connect clusters are configured"):
@@ -86,7 +86,7 @@ def reported_by(url: str, reason: str | None = None, **places: str) -> Connector
     ],
     ids=["its connectors went to the other", "nothing is where it was", "it tells of a new one first"],
 )
-def test_two_connect_workers_stay_one_cluster_while_their_responses_differ(
+def test_workers_of_one_connect_cluster_stay_grouped_if_their_responses_briefly_differ(
     first: ConnectorsSnapshot,
 ) -> None:
     pairs = WorkerGrouping()
@@ -102,14 +102,14 @@ def test_two_connect_workers_stay_one_cluster_while_their_responses_differ(
     )
 
 
-def test_two_responding_connect_workers_that_share_nothing_are_two_clusters() -> None:
+def test_connect_workers_count_as_separate_clusters_once_their_assignments_stop_overlapping() -> None:
     pairs = WorkerGrouping()
     merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="w")], pairs)
     now = merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="v", t="v")], pairs)
     assert [each.key for each in now.connectors or ()] == ["s at a", "s at b", "t"]
 
 
-async def test_a_hanging_connect_worker_does_not_block_the_others(
+async def test_connectors_of_other_clusters_are_listed_if_one_connect_worker_hangs(
     two: tuple[StubWorker, StubWorker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0.1)
@@ -127,7 +127,7 @@ async def test_a_hanging_connect_worker_does_not_block_the_others(
     ]
 
 
-async def test_immediate_error_from_one_connect_worker_does_not_time_out_the_others(
+async def test_connectors_of_other_clusters_are_listed_if_one_connect_worker_fails_immediately(
     two: tuple[StubWorker, StubWorker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0)
@@ -139,7 +139,7 @@ async def test_immediate_error_from_one_connect_worker_does_not_time_out_the_oth
         await list_all_connectors(create_workers(target(*two)))
 
 
-async def test_connector_lookup_returns_its_worker_and_fails_for_an_ambiguous_or_missing_name(
+async def test_connector_lookup_succeeds_only_if_exactly_one_connect_cluster_has_the_name(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     workers = create_workers(target(*two))
@@ -156,7 +156,7 @@ async def test_connector_lookup_returns_its_worker_and_fails_for_an_ambiguous_or
         await find_connector_worker(workers, "nope")
 
 
-async def test_a_hanging_connect_worker_does_not_block_other_pollers(
+async def test_polling_of_other_connect_clusters_continues_while_one_worker_hangs(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     two[0].goes_on.clear()
@@ -172,7 +172,9 @@ async def test_a_hanging_connect_worker_does_not_block_other_pollers(
     assert str(seen[-1].reason).startswith(f"{two[0].url} did not respond")
 
 
-async def test_a_connect_worker_is_verified_with_the_broker_truststore(tmp_path: Path) -> None:
+async def test_connect_worker_certificate_is_verified_with_the_truststore_in_client_properties(
+    tmp_path: Path,
+) -> None:
     config = tmp_path / "client.properties"
     authority = CERTIFICATES / "authority.pem"
     config.write_text(f"ssl.truststore.type=PEM\nssl.truststore.location={authority}\n")

@@ -25,7 +25,7 @@ def revealed(found: ConfigSecrets) -> Mapping[str, str]:
     return {name: value.reveal() for name, value in found.items()}
 
 
-def test_unedited_masked_connector_config_keeps_its_secret() -> None:
+def test_original_secrets_are_restored_if_a_masked_connector_config_is_left_unedited() -> None:
     shown = {name: Secret(str(value)) for name, value in NOW.masked().items()}
     assert revealed(shown) == {
         "db.password": "***", "url": "jdbc:pg://***@db/x?user=a&password=***", "pin": "***", "topics": "a",
@@ -44,12 +44,14 @@ def test_unedited_masked_connector_config_keeps_its_secret() -> None:
         ("url", "jdbc:pg://elsewhere/x?password=***"),
     ],
 )
-def test_connector_config_mask_that_matches_no_known_secret_is_rejected(name: str, text: str) -> None:
+def test_masked_config_value_is_rejected_if_its_original_secret_cannot_be_restored(
+    name: str, text: str
+) -> None:
     with pytest.raises(ConfigError, match=r"contains \*\*\*"):
         NOW.resolve_masked(values(**{name: text}))
 
 
-def test_connector_secret_is_hidden_where_another_value_repeats_it() -> None:
+def test_connector_secret_is_also_masked_inside_other_config_values() -> None:
     assert REPEATED.masked()["command"] == "load --as me/*** --all"
     assert revealed(REPEATED.resolve_masked(values(command="load --as me/*** --all")))["command"].endswith(
         "hunter2 --all"
@@ -58,11 +60,11 @@ def test_connector_secret_is_hidden_where_another_value_repeats_it() -> None:
         REPEATED.resolve_masked(values(command="load --as me/***"))
 
 
-def test_connector_secret_is_hidden_where_a_new_value_repeats_it() -> None:
+def test_connector_secret_is_also_masked_inside_a_newly_entered_config_value() -> None:
     assert REPEATED.masked(values(command="load --as you/hunter2")) == {"command": "load --as you/***"}
 
 
-def test_literal_asterisks_in_a_non_secret_config_are_sent() -> None:
+def test_literal_asterisks_are_accepted_in_a_config_value_that_is_not_a_secret() -> None:
     """A transform that masks fields writes them."""
     stars = values(transforms_mask_replacement="***")
     assert NOW.resolve_masked(stars) == stars

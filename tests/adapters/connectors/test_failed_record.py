@@ -25,6 +25,6 @@ def test_connector_stack_trace_parser_finds_topic_partition_and_offset(words: st
     )
 
 
-def test_connector_stack_trace_parser_returns_none_without_a_location() -> None:
+def test_stack_trace_parser_returns_none_if_the_trace_names_no_record() -> None:
     assert location_from_trace("a.b.ConnectException: Tolerance exceeded in error handler") is None
     assert location_from_trace(None) is None

@@ -51,7 +51,7 @@ async def test_tasks_of_a_departed_connect_worker_become_unassigned() -> None:
     assert pool.requested_apis == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
 
 
-async def test_worker_groups_are_queried_once_brokers_are_known() -> None:
+async def test_departed_connect_workers_are_detected_only_after_the_broker_list_is_loaded() -> None:
     pool, snapshots = Pool(), [ClusterSnapshot(), SNAPSHOT]
     pool.broker.responses |= connect_group("one:8083")
     members = ConnectMembers(cast(Any, pool), lambda: snapshots.pop(0))
@@ -59,7 +59,7 @@ async def test_worker_groups_are_queried_once_brokers_are_known() -> None:
     assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
 
 
-async def test_no_connect_worker_is_marked_departed_without_a_matching_group() -> None:
+async def test_connector_states_are_unchanged_if_the_group_of_the_connect_workers_is_not_found() -> None:
     pool = Pool()
     pool.broker.responses |= connect_group("elsewhere:8083")
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
@@ -67,7 +67,7 @@ async def test_no_connect_worker_is_marked_departed_without_a_matching_group() -
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
 
 
-async def test_departed_connect_worker_is_a_failure_event_until_its_tasks_are_reassigned() -> None:
+async def test_connector_counts_as_failed_after_its_worker_leaves_until_its_tasks_run_again() -> None:
     pool, detector = Pool(), ConnectorChangeDetector()
     pool.broker.responses |= connect_group("one:8083")
     assert list(detector.update(FOUND)) == []

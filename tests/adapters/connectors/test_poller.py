@@ -42,7 +42,7 @@ async def views_of(worker: ScriptedWorker) -> Sequence[ConnectorsSnapshot]:
     return views
 
 
-async def test_connector_poller_publishes_only_changes_and_keeps_connectors_after_an_error(
+async def test_connector_poller_keeps_the_last_known_connectors_after_an_error(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(poller, "POLL_INTERVAL_S", 0)

@@ -39,14 +39,14 @@ def problem(
     return found
 
 
-def test_a_connector_without_running_tasks_is_critical() -> None:
+def test_task_failure_is_critical_if_no_other_task_of_the_connector_is_running() -> None:
     found = problem("RUNNING", task(0, "FAILED", 700.0))
     assert (found.key, found.severity, found.since) == ("task-failed:files", Severity.RED, 700.0)
     assert (found.effect, found.next) == (ProblemImpact(tasks=1, tasks_running=0), SuggestedAction.RESTART)
     assert found.reason == "no JSON in the record (DataException)"
 
 
-def test_a_connector_with_some_running_tasks_is_a_warning() -> None:
+def test_task_failure_is_a_warning_if_another_task_of_the_connector_is_running() -> None:
     found = problem("RUNNING", task(0), task(1, "FAILED"))
     assert (found.kind, found.severity) == (ProblemKind.TASK_FAILED, Severity.AMBER)
     assert problem("FAILED", task(0)).severity is Severity.AMBER
@@ -74,7 +74,7 @@ def test_connector_of_a_departed_worker_becomes_critical_if_it_stays_unassigned(
     assert found.reason == "its worker w:8083 is gone, and no other worker has taken over yet"
 
 
-def test_connector_of_a_departed_worker_becomes_critical_over_time_without_a_new_poll() -> None:
+def test_unassigned_connector_turns_critical_after_the_grace_period_even_without_a_new_poll() -> None:
     lost = Connector("files", "sink", "UNASSIGNED", "w:8083", gone=("w:8083",), since=NOW)
     watch, view = ProblemDetector(), ConnectorsSnapshot((lost,))
     snapshot = ClusterSnapshot()

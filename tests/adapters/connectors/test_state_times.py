@@ -27,7 +27,7 @@ def test_connector_state_change_gets_the_time_of_the_poll_that_detects_it() -> N
     assert since(times, sink("RUNNING"), 20) == [20, 20]
 
 
-def test_historical_state_times_apply_only_to_tasks_unchanged_since_the_first_poll() -> None:
+def test_task_failure_time_is_backfilled_only_if_the_failure_predates_the_first_poll() -> None:
     times = StateTimes()
     since(times, sink("FAILED", "RUNNING"), 10)
     since(times, sink("FAILED", "FAILED"), 12)
@@ -37,7 +37,7 @@ def test_historical_state_times_apply_only_to_tasks_unchanged_since_the_first_po
     assert dated.worst_since == 3
 
 
-def test_a_task_failure_of_unknown_age_makes_the_connector_age_unknown() -> None:
+def test_connector_failure_time_is_unknown_if_the_failure_time_of_any_task_is_unknown() -> None:
     failed = (ConnectorTask(0, "FAILED", "w", None, 5.0), ConnectorTask(1, "FAILED", "w"))
     assert Connector("a", "sink", "RUNNING", "w", failed, since=1.0).worst_since is None
     assert Connector("a", "sink", "RUNNING", "w", failed[:1], since=1.0).worst_since == 5

@@ -19,7 +19,7 @@ def test_connector_topics_regex_must_match_the_whole_name(source: str, taken: st
     assert (pattern.matches(taken), pattern.matches(other)) == (True, False)
 
 
-def test_java_only_connector_topics_regex_is_ignored() -> None:
+def test_connector_topics_regex_is_ignored_if_it_uses_java_only_syntax() -> None:
     assert topic_pattern(r"\p{Alpha}+") is None
 
 
@@ -30,7 +30,7 @@ def test_non_matching_topic_name_does_not_cause_catastrophic_backtracking() -> N
     assert not pattern.matches("a_name_of_more_than_forty_letters_that_does_not_fit")
 
 
-def test_connector_regex_that_times_out_is_disabled_for_all_names() -> None:
+def test_connector_topics_regex_matches_nothing_after_one_match_times_out() -> None:
     pattern = TopicPattern("(a|a)+-events")
     assert pattern.matches("a-events")
     assert not pattern.matches(f"{'a' * 60}-events-old")

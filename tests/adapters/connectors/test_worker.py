@@ -78,7 +78,7 @@ async def test_connectors_sort_by_worst_state_first(stub: StubWorker) -> None:
     assert [each.name for each in found] == ["orders-to-s3", "e", "d", "c", "b", "a"]
 
 
-async def test_secrets_are_hidden_also_where_a_connector_stack_trace_repeats_them(stub: StubWorker) -> None:
+async def test_connector_secrets_are_masked_in_both_the_config_and_the_stack_trace(stub: StubWorker) -> None:
     stub.passwords = ["pin"]
     config = {"pin": "bucket", "s3.secret.key": "hunter2", "url": "jdbc:x://me:hunter3@db/x?password=hunter4"}
     stub.put("c", "FAILED", **config)
@@ -131,7 +131,7 @@ async def test_all_connector_config_values_are_masked_while_the_plugin_definitio
         ((200, ["a"]), ProtocolError, "Kafka Connect 2.3"),
     ],
 )
-async def test_an_unexpected_connector_list_response_raises_a_clear_error(
+async def test_connector_listing_error_explains_the_http_response_of_the_worker(
     stub: StubWorker, answer: tuple[int, object], kind: type[AdapterError], words: str
 ) -> None:
     stub.refuses["GET /connectors"] = answer
@@ -156,7 +156,9 @@ async def test_request_to_a_hanging_connect_worker_times_out(stub: StubWorker) -
     assert time.monotonic() - began < 2
 
 
-async def test_unreachable_or_plaintext_connect_worker_is_reported_with_the_cause(stub: StubWorker) -> None:
+async def test_connect_worker_error_distinguishes_a_refused_connection_from_a_port_without_tls(
+    stub: StubWorker,
+) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         gone = f"http://127.0.0.1:{server.getsockname()[1]}"
     with pytest.raises(NoResponseError, match="connection refused"):
@@ -188,7 +190,7 @@ async def test_a_missing_connector_is_reported_by_name(stub: StubWorker) -> None
         await client(stub.url).connector("nope")
 
 
-def test_missing_connect_worker_url_error_names_the_option() -> None:
+def test_error_suggests_the_kafka_connect_option_if_no_worker_url_is_configured() -> None:
     with pytest.raises(ConfigError, match="--kafka-connect http://HOST:8083"):
         create_workers(ConnectionConfig())
 
@@ -208,11 +210,13 @@ def test_missing_connect_worker_url_error_names_the_option() -> None:
         ("a.B: Cannot connect.\nCaused by: a.UnknownHost: db.in", "Cannot connect: db.in (UnknownHost)"),
     ],
 )
-def test_summarize_trace_returns_the_most_useful_cause(trace: str | None, cause: str | None) -> None:
+def test_stack_trace_is_summarized_as_one_message_and_its_exception_class(
+    trace: str | None, cause: str | None
+) -> None:
     assert summarize_trace(trace) == cause
 
 
-async def test_healthy_connectors_need_no_plugin_request_and_are_parsed_once() -> None:
+async def test_listing_healthy_connectors_does_not_request_their_plugin_definitions() -> None:
     with StubWorker() as stub:
         stub.put("a", "RUNNING", password="hunter2")
         worker = client(stub.url)
@@ -224,7 +228,7 @@ async def test_healthy_connectors_need_no_plugin_request_and_are_parsed_once() -
         assert (await worker.connectors())[0].tasks[0].state == "PAUSED"
 
 
-async def test_a_connector_with_a_missing_plugin_does_not_hide_the_others(stub: StubWorker) -> None:
+async def test_all_connectors_are_listed_even_if_the_plugin_of_one_is_missing(stub: StubWorker) -> None:
     stub.put("old-one", "RUNNING")
     stub.without_class = {"old-one"}
     found = {each.name: each for each in await client(stub.url).connectors()}
@@ -236,7 +240,9 @@ async def test_a_connector_with_a_missing_plugin_does_not_hide_the_others(stub: 
     assert await client(stub.url).connector("old-one") == found["old-one"]
 
 
-async def test_a_connector_name_rejected_in_urls_is_found_by_listing(stub: StubWorker) -> None:
+async def test_connector_named_with_a_slash_is_found_even_if_the_worker_rejects_its_url(
+    stub: StubWorker,
+) -> None:
     stub.put("team/orders", "RUNNING", bucket="b")
     stub.rejects_slashes = True
     worker = client(stub.url)
@@ -249,7 +255,7 @@ async def test_a_connector_name_rejected_in_urls_is_found_by_listing(stub: StubW
 
 
 @pytest.mark.parametrize("answer", [(404, {"message": "HTTP 404 Not Found"}), (405, "")])
-async def test_an_unsupported_connect_operation_names_the_required_release(
+async def test_error_for_an_unsupported_connect_operation_names_the_required_release(
     stub: StubWorker, answer: tuple[int, object]
 ) -> None:
     stub.refuses["PUT /connectors/orders-to-s3/stop"] = answer

@@ -27,7 +27,7 @@ async def step(counter: CauseCounter, fake_cluster: InMemoryDeadLetters, within_
     return await counter.step(fake_cluster.admin, NOWHERE, "a", within_s=within_s)
 
 
-async def test_dead_letter_causes_are_sorted_by_count_with_first_and_last_timestamps(
+async def test_dead_letter_causes_are_listed_most_frequent_first(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
     fake_cluster.fail(5, "too late")
@@ -66,7 +66,7 @@ async def test_recreated_dead_letter_topic_is_counted_from_the_start(
     assert (await step(counter, fake_cluster)).records == 5
 
 
-async def test_dead_letter_count_does_not_treat_a_leaderless_partition_as_empty(
+async def test_dead_letter_count_is_incomplete_if_a_partition_has_no_leader(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
     fake_cluster.admin.put(DLQ, ((1,), (2,)), topic_id=fake_cluster.admin.topics[DLQ].id, leaderless=(1,))
@@ -88,7 +88,7 @@ async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_
     assert (found.records, found.is_complete) == (5, True)
 
 
-async def test_dead_letter_count_memory_does_not_grow_with_the_compressed_batches_of_all_partitions() -> None:
+async def test_counting_dead_letters_does_not_decompress_all_partitions_at_once() -> None:
     """Each of the 24 partitions has one batch that decompresses to 4 MB."""
     cluster = LogCluster()
     for log in cluster.create(DLQ, 24):
@@ -103,7 +103,7 @@ async def test_dead_letter_count_memory_does_not_grow_with_the_compressed_batche
     assert peak < 56 << 20
 
 
-async def test_dead_letter_count_keeps_reporting_a_corrupt_batch_in_later_steps(
+async def test_dead_letter_count_still_reports_a_corrupt_batch_after_a_refresh(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
     stored, counter = fake_cluster.logs[DLQ, 0][1], CauseCounter(DLQ)
@@ -114,7 +114,7 @@ async def test_dead_letter_count_keeps_reporting_a_corrupt_batch_in_later_steps(
         assert "offset 1 is corrupt" in found.faults[0]
 
 
-async def test_dead_letter_count_reports_reaching_its_record_and_cause_limits(
+async def test_dead_letter_count_warns_if_there_are_too_many_records_or_causes(
     fake_cluster: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)
@@ -127,7 +127,7 @@ async def test_dead_letter_count_reports_reaching_its_record_and_cause_limits(
     )
 
 
-async def test_framework_that_writes_a_dead_letter_topic_is_detected_from_its_records(
+async def test_kafka_connect_is_recognized_as_the_writer_of_a_dead_letter_topic(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
     fake_cluster.put(("orders", 0), b"k", b"v", [("traceparent", b"1")])

@@ -22,7 +22,7 @@ from tests.adapters.dead_letters.old_journals import FORMAT_1
 IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]
 
 
-def test_dlq_send_back_journal_keeps_its_target_topics_after_a_rewrite(tmp_path: Path) -> None:
+def test_redrive_journal_keeps_the_target_topic_of_each_record_after_compaction(tmp_path: Path) -> None:
     path = tmp_path / "journal"
     journal = Journal(path)
     for batch in (
@@ -39,7 +39,7 @@ def test_dlq_send_back_journal_keeps_its_target_topics_after_a_rewrite(tmp_path:
     assert sent.last == JournalBatch((IDS[5],), None, ("c",))
 
 
-def test_format_1_dlq_send_back_journal_is_read_completely_and_survives_a_rewrite(tmp_path: Path) -> None:
+def test_redrive_journal_in_the_old_format_is_readable_before_and_after_compaction(tmp_path: Path) -> None:
     path = tmp_path / "journal"
     path.write_bytes(FORMAT_1.read_bytes())
     for _ in range(2):
@@ -50,7 +50,7 @@ def test_format_1_dlq_send_back_journal_is_read_completely_and_survives_a_rewrit
 
 
 @pytest.mark.parametrize("targets", ['[["a",2]]', '[["a",2],["b",-1]]', '"a"', '[["a","1"]]'])
-def test_dlq_send_back_journal_targets_that_do_not_match_the_records_are_rejected(
+def test_redrive_journal_is_rejected_if_its_list_of_target_topics_is_invalid(
     tmp_path: Path, targets: str
 ) -> None:
     path = tmp_path / "journal"
@@ -59,7 +59,7 @@ def test_dlq_send_back_journal_targets_that_do_not_match_the_records_are_rejecte
         read_journal(path)
 
 
-async def test_last_dlq_send_back_batch_is_unknown_without_describe_on_its_target_topic() -> None:
+async def test_outcome_of_a_redrive_batch_is_unknown_if_describing_the_target_topic_is_denied() -> None:
     admin = FakeAdmin(describe_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
     assert (
         await check_batch_outcome(admin, JournalBatch((IDS[0],), ProducedRecordLocation("orders", 0, 0, 7)))

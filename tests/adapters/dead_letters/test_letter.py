@@ -45,7 +45,7 @@ def cloud_stream_headers(topic: str, partition: int, offset: int, exception: str
     "headers_of",
     [connect_headers, spring_headers, retry_headers, cloud_stream_headers, quarkus_headers, streams_headers],
 )
-def test_dead_letter_origin_and_cause_are_parsed_and_only_failure_headers_are_removed(
+def test_dead_letter_origin_and_cause_are_parsed_from_the_headers_of_each_framework(
     headers_of: Callable[..., Headers],
 ) -> None:
     headers = (*OWN[:2], *headers_of("orders", 3, 12_345, "com.shop.Unknown", "no customer c42"), *OWN[2:])
@@ -65,7 +65,7 @@ def test_dead_letter_origin_and_cause_are_parsed_and_only_failure_headers_are_re
         ({"MT-Fault-Message": b"no", "MT-Fault-Timestamp": b"1", "MT-Reason": b"fault"}, None, "no"),
     ],
 )  # fmt: skip
-def test_frameworks_with_fewer_headers_give_a_partial_dead_letter_origin_or_cause(
+def test_dead_letter_is_partly_parsed_if_its_framework_omits_the_offset_or_error_message(
     headers: dict[str, bytes], origin: object, message: str | None
 ) -> None:
     read = letter([*headers.items()])
@@ -81,13 +81,13 @@ def test_dead_letter_origin_comes_from_the_first_failure_and_cause_from_the_last
         assert application_headers(headers) == ()
 
 
-def test_a_record_that_was_only_copied_is_not_a_dead_letter() -> None:
+def test_source_topic_and_offset_headers_alone_do_not_make_a_record_a_dead_letter() -> None:
     headers = (("source_topic", b"orders"), ("source_offset", b"5"))
     assert letter(headers).convention is None
     assert application_headers(headers) == headers
 
 
-def test_dead_letter_cause_id_is_stable() -> None:
+def test_known_dead_letter_cause_always_hashes_to_the_same_id() -> None:
     """Scripts store the ID: a prefix of the SHA-256 of the three NUL-separated texts."""
     headers = connect_headers("orders", 1, 2, "X", "no customer c42")
     assert letter(headers).cause.outer_id == "3efe96c7"
@@ -139,7 +139,9 @@ def test_dead_letter_root_cause_is_ignored_if_it_repeats_the_outer_exception() -
         ('"customer" is null', '"customer" is null'),
     ],
 )
-def test_quoted_input_does_not_create_a_separate_dead_letter_root_cause(message: str, without: str) -> None:
+def test_quoted_input_in_a_root_cause_message_is_replaced_with_a_placeholder(
+    message: str, without: str
+) -> None:
     assert with_trace(connect_headers, f"Caused by: a.Parse: {message}").cause.root_message == without
 
 
@@ -153,7 +155,9 @@ def test_quoted_input_does_not_create_a_separate_dead_letter_root_cause(message:
         ('"customer" is null', '"customer" is null'),
     ],
 )
-def test_numbers_and_ids_do_not_create_a_separate_dead_letter_cause(message: str, without: str) -> None:
+def test_numbers_and_ids_in_an_error_message_are_replaced_with_placeholders(
+    message: str, without: str
+) -> None:
     assert normalize_error_message(message) == without
 
 
@@ -179,7 +183,7 @@ def test_dead_letter_topics_are_recognized_by_name() -> None:
     assert all(map(may_be_dead_letter_topic, ("error.orders.billing", "a-parking-lot", "a-poison")))
 
 
-def test_quarkus_dead_letter_headers_list_the_second_failure_before_the_first() -> None:
+def test_quarkus_record_that_failed_twice_gets_its_first_origin_and_latest_cause() -> None:
     second, first = (
         quarkus_headers("orders-dlq", 0, 9, "B", "second"),
         quarkus_headers("orders", 1, 2, "A", "first"),

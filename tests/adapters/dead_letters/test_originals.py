@@ -16,7 +16,7 @@ from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
     ("is_open", "why"),
     [(True, "the original record could not be read (a transaction is still open)"), (False, ORIGINAL_GONE)],
 )
-async def test_original_of_a_dead_letter_behind_an_open_transaction_is_not_reported_as_deleted(
+async def test_lookup_of_the_original_record_distinguishes_an_open_transaction_from_a_deletion(
     is_open: bool, why: str
 ) -> None:
     fake_cluster = with_dead_letters(FakeAdmin(), 1)
@@ -28,7 +28,7 @@ async def test_original_of_a_dead_letter_behind_an_open_transaction_is_not_repor
     assert [await originals.fetch(parse_dead_letter(record)) for _ in range(2)] == [why, why]
 
 
-async def test_missing_dead_letter_originals_do_not_cost_a_fetch_each() -> None:
+async def test_looking_up_the_deleted_originals_of_20_dead_letters_takes_one_fetch() -> None:
     fake_cluster = with_dead_letters(FakeAdmin(), 20)
     records = await (await TopicLog.open(fake_cluster.admin, DLQ)).newest(20)
     fake_cluster.admin.link.sent.clear()

@@ -50,7 +50,7 @@ def test_group_alert_does_not_resolve_while_its_offsets_partition_is_offline() -
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_ONLINE, state, 1e6)
 
 
-def test_groups_are_unknown_while_an_offsets_partition_is_offline() -> None:
+def test_group_health_is_unknown_while_an_offsets_partition_is_offline() -> None:
     watch, groups = ProblemDetector(), view(listed("billing"))
     for leader, is_unknown in ((2, False), (-1, True), (2, False)):
         found = watch.check(with_offsets(small(), leader), groups, now=NOW)
@@ -58,7 +58,7 @@ def test_groups_are_unknown_while_an_offsets_partition_is_offline() -> None:
 
 
 @pytest.mark.parametrize("cause", ["failed disk", "missing broker", "missing broker, hidden topic"])
-async def test_group_stays_listed_until_its_offline_offsets_partition_is_back(
+async def test_group_stays_listed_as_stale_while_its_offsets_partition_is_offline(
     monkeypatch: pytest.MonkeyPatch, cause: str
 ) -> None:
     monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.0)
@@ -101,7 +101,7 @@ async def test_group_list_command_reports_an_incomplete_list_while_an_offsets_pa
     [([STORED_ONLINE], 0), (["c"], 1), ([STORED_OFFLINE], 2), ([STORED_ONLINE, STORED_OFFLINE], 2)],
     ids=["online", "absent", "offline", "online and offline"],
 )
-async def test_group_describe_exits_2_only_for_a_group_that_may_be_offline(
+async def test_group_describe_exits_2_only_if_the_offsets_partition_of_a_named_group_is_offline(
     monkeypatch: pytest.MonkeyPatch, names: list[str], code: int
 ) -> None:
     broker = Coordinator([STORED_ONLINE])

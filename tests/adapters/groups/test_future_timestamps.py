@@ -17,7 +17,7 @@ from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
 
 @pytest.mark.parametrize("ahead_s", [600, 86_400])
-def test_time_lag_with_future_timestamps_is_unknown_and_then_a_lower_bound(
+def test_time_lag_is_the_observed_waiting_time_if_record_timestamps_are_in_the_future(
     monkeypatch: pytest.MonkeyPatch, ahead_s: int
 ) -> None:
     """With ten minutes, the timestamps become plausible while the group is watched."""
@@ -49,7 +49,7 @@ def test_group_that_keeps_up_is_healthy_despite_future_timestamps(monkeypatch: p
 
 
 @pytest.mark.parametrize(("watched_s", "causes"), [(0, []), (40, [LagCause.STUCK_RECORD])])
-def test_group_why_watches_until_it_finds_the_stuck_record_despite_future_timestamps(
+def test_stuck_record_with_a_future_timestamp_is_diagnosed_after_40_seconds_of_watching(
     watched_s: int, causes: list[LagCause]
 ) -> None:
     stuck = fact_builders.part(

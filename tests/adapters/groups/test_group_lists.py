@@ -74,7 +74,7 @@ def test_known_groups_are_kept_while_no_broker_is_up() -> None:
     assert not GroupStore().view.is_listed
 
 
-def test_a_missing_group_is_dropped_after_a_timeout(
+def test_vanished_group_is_dropped_after_a_timeout_even_if_one_broker_never_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     book, now = GroupStore(), time.monotonic()
@@ -88,7 +88,9 @@ def test_a_missing_group_is_dropped_after_a_timeout(
 
 
 @pytest.mark.parametrize("steps_before", range(6))
-def test_a_broker_failure_during_a_list_update_hides_no_group(steps_before: int) -> None:
+def test_group_list_of_one_broker_is_fully_merged_even_if_another_broker_fails_meanwhile(
+    steps_before: int,
+) -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"),), [1, 2])
     steps = book.list_in_steps(1, (listed("a"), listed("b")), [1, 2])

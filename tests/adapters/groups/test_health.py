@@ -17,7 +17,9 @@ def every_five(at: float) -> int:
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_stalled_group_is_stuck_within_two_minutes(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
+def test_group_that_stops_committing_is_reported_as_stuck_within_two_minutes(
+    monkeypatch: pytest.MonkeyPatch, phase: float
+) -> None:
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)))
     observed = [(at, problems) for at, problems in group.watch(900.0, phase) if problems]
     first, (problem,) = observed[0]
@@ -38,7 +40,7 @@ def test_group_that_stalled_before_ktui_started_is_reported_with_its_real_stall_
     assert observed[0][1].since == pytest.approx(100_000 - 900, abs=1)
 
 
-def test_group_stuck_again_after_a_skipped_record_is_timed_from_the_skip(
+def test_stall_time_restarts_if_a_stuck_group_skips_one_record_and_stalls_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The time does not count from when the first unread record was written."""
@@ -72,7 +74,7 @@ def test_consumer_deployment_is_not_reported_as_a_group_problem(
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_member_that_dies_is_not_reported_as_a_group_problem(
+def test_death_of_a_member_is_not_a_problem_if_another_member_takes_over(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     """The member stays in the group for 45 s, and then another takes its partitions."""
@@ -85,7 +87,7 @@ def test_member_that_dies_is_not_reported_as_a_group_problem(
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_group_that_commits_rarely_is_not_reported_as_a_problem(
+def test_group_that_commits_every_50_seconds_is_not_reported_as_a_problem(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     """The consumer polls 500 records at a time and takes 100 ms for each."""
@@ -118,14 +120,16 @@ def test_group_with_infrequent_commits_is_not_stuck_when_the_offsets_log_history
     assert not any(problems for _, problems in group.watch(1_200.0))
 
 
-def test_offsets_log_is_not_read_again_at_each_commit_pause(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_commit_history_is_read_only_once_for_a_group_that_commits_every_five_minutes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at // 300 * 300), has_log=True)
     assert not any(problems for _, problems in group.watch(3_600.0))
     assert group.logs_read == 1
 
 
 @pytest.mark.parametrize("has_log", [False, True])
-def test_short_group_check_is_inconclusive_for_infrequent_commits(
+def test_one_off_status_check_is_inconclusive_for_a_group_that_commits_every_five_minutes(
     monkeypatch: pytest.MonkeyPatch, *, has_log: bool
 ) -> None:
     """Nothing was committed for four minutes."""
@@ -133,7 +137,7 @@ def test_short_group_check_is_inconclusive_for_infrequent_commits(
     assert group.status(240.0) == ([], False)
 
 
-def test_short_group_check_suffices_when_the_offsets_log_shows_frequent_commits(
+def test_one_off_status_check_detects_a_stuck_group_that_used_to_commit_frequently(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 100.0)), has_log=True)
@@ -141,7 +145,7 @@ def test_short_group_check_suffices_when_the_offsets_log_shows_frequent_commits(
     assert (problem.kind, problem.since, is_known) == (ProblemKind.GROUP_STUCK, 100_100, True)
 
 
-def test_group_is_not_reported_as_slow_before_being_reported_as_stuck(
+def test_status_of_a_slow_group_that_stops_goes_from_warning_to_unknown_to_stalled(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The group list shows no status that the problem list later contradicts."""
@@ -174,7 +178,7 @@ def test_group_with_an_hour_of_lag_stays_a_warning_when_its_lag_dips(
 
 
 @pytest.mark.parametrize(("pace", "kinds"), [(1.01, [ProblemKind.GROUP_BEHIND]), (2.0, [])])
-def test_short_group_check_reports_lag_unless_the_group_is_catching_up_quickly(
+def test_one_off_status_check_reports_lag_unless_the_group_is_catching_up_quickly(
     monkeypatch: pytest.MonkeyPatch, pace: float, kinds: list[ProblemKind]
 ) -> None:
     problems, is_known = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 3_600)).status(0.0)
@@ -190,7 +194,7 @@ def test_long_consumer_stall_does_not_raise_the_threshold_for_the_next_stall(
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
-def test_consumer_is_reported_stuck_within_about_ten_minutes_after_a_long_first_stall(
+def test_second_stall_is_reported_in_about_ten_minutes_if_regular_commits_were_never_seen(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + (at >= 1_500))

@@ -59,7 +59,7 @@ def test_lag_trend_is_computed_from_the_first_and_last_samples() -> None:
         (None, False, None),
     ],
 )
-def test_one_sample_detects_a_stopped_group_by_its_time_lag(
+def test_unassigned_partition_counts_as_stopped_once_its_time_lag_exceeds_30_seconds(
     behind_s: float | None, is_held: bool, status: LagStatus | None
 ) -> None:
     assert evaluate_samples(samples((5, 9)), is_held=is_held, behind_s=behind_s) is status
@@ -75,7 +75,7 @@ def test_deleted_records_are_not_lag_when_the_log_start_is_known() -> None:
     assert [Committed(3).lag(10, first) for first in (0, 3, 8)] == [7, 7, 2]
 
 
-def test_a_share_group_that_works_past_a_stuck_record_is_not_stalled() -> None:
+def test_share_group_is_not_stalled_if_its_lag_falls_while_its_start_offset_stays_the_same() -> None:
     working = [Sample(10.0 * number, 5, 100, 90 - number) for number in range(4)]
     hanging = [Sample(10.0 * number, 5, 100, 90) for number in range(4)]
     assert [evaluate_samples(reported, is_held=True) for reported in (working, hanging)] == [

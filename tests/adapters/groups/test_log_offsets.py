@@ -18,7 +18,7 @@ class Index(int):
     __hash__ = int.__hash__
 
 
-async def test_selecting_the_offsets_of_a_leader_takes_linear_time() -> None:
+async def test_filtering_offsets_by_partition_takes_linear_time() -> None:
     places = [PartitionOffset("t", Index(at), 5) for at in range(PARTITIONS)]
     here = {"t": list(range(0, PARTITIONS, 2)), "u": [1]}
     assert sorted(place.partition for place in await offsets_in_partitions(here, places)) == here["t"]

@@ -76,7 +76,7 @@ def group(monkeypatch: pytest.MonkeyPatch) -> Group:
     return Group(monkeypatch)
 
 
-def test_off_by_one_consumer_on_an_idle_topic_stays_informational_as_records_arrive_or_expire(
+def test_consumer_that_always_commits_one_offset_short_gets_only_a_notice(
     group: Group,
 ) -> None:
     group.stay(5, [(3, 4)] * 3)
@@ -87,7 +87,9 @@ def test_off_by_one_consumer_on_an_idle_topic_stays_informational_as_records_arr
     assert group.ever == NOTE
 
 
-def test_an_off_by_one_consumer_that_gets_stuck_is_found(group: Group) -> None:
+def test_consumer_that_commits_one_offset_short_is_reported_as_stuck_if_its_lag_stays_at_two(
+    group: Group,
+) -> None:
     group.stay(5, [(3, 4)] * 2)
     group.stay(600, [(4, 5)] * 2)
     assert group.stay(600, [(4, 6), (4, 5)]) == NOTE | STUCK
@@ -116,14 +118,14 @@ def test_a_group_that_is_stuck_on_its_last_record_is_critical(
 
 
 @pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
-def test_possible_off_by_one_commit_is_a_warning_until_the_offsets_change(
+def test_unexplained_lag_of_one_is_a_warning_until_new_offsets_reveal_the_cause(
     group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
 ) -> None:
     assert group.stay(600, [(4, 5)]) == MAYBE_STUCK
     assert group.stay(600, [then]) == expected
 
 
-def test_skipping_one_of_two_bad_records_is_not_mistaken_for_an_off_by_one_commit(group: Group) -> None:
+def test_group_is_still_reported_as_stuck_after_skipping_one_of_its_last_two_records(group: Group) -> None:
     group.stay(5, [(4, 4)])
     group.stay(300, [(4, 5)])
     group.stay(300, [(4, 6)])

@@ -70,7 +70,7 @@ async def test_group_listing_reports_a_coordinator_that_never_becomes_ready() ->
         await pool.close()
 
 
-async def test_groups_are_still_polled_while_many_offsets_logs_are_read(
+async def test_committed_offsets_are_still_polled_while_the_histories_of_many_groups_are_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A group that was observed only part of the time would not be called stuck."""

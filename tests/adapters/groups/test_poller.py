@@ -64,7 +64,7 @@ async def test_only_the_groups_on_screen_are_described_among_ten_thousand() -> N
         assert set(one.described.values()) == set(two.described.values()) == {1}
 
 
-async def test_group_poller_publishes_new_group_data() -> None:
+async def test_group_poller_publishes_the_group_list_and_then_the_lag_of_each_group() -> None:
     snapshots: list[GroupsSnapshot] = []
     async with watching(
         Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=snapshots.append
@@ -108,7 +108,7 @@ async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
         await until(lambda: len(watch.view.details) == 4 and not watch.view.faults)
 
 
-async def test_group_details_are_kept_until_the_new_coordinator_is_found() -> None:
+async def test_group_keeps_its_last_known_lag_after_a_not_coordinator_error() -> None:
     coordinator = Coordinator(["g"])
     async with watching(coordinator) as watch:
         watch.set_interest(GroupInterest(True, frozenset({"g"})))
@@ -169,7 +169,7 @@ async def test_off_screen_groups_are_polled_in_the_background(
         assert api_keys.count(LIST_OFFSETS) == (6 if most_partitions > 9 else 84)
 
 
-async def test_a_stalled_background_group_is_described(
+async def test_stalled_off_screen_group_is_described_only_if_it_has_members(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Its members and time lag are read. An empty group is not described."""
@@ -263,7 +263,7 @@ async def test_earlier_group_request_failures_are_cleared_when_the_broker_recove
         await until(lambda: watch.view.faults == ())
 
 
-async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lacks() -> None:
+async def test_streams_member_assignment_omits_partitions_that_do_not_exist() -> None:
     tasks = {"active_tasks": [{"subtopology_id": "0", "partitions": list(range(5))}]}
     tasks |= {"standby_tasks": [], "warmup_tasks": []}
     members = [{"member_id": "m", "client_id": "app", "assignment": tasks, "target_assignment": tasks}]
@@ -279,7 +279,7 @@ async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lack
     assert seen.members[0].assigned == {TOPIC: (0, 1, 2), "unseen": (0, 1, 2, 3, 4)}
 
 
-async def test_group_poll_sends_each_leader_one_request_for_all_coordinators(
+async def test_groups_of_different_coordinators_share_their_list_offsets_requests(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(watch_module, "MAX_HOLD_S", PATIENCE_S)
@@ -311,7 +311,7 @@ async def test_group_poll_results_are_published_without_waiting_for_a_hung_coord
         assert not views[-1].faults
 
 
-async def test_a_background_poll_describes_only_the_live_groups_without_offsets(
+async def test_background_poll_describes_a_stable_group_only_if_it_has_no_committed_offsets(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     listed = coordinators._listed

@@ -35,18 +35,18 @@ def kinds(
     return [(one.kind, one.severity) for one in found(detail("reports", *parts, members=members))]
 
 
-def test_a_stuck_group_reports_its_backlog_and_start_time() -> None:
+def test_stuck_group_problem_states_the_total_lag_and_when_the_stall_began() -> None:
     (problem,) = found(detail("reports", part(0), part(1, LagStatus.OK, lag=3, standing=None, behind_s=1.0)))
     assert (problem.key, problem.severity, problem.since) == ("group-stuck:reports", Severity.RED, NOW - 600)
     assert problem.effect == ProblemImpact(records=103, growth=4.0)
 
 
-def test_stuck_group_start_time_comes_from_unread_records_if_no_commit_was_seen() -> None:
+def test_stall_is_dated_from_the_oldest_unread_record_if_no_commit_was_observed() -> None:
     (problem,) = found(detail("reports", part(standing=Stall(600.0))))
     assert problem.since == NOW - 700
 
 
-def test_each_lag_status_maps_to_its_problem_kind_and_severity() -> None:
+def test_stalls_and_lost_records_are_critical_but_high_lag_and_open_transactions_are_warnings() -> None:
     amber, red = Severity.AMBER, Severity.RED
     assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(ProblemKind.OPEN_TRANSACTION, amber)]
     assert kinds(part(lost=7)) == [(ProblemKind.GROUP_LOSING_RECORDS, red), (ProblemKind.GROUP_STUCK, red)]
@@ -76,19 +76,21 @@ def cluster(gone_since: float | None = None, isr: Sequence[int] = (1,)) -> Clust
 
 
 @pytest.mark.parametrize(("gone_since", "is_why"), [(NOW - 610, True), (NOW - 60, False)])
-def test_an_earlier_broker_outage_explains_a_stuck_group(gone_since: float, is_why: bool) -> None:
+def test_stuck_group_is_blamed_on_a_broker_outage_only_if_the_outage_began_first(
+    gone_since: float, is_why: bool
+) -> None:
     seen = ProblemDetector().check(cluster(gone_since), view(detail("reports", part())), now=NOW)
     explained = seen.by_key["group-stuck:reports"].explained_by
     assert explained == ("broker-missing:3" if is_why else None)
 
 
-def test_a_harmless_broker_outage_does_not_explain_a_stuck_group() -> None:
+def test_stuck_group_is_not_blamed_on_a_broker_outage_that_blocks_no_partition() -> None:
     """The broker may be down for days, and would hide every group that gets stuck meanwhile."""
     seen = ProblemDetector().check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
     assert [problem.key for problem in seen.counted_problems] == ["group-stuck:reports", "broker-missing:3"]
 
 
-def test_a_failed_connector_task_explains_its_stuck_group() -> None:
+def test_failed_sink_task_is_listed_as_a_possible_cause_of_its_stuck_consumer_group() -> None:
     key = problem_key(ProblemKind.TASK_FAILED, ProblemSubject(connector="files"))
     problems = GroupProblems().detect(
         view(detail("connect-files", part())), cluster(), {"connect-files": (key,)}
@@ -104,7 +106,7 @@ def is_known(*views: GroupsSnapshot) -> bool:
     return rules.is_known
 
 
-def test_group_health_stays_known_when_a_new_group_appears() -> None:
+def test_newly_listed_group_does_not_make_overall_group_health_unknown() -> None:
     well = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
     before = view(well)
     new = replace(before, by_name={**before.by_name, "new": before.by_name["well"]})
@@ -125,20 +127,20 @@ def test_group_health_is_unknown_if_any_group_data_is_denied_or_stale() -> None:
     assert seen.not_known.count("groups") == 1
 
 
-def test_lag_of_unknown_age_makes_group_health_unknown() -> None:
+def test_group_health_is_unknown_while_a_lagging_partition_has_no_known_time_lag() -> None:
     """This is the case in the first seconds after the console starts."""
     assert not is_known(view(detail("new", part(status=None, standing=None, behind_s=None))))
     assert is_known(view(detail("new", part(status=None, standing=None, behind_s=2.0))))
     assert not is_known(view(detail("dips", part(status=LagStatus.OK, standing=None, behind_s=None))))
 
 
-def test_lower_bound_on_time_lag_makes_group_health_unknown_only_in_a_one_shot_check() -> None:
+def test_one_off_check_reports_unknown_health_if_the_time_lag_is_only_a_lower_bound() -> None:
     group = detail("g", part(status=LagStatus.OK, standing=None, behind_s=40.0, is_behind_at_least=True))
     assert is_known(view(group))
     assert not is_known(view(group, watched_s=40.0))
 
 
-def test_only_changed_groups_are_reevaluated() -> None:
+def test_problem_detection_rechecks_only_the_groups_that_changed() -> None:
     """This holds even while all groups are stuck and a broker is down."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]
     rules, snapshot = GroupProblems(), cluster(NOW - 610)

@@ -75,7 +75,7 @@ class Coordinator(RespondingLink):
 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE])
-async def test_lag_is_unknown_when_all_topics_of_a_group_are_hidden(kind: GroupType) -> None:
+async def test_group_lag_is_unknown_if_describe_is_denied_on_all_its_topics(kind: GroupType) -> None:
     detail = await Coordinator(kind, {"secret"}).detail()
     assert (detail.lag, detail.lost, detail.behind_s, detail.status) == (None, None, None, None)
     assert (
@@ -85,7 +85,7 @@ async def test_lag_is_unknown_when_all_topics_of_a_group_are_hidden(kind: GroupT
 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE])
-async def test_lag_is_unknown_when_one_topic_of_a_group_is_hidden(kind: GroupType) -> None:
+async def test_total_group_lag_is_unknown_if_describe_is_denied_on_one_of_its_topics(kind: GroupType) -> None:
     detail = await Coordinator(kind, {"orders", "secret"}, {"orders", "secret"}, {"orders"}).detail()
     assert (detail.is_partial, detail.lag, detail.behind_s, detail.status) == (True, None, None, None)
     assert detail.reason is not None
@@ -96,14 +96,14 @@ async def test_lag_is_unknown_when_one_topic_of_a_group_is_hidden(kind: GroupTyp
         assert known[1:] == [("secret", None, None, True)]
 
 
-async def test_group_details_are_complete_when_all_topics_are_visible() -> None:
+async def test_group_without_commits_is_not_marked_incomplete_if_no_topic_is_hidden_by_acls() -> None:
     of_nothing = await Coordinator(GroupType.CLASSIC, set(), visible={OFFSETS}).detail()
     assert (of_nothing.is_partial, of_nothing.reason, of_nothing.lag) == (False, None, None)
     new = await Coordinator(GroupType.CLASSIC, set(), {"orders"}, {"orders"}).detail()
     assert (new.is_partial, [part.is_hidden for part in new.parts or ()]) == (False, [False])
 
 
-async def test_complete_group_response_triggers_no_extra_requests() -> None:
+async def test_reading_a_group_needs_only_describe_groups_and_offset_fetch_if_nothing_is_denied() -> None:
     coordinator = Coordinator(GroupType.CLASSIC, {"orders"}, {"orders"}, {"orders"})
     assert (await coordinator.detail()).lag == 0
     assert [api for api, _ in coordinator.sent] == [ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH]

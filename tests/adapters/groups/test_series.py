@@ -17,18 +17,18 @@ def shown(*samples: tuple[float, int, int]) -> GroupPartition:
     return series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
 
 
-def test_lag_trend_is_computed_over_the_sample_window() -> None:
+def test_lag_trend_ignores_old_samples() -> None:
     late = [(WINDOW_S + 20 + 10 * number, 0, 1_000 + 100 * number) for number in range(7)]
     assert shown((0, 0, 10), *late).trend == 10.0
 
 
-def test_lag_trend_after_a_long_stall_covers_only_the_window() -> None:
+def test_lag_trend_reflects_recent_growth_after_a_long_period_of_constant_lag() -> None:
     quiet = [(60.0 * number, 0, 100) for number in range(10)]
     assert shown(*quiet).trend == 0.0
     assert shown(*quiet, (600, 0, 700)).trend == 10.0
 
 
-def test_polls_a_minute_apart_give_a_lag_trend() -> None:
+def test_lag_trend_is_known_even_if_polls_are_minutes_apart() -> None:
     assert shown((0, 0, 100), (61, 0, 710)).trend == 10.0
     assert shown((0, 0, 100), (400, 0, 4_100)).trend == 10.0
 
@@ -37,7 +37,7 @@ def test_partition_that_caught_up_has_a_negative_lag_trend() -> None:
     assert shown((0, 0, 600), (60, 600, 600)).trend == -10.0
 
 
-def test_group_throughput_is_known_after_more_than_one_commit_interval() -> None:
+def test_consume_and_produce_rates_are_known_after_50_seconds_of_samples_but_not_after_10() -> None:
     assert shown((0, 0, 100), (10, 50, 200)).pace is None
     assert shown((0, 0, 100), (50, 100, 600)).pace == GroupThroughput(2.0, 10.0)
     assert shown((0, 0, 100), (50, 600, 600)).pace == GroupThroughput(12.0, 10.0)
@@ -85,7 +85,7 @@ def test_producer_timestamps_do_not_change_the_observed_age_of_an_unread_record(
     [(6, 6, LagStatus.OK), (5, 6, LagStatus.STALLED), (7, 7, LagStatus.STALLED)],
     ids=["maybe a marker", "it once reached the end", "more than a marker"],
 )
-def test_lag_of_one_that_may_be_a_transaction_marker_is_no_stall_without_read_permission(
+def test_lag_of_one_is_ok_if_it_may_be_a_transaction_marker_and_fetching_is_denied(
     first_end: int, end: int, status: LagStatus
 ) -> None:
     series = LagSeries()
@@ -98,7 +98,9 @@ def test_lag_of_one_that_may_be_a_transaction_marker_is_no_stall_without_read_pe
     assert (part.status, part.lag) == (status, end - 5)
 
 
-def test_a_denied_record_fetch_is_retried_rarely(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unread_record_is_refetched_less_often_after_the_fetch_is_denied(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     now = 1_000.0
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
     readable, denied = LagSeries(), LagSeries()
@@ -114,7 +116,7 @@ def test_a_denied_record_fetch_is_retried_rarely(monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.parametrize("place", [6, 7])
-def test_time_lag_fetch_resumes_after_the_transaction_markers_it_already_skipped(
+def test_search_for_the_first_unread_record_resumes_after_known_transaction_markers(
     monkeypatch: pytest.MonkeyPatch, place: int
 ) -> None:
     """A marker at 5 is followed by an open transaction at 6, or by partly read aborted ones."""

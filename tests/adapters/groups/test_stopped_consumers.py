@@ -42,7 +42,7 @@ def kinds(group: GroupDetail) -> list[tuple[ProblemKind, Severity]]:
     return [(one.kind, one.severity) for one in found(group)]
 
 
-def test_crashed_consumers_are_critical_from_five_minutes_until_they_return(
+def test_group_becomes_critical_five_minutes_after_all_its_consumers_crash(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def is_down(at: float) -> bool:
@@ -74,7 +74,7 @@ def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_
     assert 2_100 <= critical[0] <= 2_140
 
 
-def test_lost_records_of_a_crashed_group_are_a_separate_problem() -> None:
+def test_empty_group_gets_separate_problems_for_its_lag_and_its_lost_records() -> None:
     problems = ProblemDetector().check(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
     assert [(one.key, one.effect.lost) for one in problems.counted_problems] == [
         ("group-losing-records:g", 50_000),
@@ -98,7 +98,7 @@ def test_lost_records_are_critical_only_if_the_group_stopped_recently() -> None:
 @pytest.mark.parametrize(
     ("topic_idle_s", "expected"), [(5.0, [ProblemKind.GROUP_LOSING_RECORDS]), (DAY_S, [])]
 )
-def test_old_offsets_of_a_group_without_members_are_not_data_loss(
+def test_memberless_group_is_reported_as_losing_records_only_on_topics_with_recent_commits(
     topic_idle_s: float, expected: list[ProblemKind]
 ) -> None:
     """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
@@ -129,7 +129,7 @@ def test_offsets_on_a_topic_that_the_members_no_longer_read_raise_no_problem() -
     ("left_s", "behind_s", "is_problem"),
     [(HOUR_S, HOUR_S, False), (DAY_S, HOUR_S, False), (HOUR_S, DAY_S, False), (DAY_S, DAY_S, True)],
 )
-def test_configured_lag_limit_applies_to_a_stopped_batch_job(
+def test_stopped_group_is_a_problem_only_if_both_downtime_and_time_lag_exceed_its_limit(
     left_s: float, behind_s: float, is_problem: bool
 ) -> None:
     watch = ProblemDetector()
@@ -145,11 +145,11 @@ def test_stopped_group_problem_has_a_start_time_only_if_the_stop_time_is_known()
     assert [one.since for one in found(replace(empty(None), stopped_at=NOW - 400))] == [NOW - 400]
 
 
-def test_a_group_that_commits_without_members_has_not_stopped() -> None:
+def test_group_without_members_is_not_a_problem_if_it_committed_seconds_ago() -> None:
     assert not found(replace(empty(None), stopped_at=NOW - 9))
 
 
-def test_offsets_log_is_read_for_stuck_groups_before_stopped_groups() -> None:
+def test_commit_history_is_read_for_stuck_groups_before_empty_groups() -> None:
     turns, order = CommitPatternQueue(), []
     for _ in range(3):
         turns.offer([empty(None), detail("stuck", part())])
@@ -157,7 +157,7 @@ def test_offsets_log_is_read_for_stuck_groups_before_stopped_groups() -> None:
     assert order == ["stuck", "g", None]
 
 
-def test_deleted_groups_are_dropped_from_the_queue_of_offsets_log_reads() -> None:
+def test_queued_commit_history_reads_are_dropped_for_deleted_groups() -> None:
     turns = CommitPatternQueue()
     turns.offer(replace(empty(None), name=f"deleted-{number}") for number in range(MAX_STOPPED_GROUPS))
     turns.keep_only({"g"})

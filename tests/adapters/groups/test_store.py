@@ -75,7 +75,7 @@ def test_group_details_show_lag_and_owner_per_partition() -> None:
     assert (detail.lag, detail.trend, detail.status) == (6, None, None)
 
 
-def test_commit_beyond_the_log_end_has_its_own_status_and_no_lag() -> None:
+def test_lag_is_unknown_if_the_committed_offset_is_beyond_the_log_end() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
     take_ends(book, "g", {("t", 0): (9, 1.0), ("t", 1): (3, 1.0)})
@@ -104,7 +104,7 @@ def test_share_group_lag_comes_from_the_coordinator() -> None:
     assert (part.committed, part.end, part.lag) == (5, 10, 3)
 
 
-def test_group_status_trend_and_catch_up_time_follow_from_several_samples() -> None:
+def test_group_with_steadily_falling_lag_is_ok_and_gets_a_catch_up_estimate() -> None:
     book = GroupStore()
     for number in range(5):
         take(book, "g", seen("g", member("m", t=(0,))), {("t", 0): Committed(20 * number)})
@@ -134,7 +134,9 @@ def test_previous_lag_is_shown_until_end_offsets_are_newer_than_the_commit() -> 
     assert book.view.details["g"].lag == 1_600
 
 
-def test_old_group_details_are_evicted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_details_of_the_oldest_groups_are_evicted_when_the_cache_is_full(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 100)
     book = GroupStore()
     for number in range(110):
@@ -144,7 +146,7 @@ def test_old_group_details_are_evicted(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "g109" in book.view.details
 
 
-def test_a_deleted_group_loses_its_details() -> None:
+def test_details_of_a_deleted_group_are_removed_from_the_cache() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"), listed("b")), [1])
     for name in ("a", "b"):
@@ -155,7 +157,7 @@ def test_a_deleted_group_loses_its_details() -> None:
     assert book.view.details.keys() == {"b"}
 
 
-def test_background_commits_are_shown_once_end_offsets_arrive() -> None:
+def test_lag_of_an_off_screen_group_is_published_once_end_offsets_arrive() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a", state="Empty"),), [1])
     book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, 1.0, shows=False)
@@ -192,7 +194,7 @@ def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
     assert book.offsets_to_fetch(["g"]) == set()
 
 
-def test_time_lag_needs_no_record_fetch_when_the_end_offset_was_observed() -> None:
+def test_time_lag_is_interpolated_from_earlier_end_offsets_without_fetching_a_record() -> None:
     book, now = GroupStore(), time.monotonic()
     for end, at in ((100, now - 10), (200, now - 5), (300, now)):
         take(book, "g", None, {("t", 0): Committed(150)})
@@ -213,7 +215,7 @@ def test_transaction_markers_are_not_lag() -> None:
     assert book.view.details["g"].lag == 3
 
 
-def test_a_group_at_the_last_stable_offset_waits_for_a_transaction() -> None:
+def test_group_at_the_last_stable_offset_is_reported_as_blocked_by_an_open_transaction() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)})
     take_ends(book, "g", {("t", 0): (9, 1.0)})
@@ -222,7 +224,7 @@ def test_a_group_at_the_last_stable_offset_waits_for_a_transaction() -> None:
     assert book.view.details["g"].status is LagStatus.OPEN_TRANSACTION
 
 
-def test_topic_consumers_are_reported_incrementally_and_refreshed() -> None:
+def test_search_for_the_consumers_of_a_topic_returns_partial_results_while_it_runs() -> None:
     readers = TopicConsumerSearch("t")
     readers.begin(1)
     readers.add(1, 10, {"a"}, None)
@@ -247,7 +249,7 @@ def test_topic_consumers_are_reported_incrementally_and_refreshed() -> None:
 
 
 @pytest.mark.thorough
-def test_partitions_of_deleted_topics_are_evicted() -> None:
+def test_offset_cache_stays_bounded_while_topics_are_created_and_deleted() -> None:
     book = GroupStore()
     book.take_list(1, (listed("g"),), [1])
     kept = set()
@@ -284,7 +286,7 @@ def test_a_group_larger_than_the_cache_is_still_shown(monkeypatch: pytest.Monkey
     assert book.view.details.keys() == {"two", "three"}
 
 
-def test_a_background_poll_keeps_the_members_of_a_visible_group() -> None:
+def test_background_poll_does_not_overwrite_the_details_of_an_on_screen_group() -> None:
     book = GroupStore()
     book.in_sight = frozenset({"g"})
     ours = seen("g", member("m", t=(0,)))
@@ -294,7 +296,7 @@ def test_a_background_poll_keeps_the_members_of_a_visible_group() -> None:
     assert (book.view.details["g"].seen, book.view.details["g"].lag) == (ours, 5)
 
 
-def test_time_lag_and_trend_are_reset_after_system_sleep(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_time_lag_includes_the_time_that_the_host_was_asleep(monkeypatch: pytest.MonkeyPatch) -> None:
     clocks = [1_000.0, 1_700_000_000.0]
     monkeypatch.setattr(time, "monotonic", lambda: clocks[0])
     monkeypatch.setattr(time, "time", lambda: clocks[1])
@@ -314,7 +316,7 @@ def test_time_lag_and_trend_are_reset_after_system_sleep(monkeypatch: pytest.Mon
     assert book.view.details["g"].trend is None
 
 
-def test_topic_consumers_of_a_lost_coordinator_are_kept_until_other_brokers_are_queried() -> None:
+def test_consumer_of_a_topic_stays_listed_after_its_coordinator_dies_until_the_next_search() -> None:
     readers = TopicConsumerSearch("t")
     for broker, name in ((1, "a"), (2, "b")):
         readers.begin(broker)
@@ -343,7 +345,7 @@ async def test_group_store_publishes_a_burst_of_updates_in_a_few_batches() -> No
     assert 3 <= len(set(seen)) <= 6
 
 
-async def test_cancelled_group_store_writer_does_not_delay_other_writers() -> None:
+async def test_group_store_accepts_updates_after_a_queued_update_is_cancelled() -> None:
     book = GroupStore()
 
     def poll(number: int) -> Steps[None]:

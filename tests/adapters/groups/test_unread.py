@@ -143,7 +143,7 @@ async def test_many_aborted_records_are_skipped_in_large_fetches() -> None:
     assert len(leader.asked) <= 4
 
 
-async def test_huge_aborted_transaction_is_skipped_incrementally_when_finding_unread_records() -> None:
+async def test_search_for_an_unread_record_skips_a_huge_aborted_transaction_over_several_polls() -> None:
     """A transaction of gigabytes would block the requests for all other groups."""
     log = [batch_at(n, 100, size=600_000, attributes=TRANSACTIONAL) for n in range(40)]
     leader = Leader({0: [*log, batch_at(40, 5, attributes=CONTROL), batch_at(41, 200)]})
@@ -158,7 +158,7 @@ async def test_huge_aborted_transaction_is_skipped_incrementally_when_finding_un
     assert (record.offset, record.written_ms) == (41, 200)
 
 
-async def test_completed_transactions_are_fetched_together_when_finding_unread_records() -> None:
+async def test_unread_transactional_records_of_several_partitions_are_fetched_together() -> None:
     leader = Leader({n: [batch_at(0, 100 + n, attributes=TRANSACTIONAL)] for n in range(3)})
     leader.aborted = []
     assert await times(leader, (0, 0), (1, 0), (2, 0)) == {(0, 0): 100, (1, 0): 101, (2, 0): 102}
@@ -169,7 +169,7 @@ async def test_completed_transactions_are_fetched_together_when_finding_unread_r
     ("code", "told"),
     [(ErrorCode.TOPIC_AUTHORIZATION_FAILED, {(0, 0): None}), (ErrorCode.NOT_LEADER_OR_FOLLOWER, {})],
 )
-async def test_unread_record_has_no_time_if_denied_and_is_omitted_if_unavailable(
+async def test_timestamp_of_an_unread_record_is_unknown_if_the_fetch_fails(
     code: ErrorCode, told: dict[tuple[int, int], None]
 ) -> None:
     assert await times(Leader({}, {0: code}), (0, 0)) == told

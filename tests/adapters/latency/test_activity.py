@@ -43,14 +43,14 @@ def test_produce_latency_is_parsed_from_every_metrics_exporter_format(
     assert (activity.produce_requests, activity.produce_ms) == (0, {})
 
 
-def test_broker_activity_falls_back_to_median_latency_if_the_exporter_has_no_totals() -> None:
+def test_produce_latency_falls_back_to_the_median_if_the_exporter_has_no_totals() -> None:
     activity = activity_between(recorded("jmx-strimzi-rules.txt"), recorded("jmx-example-rules.txt"), 200)
     assert (activity.uses_medians, activity.produce_ms[Phase.TOTAL]) == (True, 34)
     assert (activity.client_shares, activity.throttled_clients) == ((("shop", 1.0),), ())
     assert activity.gc_share == pytest.approx((10.237 - 7.989) / 200)
 
 
-def test_mean_latency_covers_only_new_requests_of_the_same_broker_process() -> None:
+def test_mean_latency_is_computed_between_two_scrapes_unless_the_broker_restarted() -> None:
     log = ActivityLog()
     log.add(reading(1_000, 1_000), 0, 5)
     log.add(reading(1_010, 3_000), 5, 5)
@@ -62,7 +62,7 @@ def test_mean_latency_covers_only_new_requests_of_the_same_broker_process() -> N
     assert log.current(400).produce_ms == {Phase.TOTAL: 3}
 
 
-def test_broker_activity_counts_a_topic_first_written_between_two_readings() -> None:
+def test_traffic_breakdown_includes_a_topic_that_first_appears_in_the_second_scrape() -> None:
     after = BrokerCounters(topic_bytes_in={"old": 110, "new": 90})
     activity = activity_between(BrokerCounters(topic_bytes_in={"old": 100}), after, 5)
     assert activity.topic_shares == (("new", 0.9), ("old", 0.1))

@@ -44,7 +44,9 @@ CASES = {
 
 
 @pytest.mark.parametrize(("brokers", "expected"), CASES.values(), ids=CASES)
-def test_only_brokers_with_evidence_are_diagnosed_as_slow(brokers: Any, expected: list[bool | None]) -> None:
+def test_broker_is_diagnosed_as_slow_only_if_its_response_times_or_metrics_show_it(
+    brokers: Any, expected: list[bool | None]
+) -> None:
     verdicts = diagnosed(*brokers).values()
     assert [each.is_slow for each in verdicts] == expected
     assert [verdict_text(each).endswith("is slow.") for each in verdicts] == [*map(bool, expected)]
@@ -59,7 +61,7 @@ def test_only_brokers_with_evidence_are_diagnosed_as_slow(brokers: Any, expected
         ({"gc_share": 0.4}, Cause.GC, "40%"),
     ],
 )
-def test_slow_broker_is_diagnosed_with_its_cause_and_evidence(
+def test_diagnosis_of_a_slow_broker_names_the_cause_and_quotes_the_metric(
     values: Any, cause: Cause, evidence: str
 ) -> None:
     verdicts = diagnosed(WAITING, activity(**values), activity())
@@ -68,7 +70,7 @@ def test_slow_broker_is_diagnosed_with_its_cause_and_evidence(
     assert (verdicts[1].is_slow, verdicts[1].waits_for, verdicts[3].causes) == (False, (2,), ())
 
 
-def test_latency_diagnosis_lists_what_was_not_checked() -> None:
+def test_latency_diagnosis_lists_the_checks_skipped_for_lack_of_traffic_or_metrics() -> None:
     quiet, not_exported = not_checked(diagnosed(Activity(produce_requests=0)).values())
     assert quiet.startswith("disk writes, replication on broker 1")
     assert not_exported.startswith("GC, request handlers, network threads, quotas on broker 1")
@@ -85,6 +87,6 @@ def test_slow_broker_warning_starts_after_a_full_minute_and_survives_a_brief_rec
     assert warnings == [()] * 4 + [(SlowBroker(2, 1_060, Cause.STALLS),)] * 3 + [()]
 
 
-def test_slow_broker_recovers_only_after_a_new_latency_measurement() -> None:
+def test_broker_counts_as_recovered_only_if_it_was_measured_and_does_not_stall() -> None:
     snapshot = LatencySnapshot(diagnosed(FAST, (), STALLING, FAR))
     assert [*map(snapshot.has_recovered, range(1, 6))] == [True, False, False, True, False]

@@ -45,7 +45,9 @@ class Simulation:
         return latency
 
 
-def test_measurements_from_before_a_system_sleep_blame_no_broker(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_latency_measurements_are_discarded_after_the_host_wakes_from_sleep(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     simulation = Simulation(monkeypatch)
     simulation.run(FAST)
     simulation.epoch += 3_600
@@ -55,7 +57,7 @@ def test_measurements_from_before_a_system_sleep_blame_no_broker(monkeypatch: py
 
 
 @pytest.mark.parametrize(("times_ms", "gc_share", "recovers"), [(STALLING, 0, True), (FAST, 0.5, False)])
-def test_metrics_outage_lets_a_stall_warning_clear_but_not_a_gc_warning(
+def test_stall_warning_can_clear_while_metrics_are_unavailable_but_a_gc_warning_cannot(
     monkeypatch: pytest.MonkeyPatch, times_ms: tuple[float, ...], gc_share: float, recovers: bool
 ) -> None:
     simulation = Simulation(monkeypatch)

@@ -28,7 +28,7 @@ async def test_latency_probe_does_not_time_a_response_that_arrives_while_ktui_is
     assert (await probe_stub()).ms is None
 
 
-async def test_latency_probe_ignores_responses_while_a_quota_may_mute_the_connection() -> None:
+async def test_response_times_are_ignored_for_a_while_after_the_broker_throttles_a_probe() -> None:
     log = ResponseLog()
     log.add(await probe_stub(throttle_ms=900), 0)
     for now in range(1, 20):
@@ -36,7 +36,7 @@ async def test_latency_probe_ignores_responses_while_a_quota_may_mute_the_connec
     assert log.summarise(20, 1).upper_quartile_ms == 2
 
 
-def test_latency_probe_derives_no_response_time_from_timeouts_alone() -> None:
+def test_response_time_is_unknown_if_every_probe_times_out() -> None:
     log = ResponseLog()
     for now in range(10):
         log.add(Probe(2_000.0, has_timed_out=True), now)

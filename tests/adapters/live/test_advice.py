@@ -42,11 +42,13 @@ def test_every_connection_step_has_troubleshooting_advice(step: ConnectStep) -> 
         (ConnectStep.NAME, "its address is unknown", "that the broker is running"),
     ],
 )
-def test_connection_advice_depends_on_the_failure_reason(step: ConnectStep, reason: str, words: str) -> None:
+def test_connection_advice_names_what_to_check_for_each_known_failure(
+    step: ConnectStep, reason: str, words: str
+) -> None:
     assert words in connection_advice(step, reason)
 
 
-def test_advice_to_disable_tls_warns_about_encryption() -> None:
+def test_advice_to_disable_tls_says_that_the_connection_would_be_unencrypted() -> None:
     reason = "the port does not use TLS"
     assert "to connect without encryption" in connection_advice(ConnectStep.TLS, reason)
     assert "to connect without encryption" in with_advice(
@@ -86,7 +88,9 @@ def test_connection_advice_is_appended_to_the_error_message() -> None:
         (ConnectStep.SASL, "authentication failed: the username or password is wrong", "--zk-config"),
     ],
 )
-def test_zookeeper_advice_names_zookeeper_settings(step: ConnectStep, reason: str, words: str) -> None:
+def test_advice_for_a_zookeeper_connection_error_names_zookeeper_rather_than_kafka_settings(
+    step: ConnectStep, reason: str, words: str
+) -> None:
     message = with_advice(ZooKeeperConnectError("zk:2181", step, reason))
     assert message.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
     assert words in message
@@ -94,7 +98,9 @@ def test_zookeeper_advice_names_zookeeper_settings(step: ConnectStep, reason: st
 
 
 @pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.SASL])
-def test_a_handshake_timeout_does_not_blame_the_credentials(step: ConnectStep) -> None:
+def test_advice_for_a_tls_or_sasl_timeout_points_to_the_network_rather_than_credentials(
+    step: ConnectStep,
+) -> None:
     message = with_advice(ConnectError("b:9093", step, "no response within 10 s"))
     assert "network" in message
     assert "truststore" not in message

@@ -35,7 +35,7 @@ async def connection_error(zookeeper: str) -> str:
     return message
 
 
-async def test_an_unreachable_zookeeper_is_reported_once_with_advice() -> None:
+async def test_refused_zookeeper_connection_gives_one_error_that_suggests_checking_the_port() -> None:
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
     message = await connection_error(f"127.0.0.1:{port}")
@@ -70,7 +70,9 @@ async def other_zookeeper() -> AsyncIterator[FakeServer]:
         yield server
 
 
-async def test_a_command_refuses_the_zookeeper_of_another_cluster(other_zookeeper: FakeServer) -> None:
+async def test_cli_fails_if_zookeeper_belongs_to_a_different_cluster_than_the_brokers(
+    other_zookeeper: FakeServer,
+) -> None:
     with Foreign() as brokers:
         async with open_cluster(
             target(str(brokers.address), zookeeper=str(other_zookeeper.ensemble))
@@ -79,7 +81,9 @@ async def test_a_command_refuses_the_zookeeper_of_another_cluster(other_zookeepe
                 await cluster.snapshot()
 
 
-async def test_the_console_falls_back_to_brokers_for_a_wrong_zookeeper(other_zookeeper: FakeServer) -> None:
+async def test_console_uses_broker_metadata_if_zookeeper_belongs_to_a_different_cluster(
+    other_zookeeper: FakeServer,
+) -> None:
     with (
         Foreign() as brokers,
         Live(target(str(brokers.address), zookeeper=str(other_zookeeper.ensemble))) as live,
@@ -114,7 +118,7 @@ async def test_zookeeper_responses_do_not_update_the_last_response_time_of_a_kra
     await cluster.close()
 
 
-async def test_events_lost_to_an_internal_error_are_resent(
+async def test_topics_are_loaded_again_after_an_internal_error_drops_their_update(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Sources report only changes, so a partition would keep its old leader on the screen."""

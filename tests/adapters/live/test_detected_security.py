@@ -10,7 +10,7 @@ from ktui.adapters.live.detected_security import detect_security, has_chroot
 from tests.adapters.client.connections.stub import Stub, running
 
 
-async def test_security_detection_reports_a_hung_broker() -> None:
+async def test_security_protocol_detection_times_out_if_the_broker_hangs() -> None:
     async with running(node := Stub(is_hung=True)):
         with pytest.raises(ConnectError, match=r"no response within 0\.\d+ s"):
             await detect_security(str(node.address), TlsSettings(), timeout_s=0.2)

@@ -58,7 +58,7 @@ def test_work_submitted_after_the_cluster_monitor_stops_fails(feed: Feed) -> Non
         feed.submit(name_of).result(20)
 
 
-def test_cluster_state_received_while_screens_load_is_published_at_start(feed: Feed) -> None:
+def test_cluster_monitor_publishes_its_state_to_a_subscriber_that_attaches_late(feed: Feed) -> None:
     feed.begin()
     with pytest.raises(LookupError):
         feed.submit(refuse).result(20)

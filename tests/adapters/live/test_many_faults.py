@@ -12,7 +12,7 @@ UNTIL_FULL = 40
 
 
 @pytest.mark.thorough
-def test_monitor_memory_stays_bounded_under_many_faults() -> None:
+def test_memory_stays_bounded_while_brokers_repeatedly_fail_and_recover() -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=LIMIT_BYTES)
     for number in range(UNTIL_FULL):
         cluster.fault(number)

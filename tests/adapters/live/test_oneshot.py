@@ -114,7 +114,7 @@ class SlowSettings:
 
 
 @pytest.mark.parametrize("is_held", [False, True])
-async def test_a_snapshot_timeout_names_the_missing_data(is_held: bool) -> None:
+async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_timeout(is_held: bool) -> None:
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling = PollSource(ConnectionConfig(), pool, pool)
@@ -146,7 +146,7 @@ async def test_a_snapshot_timeout_names_the_missing_data(is_held: bool) -> None:
     }
 
 
-def test_topics_that_failed_to_load_raise_an_error_instead_of_appearing_empty() -> None:
+def test_failed_topic_listing_raises_an_error_instead_of_returning_no_topics() -> None:
     whole = ClusterSnapshot(is_loaded=True)
     assert require_topics(whole) is whole
     late = ClusterSnapshot(faults=(ReadFailure("topics", "cluster", "time ran out", 1.0),))

@@ -61,7 +61,7 @@ def test_unchanged_topics_are_the_same_objects_in_the_next_snapshot() -> None:
     assert after.topics.partition_count == 3
 
 
-def test_state_reducer_rejects_a_lower_leader_epoch_of_the_same_topic() -> None:
+def test_partition_update_with_an_older_leader_epoch_is_ignored() -> None:
     reducer = loaded()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, epoch=7, leader=2))])])
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, epoch=6, leader=1))])])
@@ -70,7 +70,7 @@ def test_state_reducer_rejects_a_lower_leader_epoch_of_the_same_topic() -> None:
     assert partition_at(topic.table, 1).leader == 2
 
 
-def test_recreated_topic_starts_with_its_own_leader_epochs() -> None:
+def test_lower_leader_epoch_is_accepted_if_the_topic_was_recreated() -> None:
     reducer = loaded()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(1, epoch=7, leader=2))])])
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(1, epoch=0), topic_id=b"n" * 16)])])
@@ -79,7 +79,7 @@ def test_recreated_topic_starts_with_its_own_leader_epochs() -> None:
     assert partition_at(topic.table, 0).leader == 1
 
 
-def test_preferred_metadata_source_supplies_the_topics_until_it_is_stale() -> None:
+def test_leaders_come_from_zookeeper_while_it_responds_and_from_brokers_otherwise() -> None:
     reducer = loaded("a")
     reducer.apply([TopicsReplaced(stamp(source=ZK), [state("a", table(leader=3))], is_complete=True)])
 
@@ -99,13 +99,13 @@ def test_preferred_metadata_source_supplies_the_topics_until_it_is_stale() -> No
     assert reducer.snapshot.faults == ()
 
 
-def test_incomplete_metadata_source_does_not_take_over_the_topics() -> None:
+def test_polled_topics_are_kept_while_the_topic_list_from_zookeeper_is_incomplete() -> None:
     reducer = loaded("a", "b")
     reducer.apply([TopicsReplaced(stamp(source=ZK), [state("a")])])
     assert len(reducer.snapshot.topics) == 2
 
 
-def test_a_broker_that_leaves_is_missing_since_that_time() -> None:
+def test_broker_is_marked_missing_as_of_the_first_poll_that_omits_it() -> None:
     reducer = loaded("a")
     assert [b.since for b in reducer.snapshot.brokers] == [None, None, None]
     after = reducer.apply([BrokersChanged(stamp(200), [broker(1), broker(3)])])
@@ -128,7 +128,7 @@ def test_broker_seen_only_in_replica_lists_is_reported_missing_with_an_unknown_h
     assert (missing.state, missing.since, missing.host) == (BrokerState.MISSING, None, None)
 
 
-def test_missing_broker_discovered_in_later_replica_lists_has_no_outage_start_time() -> None:
+def test_outage_start_is_unknown_for_a_broker_first_discovered_in_a_replica_list() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2)])])
     missing = reducer.apply([TopicsReplaced(stamp(200), [state("a")], is_complete=True)]).broker(3)
@@ -136,7 +136,7 @@ def test_missing_broker_discovered_in_later_replica_lists_has_no_outage_start_ti
     assert (missing.state, missing.since) == (BrokerState.MISSING, None)
 
 
-def test_min_isr_settings_reclassify_partitions() -> None:
+def test_partition_at_min_isr_falls_under_min_isr_when_the_config_is_raised() -> None:
     reducer = loaded("a")
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(0, isr=(1, 2))])])
     assert reducer.snapshot.topics.health.at_min_isr == 1
@@ -144,7 +144,7 @@ def test_min_isr_settings_reclassify_partitions() -> None:
     assert after.topics.health.worst is PartitionClass.UNDER_MIN_ISR
 
 
-def test_partition_problems_keep_their_start_time() -> None:
+def test_start_time_of_a_partition_problem_changes_only_when_its_health_changes() -> None:
     reducer = loaded("a")
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(0, isr=(1, 2))])])
     assert reducer.snapshot.problem_since[("a", 0)] == 150
@@ -163,7 +163,7 @@ def test_problems_in_the_first_snapshot_have_no_start_time() -> None:
     assert reducer.snapshot.problem_since.get(("a", 0)) is None
 
 
-def test_problem_revealed_by_first_reading_min_isr_has_no_start_time() -> None:
+def test_under_min_isr_problem_has_no_start_time_if_found_when_the_config_is_first_read() -> None:
     reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, isr=(1,)))], is_complete=True)])
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(1, leader=-1, isr=(1,))])])
@@ -175,7 +175,7 @@ def test_problem_revealed_by_first_reading_min_isr_has_no_start_time() -> None:
     assert dict(changed.problem_since) == {("a", 0): 300, ("a", 1): 150}
 
 
-def test_controller_reported_by_the_quorum_overrides_other_metadata_sources() -> None:
+def test_quorum_leader_overrides_the_controller_in_the_metadata_response() -> None:
     reducer = loaded()
     quorum, metadata = Controller(101, 7, "quorum"), Controller(2, None, "metadata")
     reducer.apply([ControllerChanged(stamp(), metadata)])
@@ -187,20 +187,20 @@ def test_controller_reported_by_the_quorum_overrides_other_metadata_sources() ->
     assert (after.controller, after.controller_reason) == (None, "no quorum leader")
 
 
-def test_cluster_state_sets_and_clears_reassigning_partitions() -> None:
+def test_reassigning_partition_count_is_updated_when_a_reassignment_starts_and_ends() -> None:
     reducer = loaded("a")
     assert reducer.apply([MovingChanged(stamp(), {"a": (0,)})]).topics.health.moving == 1
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.moving == 0
 
 
-def test_cluster_identity_is_kept_when_a_later_response_omits_it() -> None:
+def test_cluster_id_and_mode_are_kept_if_a_later_response_omits_them() -> None:
     reducer = loaded()
     reducer.apply([ClusterIdentified(stamp(), "id", Mode.KRAFT, "4.4-IV2")])
     after = reducer.apply([ClusterIdentified(stamp(), None, None)])
     assert (after.cluster_id, after.mode, after.metadata_version) == ("id", Mode.KRAFT, "4.4-IV2")
 
 
-def test_the_controller_is_shown_again_after_a_brief_absence() -> None:
+def test_new_controller_is_shown_after_brokers_briefly_report_none() -> None:
     reducer = loaded("a")
     reducer.apply([ClusterIdentified(stamp(), "id", Mode.ZOOKEEPER)])
     reducer.apply([ControllerChanged(stamp(), Controller(1, None, "metadata"))])
@@ -222,7 +222,7 @@ def test_reassignments_from_zookeeper_are_not_overridden_by_broker_polls() -> No
     assert topic.moving == (0,)
 
 
-def test_the_controller_keeps_its_start_time_when_only_brokers_report_it() -> None:
+def test_controller_election_time_is_kept_after_zookeeper_becomes_unreachable() -> None:
     """Brokers do not report the controller epoch."""
     reducer = TimelineReducer()
     by_zookeeper = Controller(1, 7, "zookeeper", "b1:9092", 50.0)
@@ -235,7 +235,7 @@ def test_the_controller_keeps_its_start_time_when_only_brokers_report_it() -> No
     assert (after.id, after.since) == (1, 50.0)
 
 
-def test_the_znode_controller_is_kept_when_brokers_briefly_report_none() -> None:
+def test_controller_from_zookeeper_overrides_broker_reports_during_a_kraft_migration() -> None:
     reducer = TimelineReducer()
     migration = Migration(3000, 5, 812, 1.0, (1, 2, 3))
     reducer.apply(
@@ -259,7 +259,7 @@ def test_deleted_topics_leave_nothing_in_the_cluster_state() -> None:
     assert after.settings == TopicSettings()
 
 
-def test_topics_are_kept_during_a_resync_until_it_completes() -> None:
+def test_previous_topics_are_shown_until_a_full_reload_completes() -> None:
     reducer = loaded("a", "b", "gone")
     reducer.forget_topics()
     short = state("a", table(isr=(1, 2)))
@@ -271,7 +271,7 @@ def test_topics_are_kept_during_a_resync_until_it_completes() -> None:
         assert seen.topics.health.under_replicated == is_reported
 
 
-def test_an_unregistered_broker_without_replicas_is_removed() -> None:
+def test_unregistered_broker_is_dropped_from_the_broker_list_only_if_it_has_no_replicas() -> None:
     reducer = TimelineReducer()
     one = build_table([partition(0, replicas=(1, 2), isr=(1, 2))])
     reducer.apply(
@@ -302,7 +302,7 @@ def test_broker_known_only_from_replica_lists_is_removed_with_its_last_replica()
     assert reducer.apply([TopicsReplaced(stamp(200), [state("a", moved)])]).broker(3) is None
 
 
-def test_a_new_controller_has_a_start_time_after_a_leaderless_period() -> None:
+def test_controller_elected_after_a_leaderless_period_gets_an_election_time() -> None:
     reducer = loaded("a")
     reducer.apply([ControllerChanged(stamp(), Controller(101, 7, "quorum"))])
     reducer.apply([ControllerChanged(stamp(200), None, "no quorum leader", is_absent=True)])
@@ -311,7 +311,7 @@ def test_a_new_controller_has_a_start_time_after_a_leaderless_period() -> None:
     assert after.since == 204
 
 
-def test_all_brokers_are_missing_while_none_responds() -> None:
+def test_all_brokers_are_marked_missing_while_every_connection_is_refused() -> None:
     reducer = loaded("orders")
     assert reducer.snapshot.topics.health.offline == 0
     reducer.apply([SourceState(stamp(), *NO_BROKER, "connection refused", blocks=True)])
@@ -323,7 +323,7 @@ def test_all_brokers_are_missing_while_none_responds() -> None:
 
 
 @pytest.mark.parametrize("kind", [FailureKind.TICKET, FailureKind.SASL, FailureKind.CLIENT_CERTIFICATE])
-def test_rejected_credentials_mark_no_broker_offline_but_a_refused_connection_does(kind: FailureKind) -> None:
+def test_brokers_are_still_shown_as_up_if_they_reject_the_credentials(kind: FailureKind) -> None:
     reducer = loaded("a")
     reducer.apply([SourceState(stamp(), *NO_BROKER, "failed", blocks=True, kind=kind)])
     [problem] = ProblemDetector().check(reducer.snapshot, now=0).counted_problems
@@ -335,7 +335,7 @@ def test_rejected_credentials_mark_no_broker_offline_but_a_refused_connection_do
     assert reducer.snapshot.topics.health.offline == reducer.snapshot.topics.partition_count > 0
 
 
-def test_timeout_of_all_brokers_marks_none_offline_until_a_connection_is_refused() -> None:
+def test_partitions_are_marked_offline_if_all_brokers_refuse_connections_but_not_on_timeouts() -> None:
     reducer = loaded("a")
 
     def offline_after(kind: FailureKind) -> tuple[int, int]:

@@ -142,7 +142,7 @@ def test_only_off_screen_idle_topics_are_polled_less_often(
 @pytest.mark.thorough_except("2-False-0", "3-True-0")
 @pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
 @pytest.mark.parametrize(("broker", "is_fenced"), [(1, False), (2, False), (3, True)])
-def test_idle_polling_does_not_delay_detection_of_a_hung_or_fenced_broker(
+def test_slower_polling_of_an_idle_cluster_detects_a_hung_or_fenced_broker_just_as_soon(
     monkeypatch: pytest.MonkeyPatch, broker: int, is_fenced: bool, phase: int
 ) -> None:
     def detection_s(*, rests: bool) -> float:
@@ -187,7 +187,7 @@ def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
 
 
 @pytest.mark.parametrize(("changed", "within_s"), [([HIDDEN], _rest.REST_PERIOD_S), ([VISIBLE, HIDDEN], 1)])
-def test_isr_shrink_is_detected_during_idle_polling_and_restores_normal_polling(
+def test_isr_shrink_on_an_idle_topic_restores_the_normal_poll_rate(
     monkeypatch: pytest.MonkeyPatch, changed: list[str], within_s: float
 ) -> None:
     console = Console(monkeypatch)
@@ -202,7 +202,7 @@ def test_isr_shrink_is_detected_during_idle_polling_and_restores_normal_polling(
 
 
 @pytest.mark.parametrize(("change", "polls"), [("nothing", 1), ("traffic", 3), ("commits", 3)])
-def test_empty_group_skips_polls_only_while_nothing_changes_its_lag(
+def test_empty_group_is_polled_less_often_while_there_are_no_new_records_or_commits(
     monkeypatch: pytest.MonkeyPatch, change: str, polls: int
 ) -> None:
     console = Console(monkeypatch)
@@ -226,7 +226,7 @@ def test_empty_group_skips_polls_only_while_nothing_changes_its_lag(
 
 @pytest.mark.thorough_except("45")
 @pytest.mark.parametrize("cycle_s", [20, 30, 45])
-def test_idle_group_is_polled_once_a_minute_however_long_a_poll_cycle_lasts(
+def test_idle_group_is_polled_at_least_about_once_a_minute(
     monkeypatch: pytest.MonkeyPatch, cycle_s: float
 ) -> None:
     console = Console(monkeypatch)

@@ -17,7 +17,9 @@ from tests.adapters.cluster.histories import history, snapshot_content
 
 
 @pytest.mark.parametrize("seed", range(5))
-async def test_command_snapshots_equal_console_snapshots_except_for_unclean_elections(seed: int) -> None:
+async def test_cli_and_console_build_the_same_cluster_snapshot_except_for_unclean_elections(
+    seed: int,
+) -> None:
     maker, reducer = SnapshotPublisher(), TimelineReducer()
     for batch in history(seed):
         maker(batch)
@@ -36,7 +38,7 @@ async def test_snapshot_publisher_applies_events_without_a_flush() -> None:
     assert maker.snapshot().is_loaded
 
 
-async def test_a_snapshot_that_lost_events_is_never_returned_as_complete() -> None:
+async def test_flushing_the_snapshot_raises_the_error_of_an_earlier_failed_update() -> None:
     failed = asyncio.Event()
 
     class FailsOnce(SnapshotReducer):

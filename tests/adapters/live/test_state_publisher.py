@@ -29,7 +29,7 @@ async def until(fact: asyncio.Event) -> None:
         await fact.wait()
 
 
-async def test_simultaneous_events_become_one_cluster_state() -> None:
+async def test_burst_of_events_is_published_as_one_cluster_state_update() -> None:
     states: list[ClusterState] = []
     reported = asyncio.Event()
 
@@ -60,7 +60,7 @@ async def test_first_cluster_event_is_published_at_once_and_later_ones_are_batch
     assert later - at >= BATCH_S / 2
 
 
-async def test_cluster_state_publishing_waits_while_it_is_paused() -> None:
+async def test_cluster_state_is_published_only_after_publishing_is_resumed() -> None:
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait)
     held = iter([True, True, False])
@@ -101,7 +101,7 @@ async def busy_publisher() -> AsyncIterator[
     slow.may_end.set()
 
 
-async def test_event_loop_runs_while_a_cluster_state_is_built(
+async def test_cluster_state_is_built_in_a_background_thread_without_blocking_the_event_loop(
     busy_publisher: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
     """Events that arrive meanwhile all go into the next state, so no state is inconsistent."""
@@ -117,7 +117,7 @@ async def test_event_loop_runs_while_a_cluster_state_is_built(
     assert threading.current_thread().name not in slow.threads
 
 
-async def test_reducer_access_waits_for_the_cluster_state_being_built(
+async def test_callback_that_reads_the_cluster_state_is_deferred_until_a_running_update_finishes(
     busy_publisher: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
 ) -> None:
     sink, states, slow = busy_publisher
@@ -131,7 +131,7 @@ async def test_reducer_access_waits_for_the_cluster_state_being_built(
     assert seen == [2, 0]
 
 
-async def test_a_problem_detector_error_affects_only_the_current_state(
+async def test_cluster_state_is_still_published_if_problem_detection_crashes(
     busy_publisher: tuple[StatePublisher, asyncio.Queue[ClusterState], BlockingReducer],
     caplog: pytest.LogCaptureFixture,
 ) -> None:
@@ -201,7 +201,7 @@ def test_cluster_state_resyncs_back_off_after_repeated_failures(
         assert 60 <= run_virtual(an_hour(), monkeypatch) <= 70
 
 
-async def test_gc_freeze_count_does_not_grow_after_large_topic_changes() -> None:
+async def test_large_topic_updates_exempt_no_further_objects_from_garbage_collection() -> None:
     """Frozen objects are never collected, whichever thread created them."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
@@ -259,7 +259,7 @@ class Notes:
         self.told.append(picture)
 
 
-async def test_simultaneous_rate_updates_publish_one_cluster_state_but_all_reach_listeners() -> None:
+async def test_listeners_get_every_rate_update_even_if_the_updates_are_published_as_one_state() -> None:
     states: list[ClusterState] = []
     reported, notes = asyncio.Event(), Notes()
     sink = StatePublisher(lambda cluster_state: (states.append(cluster_state), reported.set())[0])
@@ -299,7 +299,7 @@ def test_console_publishes_unchanged_rates_only_on_every_second_update(
     assert revisions == expected
 
 
-def test_console_rebuilds_the_cluster_state_only_for_a_changed_latency_diagnosis(
+def test_console_state_is_not_republished_if_broker_latency_is_unchanged(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     errors: list[str | None] = []

@@ -56,7 +56,7 @@ def forward(ours: Foreign) -> Iterator[SwitchableForward]:
         yield made
 
 
-async def test_a_command_fails_if_one_broker_advertises_another_cluster(
+async def test_cli_fails_if_an_advertised_broker_address_belongs_to_another_cluster(
     ours: Foreign, other: Foreign
 ) -> None:
     ours.elsewhere = {3: other.address.port}
@@ -68,7 +68,7 @@ async def test_a_command_fails_if_one_broker_advertises_another_cluster(
     assert set(other.received) == ID_REQUESTS
 
 
-async def test_a_command_fails_if_bootstrap_addresses_are_of_two_clusters(
+async def test_cli_fails_if_the_bootstrap_servers_belong_to_different_clusters(
     ours: Foreign, other: Foreign, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(mismatches, "MIN_WAIT_S", PATIENCE_S)
@@ -78,7 +78,7 @@ async def test_a_command_fails_if_bootstrap_addresses_are_of_two_clusters(
 
 
 @pytest.mark.parametrize("is_first", [True, False])
-async def test_a_command_does_not_wait_for_a_silent_bootstrap_address(
+async def test_cli_does_not_wait_for_an_unresponsive_bootstrap_server_if_another_responds(
     ours: Foreign, monkeypatch: pytest.MonkeyPatch, is_first: bool
 ) -> None:
     monkeypatch.setattr(mismatches, "QUICK_TIMEOUT_S", 3600)
@@ -90,7 +90,7 @@ async def test_a_command_does_not_wait_for_a_silent_bootstrap_address(
 
 
 @pytest.mark.parametrize("is_advertised", [True, False])
-async def test_change_to_the_wrong_cluster_is_refused_and_audited(
+async def test_topic_creation_is_refused_and_audited_if_one_address_belongs_to_another_cluster(
     ours: Foreign, other: Foreign, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_advertised: bool
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
@@ -133,7 +133,7 @@ def test_cluster_id_mismatch_is_a_critical_problem_until_the_address_is_correcte
 
 
 @pytest.mark.parametrize("expected", [None, "A"])
-def test_console_switches_to_a_replacement_cluster_on_request_and_becomes_read_only(
+def test_console_can_switch_to_a_recreated_cluster_unless_a_cluster_id_is_configured(
     forward: SwitchableForward, other: Foreign, expected: str | None
 ) -> None:
     with Live(replace(target(forward.address), expect_cluster_id=expected)) as live:
@@ -148,7 +148,7 @@ def test_console_switches_to_a_replacement_cluster_on_request_and_becomes_read_o
             live.wait(lambda snapshot: snapshot.cluster_id == "B" and not snapshot.reaches_other_cluster)
 
 
-async def test_connection_with_follows_replacement_switches_to_the_new_cluster_id(
+async def test_connection_can_opt_in_to_switching_automatically_to_a_recreated_cluster(
     forward: SwitchableForward, other: Foreign
 ) -> None:
     async with open_cluster(target(forward.address), follows_replacement=True) as cluster:
@@ -162,7 +162,7 @@ async def test_connection_with_follows_replacement_switches_to_the_new_cluster_i
         assert tail.identity.cluster_id == "A"
 
 
-async def test_bootstrap_address_that_always_belonged_to_another_cluster_is_not_a_cluster_replacement(
+async def test_connection_does_not_fail_over_to_a_bootstrap_server_of_another_cluster(
     forward: SwitchableForward, other: Foreign
 ) -> None:
     cluster = make_cluster(target(f"{forward.address},{other.address}"), follows_replacement=True)

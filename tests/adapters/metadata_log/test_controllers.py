@@ -26,7 +26,7 @@ async def held(*_: object) -> None:
 
 
 @pytest.mark.parametrize("named", [(), (HUNG,)])
-async def test_controllers_from_broker_configs_are_added_to_the_configured_ones(
+async def test_controller_discovery_combines_bootstrap_controllers_with_those_in_broker_configs(
     monkeypatch: pytest.MonkeyPatch, named: tuple[Address, ...]
 ) -> None:
     async def settings(_: PollState) -> ConfiguredControllers:
@@ -39,7 +39,7 @@ async def test_controllers_from_broker_configs_are_added_to_the_configured_ones(
     assert await ControllerDirectory(made).find() == [*named, LEADER]
 
 
-async def test_configured_controllers_suffice_when_no_broker_responds(
+async def test_controller_discovery_uses_the_bootstrap_controllers_if_no_broker_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "describe_quorum", no_response)

@@ -63,7 +63,7 @@ async def test_loading_a_short_metadata_log_publishes_all_topics_and_the_control
     assert controller.controller.endpoint == "quorum:1"
 
 
-async def test_metadata_log_fetch_replica_id_is_minus_one_in_every_version() -> None:
+async def test_metadata_log_is_fetched_with_replica_id_minus_one_in_every_fetch_version() -> None:
     for version in range(13, 19):
         quorum = sample_log_batches()
         quorum.fetch_version = version
@@ -77,7 +77,7 @@ async def test_metadata_log_fetch_replica_id_is_minus_one_in_every_version() -> 
             assert replica == -1, version
 
 
-async def test_uncommitted_metadata_records_are_held_until_committed() -> None:
+async def test_new_topic_is_published_only_after_its_metadata_record_is_committed() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1, is_committed=False)
@@ -87,7 +87,7 @@ async def test_uncommitted_metadata_records_are_held_until_committed() -> None:
     assert [s.name for s in of(await following.follow(), TopicsReplaced)[0].topics] == ["later"]
 
 
-async def test_metadata_log_tail_that_the_next_quorum_leader_lacks_is_discarded() -> None:
+async def test_uncommitted_metadata_records_are_discarded_if_the_new_quorum_leader_lacks_them() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -103,7 +103,7 @@ async def test_metadata_log_tail_that_the_next_quorum_leader_lacks_is_discarded(
     assert of(following.told, Gap) == []
 
 
-async def test_new_quorum_leader_is_found_through_any_controller() -> None:
+async def test_new_quorum_leader_is_found_after_the_old_leader_goes_down() -> None:
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.leader, following.quorum.epoch = 103, 5
@@ -114,7 +114,7 @@ async def test_new_quorum_leader_is_found_through_any_controller() -> None:
 
 
 @pytest.mark.parametrize("is_missed", [True, False])
-async def test_a_recreated_quorum_is_followed_although_its_epochs_restart(is_missed: bool) -> None:
+async def test_leader_of_a_recreated_quorum_is_accepted_despite_its_lower_epoch(is_missed: bool) -> None:
     following = Following(sample_log_batches())
     following.poll_state.cluster_id = "old"
     following.quorum.epoch = 9
@@ -162,7 +162,7 @@ async def test_truncated_metadata_snapshot_is_rejected(cut: int) -> None:
         await Following(quorum).load()
 
 
-async def test_lagging_metadata_log_follower_reads_the_snapshot_and_marks_missing_history() -> None:
+async def test_follower_loads_a_snapshot_and_reports_a_gap_if_it_falls_behind_the_log_start() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -179,7 +179,7 @@ async def test_lagging_metadata_log_follower_reads_the_snapshot_and_marks_missin
     assert of(await following.follow(), Gap) == []
 
 
-async def test_replaced_metadata_log_is_reloaded_and_marks_missing_history() -> None:
+async def test_follower_reloads_and_reports_a_gap_if_the_metadata_log_was_replaced() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -208,7 +208,7 @@ async def test_an_unreachable_quorum_error_names_all_addresses() -> None:
         await Following(quorum).load()
 
 
-async def test_a_quorum_without_a_leader_is_reported() -> None:
+async def test_loading_the_metadata_log_fails_if_the_quorum_has_no_leader() -> None:
     quorum = sample_log_batches()
     quorum.leader = None
     with pytest.raises(AdapterError, match="the controller quorum has no leader"):
@@ -220,7 +220,7 @@ def test_quorum_voters_are_parsed_and_invalid_entries_skipped() -> None:
     assert {node: str(address) for node, address in voters.items()} == {101: "a:1", 102: "[::1]:2"}
 
 
-async def test_corrupt_metadata_records_raise_and_are_not_applied() -> None:
+async def test_metadata_batch_with_a_bad_checksum_raises_an_error_and_is_not_applied() -> None:
     following = Following(sample_log_batches())
     await following.load()
     data = bytearray(batch_of([topic("later", b"l" * 16)], 3))

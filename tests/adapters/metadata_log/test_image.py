@@ -63,7 +63,7 @@ def test_metadata_log_events_are_stamped_with_offset_batch_and_time() -> None:
     assert event.stamp == Stamp(SourceName.METADATA_LOG, 9.0, 5.5, position=2, batch=1)
 
 
-def test_topic_that_changes_in_two_metadata_batches_appears_in_two_events() -> None:
+def test_partition_change_emits_a_new_event_without_modifying_the_earlier_event() -> None:
     log = Log()
     first = only(log.append(topic(), partition(0), partition(1)), TopicsReplaced)
     second = only(log.append(change(1, isr=[1, 2], leader=2)), TopicsReplaced)
@@ -73,7 +73,7 @@ def test_topic_that_changes_in_two_metadata_batches_appears_in_two_events() -> N
     assert partition_at(first.topics[0].table, 1).isr == (1, 2, 3)
 
 
-def test_repeated_leader_in_a_partition_change_record_bumps_the_leader_epoch() -> None:
+def test_partition_change_bumps_the_leader_epoch_even_if_it_names_the_same_leader() -> None:
     log = Log()
     log.append(topic(), partition())
     event = only(log.append(change(leader=1)), TopicsReplaced)
@@ -144,7 +144,7 @@ def test_legacy_fence_and_unfence_records_are_applied() -> None:
         assert only(events, BrokersChanged).brokers[0].state is state
 
 
-def test_a_fenced_broker_keeps_its_start_time_across_registrations() -> None:
+def test_broker_keeps_its_fencing_time_if_it_registers_again_while_fenced() -> None:
     log = Log()
     log.append(broker(1))
     records = (
@@ -160,14 +160,14 @@ def test_a_fenced_broker_keeps_its_start_time_across_registrations() -> None:
 
 
 @pytest.mark.parametrize(("protocol", "address"), [("PLAINTEXT", "outside:40001"), (None, "inside:9091")])
-def test_the_broker_address_comes_from_the_listener_of_the_client_protocol(
+def test_broker_address_comes_from_the_listener_that_matches_the_client_security_protocol(
     protocol: str | None, address: str
 ) -> None:
     (reported,) = only(Log(MetadataImage(protocol=protocol)).append(broker(1)), BrokersChanged).brokers
     assert f"{reported.host}:{reported.port}" == address
 
 
-def test_quorum_election_record_gives_the_controller_and_its_endpoint() -> None:
+def test_leader_change_record_sets_the_active_controller_and_its_endpoint() -> None:
     log = Log()
     endpoint = {"name": "CONTROLLER", "host": "c1", "port": 9093, "protocol": 0}
     fields = {"controller": 101, "incarnation": bytes(16), "migration_ready": False}
@@ -179,7 +179,7 @@ def test_quorum_election_record_gives_the_controller_and_its_endpoint() -> None:
     assert event.controller == Controller(101, 8, "quorum")
 
 
-def test_feature_and_migration_records_set_the_version_and_mode() -> None:
+def test_feature_and_migration_records_set_the_metadata_version_and_cluster_mode() -> None:
     log = Log()
     events = log.append(Record(12, {"name": "metadata.version", "level": 33}))
     assert only(events, FeaturesChanged).levels == {"metadata.version": 33}
@@ -270,7 +270,7 @@ def test_quota_records_are_reported_as_config_changes() -> None:
     }
 
 
-def test_acl_records_are_reported_as_text() -> None:
+def test_added_and_removed_acls_are_reported_in_readable_form() -> None:
     fields = {
         "id": bytes(16), "type": 2, "name": "orders", "pattern": 3, "principal": "User:a", "host": "*",
         "operation": 3, "permission": 3,
@@ -293,7 +293,7 @@ def test_a_metadata_transaction_applies_at_its_end_unless_aborted() -> None:
     assert only(log.append(change(isr=[1])), TopicsReplaced).topics[0].name == "orders"
 
 
-def test_only_critical_unknown_metadata_records_mark_the_metadata_image_as_inexact() -> None:
+def test_metadata_image_is_unreliable_after_an_unknown_partition_record_version() -> None:
     log = Log()
     log.raw(batch_bytes([b"\x01\x63\x00\x00", b"\x01\x63\x00\x00"], log.next), 2)
     assert log.image.state.unreadable == {(99, 0): 2}
@@ -303,7 +303,7 @@ def test_only_critical_unknown_metadata_records_mark_the_metadata_image_as_inexa
     assert not log.image.state.is_exact
 
 
-def test_metadata_log_changes_to_unknown_topics_are_counted() -> None:
+def test_metadata_records_for_unknown_topics_are_counted_but_emit_no_events() -> None:
     log = Log()
     assert log.append(change(), Record(9, {"topic": ORDERS})) == []
     assert log.image.state.topics.strays == 2

@@ -87,7 +87,7 @@ def test_batched_changes_give_the_same_partition_tables_as_single_changes(in_ord
     assert known > (400 if in_order else 0)
 
 
-def test_changes_loaded_after_a_metadata_snapshot_give_the_same_partition_tables() -> None:
+def test_initial_load_and_live_following_of_the_metadata_log_give_the_same_partitions() -> None:
     rng = random.Random(4)
     batches = [list(initial_records()), *(changes(rng, 700, in_order=False) for _ in range(3))]
     loaded, followed = MetadataImage(), MetadataImage()

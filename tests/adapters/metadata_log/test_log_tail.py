@@ -30,7 +30,7 @@ def test_uncommitted_metadata_log_batches_are_held_back() -> None:
     assert committed_ranges(tail, 5) == [(3, 4)]
 
 
-def test_metadata_fetch_response_may_overlap_earlier_data_and_end_in_a_partial_batch() -> None:
+def test_already_read_and_truncated_batches_in_a_fetch_response_are_skipped() -> None:
     tail = LogTail(3, 1)
     tail.read(batch(0, 3) + batch(3) + batch(4)[:-1])
     assert committed_ranges(tail, 10) == [(3, 3)]

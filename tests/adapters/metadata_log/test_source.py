@@ -57,7 +57,7 @@ async def until(fact: Callable[[], Any]) -> None:
             await asyncio.sleep(0.01)
 
 
-async def test_live_metadata_log_replaces_broker_polling() -> None:
+async def test_brokers_need_not_be_polled_while_the_metadata_log_is_being_followed() -> None:
     async with running(sample_log_batches()) as made:
         assert made.standing.covers, "a head start"
         await until(lambda: made.standing.is_live)
@@ -66,7 +66,7 @@ async def test_live_metadata_log_replaces_broker_polling() -> None:
         assert made.source.heard_at() is not None
 
 
-async def test_missing_metadata_log_permission_is_reported_and_brokers_are_polled_instead() -> None:
+async def test_brokers_are_polled_instead_if_fetching_the_metadata_log_is_denied() -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = 31
     async with running(quorum) as made:
@@ -81,7 +81,7 @@ async def test_missing_metadata_log_permission_is_reported_and_brokers_are_polle
         assert made.fault() is None
 
 
-async def test_controllers_that_cannot_be_reached_are_tried_again() -> None:
+async def test_metadata_log_is_followed_once_the_controllers_become_reachable() -> None:
     quorum = sample_log_batches()
     quorum.down = {101, 102, 103}
     async with running(quorum) as made:
@@ -90,7 +90,7 @@ async def test_controllers_that_cannot_be_reached_are_tried_again() -> None:
         await until(lambda: made.standing.is_live and made.fault() is None)
 
 
-async def test_briefly_missing_quorum_leader_is_not_a_fault(monkeypatch: Any) -> None:
+async def test_missing_quorum_leader_is_reported_only_after_a_grace_period(monkeypatch: Any) -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
@@ -121,7 +121,7 @@ async def test_metadata_log_of_another_cluster_is_not_followed() -> None:
         await until(lambda: any(isinstance(event, TopicsReplaced) for event in made.told))
 
 
-async def test_topic_deleted_while_the_metadata_log_was_stale_is_reported_as_removed() -> None:
+async def test_topic_deleted_while_metadata_fetches_failed_is_removed_once_they_resume() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
@@ -134,12 +134,12 @@ async def test_topic_deleted_while_the_metadata_log_was_stale_is_reported_as_rem
         assert gone == ["orders"]
 
 
-async def test_a_zookeeper_cluster_reports_that_it_has_no_metadata_log() -> None:
+async def test_live_log_error_on_a_zookeeper_cluster_says_that_the_metadata_is_in_zookeeper() -> None:
     async with running(sample_log_batches(), Mode.ZOOKEEPER) as made:
         await until(lambda: "stores its metadata in ZooKeeper" in (made.fault() or ""))
 
 
-async def test_unknown_metadata_records_are_reported_and_a_critical_one_stops_the_follower() -> None:
+async def test_live_log_skips_unknown_record_types_but_stops_at_an_unreadable_partition_change() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
@@ -178,7 +178,7 @@ async def test_unreadable_metadata_log_is_reloaded_only_on_upgrade_or_refresh(mo
         await until(lambda: len(quorum.sent) > request_count)
 
 
-async def test_topics_without_metadata_log_configs_use_the_static_broker_defaults() -> None:
+async def test_topics_without_config_overrides_use_the_static_broker_defaults() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)

@@ -23,7 +23,9 @@ def with_broker(state: ClusterState, broker_state: BrokerState) -> ClusterState:
     return replace(state, snapshot=replace(state.snapshot, brokers=brokers, brokers_loaded=True))
 
 
-def test_metrics_page_is_rendered_again_only_after_a_change(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_metrics_page_is_rendered_again_only_after_a_change_or_when_it_expires(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(time, "thread_time", lambda: 0.0)
     state = with_broker(ClusterState(), BrokerState.UP)
     publisher = SimpleNamespace(picture=state, snapshot=ClusterSnapshot)

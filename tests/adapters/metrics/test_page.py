@@ -98,7 +98,7 @@ def test_lag_is_exported_in_records_and_seconds() -> None:
     assert {series: found.get(series) for series in wanted} == wanted
 
 
-def test_summed_metrics_keep_the_same_names_so_that_the_same_queries_work() -> None:
+def test_metrics_keep_their_names_when_partitions_are_summed_per_topic() -> None:
     found = read(page(BILLING, each=False))
     assert found[f"kafka_consumergroup_lag{{{OF_BILLING}}}"] == 40
     assert found['kafka_topic_partition_current_offset{topic="orders"}'] == 150
@@ -106,14 +106,14 @@ def test_summed_metrics_keep_the_same_names_so_that_the_same_queries_work() -> N
     assert not [series for series in found if "partition=" in series or "partition_leader{" in series]
 
 
-def test_metrics_where_low_values_are_bad_aggregate_to_the_worst_partition() -> None:
+def test_per_topic_isr_replica_and_preferred_leader_metrics_report_the_worst_partition() -> None:
     partitions = [partition(0, (1, 2), (2,)), *(partition(index, (1, 2, 3)) for index in range(1, 12))]
     found = read(page(each=False, of=kraft([topic("orders", partitions)])))
     names = ("in_sync_replica", "replicas", "leader_is_preferred")
     assert [found[f'kafka_topic_partition_{name}{{topic="orders"}}'] for name in names] == [1, 2, 0]
 
 
-def test_summed_metric_is_omitted_if_any_part_is_unknown() -> None:
+def test_total_lag_metrics_are_omitted_if_the_lag_of_one_partition_is_unknown() -> None:
     found = read(page(detail("billing", part(0, 60, 100), part(1, 50, None))))
     assert [series for series in found if series.startswith("kafka_consumergroup_lag")] == [
         f'kafka_consumergroup_lag{{{OF_BILLING},partition="0"}}'
@@ -151,7 +151,7 @@ def test_deleted_topics_and_stale_groups_are_not_exported() -> None:
     assert not [series for series in read(page(replace(BILLING, read_at=NOW - 2))) if "billing" in series]
 
 
-def test_metrics_carry_a_cluster_label_and_group_names_cannot_inject_lines() -> None:
+def test_quotes_and_newlines_in_group_names_are_escaped_in_metric_labels() -> None:
     one = page(replace(BILLING, name='a"\\\nkafka_consumergroup_members{'))
     text = text_of(c=one, d=one)
     lines = [line for line in text.splitlines() if not line.startswith("#")]
@@ -179,7 +179,7 @@ def get(port: int, path: str, **headers: str) -> tuple[int, bytes]:
         return response.status, response.read()
 
 
-def test_each_cluster_metrics_page_is_served_while_an_idle_client_is_connected(port: int) -> None:
+def test_metrics_are_served_even_while_another_client_holds_an_idle_connection(port: int) -> None:
     with closing(http.client.HTTPConnection(HOST, port)) as silent:
         silent.connect()
         assert b'\nkafka_brokers{cluster_name="prod eu"} 3\n' in get(port, "/metrics")[1]
@@ -191,9 +191,7 @@ def test_each_cluster_metrics_page_is_served_while_an_idle_client_is_connected(p
         )
 
 
-def test_metrics_scrape_does_not_compress_the_page_per_request(
-    port: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_gzip_scrape_is_served_from_a_precompressed_page(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
     plain = get(port, "/metrics")[1]
     monkeypatch.delattr(zlib, "compressobj")
     assert gzip.decompress(get(port, "/metrics", Accept_Encoding="gzip")[1]) == plain
@@ -201,14 +199,14 @@ def test_metrics_scrape_does_not_compress_the_page_per_request(
 
 
 @pytest.mark.parametrize("sizes", [(), (0,), (1, 0, 255, 256), (70_001, 3, 4_096, 4_097)])
-def test_compressed_metrics_pieces_form_one_gzip_stream_with_a_valid_checksum(sizes: tuple[int, ...]) -> None:
+def test_separately_compressed_chunks_join_into_one_valid_gzip_stream(sizes: tuple[int, ...]) -> None:
     texts = list(map(random.Random(1).randbytes, sizes))
     reader = zlib.decompressobj(16 + zlib.MAX_WBITS)
     assert reader.decompress(join_as_gzip(list(map(compress_piece, texts)))) == b"".join(texts)
     assert (reader.eof, reader.unused_data) == (True, b"")
 
 
-async def test_old_metrics_page_is_not_served_while_no_new_one_can_be_written(
+async def test_old_metrics_page_is_discarded_if_rendering_a_new_one_fails(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     exporter = MetricsExporter(make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),))), "c")
@@ -220,7 +218,7 @@ async def test_old_metrics_page_is_not_served_while_no_new_one_can_be_written(
 
 
 @pytest.mark.parametrize("block_bytes", [1, 300, 10**6])
-async def test_metrics_responses_omit_deleted_topics_and_groups_without_rendering_again(
+async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_page(
     monkeypatch: pytest.MonkeyPatch, block_bytes: int
 ) -> None:
     monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
@@ -249,12 +247,12 @@ async def test_metrics_responses_omit_deleted_topics_and_groups_without_renderin
         assert lines == [line for line in before if deleted not in line] != before
 
 
-def test_before_the_first_poll_all_metrics_are_unknown_and_no_alerts_are_counted() -> None:
+def test_exporter_reports_everything_as_unknown_before_the_first_poll() -> None:
     found = read(WatcherHealth().page())
     assert (found['ktui_not_known{what="everything"}'], found.get("ktui_alerts_firing")) == (1, None)
 
 
-def test_metrics_port_in_use_is_reported(port: int) -> None:
+def test_metrics_server_fails_to_start_if_its_port_is_in_use(port: int) -> None:
     with pytest.raises(ConfigError, match=f"cannot listen on {HOST}:{port}: address already in use"):
         MetricsServer(Address(HOST, port), {})
 
@@ -269,7 +267,7 @@ def reachable_hosts(*hosts: str) -> list[str]:
         return reached
 
 
-def test_metrics_port_without_a_host_listens_on_ipv4_and_ipv6() -> None:
+def test_metrics_server_listens_on_ipv4_and_ipv6_if_no_host_is_given() -> None:
     try:
         socket.create_server(("::1", 0), family=socket.AF_INET6).close()
     except OSError:
@@ -277,7 +275,7 @@ def test_metrics_port_without_a_host_listens_on_ipv4_and_ipv6() -> None:
     assert reachable_hosts(HOST, "::1") == [HOST, "::1"]
 
 
-def test_metrics_port_without_a_host_works_without_ipv6(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_metrics_server_listens_on_ipv4_if_ipv6_is_unavailable(monkeypatch: pytest.MonkeyPatch) -> None:
     class Ipv4Only(socket.socket):
         def __init__(self, family: int = socket.AF_INET, *args: Any) -> None:
             if family == socket.AF_INET6:

@@ -30,7 +30,7 @@ def test_duration_parser_rejects_months_rather_than_reading_them_as_minutes(text
 
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7x", "7 d x", "-7d", "1d6", "\N{ARABIC-INDIC DIGIT SEVEN}d"])
-def test_an_invalid_duration_is_rejected_with_examples(text: str) -> None:
+def test_error_for_an_invalid_duration_shows_valid_examples(text: str) -> None:
     with pytest.raises(ValueError, match="such as 7d, 36h, 90m, 10s, 500ms"):
         parse_duration_ms(text)
 
@@ -53,7 +53,7 @@ def test_parse_size_accepts_decimal_and_binary_units(text: str, size: int) -> No
 
 
 @pytest.mark.parametrize("text", ["", "M", "-5M", "5X", "5 M 3", "1,000", "1iB"])
-def test_an_invalid_size_is_rejected_with_examples(text: str) -> None:
+def test_error_for_an_invalid_size_shows_valid_examples(text: str) -> None:
     with pytest.raises(ValueError, match="expected a size such as 500M, 2G, 1 GiB, or a number of bytes"):
         parse_size_bytes(text)
 

@@ -57,7 +57,7 @@ def test_choice_field_is_case_insensitive() -> None:
     assert fault(field, "all") == "must be one of literal, prefixed, not 'all'"
 
 
-def test_a_timestamp_field_keeps_its_time_zone() -> None:
+def test_time_field_parses_a_relative_time_into_a_timestamp_with_a_time_zone() -> None:
     field = Field("time", "Time", read=parse_zoned_timestamp)
     assert parse_field_value(field, "2h", NOW) == ZonedTimestamp(NOON - 2 * 3_600_000, UTC)
     assert "expected a time such as" in fault(field, "soon")
@@ -85,5 +85,7 @@ def test_a_repeatable_field_parses_to_a_tuple() -> None:
         ("", []),
     ],
 )
-def test_split_names_splits_on_separators_but_keeps_partition_lists(typed: str, names: list[str]) -> None:
+def test_topic_list_is_split_between_topics_but_not_between_partition_numbers(
+    typed: str, names: list[str]
+) -> None:
     assert list(split_names(typed)) == names

@@ -33,7 +33,7 @@ def test_safe_search_finishes_on_patterns_with_catastrophic_backtracking(express
     assert not safe_search(re.compile(expression), text)
 
 
-def test_an_unambiguous_regex_searches_text_of_any_length() -> None:
+def test_simple_regex_searches_a_very_long_text_without_timing_out() -> None:
     text = "x" * 200_000 + " failed"
     assert safe_search(re.compile("(?i).*FAILED.*"), text)
     assert not safe_search(re.compile(".*refused"), text)
@@ -63,5 +63,7 @@ def test_safe_search_gives_the_same_result_as_python_re_on_random_patterns() -> 
         (r"(ab){2}", "abab", True),
     ],
 )
-def test_safe_regex_treats_braces_and_flags_as_re_does(expression: str, text: str, found: bool) -> None:
+def test_safe_search_treats_braces_and_inline_flags_like_python_re(
+    expression: str, text: str, found: bool
+) -> None:
     assert safe_search(re.compile(expression), text) is found

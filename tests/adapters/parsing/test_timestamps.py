@@ -103,7 +103,7 @@ def test_timestamps_are_parsed_in_the_local_time_zone(text: str, meant: str) -> 
         )),
     ],
 )  # fmt: skip
-def test_an_invalid_timestamp_is_rejected_with_advice(text: str, advice: str) -> None:
+def test_error_for_an_invalid_timestamp_suggests_a_valid_form(text: str, advice: str) -> None:
     with pytest.raises(InvalidTimeError, match=advice):
         parse_timestamp_ms(text, NOW, NEW_YORK)
 
@@ -113,7 +113,7 @@ def test_a_date_means_the_start_of_the_day_if_midnight_is_skipped_or_repeated() 
     assert parse_timestamp_ms("2026-11-01", NOW, HAVANA) == ms("2026-11-01T04:00:00Z")
 
 
-def test_a_formatted_timestamp_has_its_zone_and_nonzero_milliseconds() -> None:
+def test_formatted_timestamp_includes_the_time_zone_and_omits_zero_milliseconds() -> None:
     assert format_timestamp_ms(NOW, BERLIN) == "2026-12-19 22:00:00 CET"
     assert format_timestamp_ms(NOW + 7, UTC) == "2026-12-19 21:00:00.007 UTC"
     assert iso_utc(ms("9999-12-31T23:59:59Z") + 999) == "9999-12-31T23:59:59.999Z"

@@ -79,7 +79,7 @@ def test_plan_balance_finds_the_known_optimal_plan(
         ),
     ],
 )
-def test_unreachable_balance_goal_is_reported_with_its_cause(
+def test_balance_plan_explains_why_the_disks_cannot_be_evened_out(
     layout: ClusterLayout, goal: BalanceGoal, why: str
 ) -> None:
     plan = plan_balance(layout, goal)
@@ -99,19 +99,19 @@ def test_balance_planner_makes_no_reassignment_for_a_small_gain() -> None:
     assert plan_balance(parse("100@1 6@1 94@2", 2), EVEN).moved_bytes == 6
 
 
-def test_balance_planner_evens_out_the_other_brokers_when_it_cannot_relieve_the_fullest() -> None:
+def test_balance_plan_evens_out_the_other_brokers_if_the_fullest_holds_one_huge_partition() -> None:
     assert after_bytes(plan_balance(parse("100@1 " + "10@2 " * 6, 3), EVEN)) == [100, 30, 30]
     assert after_bytes(plan_balance(parse("100@1 " + "7@2 " * 9, 3), EVEN)) == [100, 35, 28]
 
 
-def test_balance_planner_relieves_a_disk_above_the_limit_when_it_cannot_relieve_the_fullest() -> None:
+def test_balance_plan_relieves_a_nearly_full_disk_even_if_a_fuller_one_cannot_be_relieved() -> None:
     layout = parse("950@1 460@2 440@2", 3)
     plan = plan_balance(layout, EVEN)
     assert after_bytes(plan) == [950, 460, 440]
     assert not plan_balance(applied(layout, plan), EVEN).moves
 
 
-def test_balance_plan_reports_a_broker_that_it_leaves_above_the_mean() -> None:
+def test_balance_plan_notes_that_a_broker_stays_above_the_mean_disk_usage() -> None:
     layout = parse("800@1 300@2 200@2 100@2", 4)
     plan = plan_balance(layout, EVEN)
     assert not plan.moves
@@ -119,25 +119,25 @@ def test_balance_plan_reports_a_broker_that_it_leaves_above_the_mean() -> None:
     assert after_bytes(plan_balance(layout, BalanceGoal(below=0.4)))[:2] == [800, 400]
 
 
-def test_balance_planner_fills_a_new_broker_although_the_others_are_within_five_percent() -> None:
+def test_balance_plan_fills_a_new_broker_even_if_all_others_are_close_to_the_mean() -> None:
     layout = build([(10, (1 + index % 30,)) for index in range(3_000)], dict.fromkeys(range(1, 32), 10_000))
     plan = plan_balance(layout, EVEN)
     assert 0.95 * 30_000 / 31 <= after_bytes(plan)[-1] == plan.moved_bytes
 
 
-def test_bytes_are_balanced_as_a_share_of_each_brokers_disks() -> None:
+def test_balance_plan_distributes_data_in_proportion_to_disk_capacity() -> None:
     layout = build([(10, (1,))] * 9, {1: 1_000, 2: 2_000})
     assert after_bytes(plan_balance(layout, EVEN)) == [30, 60]
 
 
-def test_disk_usage_goal_counts_other_files_and_moves_no_more_replicas_than_needed() -> None:
+def test_balance_plan_moves_just_enough_data_to_get_below_the_target_disk_usage() -> None:
     layout = with_broker(parse("30@1 12@1 8@1 5@1 5@2", 2, 100), 1, directories=(disk(100, 90),))
     plan = plan_balance(layout, BalanceGoal(below=0.8))
     assert (plan.moved_bytes, plan.reachable, plan.brokers[0].other_bytes) == (12, True, 35)
     assert not plan_balance(layout, BalanceGoal(below=0.9)).moves
 
 
-def test_disk_usage_goal_relieves_the_other_brokers_if_one_cannot_reach_it() -> None:
+def test_balance_plan_gets_other_brokers_below_the_target_usage_even_if_one_stays_above() -> None:
     plan = plan_balance(parse("90@1 50@2 33@2 1@3", 3, 100), BalanceGoal(below=0.8))
     assert (after_bytes(plan), plan.reachable) == ([90, 50, 34], False)
 
@@ -146,7 +146,7 @@ def test_balance_planner_places_replicas_only_on_the_selected_brokers() -> None:
     assert after_bytes(plan_balance(LOPSIDED, BalanceGoal(to_brokers=frozenset({3})))) == [30, 0, 30]
 
 
-def test_balance_plan_does_not_use_disk_space_that_it_frees_itself() -> None:
+def test_balance_plan_does_not_rely_on_disk_space_freed_by_its_own_moves() -> None:
     assert not plan_balance(parse("49@1 35@1 42@2 14@2", 2, 100), EVEN).moves
 
 
@@ -164,7 +164,7 @@ def test_balance_plan_does_not_use_disk_space_that_it_frees_itself() -> None:
     ],
     ids=["down", "cordoned", "offline", "full", "unreadable"],
 )
-def test_down_cordoned_offline_full_or_unreadable_broker_receives_no_replicas(
+def test_balance_plan_moves_no_replicas_to_an_unavailable_cordoned_or_full_broker(
     fields: dict[str, object], note: str
 ) -> None:
     plan = plan_balance(with_broker(LOPSIDED, 3, **fields), EVEN)
@@ -172,13 +172,13 @@ def test_down_cordoned_offline_full_or_unreadable_broker_receives_no_replicas(
     assert note in " ".join(plan.notes)
 
 
-def test_cordoned_broker_does_not_make_the_balance_goal_unreachable() -> None:
+def test_plan_counts_as_balanced_even_if_a_cordoned_broker_stays_empty() -> None:
     assert plan_balance(
         with_broker(LOPSIDED, 3, directories=(disk(1_000, 0, is_cordoned=True),)), EVEN
     ).reachable
 
 
-def test_balance_plan_assigns_each_replica_a_log_directory_that_fits_it() -> None:
+def test_balance_plan_assigns_each_moved_replica_to_a_log_directory_with_enough_space() -> None:
     layout = parse("60@1 60@1 30@1 25@1", 2, 200)
     plan = plan_balance(with_broker(layout, 2, directories=(disk(60, 0, "/a"), disk(50, 0, "/b"))), EVEN)
     assert {move.size: move.log_dirs for move in plan.moves} == {30: {2: "/a"}, 25: {2: "/b"}}
@@ -199,7 +199,7 @@ def test_balance_planner_moves_only_healthy_partitions(state: PartitionState) ->
     assert plan.notes == (f"The plan leaves out 1 partition: 1 {state.value}.",)
 
 
-def test_balance_planner_counts_hidden_data_and_running_reassignments() -> None:
+def test_balance_plan_counts_unlisted_partitions_and_incoming_replicas_as_disk_usage() -> None:
     layout = parse("10@1 " * 6, 2)
     assert after_bytes(plan_balance(with_broker(layout, 2, stored_bytes=40), EVEN)) == [50, 50]
     receiving = plan_balance(with_broker(layout, 2, arriving_bytes=40), EVEN).brokers[1]
@@ -222,7 +222,7 @@ def test_moved_replica_keeps_its_position_in_the_replica_list() -> None:
     assert all(move.after.index(4) == move.before.index(1) for move in plan.moves)
 
 
-def test_preferred_leaders_do_not_pile_up_on_a_new_broker() -> None:
+def test_balance_plan_gives_a_new_broker_only_its_share_of_preferred_leaders() -> None:
     layout = parse("1@2,1 1@3,1 " + "100@1,2 100@1,3 " * 10, 4, 10_000, racks="abba")
     leaders = Counter(entry.replicas[0] for entry in applied(layout, plan_balance(layout, EVEN)).partitions)
     assert 0 < leaders[4] <= 7
@@ -243,7 +243,7 @@ def test_preferred_leaders_do_not_pile_up_on_a_new_broker() -> None:
         (LOPSIDED, BalanceGoal(limit=85), "at most 100%"),
     ],
 )
-def test_balance_goal_that_cannot_be_planned_is_refused(
+def test_balance_planner_rejects_invalid_input_such_as_missing_racks_or_unknown_brokers(
     layout: ClusterLayout, goal: BalanceGoal, message: str
 ) -> None:
     with pytest.raises(ConfigError, match=message):

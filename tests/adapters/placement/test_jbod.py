@@ -30,7 +30,7 @@ def broker(number: int, *directories: tuple[int, int]) -> BrokerLayout:
         pytest.param([(300, 600), (300, 200)], None, id="compressed"),
     ],
 )
-def test_jbod_capacity_is_inferred_from_log_directories_or_unknown_if_ambiguous(
+def test_jbod_capacity_is_known_only_if_it_is_clear_which_log_directories_share_a_disk(
     directories: list[tuple[int, int]], capacity: int | None
 ) -> None:
     plan = plan_balance(ClusterLayout((broker(1, *directories),), ()), BalanceGoal(below=0.8))
@@ -53,13 +53,13 @@ def test_capacity_of_an_empty_jbod_broker_is_inferred_from_its_peers(
     assert any("count as one disk" in note for note in plan.notes) == (capacity == 1_000)
 
 
-def test_broker_drain_uses_every_disk_of_an_empty_broker() -> None:
+def test_drain_spreads_replicas_over_all_disks_of_an_empty_target_broker() -> None:
     brokers = broker(1, (800, 800), (800, 800)), broker(2, (0, 0), (0, 0))
     plan = plan_drain(ClusterLayout(brokers, parse("800@1 800@1", 2).partitions), 1)
     assert [move.log_dirs for move in plan.moves] == [{2: "/0"}, {2: "/1"}]
 
 
-def test_every_reassignment_plan_reports_a_full_disk_hidden_by_the_other_disks_of_its_broker() -> None:
+def test_reassignment_plans_warn_about_a_full_disk_even_if_its_broker_has_an_empty_one() -> None:
     disks = disk(1_000, 950, "/a"), disk(1_000, 0, "/b")
     layout = with_broker(parse("10@1 " * 95 + "1@2", 2), 1, directories=disks)
     plans = [plan_balance(layout, goal) for goal in (BalanceGoal(), BalanceGoal(0.8), BalanceGoal(limit=1))]

@@ -78,7 +78,7 @@ def test_drain_and_replication_factor_plans_stay_within_the_disk_limit(seed: int
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_broker_drain_never_exceeds_the_disk_limit(seed: int) -> None:
+def test_drain_plan_never_exceeds_the_disk_limit_on_nearly_full_disks(seed: int) -> None:
     layout = layout_for(seed, fullness=0.8)
     with suppress(ConfigError):
         check_safety(layout, plan_drain(layout, 1), 0.85)
@@ -92,7 +92,7 @@ def test_broker_drain_never_exceeds_the_disk_limit(seed: int) -> None:
         pytest.param(2, 1_000, marks=pytest.mark.matrix),
     ],
 )
-def test_placement_plans_for_small_cases_are_close_to_an_exhaustive_search(
+def test_balance_plans_for_small_clusters_are_nearly_as_good_as_an_exhaustive_search(
     seed: int, cases: int, report: Report
 ) -> None:
     """The planner's constants were tuned on seed 1 only."""

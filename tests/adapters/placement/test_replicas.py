@@ -30,7 +30,7 @@ def unreadable(layout: ClusterLayout, *brokers: int) -> ClusterLayout:
     return layout
 
 
-def test_broker_drain_makes_one_more_move_to_avoid_a_fuller_broker() -> None:
+def test_drain_also_moves_a_partition_between_the_remaining_brokers_to_keep_them_even() -> None:
     plan = plan_drain(OFF_3, 3)
     assert (after_bytes(plan), plan.moved_bytes, len(plan.moves)) == ([17, 16, 0, 17], 20, 4)
     assert plan.notes == (
@@ -46,7 +46,7 @@ def test_broker_drain_leaves_other_topics_and_unselected_partitions_alone() -> N
     assert [move.partition for move in plan_drain(OFF_3, 3, {("t", 1)}).moves] == [("t", 1)]
 
 
-def test_broker_drain_does_not_balance_the_cluster() -> None:
+def test_drain_leaves_an_existing_imbalance_between_other_brokers_alone() -> None:
     assert afters(plan_drain(parse("100@1 " + "5@2 " * 40, 3), 1)) == [(3,)]
 
 
@@ -64,7 +64,7 @@ def test_placement_of_many_small_replicas_respects_the_disk_limit() -> None:
     assert received(plan_drain(layout, 1)) == {2: 50, 3: 450}
 
 
-def test_broker_drain_without_disk_space_is_refused_until_the_disk_limit_is_raised() -> None:
+def test_drain_is_refused_if_the_replicas_do_not_fit_within_the_disk_limit() -> None:
     layout = parse("40@1 50@2", 2, 100)
     with pytest.raises(ConfigError, match=r"limit of 85% leaves no room for t-0 on broker 2\. Raise"):
         plan_drain(layout, 1)
@@ -80,23 +80,23 @@ def test_full_disks_block_adding_replicas_but_not_removing_them() -> None:
         assert plan(limit=0.91).moved_bytes == 1
 
 
-def test_replica_placement_keeps_rack_spread_despite_a_full_disk() -> None:
+def test_drain_is_refused_if_the_only_broker_that_preserves_rack_spread_is_too_full() -> None:
     layout = parse("40@1,3 50@2", 4, 100, racks="aabb")
     with pytest.raises(ConfigError, match="any other broker would reduce its rack spread"):
         plan_drain(layout, 1)
 
 
-def test_draining_the_last_broker_of_a_rack_says_that_the_spread_gets_worse() -> None:
+def test_drain_plan_warns_about_rack_spread_if_the_broker_is_the_last_in_its_rack() -> None:
     plan = plan_drain(parse("10@1,2", 3, racks="abb"), 1)
     assert afters(plan) == [(3, 2)]
     assert "The rack spread of 1 partition gets worse" in plan.notes[0]
 
 
-def test_empty_replicas_are_spread_by_count() -> None:
+def test_drain_distributes_empty_replicas_equally_regardless_of_disk_usage() -> None:
     assert received(plan_drain(parse("0@1 " * 10 + "500@2 1@3", 3), 1)) == {2: 5, 3: 5}
 
 
-def test_without_sizes_replicas_are_spread_by_count() -> None:
+def test_drain_evens_out_replica_counts_if_partition_sizes_are_unknown() -> None:
     layout = unreadable(parse("0@1 0@1 0@1 0@2", 3), 1, 2, 3)
     for index in range(4):
         layout = with_partition(layout, index, size=None)
@@ -106,23 +106,23 @@ def test_without_sizes_replicas_are_spread_by_count() -> None:
     assert plan.notes[1] == "The plan cannot check disk space or cordons on brokers 2 and 3."
 
 
-def test_a_broker_of_unknown_size_is_not_treated_as_empty() -> None:
+def test_drain_prefers_a_half_full_broker_to_one_with_unknown_disk_usage() -> None:
     assert afters(plan_drain(unreadable(parse("10@1 500@2", 3), 3), 1)) == [(2,)]
 
 
-def test_draining_a_dead_broker_takes_partition_sizes_from_the_other_replicas() -> None:
+def test_drain_plan_for_a_dead_broker_warns_that_leaderless_partitions_cannot_be_copied() -> None:
     layout = with_broker(parse("50@1,2 9@1 100@3", 4), 1, is_up=False, directories=(), stored_bytes=None)
     plan = plan_drain(with_partition(layout, 1, size=None, state=PartitionState.OFFLINE), 1)
     assert afters(plan)[0] == (4, 2)
     assert "Reassigning 1 partition cannot finish while there is no leader to copy from." in plan.notes
 
 
-def test_placement_plan_reports_racks_set_on_only_some_brokers() -> None:
+def test_drain_plan_warns_if_only_some_brokers_have_a_rack() -> None:
     plan = plan_drain(with_broker(parse("10@1", 3), 1, rack="a"), 1)
     assert "broker.rack is not set on brokers 2 and 3" in plan.notes[0]
 
 
-def test_placement_plan_with_too_few_or_unknown_brokers_is_rejected() -> None:
+def test_planning_fails_if_there_are_too_few_brokers_or_the_named_broker_does_not_exist() -> None:
     with pytest.raises(ConfigError, match="t needs 2 replicas, but only 1 broker remains without broker 1"):
         plan_drain(parse("1@1,2", 2), 1)
     with pytest.raises(ConfigError, match="Broker 7 does not exist"):
@@ -149,7 +149,7 @@ def test_raising_the_replication_factor_spreads_new_replicas_across_racks() -> N
     ],
     ids=["crowded rack", "leader stays", "out of sync", "dead leader", "last in sync"],
 )
-def test_replicas_that_are_out_of_sync_dead_or_in_a_shared_rack_are_removed_first(
+def test_lowering_the_replication_factor_drops_out_of_sync_down_and_same_rack_replicas_first(
     isr: Replicas, is_up: bool, factor: int, left: Replicas
 ) -> None:
     layout = with_broker(with_partition(parse("5@1,2,3", 3, racks="aab"), 0, isr=isr), 1, is_up=is_up)
@@ -157,7 +157,7 @@ def test_replicas_that_are_out_of_sync_dead_or_in_a_shared_rack_are_removed_firs
     assert (afters(plan), plan.moved_bytes) == ([left], 0)
 
 
-def test_lower_replication_factor_warns_if_it_concentrates_a_topic() -> None:
+def test_plan_warns_if_a_lower_replication_factor_leaves_a_topic_on_a_single_broker() -> None:
     (note,) = plan_replication_factor(parse("5@1,2 5@1,3 " * 3, 3), 1).notes
     assert "broker 1 will hold 6 of 6 replicas of t (now 6 of 12)" in note
     assert not plan_replication_factor(parse("5@1,2 5@2,3 5@3,1 " * 2, 3), 1).notes

@@ -51,7 +51,7 @@ def test_balanced_cluster_gets_no_reassignments(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_balancing_gives_added_brokers_a_fair_share(seed: int) -> None:
+def test_balance_plan_gives_new_brokers_a_fair_share_of_data_and_leaders(seed: int) -> None:
     cluster = random_cluster(seed)
     cluster = check_spread(cluster, plan_balance(cluster.layout(), EVEN))
     assert not plan_balance(cluster.layout(), EVEN).moves
@@ -70,7 +70,7 @@ def test_balancing_gives_added_brokers_a_fair_share(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_broker_drain_empties_the_broker_and_keeps_topic_spread(seed: int) -> None:
+def test_drain_empties_the_broker_and_keeps_each_topic_spread_over_the_others(seed: int) -> None:
     cluster = random_cluster(seed)
     plan = plan_drain(cluster.layout(new_brokers=seed % 2), 1, limit=1)
     after = check_spread(cluster, plan, drained=1)
@@ -81,7 +81,7 @@ def test_broker_drain_empties_the_broker_and_keeps_topic_spread(seed: int) -> No
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_changing_the_replication_factor_keeps_topic_spread(seed: int) -> None:
+def test_changing_the_replication_factor_keeps_each_topic_spread_over_the_brokers(seed: int) -> None:
     cluster = random_cluster(seed)
     lowered = check_spread(cluster, plan_replication_factor(cluster.layout(), 2))
     clicks = [count for (name, _), count in lowered.replicas().items() if name == "clicks"]
@@ -106,14 +106,14 @@ def test_growing_from_six_to_nine_brokers_spreads_a_large_topic_evenly() -> None
     assert left.replicas == after.replicas()[left.topic, left.broker] <= left.fair_replicas + 2
 
 
-def test_disk_usage_goal_adds_no_reassignments_for_topic_spread() -> None:
+def test_balance_plan_stops_at_the_target_disk_usage_even_if_a_topic_stays_skewed() -> None:
     layout = parse("10@1 " * 82, 3)
     assert len(plan_balance(layout, BalanceGoal(below=0.8)).moves) == 2
     assert not plan_balance(layout, BalanceGoal(below=0.83)).moves
 
 
 @pytest.mark.parametrize("below", [None, 0.8])
-def test_placement_prefers_avoiding_a_full_disk_to_topic_spread(below: float | None) -> None:
+def test_balance_plan_relieves_a_full_disk_even_if_that_skews_a_topic(below: float | None) -> None:
     layout, goal = parse("230@1 " * 4 + "0@2 " * 8, 2), BalanceGoal(below)
     plan = plan_balance(layout, goal)
     assert after_bytes(plan) == [690, 230]
@@ -121,14 +121,14 @@ def test_placement_prefers_avoiding_a_full_disk_to_topic_spread(below: float | N
     assert not plan_balance(applied(layout, plan), goal).moves
 
 
-def test_broker_drain_reports_where_topic_spread_gets_worse() -> None:
+def test_drain_plan_warns_if_lack_of_disk_space_concentrates_a_topic_on_one_broker() -> None:
     layout = with_broker(parse("10@1 " * 4 + "10@2 " * 4, 3), 3, directories=(disk(1_000, 845),))
     spread, leaders = plan_drain(layout, 1).notes
     assert "disk space" in spread
     assert "broker 2 goes from 4 to 8" in leaders
 
 
-def test_placement_plan_reports_existing_rack_violations() -> None:
+def test_balance_plan_lists_partitions_whose_replicas_are_already_all_in_one_rack() -> None:
     (note,) = plan_balance(parse("5@1,2 5@1,3 5@2,4 5@3,4", 4, racks="aabb"), EVEN).notes
     assert ": t-0 and t-3." in note
     assert not plan_balance(parse("5@1,2,3", 3, racks="aab"), EVEN).notes

@@ -71,7 +71,9 @@ async def test_advertised_listeners_are_not_blamed_for_expired_credentials(
     assert [problem.next for problem in check_cluster_unreachable(snapshot)] == [action]
 
 
-async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_reachability_check_opens_no_extra_connections_to_slow_brokers(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     for module in ("advertised", "mode_and_log_dirs"):
         monkeypatch.setattr(f"ktui.adapters.polling.{module}.QUICK_TIMEOUT_S", PROCESS_PATIENCE_S)
     connect = AsyncMock()

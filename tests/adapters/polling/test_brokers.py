@@ -18,7 +18,7 @@ from tests.support.patience import PATIENCE_S
 THREE = tuple(DescribedBroker(number, f"host{number}", 9092, None) for number in (1, 2, 3))
 
 
-async def test_starting_broker_does_not_empty_the_polled_broker_list(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_empty_broker_list_from_a_starting_broker_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
     answers = [THREE, ()]
 
     async def describe(*_: Any, **__: Any) -> ClusterDescription:
@@ -48,7 +48,9 @@ class Silent:
         return ClusterDescription("c", THREE, tells_fenced=True)
 
 
-async def test_one_hung_broker_does_not_fail_the_broker_poll(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_broker_list_is_fetched_from_another_broker_after_the_first_one_times_out(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     brokers = Silent(monkeypatch, 3)
     room, events = state()
     question = BrokersPoller(room, lambda were_known: None)
@@ -82,7 +84,7 @@ async def test_broker_poll_reports_a_failure_until_any_broker_responds(
     asking.cancel()
 
 
-def test_a_wrong_cluster_is_not_reported_as_unresponsive() -> None:
+def test_cluster_id_mismatch_is_not_reported_as_an_unreachable_cluster() -> None:
     room, events = state()
     BrokersPoller(room, lambda were_known: None).on_failure(WrongClusterError("another one"))
     fault = events.last(SourceState)
@@ -94,7 +96,7 @@ def test_a_wrong_cluster_is_not_reported_as_unresponsive() -> None:
     ("has_no_quorum", "refusing", "up"),
     [(True, {2}, [1, 3]), (False, {2}, [1, 2, 3]), (True, {1, 2, 3}, [1, 2, 3])],
 )
-async def test_a_broker_that_refuses_connections_is_missing_when_no_controller_can_fence_it(
+async def test_broker_that_refuses_connections_is_marked_missing_while_the_quorum_is_down(
     monkeypatch: pytest.MonkeyPatch, has_no_quorum: bool, refusing: set[int], up: list[int]
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:
@@ -140,7 +142,9 @@ async def test_unreachable_but_unfenced_broker_counts_as_up_once_the_quorum_is_b
         assert shared.up == up
 
 
-async def test_a_dead_broker_stays_missing_until_it_responds(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_dead_broker_stays_missing_even_if_stale_metadata_lists_it_again(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """After the quorum returns, a probe may time out, and a broker that was hung may report an old list."""
 
     async def describe(_: UnconnectedLink) -> ClusterDescription:
@@ -163,7 +167,7 @@ async def test_a_dead_broker_stays_missing_until_it_responds(monkeypatch: pytest
         shared.has_no_quorum = False
 
 
-async def test_cluster_that_responds_on_another_connection_is_not_unreachable(
+async def test_poll_timeout_is_not_an_outage_if_a_broker_responds_on_another_connection(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     poll_state, events = state()
@@ -184,7 +188,7 @@ async def test_cluster_that_responds_on_another_connection_is_not_unreachable(
     assert poller.last_error is None
 
 
-async def test_broker_is_not_blamed_for_silence_during_a_local_network_outage(
+async def test_brokers_are_no_longer_marked_unresponsive_once_a_total_network_outage_ends(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     Silent(monkeypatch, 3)
@@ -224,7 +228,7 @@ async def test_other_pollers_are_notified_once_when_the_network_returns(
         ("cluster", "zk", [1, 2, 3]),
     ],
 )
-async def test_broker_that_refuses_connections_is_missing_while_zookeeper_may_be_down(
+async def test_broker_that_refuses_connections_is_marked_missing_if_zookeeper_seems_to_be_down(
     monkeypatch: pytest.MonkeyPatch, failed_at: str | None, zookeeper: str | None, up: list[int]
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:

@@ -85,7 +85,7 @@ async def until(fact: Callable[[], bool]) -> None:
     raise AssertionError("it did not happen")
 
 
-async def test_the_quorum_leader_is_the_controller_and_is_queried_directly(
+async def test_describe_quorum_is_sent_directly_to_the_leader_once_its_address_is_known(
     quorum_nodes: QuorumNodes,
 ) -> None:
     room, events = state()
@@ -100,7 +100,9 @@ async def test_the_quorum_leader_is_the_controller_and_is_queried_directly(
     assert quorum_nodes.asked == [ADDRESSES[102]]
 
 
-async def test_all_nodes_are_queried_when_the_quorum_leader_is_lost(quorum_nodes: QuorumNodes) -> None:
+async def test_new_quorum_leader_is_found_by_querying_other_nodes_after_the_old_one_times_out(
+    quorum_nodes: QuorumNodes,
+) -> None:
     room, events = state()
     question = ControllerPoller(room)
     quorum_nodes.says = {1: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
@@ -112,7 +114,7 @@ async def test_all_nodes_are_queried_when_the_quorum_leader_is_lost(quorum_nodes
     assert controller(events) == (101, 8)
 
 
-async def test_pause_between_slow_quorum_polls_does_not_count_as_an_unresponsive_controller(
+async def test_controller_is_still_shown_after_one_timeout_even_if_the_last_poll_was_long_ago(
     quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
@@ -140,7 +142,7 @@ async def test_quorum_leader_of_an_older_epoch_is_ignored(quorum_nodes: QuorumNo
     assert controller(events) == (103, 8)
 
 
-async def test_recreated_cluster_may_restart_its_quorum_epochs_after_an_outage(
+async def test_quorum_leader_with_a_lower_epoch_is_accepted_after_a_total_outage(
     quorum_nodes: QuorumNodes,
 ) -> None:
     room, events = state()
@@ -155,7 +157,9 @@ async def test_recreated_cluster_may_restart_its_quorum_epochs_after_an_outage(
     assert controller(events) == (101, 1)
 
 
-async def test_new_cluster_id_resets_the_known_quorum_epoch(quorum_nodes: QuorumNodes) -> None:
+async def test_quorum_leader_with_a_lower_epoch_is_accepted_once_the_cluster_id_changes(
+    quorum_nodes: QuorumNodes,
+) -> None:
     """No outage lasted long enough to expire the epoch of the old cluster."""
     room, events = state()
     room.cluster_id = "old"
@@ -180,7 +184,7 @@ async def test_new_cluster_id_resets_the_known_quorum_epoch(quorum_nodes: Quorum
         (ConnectError("h:1", ConnectStep.SASL, "expired", FailureKind.TICKET), "ktui cannot authenticate"),
     ],
 )
-async def test_a_missing_quorum_leader_is_reported_with_its_reason(
+async def test_controller_status_explains_why_describe_quorum_failed(
     quorum_nodes: QuorumNodes, said: AdapterError, reason: str
 ) -> None:
     room, events = state()
@@ -194,7 +198,9 @@ async def test_a_missing_quorum_leader_is_reported_with_its_reason(
     assert quorum.quorum is None
 
 
-async def test_failed_quorum_poll_does_not_count_as_a_response(quorum_nodes: QuorumNodes) -> None:
+async def test_failed_quorum_poll_does_not_update_the_time_of_the_last_broker_response(
+    quorum_nodes: QuorumNodes,
+) -> None:
     room, _ = state()
     quorum_nodes.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     question = ControllerPoller(room)
@@ -225,7 +231,9 @@ async def test_slow_quorum_request_is_awaited_across_polls_instead_of_being_rese
     assert controller(events) == (101, 9)
 
 
-async def test_a_controller_response_is_not_evidence_of_live_brokers(quorum_nodes: QuorumNodes) -> None:
+async def test_response_from_a_controller_does_not_update_the_time_of_the_last_broker_response(
+    quorum_nodes: QuorumNodes,
+) -> None:
     room, events = state()
     question = ControllerPoller(room)
     quorum_nodes.says = {1: quorum_response(101, 7), ADDRESSES[101]: quorum_response(101, 8)}
@@ -240,7 +248,7 @@ async def test_a_controller_response_is_not_evidence_of_live_brokers(quorum_node
 
 
 @pytest.mark.parametrize("named", [(), (101,), (101, 103)], ids=str)
-async def test_other_controllers_are_found_while_the_quorum_leader_hangs(
+async def test_new_quorum_leader_is_found_through_the_voters_config_if_the_old_leader_hangs(
     quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch, named: tuple[int, ...]
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
@@ -282,7 +290,7 @@ async def test_controllers_of_another_cluster_are_reported_and_ignored(
 
 
 @pytest.mark.parametrize(("then", "is_foreign"), [("ours", False), ("theirs", True), (None, True)])
-async def test_controller_stays_excluded_until_it_reports_the_expected_cluster_id(
+async def test_controller_of_another_cluster_is_ignored_until_it_reports_the_expected_cluster_id(
     quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch, then: str | None, is_foreign: bool
 ) -> None:
     ids = iter(["theirs", then])
@@ -330,7 +338,7 @@ async def test_cluster_id_mismatch_of_a_quorum_leader_is_cleared_when_another_co
         (None, 60, (103, 8), ["quorum-lost", "controller-moved", "quorum-regained"]),
     ],
 )
-async def test_the_quorum_is_lost_only_without_a_majority(
+async def test_leaderless_period_is_not_reported_as_quorum_loss_if_a_majority_of_voters_is_up(
     quorum_nodes: QuorumNodes,
     monkeypatch: pytest.MonkeyPatch,
     has_majority: bool | None,

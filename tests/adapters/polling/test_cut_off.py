@@ -69,7 +69,7 @@ def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
     return Brokers(monkeypatch)
 
 
-def test_quorum_isolation_check_sends_nothing_while_every_broker_fetches_metadata(brokers: Brokers) -> None:
+def test_brokers_are_not_probed_for_quorum_access_while_they_all_fetch_metadata(brokers: Brokers) -> None:
     assert not any(brokers.reported(lambda at: FOLLOWED))
     assert brokers.requests == 0
 
@@ -85,7 +85,7 @@ def test_broker_cut_off_from_the_quorum_is_reported_and_avoided_until_it_fetches
     brokers.choice.avoid.assert_called_with(frozenset())
 
 
-def test_broker_gets_time_to_find_each_new_quorum_leader_before_it_counts_as_cut_off(
+def test_broker_is_not_reported_as_cut_off_in_the_first_seconds_after_a_quorum_election(
     brokers: Brokers,
 ) -> None:
     assert not any(

@@ -32,14 +32,18 @@ def create_poller(
     return DefaultsPoller(made), made
 
 
-async def test_broker_defaults_poll_skips_an_unresponsive_broker(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_default_topic_configs_are_read_from_another_broker_if_one_is_unresponsive(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     poller, made = create_poller(monkeypatch, {2: DEFAULTS})
     await poller.poll()
     assert made.log.defaults == DEFAULTS
     assert poller.period_s() == module.PERIOD_S
 
 
-async def test_failed_broker_defaults_poll_is_retried_soon(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_reading_default_topic_configs_is_retried_soon_if_no_broker_responds(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     poller, _ = create_poller(monkeypatch, {})
     with pytest.raises(NoResponseError) as caught:
         await poller.poll()
@@ -47,7 +51,7 @@ async def test_failed_broker_defaults_poll_is_retried_soon(monkeypatch: pytest.M
     assert poller.period_s() == module.SEARCH_PERIOD_S
 
 
-async def test_denied_broker_defaults_poll_is_retried_at_the_slow_interval(
+async def test_reading_default_topic_configs_is_not_retried_early_if_it_was_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")

@@ -104,7 +104,9 @@ async def test_controllers_are_not_probed_while_the_leader_reports_them_healthy(
     assert controllers.asked == list(ADDRESSES.values())
 
 
-async def test_a_lost_quorum_is_reported_per_controller(controllers: Controllers) -> None:
+async def test_state_of_each_controller_is_reported_after_the_quorum_is_lost(
+    controllers: Controllers,
+) -> None:
     room, events = state()
     question = EachControllerPoller(room)
     question.learn(quorum_response(behind_s={102: 24.0}))
@@ -148,7 +150,9 @@ async def test_controller_probe_results_are_published_only_when_they_change(
     assert last_probes(events)[102].since == NOW + 60
 
 
-async def test_controllers_are_probed_once_more_after_recovery(controllers: Controllers) -> None:
+async def test_controllers_are_probed_one_last_time_after_the_quorum_recovers(
+    controllers: Controllers,
+) -> None:
     room, events = state()
     question = EachControllerPoller(room)
     question.learn(quorum_response())
@@ -194,7 +198,7 @@ async def test_a_controller_with_an_unknown_id_is_reported_by_address(controller
     assert last_probes(events) == {None: ControllerProbe(None, "c:101", False, None, "connection refused")}
 
 
-async def test_controllers_without_ids_are_not_confused(controllers: Controllers) -> None:
+async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(controllers: Controllers) -> None:
     """A response from one controller says nothing about when another last responded."""
     controllers.says = {address: AuthorizationError(31, "refused") for address in ADDRESSES.values()} | {
         ADDRESSES[103]: REFUSED
@@ -255,7 +259,7 @@ async def test_controllers_are_probed_when_the_quorum_leader_has_not_heard_from_
 
 
 @pytest.mark.parametrize(("down", "has_majority"), [(1, True), (2, False), (3, None)])
-async def test_lost_quorum_majority_is_reported_only_with_evidence(
+async def test_quorum_majority_is_lost_if_two_of_three_voters_are_unreachable_but_unknown_if_all_are(
     controllers: Controllers, down: int, has_majority: bool | None
 ) -> None:
     shared, _ = state()
@@ -299,7 +303,7 @@ async def test_unresponsive_voter_is_not_retried_if_it_also_stopped_fetching_fro
     assert last_probes(events)[103].answers is False
 
 
-async def test_second_outage_of_a_firewalled_controller_is_not_dated_from_the_first(
+async def test_outage_of_a_firewalled_controller_is_dated_from_its_latest_contact_with_the_leader(
     controllers: Controllers,
 ) -> None:
     poll_state, events = state()

@@ -61,7 +61,7 @@ async def test_eligible_leaders_in_a_large_outage_are_requested_one_page_per_pol
     assert stage.requests == [["a", "b"], ["c"]]
 
 
-async def test_eligible_leaders_are_kept_until_the_snapshot_shows_the_election(
+async def test_eligible_leader_replicas_stay_listed_while_the_partition_is_shown_as_offline(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(eligible_leaders, "REFRESH_S", 0.0)

@@ -63,7 +63,7 @@ async def test_metadata_prefetch_failure_is_raised_when_its_result_is_awaited() 
         await ahead.topics
 
 
-async def test_metadata_prefetch_is_skipped_with_zookeeper_or_the_metadata_log() -> None:
+async def test_metadata_prefetch_is_skipped_if_the_zookeeper_or_live_log_option_is_set() -> None:
     assert await prefetch_metadata(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
     stub = Stub()
     async with running(stub):

@@ -94,7 +94,9 @@ class PrincipalView:
         ]
 
 
-async def test_a_revoked_permission_is_not_a_topic_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_is_reported_as_hidden_rather_than_deleted_after_describe_is_revoked(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
     login = PrincipalView(brokers, monkeypatch)
     assert await login.poll() == ["orders", "payments"]
@@ -132,7 +134,7 @@ async def test_topics_seen_only_in_log_dirs_are_counted_as_hidden(monkeypatch: p
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
 
 
-async def test_hidden_topics_are_counted_when_topics_load_before_brokers(
+async def test_topics_hidden_by_acls_are_counted_even_if_the_broker_list_arrives_late(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     login = PrincipalView(Brokers({"a", "b", "orders"}, {"orders"}), monkeypatch)
@@ -176,7 +178,7 @@ async def test_empty_topic_list_is_trusted_only_if_log_dirs_show_no_hidden_topic
 
 
 @pytest.mark.parametrize("who_asks", ["a command", "a console"])
-async def test_hidden_topics_are_unknown_without_describe_on_the_cluster(
+async def test_check_for_hidden_topics_reports_the_missing_permission_if_log_dirs_are_denied(
     monkeypatch: pytest.MonkeyPatch, who_asks: str
 ) -> None:
     """One of four topics is listed and the log dirs are denied, so the list may be incomplete."""
@@ -192,7 +194,7 @@ async def test_hidden_topics_are_unknown_without_describe_on_the_cluster(
 
 
 @pytest.mark.parametrize("is_large", [False, True])
-async def test_a_timeout_does_not_mean_that_no_topic_is_hidden(
+async def test_check_for_hidden_topics_reports_a_failure_if_describe_log_dirs_times_out(
     monkeypatch: pytest.MonkeyPatch, is_large: bool
 ) -> None:
     brokers = Brokers({"orders", "payroll"}, {"orders"}, NoResponseError("timed out"))
@@ -207,7 +209,9 @@ async def test_a_timeout_does_not_mean_that_no_topic_is_hidden(
     assert login.faults == {}
 
 
-async def test_known_log_dirs_are_not_requested_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_check_for_hidden_topics_reuses_log_dirs_that_were_already_polled(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     brokers = Brokers({"a", "orders"}, {"orders"})
     login = PrincipalView(brokers, monkeypatch)
     login.state.on_disk.update({1: {"a", "orders"}, 2: {"orders"}, 3: set()})
@@ -216,7 +220,7 @@ async def test_known_log_dirs_are_not_requested_again(monkeypatch: pytest.Monkey
     assert brokers.asked_disks == []
 
 
-async def test_a_large_cluster_is_checked_for_hidden_topics_once_on_demand(
+async def test_large_cluster_is_checked_for_hidden_topics_only_on_request_and_only_once(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     login = PrincipalView(Brokers({"a", "orders"}, {"orders"}), monkeypatch)

@@ -74,7 +74,7 @@ async def test_commands_report_the_setting_that_prevents_creating_an_internal_to
     assert f"{CAUSE}, so consumer groups do not work. Start any broker that is down." in printed
 
 
-async def test_down_broker_still_counts_toward_the_replication_factor_of_internal_topics(
+async def test_down_brokers_are_counted_when_checking_whether_internal_topics_can_be_created(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     counts: list[int] = []

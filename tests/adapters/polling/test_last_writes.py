@@ -22,7 +22,7 @@ async def last_writes(cluster: FakeCluster) -> dict[str, int | None]:
     return await fetch_last_writes(cluster, topics, timeout_s=1)
 
 
-async def test_the_newest_write_of_all_leaders_is_found_with_one_request_each() -> None:
+async def test_last_write_times_of_all_topics_are_read_with_one_request_per_leader() -> None:
     cluster = FakeCluster(
         {"orders": [1, 2], "old": [1]}, timestamps={("orders", 0): 10, ("orders", 1): 30, ("old", 0): 5}
     )
@@ -30,12 +30,12 @@ async def test_the_newest_write_of_all_leaders_is_found_with_one_request_each() 
     assert sorted(cluster.receivers(ApiKey.LIST_OFFSETS)) == [1, 2]
 
 
-async def test_only_equal_offsets_prove_that_a_topic_has_no_records() -> None:
+async def test_topic_without_a_max_timestamp_counts_as_empty_only_if_start_and_end_offsets_match() -> None:
     cluster = FakeCluster({"tiered": [1], "empty": [1, 2]}, empty={"empty"})
     assert await last_writes(cluster) == {"empty": None}
 
 
-async def test_one_unreadable_partition_makes_the_last_write_unknown() -> None:
+async def test_last_write_time_of_a_topic_is_unknown_if_one_partition_is_unreadable() -> None:
     cluster = FakeCluster(
         {"orders": [1, 2], "lost": [1, -1], "secret": [1], "well": [1]},
         timestamps={("orders", 0): 10, ("well", 0): 7},
@@ -51,7 +51,7 @@ async def test_last_write_is_not_queried_for_a_topic_with_too_many_partitions() 
     assert cluster.requests == []
 
 
-async def test_large_topics_do_not_prevent_reading_the_last_write_of_other_topics() -> None:
+async def test_last_write_times_of_other_topics_are_read_even_if_one_topic_has_too_many_partitions() -> None:
     """Partitions that exceed one batch are requested in several."""
     large = MAX_BATCH_PARTITIONS - 1
     cluster = FakeCluster(
@@ -66,6 +66,6 @@ async def test_large_topics_do_not_prevent_reading_the_last_write_of_other_topic
     assert await last_writes(cluster) == {"first": 1, "second": 2, "small": 3}
 
 
-async def test_last_writes_are_unsupported_on_an_old_cluster() -> None:
+async def test_last_write_lookup_fails_as_unsupported_if_the_list_offsets_version_is_too_old() -> None:
     with pytest.raises(NotSupportedError):
         await last_writes(FakeCluster(highest={ApiKey.LIST_OFFSETS: 5}))

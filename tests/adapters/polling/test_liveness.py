@@ -34,7 +34,7 @@ class Brokers:
     [(TIMEOUT, 2, {2}), (REFUSED, 0, {2}), (TIMEOUT, 0, set()), (REJECTED, 0, set()), (None, 2, set())],
     ids=["hung", "dead", "slow-link-or-pause", "rejected-login", "one-timeout"],
 )
-async def test_hung_or_dead_broker_is_marked_unresponsive_and_cleared_when_it_responds(
+async def test_hung_or_dead_broker_is_marked_unresponsive_until_it_responds_again(
     monkeypatch, error, silence_s, silent
 ) -> None:
     brokers = Brokers(monkeypatch, error, silence_s)

@@ -11,7 +11,7 @@ from tests.adapters.polling.poll_states import state
 @pytest.mark.parametrize(
     ("size", "period_s"), [(0, 30.0), (100_000, 30.0), (220_000, 66.0), (4_400_000, 120.0)]
 )
-async def test_larger_log_dir_responses_are_polled_less_often(
+async def test_log_dirs_are_polled_less_often_as_the_response_grows(
     size: int, period_s: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def respond(*_: object) -> LogDirs:

@@ -46,7 +46,7 @@ async def test_poller_failure_is_reported_once_and_cleared_by_the_first_success(
     assert events.reasons("the weather") == ["h:1: connect: refused", None]
 
 
-async def test_single_timeout_is_not_a_poller_failure() -> None:
+async def test_poller_reports_a_failure_only_after_two_consecutive_timeouts() -> None:
     room, events = state()
     await run(ScriptedPoller(room, NoResponseError("broker 1 is silent"), None))
     assert events.reasons("the weather") == []
@@ -61,7 +61,7 @@ async def test_poller_failure_is_reported_again_when_it_becomes_urgent() -> None
     assert events.reasons("certificate") == ["ends in 7 days"] * 2
 
 
-async def test_clear_faults_except_keeps_only_the_failures_of_the_given_brokers() -> None:
+async def test_poll_errors_are_cleared_for_all_brokers_except_the_given_ones() -> None:
     room, events = state()
     room.set_fault("log dirs", "broker 1", "no answer")
     room.set_fault("log dirs", "broker 2", "no answer")
@@ -109,7 +109,7 @@ class HeavyPoller(Poller):
             await asyncio.Event().wait()
 
 
-async def test_only_vital_pollers_run_while_the_traffic_limit_is_exceeded() -> None:
+async def test_only_essential_polls_continue_while_the_traffic_limit_is_exceeded() -> None:
     room, _ = state(traffic_bytes_per_s=10_000)
     moved = LaneTraffic()
     room.pool.traffic = lambda: {Lane.WHOLE: moved}  # type: ignore[method-assign]
@@ -124,7 +124,7 @@ async def test_only_vital_pollers_run_while_the_traffic_limit_is_exceeded() -> N
         task.cancel()
 
 
-async def test_tail_traffic_does_not_count_against_the_polling_traffic_limit() -> None:
+async def test_admin_requests_do_not_count_against_the_polling_traffic_limit() -> None:
     room, _ = state(traffic_bytes_per_s=10_000)
     moved = LaneTraffic(bytes_received=1_000_000)
     room.pool.traffic = lambda: {Lane.ADMIN: moved}  # type: ignore[method-assign]

@@ -26,7 +26,7 @@ def test_mean_polling_traffic_stays_under_the_limit_with_uneven_responses(seed: 
         assert moved <= limit * (clock.now - began + BURST_WINDOW_S) + 1
 
 
-def test_unused_traffic_allowance_is_capped_at_the_burst_window() -> None:
+def test_traffic_limiter_allows_only_a_short_burst_even_after_an_idle_hour() -> None:
     clock = Clock()
     allowance = TrafficLimiter(1_000, clock=clock)
     clock.now += 3_600

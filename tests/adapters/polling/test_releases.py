@@ -31,12 +31,12 @@ def test_every_kafka_release_is_recognized_from_its_api_versions(release: str, k
 
 
 @pytest.mark.parametrize(("release", "kind"), NODES)
-def test_the_cluster_mode_is_detected_from_api_versions(release: str, kind: str) -> None:
+def test_kraft_or_zookeeper_mode_is_detected_from_api_versions(release: str, kind: str) -> None:
     expected = Mode.ZOOKEEPER if kind == "zookeeper" else Mode.KRAFT
     assert detect_mode(ApiVersions(ranges(release, kind))) is expected
 
 
-def test_an_unknown_future_release_is_reported_as_newer() -> None:
+def test_broker_with_unknown_api_versions_is_reported_as_newer_than_the_latest_known_release() -> None:
     assert infer_release(ranges("4.4", "broker") | {3: VersionRange(0, 14)}) == "newer than 4.4"
     assert infer_release(ranges("4.4", "broker") | {95: VersionRange(0, 0)}) == "newer than 4.4"
 
@@ -49,7 +49,7 @@ def without(offered: dict[int, VersionRange], *keys: int) -> dict[int, VersionRa
     return {key: versions for key, versions in offered.items() if key not in keys}
 
 
-def test_release_detection_allows_a_newer_release_to_remove_old_apis_and_versions() -> None:
+def test_future_broker_is_recognized_as_a_newer_kafka_even_if_it_drops_old_apis() -> None:
     classic_groups_and_alter_configs = (11, 12, 13, 14, 33)
     remaining = without(ranges("4.4", "broker"), *classic_groups_and_alter_configs, 24)
     newer = {key: VersionRange(versions.highest, versions.highest + 1) for key, versions in remaining.items()}
@@ -57,7 +57,9 @@ def test_release_detection_allows_a_newer_release_to_remove_old_apis_and_version
 
 
 @pytest.mark.parametrize("release", ["3.0", "3.1", "3.2"])
-def test_release_is_detected_for_an_early_combined_node_without_describe_quorum(release: str) -> None:
+def test_kafka_3_0_to_3_2_is_recognized_even_if_the_broker_does_not_offer_describe_quorum(
+    release: str,
+) -> None:
     """This was observed on Kafka 3.2.3 (KAFKA-13228)."""
     assert infer_release(without(ranges(release, "broker"), 55)) == release
     assert infer_release(without(ranges(release, "broker"), 55, 27)) == KAFKA_COMPATIBLE
@@ -88,13 +90,13 @@ def test_broker_release_is_detected_when_an_older_controller_limits_the_forwarde
         pytest.param({0: VersionRange(0, 7), 55: VersionRange(0, 0)}, id="a quorum before KRaft"),
     ],
 )
-def test_release_detection_reports_no_kafka_release_for_other_servers(
+def test_server_whose_apis_match_no_release_is_reported_as_kafka_compatible(
     offered: dict[int, VersionRange],
 ) -> None:
     assert infer_release(offered) == KAFKA_COMPATIBLE
 
 
-def test_release_is_before_2_4_for_old_apis_and_unknown_for_an_empty_api_list() -> None:
+def test_broker_with_very_old_api_versions_is_reported_as_older_than_2_4() -> None:
     assert (
         infer_release({0: VersionRange(0, 7), 3: VersionRange(0, 8), 4: VersionRange(0, 2)}) == "before 2.4"
     )

@@ -18,7 +18,7 @@ from ktui.adapters.polling import brokers, mode_and_log_dirs
 from tests.adapters.polling.poll_states import EmittedEvents, NowherePool
 
 
-async def test_a_broker_that_refuses_connections_at_startup_is_retried_soon(
+async def test_log_dirs_are_requested_again_soon_if_a_starting_broker_refuses_the_connection(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     answers: list[LogDirs | ConnectError] = [

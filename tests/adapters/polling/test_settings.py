@@ -69,7 +69,7 @@ async def test_configs_are_requested_for_each_new_topic(broker: Broker) -> None:
     assert event.settings == {"c": TopicSettings(min_isr=2, cleanup_policy="delete")}
 
 
-async def test_configs_of_priority_topics_are_polled_first_in_bounded_concurrent_batches(
+async def test_configs_of_on_screen_and_under_replicated_topics_are_requested_first(
     broker: Broker,
 ) -> None:
     room, _ = state()
@@ -98,7 +98,7 @@ async def test_zookeeper_mode_brokers_get_small_describe_configs_batches(broker:
     assert [len(batch) for batch in broker.asked] == [ZOOKEEPER_BATCH] * 2
 
 
-async def test_config_request_that_was_not_sent_ends_the_poll_and_leaves_its_topics_pending(
+async def test_topic_configs_stay_queued_if_the_request_could_not_be_sent(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     attempts = []
@@ -117,7 +117,7 @@ async def test_config_request_that_was_not_sent_ends_the_poll_and_leaves_its_top
     assert (len(attempts), poller.left) == (1, MAX_IN_FLIGHT * BATCH)
 
 
-async def test_a_command_reads_only_min_isr_of_under_replicated_topics(broker: Broker) -> None:
+async def test_cli_requests_only_min_isr_and_only_for_under_replicated_topics(broker: Broker) -> None:
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
     question.on_names(["well", "short"], [], ["short"])
@@ -130,7 +130,7 @@ async def test_a_command_reads_only_min_isr_of_under_replicated_topics(broker: B
     assert broker.keys == {("min.insync.replicas",)}
 
 
-async def test_command_reads_the_configs_of_all_topics_if_a_broker_is_older_than_kafka_3_7(
+async def test_cli_reads_the_configs_of_all_topics_if_a_broker_is_older_than_kafka_3_7(
     broker: Broker,
 ) -> None:
     """Kafka before 3.7 refuses writes where there are fewer replicas than min.insync.replicas, all in sync or not."""
@@ -151,7 +151,7 @@ async def test_command_reads_the_configs_of_all_topics_if_a_broker_is_older_than
     assert broker.asked == [["short"], ["well"], ["new"]]
 
 
-async def test_command_splits_topic_config_requests_over_two_connections(broker: Broker) -> None:
+async def test_cli_splits_topic_config_requests_over_two_connections(broker: Broker) -> None:
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
     names = [f"t{i:05}" for i in range(2 * BATCH + 1)]
@@ -171,7 +171,9 @@ async def test_command_splits_topic_config_requests_over_two_connections(broker:
     assert not question.has_unrequested_topics
 
 
-async def test_failed_config_batch_affects_only_its_own_topics(broker: Broker) -> None:
+async def test_configs_of_other_topics_are_published_if_one_describe_configs_batch_fails(
+    broker: Broker,
+) -> None:
     room, events = state()
     question = SettingsPoller(room)
     question.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
@@ -182,7 +184,9 @@ async def test_failed_config_batch_affects_only_its_own_topics(broker: Broker) -
     assert len([event for event in events if isinstance(event, SettingsChanged)]) == 1
 
 
-async def test_topic_whose_configs_are_denied_is_reported_and_stays_unknown(broker: Broker) -> None:
+async def test_config_poll_reports_the_missing_permission_if_describe_configs_is_denied_on_a_topic(
+    broker: Broker,
+) -> None:
     room, events = state()
     question = SettingsPoller(room)
     broker.refuses["secret"] = AuthorizationError(
@@ -230,7 +234,7 @@ async def test_a_failed_config_request_is_retried(broker: Broker) -> None:
 
 
 @pytest.mark.parametrize(("fresh", "removed", "asked"), [(["a"], [], 2), ([], ["a"], 1)])
-async def test_a_topic_removed_during_a_request_is_reread_only_if_recreated(
+async def test_configs_are_requested_again_if_the_topic_was_recreated_during_the_request(
     broker: Broker, monkeypatch: pytest.MonkeyPatch, fresh: list[str], removed: list[str], asked: int
 ) -> None:
     """A recreated topic is requested again. A deleted one is not."""

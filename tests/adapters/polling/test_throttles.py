@@ -54,7 +54,9 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     return rates, lists, room, events, ThrottlesPoller(room, [moving], lambda: lists)
 
 
-async def test_a_leftover_throttle_is_reported_until_it_is_removed(cluster: Cluster) -> None:
+async def test_replication_throttle_is_reported_as_left_over_once_no_reassignment_is_running(
+    cluster: Cluster,
+) -> None:
     rates, _, room, events, question = cluster
     room.is_moving = True
     await question.poll()
@@ -70,7 +72,7 @@ async def test_a_leftover_throttle_is_reported_until_it_is_removed(cluster: Clus
     assert events.reasons(THROTTLE) == [LEFTOVER_THROTTLE_MESSAGE, None]
 
 
-def test_reassignments_are_taken_from_the_metadata_log_when_it_is_live() -> None:
+def test_running_reassignments_are_detected_from_the_metadata_log_while_it_is_followed() -> None:
     """Reassignments are not polled in that case."""
     room, _ = state(live_log=True)
     room.log.set_state(LogState.LIVE)
@@ -94,7 +96,9 @@ async def test_reassignments_are_assumed_to_be_running_if_they_cannot_be_listed(
     assert room.is_moving
 
 
-async def test_throttle_poll_soon_retries_a_busy_broker(cluster: Cluster) -> None:
+async def test_replication_throttles_are_polled_again_sooner_if_a_broker_does_not_respond(
+    cluster: Cluster,
+) -> None:
     rates, _, room, events, question = cluster
     await question.poll()
     usual_s, rates[2] = question.period_s(), ""

@@ -60,7 +60,7 @@ async def test_topic_details_request_offsets_from_the_partition_leaders(cluster:
     assert result.faults == ()
 
 
-async def test_topic_details_of_an_unresponsive_broker_are_missing_only_for_its_partitions(
+async def test_topic_details_omit_only_the_offsets_of_partitions_with_an_unresponsive_leader(
     cluster: FakeCluster,
 ) -> None:
     cluster.failing = {2: NoResponseError("no answer in 1 s")}
@@ -71,20 +71,24 @@ async def test_topic_details_of_an_unresponsive_broker_are_missing_only_for_its_
     ]
 
 
-async def test_topic_details_follow_a_leader_that_moved_since_the_snapshot(cluster: FakeCluster) -> None:
+async def test_topic_details_include_all_offsets_even_if_a_leader_has_just_moved(
+    cluster: FakeCluster,
+) -> None:
     cluster.leaders["orders"][2] = 3
     details_now = await details(cluster)
     assert (details_now.latest, details_now.faults) == ({0: 100, 1: 101, 2: 102}, ())
 
 
-async def test_topic_details_report_denied_offsets_as_a_read_failure(cluster: FakeCluster) -> None:
+async def test_topic_details_name_the_missing_permission_if_list_offsets_is_denied(
+    cluster: FakeCluster,
+) -> None:
     cluster.denied = {"orders"}
     assert [(fault.where, fault.reason) for fault in (await details(cluster)).faults] == [
         (f"orders, broker {broker}", "needs Describe on topic orders") for broker in (1, 2)
     ]
 
 
-async def test_topic_details_report_a_denial_but_not_an_unsupported_api_as_a_read_failure(
+async def test_topic_details_show_an_error_for_a_denied_request_but_not_for_an_unsupported_one(
     cluster: FakeCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def unknown(link: Any, names: object) -> object:

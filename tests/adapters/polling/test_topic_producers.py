@@ -98,7 +98,7 @@ async def test_producer_listing_omits_only_the_partitions_of_an_unresponsive_lea
     assert [fault.what for fault in result.faults] == ["producers", "transactional IDs"]
 
 
-async def test_an_unsupported_or_denied_producer_listing_raises() -> None:
+async def test_producer_listing_error_names_the_required_kafka_version_or_permission() -> None:
     old = ScriptedLink({1: VersionRange(0, 4)}, [])
     with pytest.raises(
         NotSupportedError, match=r"^Listing a topic's producers requires Kafka 2\.8 or later\.$"

@@ -55,7 +55,7 @@ class Console:
         return [topic.name for topic in self.reducer.snapshot.topics]
 
 
-async def test_polled_topics_are_kept_after_the_metadata_log_was_briefly_live(
+async def test_topic_list_is_kept_after_switching_to_the_metadata_log_and_back_to_polling(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     console = Console(monkeypatch)
@@ -65,7 +65,7 @@ async def test_polled_topics_are_kept_after_the_metadata_log_was_briefly_live(
     assert await console.shown() == ["orders"]
 
 
-async def test_polled_topics_are_kept_if_the_metadata_log_was_briefly_live_during_the_poll(
+async def test_topic_list_is_kept_if_the_metadata_log_connects_and_fails_during_one_poll(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     console = Console(monkeypatch)
@@ -80,7 +80,7 @@ async def test_polled_topics_are_kept_if_the_metadata_log_was_briefly_live_durin
     assert await console.shown() == ["orders"]
 
 
-async def test_polling_faults_are_cleared_once_the_metadata_log_is_live(
+async def test_polling_errors_are_cleared_once_the_metadata_log_replaces_polling(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     console = Console(monkeypatch)

@@ -82,7 +82,7 @@ async def polled(stub: Stub) -> AsyncIterator[EmittedEvents]:
         await pool.close()
 
 
-async def test_polling_stays_within_the_traffic_limit_without_starving_the_broker_poll() -> None:
+async def test_polling_stays_within_the_traffic_limit_and_still_refreshes_the_broker_list() -> None:
     stub = Busy()
     async with running(stub), polled(stub):
         began = time.monotonic()

@@ -12,7 +12,7 @@ from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 
-async def test_cached_broker_releases_do_not_count_as_a_broker_response(
+async def test_version_poll_served_from_the_cache_does_not_update_the_last_response_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     is_up = True
@@ -33,7 +33,9 @@ async def test_cached_broker_releases_do_not_count_as_a_broker_response(
     assert room.heard_at == heard_at
 
 
-async def test_version_poll_retries_only_unresponsive_brokers_soon(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_api_versions_are_requested_again_only_from_brokers_that_did_not_respond(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     queried: list[object] = []
     silent = {2}
 

@@ -70,7 +70,9 @@ def topics_in(events: EmittedEvents) -> int:
     return sum(len(event.topics) for event in events if isinstance(event, TopicsReplaced))
 
 
-async def test_visible_topics_are_published_when_they_change(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_on_screen_topic_is_published_again_only_if_its_metadata_changed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     harness = Harness(monkeypatch)
     assert await harness.see(leader=1) == 1
     harness.state.heard_at = None

@@ -27,7 +27,7 @@ LIMITS = ProblemLimits((("nightly-*", 12 * HOUR),), ("one-copy:test-*",))
         (ProblemKind.GROUP_BEHIND, "billing", 1, True),
     ],
 )
-def test_a_group_may_lag_up_to_its_configured_threshold(
+def test_group_lag_is_reported_as_a_problem_only_above_the_configured_threshold(
     kind: ProblemKind, group: str, hours: float | None, is_told: bool
 ) -> None:
     since = None if hours is None else NOW - hours * HOUR
@@ -44,7 +44,7 @@ def test_ignoring_a_problem_kind_ignores_all_of_its_problems() -> None:
 
 
 @pytest.mark.parametrize(("kind", "in_sync"), [("one-copy", (1,)), ("under-replicated", (1, 2))])
-def test_ignored_problems_are_left_out_of_the_count_of_further_problems(
+def test_overflow_count_of_a_truncated_problem_list_excludes_ignored_problems(
     kind: str, in_sync: tuple[int, ...]
 ) -> None:
     replicas = (1, 2, 3) if len(in_sync) > 1 else in_sync
@@ -61,14 +61,14 @@ def test_ignored_problems_are_left_out_of_the_count_of_further_problems(
     assert sum(problem.kind == kind for problem in watch.check(seen, now=NOW).problems) == 20
 
 
-async def test_a_cluster_applies_the_problem_limits_of_its_profile() -> None:
+async def test_problem_list_omits_the_problems_that_the_profile_ignores() -> None:
     made = make_cluster(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", 1),), limits=LIMITS))
     seen = kraft([topic("test-a", [partition(0, (1,))]), topic("audit", [partition(0, (1,))])])
     problems = made.pictures.problems.check(seen, now=NOW).problems
     assert [problem.key for problem in problems] == ["one-copy:audit"]
 
 
-def test_a_broker_that_is_ignored_does_not_hide_partitions_that_refuse_writes() -> None:
+def test_topic_under_min_isr_counts_as_a_problem_if_its_missing_broker_is_ignored() -> None:
     topics = [
         topic("audit", [partition(0, (1, 2, 3), isr=(1, 2))]),
         topic("orders", [partition(0, (1, 2, 3), isr=(1,))]),

@@ -24,7 +24,7 @@ def test_a_problem_key_names_the_kind_and_subject():
     )
 
 
-def test_problem_explained_by_another_is_not_counted_and_raises_the_severity_of_its_cause():
+def test_problem_and_its_cause_count_as_one_problem_with_the_higher_severity():
     view = ProblemTracker().take([STUCK, BROKER], (), now=100.0)
     cause, effect = view.problems
     assert (cause.kind, cause.severity, cause.explained_by) == (
@@ -36,7 +36,7 @@ def test_problem_explained_by_another_is_not_counted_and_raises_the_severity_of_
     assert view.counted_problems == (cause,)
 
 
-def test_problems_that_explain_each_other_are_not_both_hidden():
+def test_one_problem_is_chosen_as_the_cause_if_two_problems_explain_each_other():
     one = Problem(
         ProblemKind.NO_CONTROLLER, ProblemSubject(), Severity.RED, may_follow_from=("broker-missing:3",)
     )
@@ -75,7 +75,7 @@ def test_problem_without_a_start_time_is_dated_from_when_it_was_first_seen():
     assert book.take([unseen], (), now=40.0).problems[0].since == 40.0
 
 
-def test_a_problem_start_time_is_never_in_the_future():
+def test_problem_start_time_is_capped_at_the_current_time_when_the_clock_goes_back():
     """Time can move backwards during a replay."""
     book = ProblemTracker()
     unseen = Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=2, place="/var/kafka"), Severity.RED)
@@ -91,7 +91,7 @@ def test_a_cluster_is_healthy_only_if_everything_was_checked():
     assert book.take([], (), now=2.0).is_healthy
 
 
-def test_start_time_of_grouped_problems_ignores_first_seen_times():
+def test_consumer_group_problems_are_dated_by_their_known_start_not_by_first_detection():
     book = ProblemTracker()
     unseen = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
     assert book.take([unseen], (), now=100.0).group_since("reports") is None

@@ -29,7 +29,7 @@ def test_sporadic_topic_is_not_reported_as_stopped() -> None:
     assert Script().play(*[1, 0, 0, 0, 0] * 9).stopped() == ()
 
 
-def test_topic_that_often_pauses_is_reported_as_stopped_only_after_many_pause_lengths() -> None:
+def test_topic_with_frequent_pauses_is_reported_as_stopped_only_after_a_much_longer_pause() -> None:
     script = Script()
     every_other_second = [1, 0, 1, 0, 0, 1, 0, 1, 0, 0, 0] * 4
     assert script.play(*every_other_second).stopped() == ()
@@ -43,7 +43,7 @@ def test_a_sporadic_topic_is_reported_as_started_only_once() -> None:
     assert script.play(*([0] * 12 + [1]) * 5).began() == first
 
 
-def test_previously_idle_topic_is_reported_as_started() -> None:
+def test_idle_topic_is_reported_as_started_when_records_arrive() -> None:
     script = Script()
     assert script.play(*[0] * 11, 5, 5).began() == (ActivityChange("t", 1e9 + 12, 0.0),)
     assert script.play(*[5] * 20, 0, 0, 0).began() == ()

@@ -7,7 +7,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.samples import Cluster, topic
 
 
-def test_busy_topic_leads_the_busiest_list_within_ten_seconds_and_stays_during_pauses() -> None:
+def test_topic_ranks_as_the_busiest_within_ten_seconds_of_a_traffic_surge() -> None:
     cluster = Cluster(topic("calm"), topic("busy"))
     calm = busy = 0
     for second in range(120):

@@ -25,7 +25,7 @@ def take(cluster: Cluster, *brokers: int) -> None:
             cluster.store.exact.update(broker, counters, cluster.clock - 2 + at)
 
 
-def test_broker_counters_replace_estimated_rates_and_set_the_measurement_method() -> None:
+def test_byte_rates_come_from_broker_metrics_if_all_brokers_provide_metrics() -> None:
     cluster = moving()
     take(cluster, 1, 2)
     view = cluster.tick({"t": [60, 60]})
@@ -38,7 +38,7 @@ def test_broker_counters_replace_estimated_rates_and_set_the_measurement_method(
     assert view.handler_idle(1) == 0.5
 
 
-def test_handler_idle_ratio_is_derived_from_its_counter() -> None:
+def test_handler_idle_ratio_is_computed_from_the_growth_of_the_idle_time_counter() -> None:
     rates = ExactRates()
     weeks_ns = 2e15
     rates.update(1, BrokerCounters(handler_idle=0.97, handler_idle_ns=weeks_ns), 100.0)
@@ -59,7 +59,7 @@ def test_counter_growth_during_system_sleep_gives_no_rate(monkeypatch: pytest.Mo
     assert rates.snapshot(110.0)[1].bytes_in == 100
 
 
-def test_counters_of_some_brokers_give_no_cluster_totals() -> None:
+def test_cluster_byte_rate_is_unknown_if_only_some_brokers_provide_metrics() -> None:
     cluster = moving()
     take(cluster, 1)
     view = cluster.tick({"t": [60, 60]})
@@ -68,7 +68,7 @@ def test_counters_of_some_brokers_give_no_cluster_totals() -> None:
     assert view.bytes_out_per_s(CLUSTER) is view.handler_idle(2) is None
 
 
-def test_reset_or_stale_broker_counters_are_not_used() -> None:
+def test_broker_byte_rate_is_unknown_if_its_counters_were_reset_or_are_stale() -> None:
     cluster = moving()
     take(cluster, 1)
     cluster.store.exact.update(1, BrokerCounters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)
@@ -78,7 +78,7 @@ def test_reset_or_stale_broker_counters_are_not_used() -> None:
     assert cluster.store.exact.snapshot(cluster.clock + MAX_AGE_S + 1) == {}
 
 
-def test_own_traffic_of_ktui_is_averaged_over_five_seconds() -> None:
+def test_traffic_that_ktui_generates_is_averaged_over_five_seconds() -> None:
     meter = TrafficMeter()
     assert meter.update(0, 0, 100.0) is None
     for second in range(1, 20):

@@ -48,7 +48,7 @@ def test_downsampled_rate_is_unknown_if_more_than_half_of_its_samples_are_missin
     assert tier(frames, 1, slot=1) == [None, None]
 
 
-def test_rate_history_of_a_series_is_unknown_before_it_was_added() -> None:
+def test_rate_history_of_a_new_series_is_unknown_for_earlier_times() -> None:
     frames = FrameHistory()
     for second in range(11):
         pushed(frames, second, [1.0] if second < 4 else [1.0, 6.0])
@@ -56,7 +56,7 @@ def test_rate_history_of_a_series_is_unknown_before_it_was_added() -> None:
     assert tier(frames, 1, slot=1) == [6.0]
 
 
-def test_backfilling_rate_history_leaves_other_points_unchanged() -> None:
+def test_backfilling_rate_history_changes_only_the_points_in_the_given_range() -> None:
     frames = FrameHistory()
     for second in range(6):
         pushed(frames, second, [1.0] if second < 2 else [nan])

@@ -19,7 +19,7 @@ kafka_server_KafkaRequestHandlerPool_OneMinuteRate{name="RequestHandlerAvgIdlePe
 """
 
 
-def test_two_common_jmx_exporter_rule_sets_are_parsed() -> None:
+def test_broker_counters_are_parsed_from_strimzi_and_plain_jmx_exporter_output() -> None:
     assert parse_prometheus(STRIMZI.splitlines()) == BrokerCounters(
         1500.0, 30.0, {"orders": 1000.0, 'pay.\\"ments': 500.0}, {}, 0.97
     )
@@ -66,7 +66,7 @@ def test_metrics_parser_finds_no_counters_in_unrelated_text() -> None:
         assert parse_prometheus(text.splitlines()) == BrokerCounters()
 
 
-def test_jolokia_responses_are_parsed() -> None:
+def test_broker_counters_are_parsed_from_a_jolokia_response() -> None:
     requests = json.loads(jolokia_request())
     topics = {"kafka.server:name=BytesInPerSec,topic=orders,type=BrokerTopicMetrics": {"Count": 1000}}
     quoted = {'kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec,topic="a.b"': {"Count": 5}}

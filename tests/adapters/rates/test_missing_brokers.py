@@ -9,7 +9,7 @@ from ktui.adapters.rates.store import RateStore, Tick
 
 
 @pytest.mark.parametrize(("brokers", "rate"), [({1: True, 2: None}, 0), ({1: None, 2: None}, None)])
-def test_rate_is_reported_as_zero_only_if_a_broker_responds(
+def test_cluster_rate_is_unknown_instead_of_zero_if_all_brokers_are_missing(
     brokers: dict[int, bool | None], rate: float | None
 ) -> None:
     store = RateStore()

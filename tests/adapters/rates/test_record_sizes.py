@@ -45,7 +45,7 @@ def test_record_size_estimate_is_kept_when_the_log_does_not_grow() -> None:
     assert script.sample((2000, 20)) == 100
 
 
-def test_a_shrunken_log_is_ignored_for_record_size() -> None:
+def test_record_size_estimate_ignores_a_sample_in_which_the_log_shrank() -> None:
     script = Script()
     for place in ((10_000, 10), (11_000, 20), (5_000, 30)):
         script.sample(place)
@@ -60,7 +60,7 @@ def test_record_size_estimate_ignores_a_single_sample_with_implausibly_low_growt
     assert script.sample((30_100, 400)) == 100
 
 
-def test_record_size_estimate_accepts_smaller_records_on_the_second_sample() -> None:
+def test_record_size_estimate_drops_only_after_two_samples_show_smaller_records() -> None:
     script = Script()
     script.sample((10_000, 100))
     script.sample((20_000, 200))
@@ -82,7 +82,7 @@ def test_record_size_estimate_counts_only_the_leader_log() -> None:
     assert script.sizes.mean("t") == 100
 
 
-def test_record_size_of_a_recreated_topic_is_measured_from_scratch() -> None:
+def test_record_size_estimate_is_unknown_again_after_a_reset() -> None:
     script = Script()
     script.sample((1000, 10))
     script.sample((2000, 20))

@@ -21,9 +21,7 @@ def test_the_smoothed_rate_is_the_mean_of_the_last_five_seconds() -> None:
     ("before", "after"),
     [(10, 0), (1000, 0), (1000, 2000), (1000, 400), (0, 10), (0, 20_000), (20_000, 9_000)],
 )
-def test_smoothed_rate_follows_a_large_step_change_within_one_full_sample(
-    before: float, after: float
-) -> None:
+def test_smoothed_rate_jumps_to_the_new_rate_after_a_large_change(before: float, after: float) -> None:
     assert shown(*[before] * 9, after).value == after
     between = before + 0.6 * (after - before)
     assert shown(*[before] * 9, between, after).value == pytest.approx(after, rel=0.35, abs=0.1)
@@ -33,14 +31,14 @@ def test_small_rate_change_is_averaged_into_the_smoothed_rate() -> None:
     assert shown(*[1000] * 9, 1400).value == 1080
 
 
-def test_smoothed_rate_does_not_treat_single_records_as_step_changes() -> None:
+def test_smoothed_rate_stays_steady_if_samples_vary_by_a_record_or_two() -> None:
     value = shown(*[1, 1, 1, 0, 2, 1, 0, 2, 1, 1, 1]).value
     assert value is not None
     assert 0.5 < value < 1.5
 
 
 @pytest.mark.parametrize("last", [0.5, 1, 3, 5, 8])
-def test_partial_last_second_does_not_delay_the_smoothed_rate_dropping_to_zero(last: float) -> None:
+def test_smoothed_rate_drops_to_zero_after_the_first_full_second_without_records(last: float) -> None:
     assert shown(*[10] * 9, last, 0).value == 0
 
 

@@ -25,7 +25,7 @@ def test_steady_traffic_gives_a_steady_rate() -> None:
     assert view.busiest(3) == ("t",)
 
 
-def test_idle_topic_has_a_zero_rate_without_storing_history() -> None:
+def test_idle_topic_has_a_zero_rate_and_takes_no_space_in_the_rate_history() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 5, 5, 5, 5)
     assert view.per_s("t") == 0
@@ -34,12 +34,12 @@ def test_idle_topic_has_a_zero_rate_without_storing_history() -> None:
     assert view.busiest(3) == ()
 
 
-def test_newly_active_topic_has_a_zero_rate_history() -> None:
+def test_rate_history_shows_zeros_for_the_time_before_a_topic_became_active() -> None:
     view = Cluster(topic()).ticks("t", 5, 5, 5, 25)
     assert view.spark("t", 4) == (None, 0, 0, 20)
 
 
-def test_rate_steps_up_down_and_to_zero_are_shown_within_two_seconds() -> None:
+def test_sudden_rate_changes_are_shown_within_two_seconds() -> None:
     cluster, offset = Cluster(topic()), 0
     for rate, seconds in ((10, 6), (1000, 6), (20_000, 6), (10, 6), (0, 6)):
         for second in range(seconds):
@@ -50,7 +50,7 @@ def test_rate_steps_up_down_and_to_zero_are_shown_within_two_seconds() -> None:
                 assert view.spark("t", 1) == (rate,)
 
 
-def test_unresponsive_broker_causes_missing_rate_history_only_on_its_topics() -> None:
+def test_rate_history_has_a_gap_only_for_topics_led_by_an_unresponsive_broker() -> None:
     cluster = Cluster(topic("a", (1,)), topic("b", (2,)))
     for n in range(5):
         cluster.tick({"a": [n * 10], "b": [n * 10]})
@@ -68,7 +68,7 @@ def test_unresponsive_broker_causes_missing_rate_history_only_on_its_topics() ->
     assert view.per_s(CLUSTER) == 20
 
 
-def test_one_missing_sample_leaves_a_hole_in_the_history_but_keeps_the_current_rate() -> None:
+def test_current_rate_is_kept_after_one_missed_sample_and_unknown_after_two() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 0, 10, 20, None)
     assert view.spark("t", 2) == (10, None)
@@ -82,7 +82,7 @@ def test_late_sample_fills_the_rate_history_interval_that_it_covers() -> None:
     assert view.spark("t", 6) == (None, 10, 10, 10, 10, 10)
 
 
-def test_failed_sample_is_not_backfilled_in_the_rate_history() -> None:
+def test_rate_history_keeps_the_gap_left_by_a_failed_offset_request() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20)
     cluster.tick({}, failed={"t": [0]})
@@ -90,7 +90,7 @@ def test_failed_sample_is_not_backfilled_in_the_rate_history() -> None:
     assert view.spark("t", 5) == (10, 10, None, None, 10)
 
 
-def test_one_partition_without_a_sample_makes_the_total_rate_unknown() -> None:
+def test_topic_rate_history_has_a_gap_if_one_partition_was_not_sampled() -> None:
     cluster = Cluster(topic("t", (1, 2)))
     for n in range(4):
         cluster.tick({"t": [n * 10, n * 10]})
@@ -116,7 +116,7 @@ def test_truncation_recreation_and_added_partitions_cause_no_negative_rate_or_sp
     assert max(known) == 20
 
 
-def test_new_topics_do_not_make_the_cluster_rate_unknown() -> None:
+def test_cluster_rate_stays_known_while_a_new_topic_has_no_rate_yet() -> None:
     cluster = Cluster(topic("a"))
     cluster.ticks("a", 0, 10)
     cluster.tracks["b"] = type(cluster.tracks["a"])(topic("b"))
@@ -125,7 +125,7 @@ def test_new_topics_do_not_make_the_cluster_rate_unknown() -> None:
     assert view.per_s("b") is None
 
 
-def test_broker_that_is_gone_does_not_make_the_cluster_rate_unknown() -> None:
+def test_cluster_rate_stays_known_if_a_missing_broker_leads_no_partitions() -> None:
     cluster = Cluster(topic())
     cluster.brokers[3] = None
     view = cluster.ticks("t", 0, 10)
@@ -204,7 +204,7 @@ def test_at_most_5000_partitions_have_a_rate_history() -> None:
     assert view.per_s(("b", 2000)) is None
 
 
-def test_rate_history_is_shortened_to_fit_memory_and_reports_it() -> None:
+def test_rate_history_is_shortened_with_a_notice_at_the_memory_limit() -> None:
     names = [f"t{n}" for n in range(200)]
     room = 200 * 4 * 50 + 100_000
     cluster = Cluster(*(topic(name) for name in names), memory_bytes=room)
@@ -247,7 +247,7 @@ def test_byte_rates_are_estimated_from_the_mean_record_size() -> None:
     assert view.bytes_per_s("nobody") is None
 
 
-def test_unreadable_partition_makes_rates_lower_bounds_from_the_other_partitions() -> None:
+def test_total_rates_are_lower_bounds_while_one_partition_is_unreadable() -> None:
     cluster = Cluster(topic("payments", (1, 1, 2)), topic("orders", (1,)))
     for second in range(1, 40):
         unreadable = second > 3
@@ -269,13 +269,13 @@ def test_unreadable_partition_makes_rates_lower_bounds_from_the_other_partitions
     assert (view.with_lower_bounds.per_s(CLUSTER), view.unmeasured) == (15, None)
 
 
-def test_rate_is_unknown_without_any_measured_partition() -> None:
+def test_rate_has_no_lower_bound_if_no_partition_was_sampled() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 0, 10, 20, None, None)
     assert [view.with_lower_bounds.per_s(key) for key in (CLUSTER, 1, "t")] == [None] * 3
 
 
-def test_topic_stop_time_is_not_placed_before_a_period_of_missing_samples() -> None:
+def test_topic_found_idle_after_a_sampling_gap_gets_a_stop_time_after_the_gap() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", *range(0, 100, 10))
     for _ in range(120):

@@ -14,7 +14,7 @@ def track(*leaders: int) -> TopicRateTracker:
     return TopicRateTracker(topic(leaders=leaders or (1,)))
 
 
-def test_a_rate_needs_two_samples_and_the_time_between_them() -> None:
+def test_rate_is_the_offset_growth_between_two_samples_divided_by_the_elapsed_time() -> None:
     made = track()
     made.record_offsets((0,), (100,), 10.0)
     assert isnan(made.rate())
@@ -33,7 +33,7 @@ def test_each_partition_rate_uses_its_own_sample_times() -> None:
     assert made.sampled_at() == 11.0
 
 
-def test_a_truncated_log_resets_the_rate() -> None:
+def test_rate_is_unknown_for_one_sample_after_log_truncation() -> None:
     made = track()
     for at, offset in ((1, 1000), (2, 1100), (3, 900)):
         made.record_offsets((0,), (offset,), at)
@@ -42,7 +42,7 @@ def test_a_truncated_log_resets_the_rate() -> None:
     assert made.rate() == 50
 
 
-def test_a_recreated_topic_resets_the_rate_even_with_higher_offsets() -> None:
+def test_rate_is_unknown_for_one_sample_after_a_topic_is_recreated_with_higher_offsets() -> None:
     made = track()
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -53,7 +53,7 @@ def test_a_recreated_topic_resets_the_rate_even_with_higher_offsets() -> None:
     assert made.rate() == 10
 
 
-def test_a_lower_leader_epoch_resets_the_rate() -> None:
+def test_rate_becomes_unknown_when_the_leader_epoch_decreases() -> None:
     made = track()
     made.record_epochs((0,), (5,))
     made.record_offsets((0,), (10,), 1)
@@ -62,7 +62,7 @@ def test_a_lower_leader_epoch_resets_the_rate() -> None:
     assert isnan(made.rate())
 
 
-def test_a_higher_leader_epoch_keeps_the_rate() -> None:
+def test_rate_stays_known_when_the_leader_epoch_increases() -> None:
     made = track()
     made.record_epochs((0,), (5,))
     made.record_offsets((0,), (10,), 1)
@@ -71,7 +71,7 @@ def test_a_higher_leader_epoch_keeps_the_rate() -> None:
     assert made.rate() == 20
 
 
-def test_rate_tracker_waits_for_added_partitions_without_a_spike() -> None:
+def test_topic_rate_is_unknown_until_an_added_partition_has_two_samples() -> None:
     made = track(1)
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -83,7 +83,7 @@ def test_rate_tracker_waits_for_added_partitions_without_a_spike() -> None:
     assert made.rate() == 15
 
 
-def test_records_written_during_a_failure_give_no_rate_spike() -> None:
+def test_records_written_while_sampling_fails_cause_no_rate_spike() -> None:
     made = track()
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -102,7 +102,7 @@ def test_late_rate_sample_is_spread_over_the_time_it_covers() -> None:
     assert made.rate() == 10
 
 
-def test_rate_tracker_does_not_wait_for_a_leaderless_partition() -> None:
+def test_topic_rate_comes_from_the_other_partitions_if_one_is_leaderless() -> None:
     made = track(1, -1)
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (20,), 2)
@@ -119,7 +119,7 @@ def test_a_topic_without_leaders_has_no_rate() -> None:
     assert made.sampled_at() == inf
 
 
-def test_rate_tracker_keeps_its_offsets_when_a_leader_moves() -> None:
+def test_rate_stays_known_when_the_leader_changes() -> None:
     made = track(1)
     made.record_offsets((0,), (10,), 1)
     assert made.update_metadata(topic(leaders=(2,)))
@@ -127,7 +127,7 @@ def test_rate_tracker_keeps_its_offsets_when_a_leader_moves() -> None:
     assert made.rate() == 20
 
 
-def test_rate_tracker_builds_no_new_requests_for_unchanged_leaders() -> None:
+def test_rate_tracker_reports_no_change_if_new_metadata_has_the_same_leaders() -> None:
     made = track(1, 2)
     same = topic(leaders=(1, 2))
     assert not made.update_metadata(same)
@@ -143,7 +143,7 @@ def test_rate_tracker_extrapolates_offsets_from_the_last_sample() -> None:
     assert made.offset_at(1, 2.5) is None
 
 
-def test_rate_tracker_keeps_the_last_end_offset_until_a_new_sample_replaces_it() -> None:
+def test_last_sampled_end_offset_is_kept_while_a_partition_is_leaderless() -> None:
     one = track(1, 2)
     one.record_epochs((0, 1), (7, 7))
     one.record_offsets((0, 1), (40, 0), 1.0)

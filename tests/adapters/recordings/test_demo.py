@@ -60,7 +60,7 @@ def test_the_demo_timeline_shows_failures_and_recoveries(player: Player) -> None
     assert {story.broker for story in healed} == {2, 3}
 
 
-def test_demo_recording_has_traffic(player: Player) -> None:
+def test_demo_recording_has_cluster_topic_and_partition_throughput(player: Player) -> None:
     player.seek(player.tape.ends_at)
     rates = player.rates()
     assert (rates.per_s(CLUSTER) or 0) > 100

@@ -36,7 +36,7 @@ def test_every_event_type_round_trips_through_the_recording_codec(
     assert through_a_file(event) == event
 
 
-def test_recording_codec_refuses_a_type_without_an_encoding() -> None:
+def test_recording_codec_raises_type_error_for_an_unsupported_python_type() -> None:
     @dataclasses.dataclass(frozen=True)
     class Odd:
         what: complex
@@ -62,7 +62,7 @@ def test_recording_codec_stores_replica_sets_as_broker_ids() -> None:
     assert next(partitions(renamed[0])).isr == (30, 10)
 
 
-def test_topics_without_an_id_or_partitions_round_trip_through_the_recording_codec() -> None:
+def test_topics_lacking_an_id_or_partitions_round_trip_through_the_recording_codec() -> None:
     topics = (
         TopicState("a", None, True, b""),
         state("b"),
@@ -79,7 +79,7 @@ def test_recording_codec_ignores_unknown_events_and_fields() -> None:
     assert decode_event(written, []) == ConfigsChanged(stamp(), "topic", "t", {"a": "b"})
 
 
-def test_recording_codec_omits_a_value_with_a_secret_name() -> None:
+def test_config_value_is_redacted_in_a_recording_if_its_name_suggests_a_secret() -> None:
     configs = {
         "sasl.jaas.config": "planted",
         "ssl.keystore.password": None,

@@ -18,7 +18,7 @@ def test_every_event_recorded_by_the_first_release_is_decoded() -> None:
     assert (player.tape.damage, player.unknown, player.tape.name) == (None, 0, "demo")
 
 
-def test_replay_matches_the_states_of_the_first_release() -> None:
+def test_recording_from_the_first_ktui_release_replays_the_same_states_as_in_that_release() -> None:
     """The expected states were written by that release, because a recording stores its class and field names."""
     player = Player(Recording(FIRST_RELEASE))
     shown = json.loads(Path(__file__).with_name("first_release_states.json").read_text(encoding="utf-8"))

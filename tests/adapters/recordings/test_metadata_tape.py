@@ -114,7 +114,7 @@ def test_metadata_log_replay_restores_the_cluster_state_at_any_seek_time(
     assert player.tape.damage is None
 
 
-def test_metadata_log_replay_starts_at_the_first_broker_registration(log_dir: LogDirectory) -> None:
+def test_metadata_log_replay_can_skip_ahead_to_the_first_broker_registration(log_dir: LogDirectory) -> None:
     player = Player(MetadataLogTape(log_dir.path))
     assert not player.snapshot.brokers
     player.go_to_first_broker()
@@ -135,7 +135,9 @@ def test_metadata_log_without_brokers_is_replayed_from_its_start(tmp_path: Path)
     assert len(player.snapshot.topics) == 1
 
 
-def test_the_timeline_shows_events_from_the_metadata_log(log_dir: LogDirectory) -> None:
+def test_metadata_log_replay_groups_an_isr_shrink_under_the_fencing_of_its_broker(
+    log_dir: LogDirectory,
+) -> None:
     player = Player(MetadataLogTape(log_dir.path))
     player.seek(player.tape.ends_at)
     causes = [s for s in player.timeline() if s.head is not None and s.head.kind is EventKind.BROKER_FENCED]
@@ -143,7 +145,7 @@ def test_the_timeline_shows_events_from_the_metadata_log(log_dir: LogDirectory) 
     assert (story.broker, story.started_at, story.counts[EventKind.ISR_SHRANK]) == (2, BEGAN + 40, 1)
 
 
-def test_replay_starts_at_the_oldest_checkpoint_if_the_metadata_log_start_is_gone(
+def test_metadata_log_replay_starts_at_a_checkpoint_if_the_first_segment_was_deleted(
     log_dir: LogDirectory,
 ) -> None:
     (log_dir.path / f"{0:020}.log").unlink()
@@ -168,14 +170,14 @@ def test_replay_from_a_metadata_checkpoint_gives_the_same_state_as_from_the_log_
     assert states(whole.snapshot) == states(part.snapshot)
 
 
-def test_metadata_checkpoint_without_segments_can_be_replayed(log_dir: LogDirectory) -> None:
+def test_metadata_log_directory_with_only_a_checkpoint_can_be_replayed(log_dir: LogDirectory) -> None:
     for path in log_dir.path.glob("*.log"):
         path.unlink()
     player = Player(MetadataLogTape(log_dir.path))
     assert (isr(player.snapshot), player.is_at_end) == ((1, 3), True)
 
 
-def test_partial_last_metadata_log_batch_is_not_corruption(log_dir: LogDirectory) -> None:
+def test_incomplete_last_batch_does_not_mark_the_metadata_log_as_corrupt(log_dir: LogDirectory) -> None:
     data = log_dir.segment.read_bytes()
     for left in (data[:-1], data + b"\0" * 5, data + bytes(1_000)):
         log_dir.segment.write_bytes(left)
@@ -203,7 +205,7 @@ def test_metadata_log_replay_resumes_at_the_next_checkpoint_after_corruption(log
     assert any(EventKind.GAP in story.counts for story in player.timeline())
 
 
-def test_missing_metadata_log_segment_is_reported(log_dir: LogDirectory) -> None:
+def test_metadata_log_replay_stops_at_a_missing_segment_and_reports_the_gap(log_dir: LogDirectory) -> None:
     log_dir.roll()
     log_dir.append(Record(20, {}))
     log_dir.roll()
@@ -236,7 +238,9 @@ def test_a_directory_without_a_metadata_log_is_rejected(tmp_path: Path, names: l
         MetadataLogTape(tmp_path / "none")
 
 
-def test_metadata_log_without_its_start_or_a_checkpoint_is_rejected(log_dir: LogDirectory) -> None:
+def test_metadata_log_is_rejected_if_its_first_segment_and_all_checkpoints_are_missing(
+    log_dir: LogDirectory,
+) -> None:
     (log_dir.path / f"{0:020}.log").unlink()
     for path in log_dir.path.glob("*.checkpoint"):
         path.unlink()
@@ -273,7 +277,9 @@ def test_random_metadata_log_corruption_raises_only_adapter_errors(log_dir: LogD
             path.write_bytes(data)
 
 
-def test_replayed_topics_match_the_metadata_image(log_dir: LogDirectory) -> None:
+def test_metadata_log_replay_ends_with_the_same_topics_as_applying_every_batch_directly(
+    log_dir: LogDirectory,
+) -> None:
     image, emitted = MetadataImage(), dict[str, Any]()
     for path in sorted(log_dir.path.glob("*.log")):
         for batch in iter_log_batches(path.read_bytes()):

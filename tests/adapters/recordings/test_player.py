@@ -44,7 +44,9 @@ def player(studio: Studio, path: Path) -> Player:
     return Player(Recording(path))
 
 
-def test_replay_seek_restores_the_snapshot_of_any_time(studio: Studio, player: Player) -> None:
+def test_seeking_forward_or_back_in_a_replay_restores_the_state_at_the_target_time(
+    studio: Studio, player: Player
+) -> None:
     for second in (5, 100, 30, 31, 119, 0, 64):
         at, lived = studio.lived[second]
         player.seek(at)
@@ -58,7 +60,7 @@ def test_replay_seek_restores_the_recorded_rates(studio: Studio, player: Player)
     assert player.rates() is player.rates()
 
 
-def test_replay_seek_is_clamped_to_the_recording(studio: Studio, player: Player) -> None:
+def test_seeking_outside_a_recording_stops_at_its_start_or_end(studio: Studio, player: Player) -> None:
     player.seek(0)
     assert player.at == player.tape.begins_at == studio.lived[0][0]
     player.seek(2 * BEGAN)
@@ -138,7 +140,9 @@ def test_replay_steps_from_one_change_to_the_next(quiet_cluster: QuietCluster, p
     assert "broker 2 missing" not in problem_keys(player.snapshot)
 
 
-def test_replay_step_back_restores_the_rates_of_that_time(quiet_cluster: QuietCluster, path: Path) -> None:
+def test_stepping_back_in_a_replay_restores_the_earlier_rates(
+    quiet_cluster: QuietCluster, path: Path
+) -> None:
     left = quiet_cluster.brokers(1, 3)
     quiet_cluster.wait(5)
     quiet_cluster.studio.recorder.rates(quiet_cluster.studio.rates.tick({"topic-1": [7]}))
@@ -152,7 +156,7 @@ def test_replay_step_back_restores_the_rates_of_that_time(quiet_cluster: QuietCl
     assert (player.at, player.rates().at) == (left, then)
 
 
-def test_replay_step_back_skips_long_idle_periods(
+def test_stepping_back_in_a_replay_finds_the_previous_change_across_a_long_idle_period(
     quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 20.0)
@@ -167,7 +171,7 @@ def test_replay_step_back_skips_long_idle_periods(
     assert player.at == left
 
 
-def test_replay_jump_to_the_next_problem_stops_only_at_new_problems(
+def test_jumping_to_the_next_problem_in_a_replay_skips_ongoing_problems(
     quiet_cluster: QuietCluster, path: Path
 ) -> None:
     quiet_cluster.brokers(1, 2, 3)
@@ -194,7 +198,7 @@ def test_replay_jump_to_the_next_problem_stops_only_at_new_problems(
     assert player.is_at_end
 
 
-def test_replay_skips_the_time_between_recordings(path: Path) -> None:
+def test_replay_continues_across_the_gap_between_two_recording_sessions(path: Path) -> None:
     first = Studio(path)
     first.seconds(10)
     first.recorder.close()
@@ -212,7 +216,7 @@ def test_replay_skips_the_time_between_recordings(path: Path) -> None:
     assert len(openings) == 2
 
 
-def test_replayed_snapshot_ages_during_an_unrecorded_period(path: Path) -> None:
+def test_age_of_the_replayed_data_grows_during_a_gap_in_the_recording(path: Path) -> None:
     for begins_s in (0, 5_000):
         studio = Studio(path)
         studio.now += begins_s
@@ -226,7 +230,9 @@ def test_replayed_snapshot_ages_during_an_unrecorded_period(path: Path) -> None:
     assert ages == pytest.approx([0.2, 3_000.2, 0.2])
 
 
-def test_unrecorded_period_emits_a_gap_event_in_replay(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_replay_emits_a_gap_event_with_the_start_and_end_of_an_unrecorded_period(
+    path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     gaps: list[Gap] = []
     from ktui.adapters.live.reducer import TimelineReducer
 
@@ -237,13 +243,13 @@ def test_unrecorded_period_emits_a_gap_event_in_replay(path: Path, monkeypatch: 
         return apply(self, events)  # type: ignore[arg-type]
 
     monkeypatch.setattr(TimelineReducer, "apply", listening)
-    test_replay_skips_the_time_between_recordings(path)
+    test_replay_continues_across_the_gap_between_two_recording_sessions(path)
     assert [gap.reason for gap in gaps] == [
         "nothing was recorded between 2023-11-14T22:13:30Z and 2023-11-14T23:36:51Z"
     ]
 
 
-def test_distant_seek_does_not_replay_the_whole_recording(
+def test_seeking_to_the_end_of_a_long_recording_reads_only_the_last_few_minutes(
     quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     warm_s = 120.0

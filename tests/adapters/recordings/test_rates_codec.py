@@ -112,7 +112,7 @@ def test_idle_topics_take_almost_no_space_in_a_recording() -> None:
     assert busy < 10_000
 
 
-def test_ktui_traffic_and_sampling_period_round_trip_through_a_recording() -> None:
+def test_sampling_period_and_traffic_generated_by_ktui_round_trip_through_a_recording() -> None:
     cluster = Cluster(topic("a"))
     cluster.tick({"a": [1]})
     view = cluster.store.snapshot(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
@@ -151,7 +151,7 @@ def test_corrupt_recorded_rates_raise_only_protocol_errors() -> None:
             continue
 
 
-def test_rate_lower_bounds_are_replayed_or_unknown_if_the_recording_lacks_them() -> None:
+def test_rates_that_are_lower_bounds_round_trip_through_a_recording() -> None:
     cluster = Cluster(topic("t", (1, 2)))
     recorded = Recorded(cluster)
     for second in range(15):

@@ -80,7 +80,7 @@ def test_a_replay_matches_the_live_session(path: Path, studio_of: Callable[..., 
 
 
 @pytest.mark.thorough
-def test_replay_can_start_at_any_full_state_in_the_recording(
+def test_replay_matches_the_live_session_when_started_from_any_full_snapshot(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
     studio = studio_of(path)
@@ -114,7 +114,7 @@ def test_replay_can_start_at_any_full_state_in_the_recording(
         ),
     ],
 )
-def test_recorder_writes_the_full_state_less_often_if_it_is_large_or_rarely_changes(
+def test_recorder_writes_full_snapshots_less_often_if_the_cluster_is_large_or_rarely_changes(
     path, studio_of, monkeypatch, limits, length_s
 ):
     for name, value in limits.items():
@@ -140,7 +140,9 @@ def test_truncated_recording_loses_only_its_last_write(path: Path, studio_of: Ca
 
 
 @pytest.mark.skipif(not MAPS.exists(), reason="only Linux tells what is mapped")
-def test_a_resumed_recording_is_not_kept_memory_mapped(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_recording_file_is_not_left_memory_mapped_after_reopening_for_append(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     studio = studio_of(path)
     studio.seconds(3)
     studio.recorder.close()
@@ -150,7 +152,7 @@ def test_a_resumed_recording_is_not_kept_memory_mapped(path: Path, studio_of: Ca
 
 
 @pytest.mark.thorough
-def test_replay_resumes_at_the_next_full_state_after_corruption(
+def test_replay_resumes_at_the_next_full_snapshot_after_a_corrupt_section(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
     studio = studio_of(path)
@@ -173,7 +175,7 @@ def test_replay_resumes_at_the_next_full_state_after_corruption(
 
 
 @pytest.mark.thorough
-def test_recording_corruption_is_reported_and_never_replays_wrong_data(
+def test_randomly_corrupted_recording_replays_only_correct_states(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
     studio = studio_of(path)
@@ -239,12 +241,16 @@ def test_recorder_does_not_overwrite_a_file_that_is_not_a_recording(path: Path) 
     assert path.read_text() == "my thesis"
 
 
-def test_two_recorders_do_not_write_the_same_file(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_second_recorder_is_refused_while_the_recording_file_is_in_use(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     with pytest.raises(ConfigError, match="another recorder"):
         _ = studio_of(path), studio_of(path)
 
 
-def test_an_existing_recording_is_appended_to(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_restarted_recorder_appends_to_the_existing_recording(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     first = studio_of(path)
     first.seconds(70)
     first.recorder.close()
@@ -262,7 +268,9 @@ def test_an_existing_recording_is_appended_to(path: Path, studio_of: Callable[..
 
 
 @pytest.mark.thorough
-def test_a_clock_that_is_set_back_breaks_no_recording(path: Path, studio_of: Callable[..., Studio]) -> None:
+def test_recording_stays_in_chronological_order_when_the_clock_is_set_back(
+    path: Path, studio_of: Callable[..., Studio]
+) -> None:
     first = studio_of(path)
     first.seconds(70)
     first.set_back_s = 7_200.0
@@ -326,7 +334,7 @@ def test_recording_pauses_while_the_disk_is_too_full_to_trim_the_file(
     assert path.stat().st_size < size
 
 
-def test_recorder_survives_a_full_disk(
+def test_recorder_resumes_writing_a_valid_file_once_a_full_disk_has_space_again(
     path: Path, studio_of: Callable[..., Studio], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     studio = studio_of(path)

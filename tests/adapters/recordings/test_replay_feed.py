@@ -106,7 +106,9 @@ def test_a_paused_replay_can_seek_and_step(watch: Callable[..., Watched], studio
     assert watched.said == ["There are no later changes."]
 
 
-def test_quick_relative_seeks_in_a_replay_add_up(watch: Callable[..., Watched], studio: Studio) -> None:
+def test_relative_seeks_in_quick_succession_move_the_replay_by_their_sum(
+    watch: Callable[..., Watched], studio: Studio
+) -> None:
     watched = watch(is_running=False)
     begins_at = studio.lived[0][0]
     for seconds in (3.0, 3.0, -2.0):
@@ -114,7 +116,7 @@ def test_quick_relative_seeks_in_a_replay_add_up(watch: Callable[..., Watched], 
     watched.until(lambda: watched.feed.playing.at == begins_at + 4.0)
 
 
-def test_replay_problem_search_stops_at_a_problem_or_reports_none(
+def test_jumping_past_the_last_problem_in_a_replay_says_there_are_no_more_problems(
     watch: Callable[..., Watched], studio: Studio
 ) -> None:
     watched = watch(is_running=False)
@@ -160,7 +162,7 @@ def test_a_looping_replay_restarts_at_its_start_position(
     assert watched.feed.playing.is_running
 
 
-def test_replay_speed_is_bounded(watch: Callable[..., Watched]) -> None:
+def test_replay_speed_is_clamped_to_its_minimum_and_maximum(watch: Callable[..., Watched]) -> None:
     watched = watch(is_running=False)
     assert watched.feed.scale_speed(1e9) == MAX_SPEED
     watched.until(lambda: watched.feed.playing.speed == MAX_SPEED)

@@ -51,7 +51,7 @@ def assert_jumps_arrive(tape: Recording) -> None:
     assert len(played.timeline().stories) > 2
 
 
-def test_seek_matches_full_replay_of_an_incident_in_old_and_new_formats(
+def test_seeking_in_old_and_new_recordings_gives_the_same_state_as_playing_through(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert_jumps_arrive(Recording(FIRST_RELEASE))
@@ -75,14 +75,14 @@ def test_seek_matches_full_replay_of_an_incident_in_old_and_new_formats(
     assert 0 < len(read) < 0.7 * (last - tape.begins_at), "routine frames are not even parsed"
 
 
-def test_seek_matches_full_replay_for_every_event_kind(tmp_path: Path) -> None:
+def test_seeking_gives_the_same_state_as_playing_through_for_every_kind_of_event(tmp_path: Path) -> None:
     studio = Studio(tmp_path / "r")
     studio.seconds(62)
     studio.recorder.close()
     assert_jumps_arrive(Recording(tmp_path / "r"))
 
 
-def test_fast_replay_seek_skips_repeated_events() -> None:
+def test_seeking_applies_far_fewer_events_than_playing_through() -> None:
     tape = Recording(FIRST_RELEASE)
     end = tape.index.chapters[-1].at
     whole, skimmed = ([step for step in tape.steps(0, at) if step.at <= end] for at in (0.0, end))
@@ -91,7 +91,7 @@ def test_fast_replay_seek_skips_repeated_events() -> None:
     assert 3 * events_in(skimmed) < events_in(whole)
 
 
-def test_replay_seek_publishes_the_snapshot_before_the_timeline() -> None:
+def test_seeking_in_a_replay_shows_the_cluster_state_before_the_full_timeline_is_rebuilt() -> None:
     tape, states = Recording(FIRST_RELEASE), SimpleQueue[ClusterState]()
     played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
     played.play_until(tape.ends_at)
@@ -109,7 +109,7 @@ def test_replay_seek_publishes_the_snapshot_before_the_timeline() -> None:
     assert len(first.timeline.stories) < len(second.timeline.stories) == len(played.timeline().stories)
 
 
-def test_quick_seek_into_a_corrupt_section_reaches_its_target_and_flags_the_corruption(
+def test_seeking_into_a_corrupt_section_succeeds_and_marks_the_recording_as_damaged(
     tmp_path: Path,
 ) -> None:
     data, chapter = bytearray(FIRST_RELEASE.read_bytes()), Recording(FIRST_RELEASE).index.chapters[1]

@@ -60,7 +60,7 @@ def current_schema():
     return schema
 
 
-def test_every_event_type_has_a_stored_name_for_recordings():
+def test_every_event_type_has_a_fixed_name_in_the_recording_format():
     assert set(STORED_NAMES) == set(get_args(ClusterEvent))
 
 
@@ -73,12 +73,12 @@ def test_every_class_field_and_enum_value_stored_in_recordings_still_exists():
     assert {path: names for path, names in missing.items() if names} == {}
 
 
-def test_connector_configs_are_never_recorded():
+def test_recording_format_has_no_field_for_connector_configs():
     assert "config" in {field.name for field in fields(Connector)}
     assert "config" not in current_schema()["connector"]
 
 
-def test_failure_kinds_unknown_to_the_released_version_are_recorded_as_other():
+def test_new_failure_kinds_are_recorded_as_generic_failures_for_older_ktui_releases():
     released = (
         "other refused timeout denied unsupported sasl ticket keytab service-principal kerberos token token-file "
         "token-endpoint token-scope client-certificate server-certificate login-timeout"
@@ -88,5 +88,5 @@ def test_failure_kinds_unknown_to_the_released_version_are_recorded_as_other():
         assert from_plain(to_plain(kind), FailureKind).is_authentication == kind.is_authentication
 
 
-def test_unknown_recorded_failure_kind_is_read_as_other():
+def test_unrecognized_failure_kind_in_a_recording_is_read_as_a_generic_failure():
     assert from_plain("from-a-later-release", FailureKind) is FailureKind.OTHER

@@ -88,7 +88,7 @@ def summary(view: TailSnapshot) -> tuple[bool, list[tuple[str, list[int]]]]:
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("query", [RecordQuery(), COUNT], ids=["search", "count"])
 @pytest.mark.parametrize("topics", ["t", "t*"])
-def test_read_failure_makes_the_record_result_incomplete_and_reports_the_partition(
+def test_search_or_count_is_incomplete_and_names_the_partition_that_could_not_be_read(
     kind: str, query: RecordQuery, topics: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     view = read(cluster_with(FAULTS[kind]), replace(SEARCH, topic=topics, query=query), monkeypatch)
@@ -100,7 +100,7 @@ def test_read_failure_makes_the_record_result_incomplete_and_reports_the_partiti
 
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("text", ["", "key=k"])
-def test_empty_record_list_shows_the_read_failure(
+def test_empty_record_list_names_the_partition_that_could_not_be_read(
     kind: str, text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     view = follow(cluster_with(FAULTS[kind]), replace(SEARCH, filter=parse_filter(text, 0)), monkeypatch)
@@ -113,12 +113,16 @@ def test_reading_a_healthy_topic_gives_a_complete_result(monkeypatch: pytest.Mon
         assert (summary(view), view.is_read_through) == ((True, []), True)
 
 
-def test_an_offline_partition_is_not_listed_as_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_json_tail_summary_excludes_an_offline_partition_from_the_partitions_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     view = read(cluster_with(take_offline), SEARCH, monkeypatch)
     assert summary_document(view, StopReason.FAILED)["partitions_read"] == [0]
 
 
-def test_search_summary_omits_an_offline_partition(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_summary_says_one_of_two_partitions_was_read_if_the_other_is_offline(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     view = read(cluster_with(take_offline), replace(SEARCH, topic="t*"), monkeypatch)
     assert "1 of 2 partitions" in tail_summary(view, StopReason.FAILED)
 
@@ -138,7 +142,7 @@ def test_tail_summary_reports_both_a_denied_read_and_an_offline_partition(
     assert summary(follow(cluster, SEARCH, monkeypatch)) == (False, [("unavailable", [1]), ("failed", [])])
 
 
-def test_undecodable_records_do_not_make_the_result_incomplete_after_the_filter_is_removed(
+def test_tail_with_undecodable_records_becomes_complete_once_the_field_filter_is_removed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def run() -> list[bool]:
@@ -170,7 +174,7 @@ def test_record_limit_leaves_a_search_complete_but_makes_a_count_incomplete(
         (500, 0, True, ["start-past-end"]),
     ],
 )
-def test_start_offset_outside_the_log_is_reported(
+def test_tail_summary_reports_a_start_offset_that_is_deleted_or_past_the_log_end(
     offset: int, matched: int, is_complete: bool, kinds: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = LogCluster()
@@ -183,7 +187,9 @@ def test_start_offset_outside_the_log_is_reported(
     assert (view.sentence == "All records were read.") == (not kinds)
 
 
-def test_start_offset_after_an_open_transaction_is_not_moved_back(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_keeps_a_requested_start_offset_beyond_the_last_stable_offset(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t")
     log.begin_transaction()
@@ -193,7 +199,7 @@ def test_start_offset_after_an_open_transaction_is_not_moved_back(monkeypatch: p
     assert summary(view) == (False, [("open-transaction", [0])])
 
 
-async def test_an_unknown_offset_for_the_start_time_makes_the_result_incomplete() -> None:
+async def test_tail_is_incomplete_if_the_offset_lookup_for_its_start_time_fails() -> None:
     context = TailContext(replace(SEARCH, start=Since(NOW_MS)), RecordQueue())
     context.cursors[3] = PartitionCursor(3, start=9, position=9, first_end=9, why_start_unknown="timed out")
     context.finish(StopReason.END, "")

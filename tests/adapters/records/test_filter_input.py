@@ -79,7 +79,9 @@ VALUE = (
         ('"a = b"', "'a = b'"),
     ],
 )
-def test_alternative_filter_syntax_is_accepted(typed: str, means: str) -> None:
+def test_filter_accepts_spaces_around_operators_and_aliases_such_as_double_equals(
+    typed: str, means: str
+) -> None:
     """The typed filter and its canonical form match, and the negation does not."""
     one = record(value=VALUE)
     assert parse_filter(typed, NOW).matches(one)
@@ -99,7 +101,7 @@ def test_alternative_filter_syntax_is_accepted(typed: str, means: str) -> None:
         ('time >= "2023-11-14 13:00"', 1_699_966_800_000),
     ],
 )
-def test_filter_date_and_time_may_be_separated_by_a_space(typed: str, at: int) -> None:
+def test_time_filter_accepts_times_that_contain_spaces(typed: str, at: int) -> None:
     assert parse_filter(typed, NOW).conditions == (InTimeRange(since=at),)
     assert parse_filter(f"{typed} key=c42 and failed", NOW).since == at
 
@@ -161,7 +163,7 @@ def test_ambiguous_filters_are_rejected_with_a_short_reason(typed: str, said: st
 
 
 @pytest.mark.parametrize("typed", ["Zürich", "value*=Zürich", '"in Zürich \U0001f600"'])
-def test_non_ascii_text_is_found_in_every_json_escaping(typed: str) -> None:
+def test_filter_finds_non_ascii_text_written_literally_or_as_json_unicode_escapes(typed: str) -> None:
     text = "in Zürich \U0001f600"
     escaped = json.dumps(text)
     for value in (
@@ -191,7 +193,7 @@ def texts_of(condition: Condition) -> list[bytes]:
     return []
 
 
-def test_random_filter_input_is_parsed_or_rejected_and_operators_never_become_text() -> None:
+def test_unquoted_operators_in_random_filters_are_never_treated_as_search_text() -> None:
     chance, understood = random.Random(11), 0
     for _ in range(1_500):
         typed = "".join(chance.choices(PIECES, k=chance.randint(1, 8)))
@@ -243,7 +245,7 @@ def test_random_boolean_filter_expressions_evaluate_correctly() -> None:
     assert answers == {True, False}
 
 
-def test_filter_operator_or_binds_between_explicit_and_implicit_conjunction() -> None:
+def test_filter_precedence_is_explicit_conjunction_then_disjunction_then_whitespace() -> None:
     one = record(value=VALUE)
     assert parse_filter("amount=294 or amount=1 and amount=2", NOW).matches(one)
     assert not parse_filter("amount=294 or amount=1 amount=2", NOW).matches(one)

@@ -8,7 +8,7 @@ def record(offset: int) -> Record:
     return Record("t", 0, offset, -1, TimestampType.NONE, b"key", b"value", (("h", b"v"), ("n", None)))
 
 
-def test_record_window_looks_up_records_by_sequence_number() -> None:
+def test_buffered_records_can_be_looked_up_by_their_position_in_the_tail() -> None:
     window = RecordWindow((tuple(map(record, range(3))), (record(3),)), (10, 13))
     assert (window.first, window.end, len(window)) == (10, 14, 4)
     assert [each.offset for each in window] == [0, 1, 2, 3]

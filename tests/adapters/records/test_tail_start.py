@@ -27,7 +27,7 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         ("2025-11-23T14:00:00.5+01:00", Since(NOW + 500, "2025-11-23 13:00:00.500 UTC")),
     ],
 )
-def test_tail_start_positions_are_parsed(text: str, start: Start) -> None:
+def test_tail_start_accepts_earliest_latest_a_count_an_offset_or_a_time(text: str, start: Start) -> None:
     assert parse_start(text, NOW) == start
 
 
@@ -37,7 +37,7 @@ def test_invalid_tail_start_positions_are_rejected(text: str) -> None:
         parse_start(text, NOW)
 
 
-def test_an_invalid_start_time_suggests_the_valid_format() -> None:
+def test_error_for_an_invalid_start_time_suggests_a_valid_format() -> None:
     with pytest.raises(
         ValueError, match="is not a valid start position: use 2026-12-18T00:00:00, or epoch milliseconds"
     ):
@@ -48,7 +48,7 @@ def test_an_invalid_start_time_suggests_the_valid_format() -> None:
         parse_start("soon", NOW)
 
 
-def test_tail_time_without_a_zone_uses_utc_or_the_display_zone() -> None:
+def test_start_time_without_a_zone_uses_the_display_zone_which_defaults_to_utc() -> None:
     assert parse_record_time_ms("2025-11-23T13:00:00", NOW) == NOW
     assert parse_record_time_ms("2025-11-23T14:00:00", NOW, AN_HOUR_AHEAD) == NOW
     assert str(parse_start("14:00", NOW, AN_HOUR_AHEAD)) == "2025-11-23 14:00:00 UTC+01:00"
@@ -67,5 +67,7 @@ def test_tail_time_without_a_zone_uses_utc_or_the_display_zone() -> None:
         ("{12345678-1234-5678-1234-56781234567A}", KeyFormat.UUID, b"12345678-1234-5678-1234-56781234567a"),
     ],
 )
-def test_keys_are_encoded_in_each_key_format(text: str, form: KeyFormat, key: bytes) -> None:
+def test_key_text_is_converted_to_bytes_according_to_the_key_format(
+    text: str, form: KeyFormat, key: bytes
+) -> None:
     assert key_bytes(text, form) == key

@@ -10,7 +10,7 @@ from tests.tui.builders import kraft, partition, topic
 LACKING = kraft([topic("orders", [partition(0, (1, 2, 3)), partition(1, (1, 2, 3), (1, 2))])])
 
 
-async def test_replica_catch_up_distance_is_the_size_difference_from_the_leader() -> None:
+async def test_replica_lag_in_bytes_is_the_log_size_difference_from_the_leader() -> None:
     brokers = FakeBrokers(
         dict.fromkeys((1, 2, 3), ()),
         bytes={1: {"orders": {0: 70, 1: 1000}}, 3: {"orders": {0: 10, 1: 300}}},
@@ -19,7 +19,7 @@ async def test_replica_catch_up_distance_is_the_size_difference_from_the_leader(
     assert gaps.bytes == {("orders", 1, 3): 700}
 
 
-async def test_replica_on_an_unresponsive_broker_has_an_unknown_catch_up_distance() -> None:
+async def test_replica_lag_in_bytes_is_unknown_if_the_follower_does_not_respond() -> None:
     brokers = FakeBrokers({1: ()}, bytes={1: {"orders": {1: 1000}}})
     gaps = await measure_replica_gaps(brokers.pool, LACKING, assess_stop(LACKING), 5)
     assert (gaps.bytes, gaps.untold) == ({}, {("orders", 1, 3)})
@@ -29,7 +29,7 @@ async def test_replica_on_an_unresponsive_broker_has_an_unknown_catch_up_distanc
     ("before", "now", "expected"),
     [(900, 600, 20.0), (900, 900, None), (600, 900, None), (900, 0, 0.0), (0, 0, None)],
 )
-def test_catch_up_time_is_estimated_from_two_measurements(
+def test_replica_catch_up_time_is_estimated_from_how_fast_the_lag_shrinks(
     before: int, now: int, expected: float | None
 ) -> None:
     copy = ("orders", 1, 3)

@@ -38,7 +38,7 @@ from tests.tui.builders import broker, kraft, partition, topic, zookeeper
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],
 )
-def test_safe_to_stop_verdict_follows_from_replicas_isr_and_min_isr(
+def test_stop_check_objects_if_a_partition_would_go_offline_or_below_min_isr(
     replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
 ) -> None:
     brokers = tuple(map(broker, range(1, 6)))
@@ -57,20 +57,20 @@ def test_safe_to_stop_verdict_follows_from_replicas_isr_and_min_isr(
         ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
     ],
 )
-def test_safe_to_stop_requires_a_replica_margin_only_where_the_replication_factor_allows_it(
+def test_stop_check_demands_a_margin_above_min_isr_only_if_the_replication_factor_allows(
     replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
 
 
-def test_before_kafka_3_7_min_isr_is_not_capped_at_the_replication_factor() -> None:
+def test_stop_check_does_not_cap_min_isr_at_the_replication_factor_before_kafka_3_7() -> None:
     assert reason_summary(verdict(kraft([orders((1, 2), (2,), 3, strict=True)]))) == YES
     assert reason_summary(verdict(kraft([orders((1, 2), (1, 2), 3, strict=True)]))) == (
         "warning refuses-writes",
     )
 
 
-def test_several_brokers_are_assessed_as_stopping_together() -> None:
+def test_brokers_that_are_safe_to_stop_separately_can_be_unsafe_to_stop_together() -> None:
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2), topic("other", [partition(0, (3,))])])
     together = assess_stop(snapshot, (1, 2))
     assert [reason_summary(each) for each in together.verdicts] == [("block refuses-writes",)] * 2
@@ -80,7 +80,7 @@ def test_several_brokers_are_assessed_as_stopping_together() -> None:
     assert assess_stop(snapshot).may_stop
 
 
-def test_safe_to_stop_counts_a_replica_only_if_its_broker_responds() -> None:
+def test_stop_check_counts_an_isr_member_only_if_its_broker_responds() -> None:
     """Broker 3 has crashed, and the metadata still shows it in sync."""
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
     found = verdict(snapshot, answering=(1, 2))
@@ -90,7 +90,7 @@ def test_safe_to_stop_counts_a_replica_only_if_its_broker_responds() -> None:
     assert reason_summary(verdict(gone)) == ("block refuses-writes 3",)
 
 
-def test_unrelated_missing_broker_does_not_block_stopping_a_broker() -> None:
+def test_broker_is_safe_to_stop_if_it_shares_no_partitions_with_a_missing_broker() -> None:
     brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
     assert reason_summary(verdict(kraft([orders((1, 2, 3), (1, 2, 3), 2)], brokers=brokers))) == YES
 
@@ -103,11 +103,11 @@ def test_a_broker_that_is_already_down_is_safe_to_stop() -> None:
     assert (found.is_away, reason_summary(found)) == (True, YES)
 
 
-def test_an_unresponsive_broker_may_still_hold_the_last_in_sync_replica() -> None:
+def test_unresponsive_broker_is_not_safe_to_stop_if_it_holds_the_last_in_sync_replica() -> None:
     assert reason_summary(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
 
 
-def test_safe_to_stop_reasons_list_all_their_partitions() -> None:
+def test_stop_check_lists_every_partition_that_would_fall_below_min_isr() -> None:
     lacking = [partition(index, (1, 2, 3), (1, 2) if index % 2 else (1, 2, 3)) for index in range(6)]
     snapshot = kraft([topic("a", lacking), topic("b", lacking[:2]), topic("c", 3)])
     (block,) = verdict(snapshot).blocks
@@ -128,11 +128,11 @@ def test_a_broker_receiving_a_reassigned_replica_is_not_safe_to_stop() -> None:
     assert reason_summary(verdict(kraft([moving]), 2)) == YES
 
 
-def test_safe_to_stop_ignores_topics_that_are_being_deleted() -> None:
+def test_stop_check_ignores_topics_that_are_being_deleted() -> None:
     assert reason_summary(verdict(zookeeper([orders((1, 2), (1,), 1, is_deleting=True)]))) == YES
 
 
-def test_topics_that_are_not_loaded_block_stopping_a_broker() -> None:
+def test_broker_is_not_safe_to_stop_before_topic_metadata_is_loaded() -> None:
     assert reason_summary(verdict(kraft([], is_loaded=False))) == ("block unknown",)
 
 
@@ -148,7 +148,7 @@ def test_topics_that_are_not_loaded_block_stopping_a_broker() -> None:
         ((0,), 101, ("warning no-majority",)),
     ],
 )
-def test_safe_to_stop_requires_the_controllers_to_keep_their_majority(
+def test_stop_check_objects_if_the_controller_quorum_would_lose_its_majority(
     ages: tuple[float, ...], stopped: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
@@ -161,7 +161,7 @@ def test_two_of_three_controllers_are_never_safe_to_stop_together() -> None:
 
 
 @pytest.mark.parametrize(("margin", "minimum", "kind"), [(0, 2, "refuses-writes"), (1, 1, "no-margin")])
-def test_safe_to_stop_waits_for_a_replica_only_if_its_return_would_allow_the_stop(
+def test_stop_check_names_a_broker_to_wait_for_only_if_its_catching_up_makes_the_stop_safe(
     margin: int, minimum: int, kind: str
 ) -> None:
     """Of four replicas, two are stopped and one is out of sync."""
@@ -175,14 +175,14 @@ def test_unresponsive_brokers_do_not_block_stopping_a_controller() -> None:
     assert reason_summary(verdict(kraft([]), 102, answering=(1, 2))) == YES
 
 
-def test_safe_to_stop_lists_brokers_first_and_marks_the_active_controller() -> None:
+def test_stop_check_lists_brokers_before_controllers_and_marks_the_active_controller() -> None:
     verdicts = assess_stop(kraft([])).verdicts
     assert [each.id for each in verdicts] == [1, 2, 3, 101, 102, 103]
     assert [each.id for each in verdicts if each.is_active] == [101]
     assert {each.role for each in verdicts[3:]} == {NodeRole.CONTROLLER}
 
 
-def test_safe_to_stop_applies_both_broker_and_controller_checks_to_a_combined_node() -> None:
+def test_stop_check_of_a_combined_node_covers_both_its_partitions_and_the_quorum() -> None:
     quorum = Quorum(1, 7, 500, tuple(QuorumReplica(i, 500, 0, 9 * (i == 3)) for i in (1, 2, 3)), ())
     found = verdict(kraft([orders((1, 2), (1,), 1)], quorum=quorum))
     assert (found.role, reason_summary(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
@@ -194,7 +194,7 @@ def test_no_broker_is_safe_to_stop_without_an_active_controller() -> None:
     assert reason_summary(verdict(snapshot)) == ("block no-majority 102",)
 
 
-def test_an_offline_partition_blocks_stopping_its_other_replicas() -> None:
+def test_broker_is_not_safe_to_stop_if_it_holds_a_replica_of_an_offline_partition() -> None:
     offline = topic("orders", [partition(0, (1, 2), (2,), leader=NO_LEADER)])
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
     assert reason_summary(verdict(kraft([offline], brokers=brokers))) == ("block may-be-the-cure 1",)
@@ -209,13 +209,13 @@ def test_a_controller_is_not_safe_to_stop_while_the_quorum_is_unknown() -> None:
     ]
 
 
-def test_a_missing_active_controller_is_reported_once() -> None:
+def test_stop_check_of_a_controller_gives_a_single_reason_if_the_quorum_has_no_leader() -> None:
     probes = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes)
     assert reason_summary(verdict(snapshot, 101)) == ("block no-majority 102",)
 
 
-def test_controllers_behind_a_firewall_are_not_treated_as_stopped() -> None:
+def test_stop_check_does_not_assume_a_controller_is_down_if_all_controllers_are_unreachable() -> None:
     probes = tuple(ControllerProbe(node, f"c:{node}", False) for node in (101, 102, 103))
     found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes), 102)
     assert (found.is_away, found.may_stop) == (False, False)
@@ -225,17 +225,17 @@ def test_safe_to_stop_verdict_reports_how_many_healthy_controllers_would_remain(
     assert verdict(kraft([], quorum=voters(0, 0.1, 9, 0.1, 0.1)), 102).controllers_left == (3, 5)
 
 
-def test_safe_to_stop_marks_the_broker_that_is_the_controller_in_zookeeper_mode() -> None:
+def test_stop_check_marks_which_broker_is_the_controller_in_zookeeper_mode() -> None:
     assert [each.id for each in assess_stop(zookeeper([])).verdicts if each.is_active] == [2]
 
 
-def test_safe_to_stop_does_not_wait_for_a_broker_whose_return_would_help_only_some_partitions() -> None:
+def test_stop_check_names_no_broker_to_wait_for_if_waiting_would_help_only_some_partitions() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     assert reason_summary(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
 
 
-def test_combined_safe_to_stop_verdict_mentions_each_partition_once() -> None:
+def test_stop_check_of_several_brokers_lists_each_affected_partition_once() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3)), partition(2, (2, 3, 4), (2, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     (block,) = combine_verdicts(assess_stop(snapshot, (1, 2))).blocks

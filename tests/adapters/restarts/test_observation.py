@@ -24,7 +24,7 @@ from tests.tui.builders import (
 )
 
 
-def test_leaders_to_elect_are_counted_only_for_in_sync_preferred_replicas() -> None:
+def test_preferred_leader_election_counts_as_pending_only_if_the_replica_is_in_sync() -> None:
     rows = [
         partition(0, (1, 2, 3)),
         partition(1, (1, 2, 3), leader=2),
@@ -39,7 +39,7 @@ def test_leaders_to_elect_are_counted_only_for_in_sync_preferred_replicas() -> N
     }
 
 
-def test_a_broker_status_counts_its_out_of_sync_replicas() -> None:
+def test_rolling_restart_counts_the_out_of_sync_replicas_of_a_stopped_broker() -> None:
     snapshot = without_broker_2(small())
     one, two, three = (node for node in node_statuses(snapshot) if not node.is_controller)
     assert (one.is_up, two.is_up, three.is_up) == (True, False, True)
@@ -48,7 +48,7 @@ def test_a_broker_status_counts_its_out_of_sync_replicas() -> None:
     assert one.leaders_away is None
 
 
-def test_rolling_restart_node_statuses_come_from_the_safe_to_stop_assessment() -> None:
+def test_rolling_restart_shows_a_broker_as_down_if_it_did_not_respond_to_the_stop_check() -> None:
     snapshot = kraft([topic("a", [partition(0, (1, 2, 3), (1, 2, 3))])])
     nodes = {node.id: node for node in node_statuses(snapshot, assess_stop(snapshot, answering=(1, 2)), {})}
     assert [id for id, node in nodes.items() if not node.is_up] == [3]
@@ -57,7 +57,7 @@ def test_rolling_restart_node_statuses_come_from_the_safe_to_stop_assessment() -
     assert nodes[1].leaders_away == 0
 
 
-def test_controller_status_comes_from_the_quorum_or_else_from_probes() -> None:
+def test_controller_liveness_comes_from_direct_probes_if_the_quorum_is_unknown() -> None:
     def controllers(**fields: object) -> list[tuple[int, bool, bool]]:
         nodes = node_statuses(kraft([], **fields))
         return [(node.id, node.is_up, node.is_active) for node in nodes if node.is_controller]
@@ -73,7 +73,7 @@ def test_controller_status_comes_from_the_quorum_or_else_from_probes() -> None:
     assert controllers(quorum=None, controller=None, controllers=behind_a_firewall) == []
 
 
-def test_rolling_restart_treats_the_zookeeper_mode_controller_as_a_broker() -> None:
+def test_rolling_restart_marks_which_broker_is_the_controller_in_zookeeper_mode() -> None:
     assert [node.id for node in node_statuses(zookeeper([])) if node.is_active] == [2]
 
 
@@ -91,7 +91,7 @@ def test_rolling_restart_treats_the_zookeeper_mode_controller_as_a_broker() -> N
         (ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK, (1,), True),
     ],
 )
-def test_unexplained_problems_exclude_those_caused_by_the_rolling_restart(
+def test_rolling_restart_ignores_problems_caused_by_the_restarting_node(
     about: ProblemSubject, kind: ProblemKind, restarting: Collection[int], is_told: bool
 ) -> None:
     snapshot = kraft(
@@ -102,7 +102,7 @@ def test_unexplained_problems_exclude_those_caused_by_the_rolling_restart(
     assert not list(unexplained_problems([replace(problem, severity=Severity.AMBER)], snapshot, ()))
 
 
-def test_under_replication_on_another_broker_is_an_unexplained_problem() -> None:
+def test_rolling_restart_flags_under_replication_unless_the_lagging_broker_is_restarting() -> None:
     snapshot = kraft([topic("a", [partition(0, (2, 3), (2,))])])
     problem = Problem(
         ProblemKind.UNDER_REPLICATED, ProblemSubject(topic="a", partitions=(0,)), Severity.AMBER
@@ -111,6 +111,6 @@ def test_under_replication_on_another_broker_is_an_unexplained_problem() -> None
     assert not list(unexplained_problems([problem], snapshot, (3,)))
 
 
-def test_a_broker_that_is_shutting_down_or_fenced_is_not_up() -> None:
+def test_rolling_restart_treats_a_broker_as_down_if_it_is_fenced_or_shutting_down() -> None:
     brokers = (broker(1, BrokerState.SHUTTING_DOWN), broker(2, BrokerState.FENCED))
     assert not any(node.is_up for node in node_statuses(kraft([], brokers=brokers, quorum=None)))

@@ -39,7 +39,7 @@ def combined(*, missing: Collection[int], dead: Collection[int] = ()) -> Cluster
     )
 
 
-def test_each_node_role_has_its_own_safe_to_stop_preconditions() -> None:
+def test_preconditions_of_the_stop_check_depend_on_the_node_role_and_cluster_mode() -> None:
     of_a_broker = {
         "metadata",
         "controller",
@@ -73,7 +73,7 @@ def test_broker_is_not_safe_to_stop_without_a_known_controller(mode: Mode) -> No
     assert found.unverified == ("controller",)
 
 
-def test_broker_is_not_safe_to_stop_while_brokers_report_a_dead_controller() -> None:
+def test_broker_is_not_safe_to_stop_while_metadata_names_a_missing_broker_as_the_controller() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
     assert not verdict(zookeeper([orders((1, 3), (1, 3), 1)], brokers=brokers)).may_stop
 
@@ -101,13 +101,13 @@ def test_sole_controller_is_not_safe_to_stop_together_with_a_broker() -> None:
     assert reason_summary(found) == ("block no-majority",)
 
 
-def test_broker_is_not_safe_to_stop_without_replica_lists() -> None:
+def test_broker_is_not_safe_to_stop_if_metadata_has_empty_replica_lists() -> None:
     found = verdict(kraft([topic("orders", [partition(index, (), leader=1) for index in range(3)])]))
     assert (found.may_stop, found.leaders) == (False, 3)
     assert (found.answer, found.unverified) == ("unknown", ("replica-lists", "partitions"))
 
 
-def test_safe_to_stop_needs_known_reassignments_only_for_a_broker_with_an_out_of_sync_replica() -> None:
+def test_failure_to_list_reassignments_blocks_stopping_only_brokers_with_out_of_sync_replicas() -> None:
     unread = ReadFailure("reassignments", "cluster", "timed out", NOW)
     snapshot = kraft([orders((2, 3, 1), (2, 3), 1)], faults=(unread,))
     assert not verdict(snapshot).may_stop
@@ -117,7 +117,7 @@ def test_safe_to_stop_needs_known_reassignments_only_for_a_broker_with_an_out_of
 
 @pytest.mark.parametrize("nodes", [(1,), (1, 2)])
 @pytest.mark.parametrize("factor", [1, 2, 3, 4])
-def test_stop_is_allowed_with_an_unknown_min_isr_only_if_it_is_safe_for_every_min_isr(
+def test_broker_is_safe_to_stop_with_unknown_min_isr_only_if_every_value_would_be_safe(
     factor: int, nodes: tuple[int, ...]
 ) -> None:
     """Any partition that the real value would put in a warning must be in a warning too."""

@@ -75,7 +75,7 @@ async def verdict_of(checking: StopCheck) -> StopVerdict:
 
 
 @pytest.mark.parametrize(("error", "is_permanent"), [(NoResponseError("timed out"), False), (DENIED, True)])
-async def test_safe_to_stop_requires_every_live_broker_to_list_its_replicas(
+async def test_stop_verdict_is_unknown_if_describe_log_dirs_fails_on_a_live_broker(
     brokers: FakeBrokers, error: AdapterError, is_permanent: bool
 ) -> None:
     brokers.errors[3, ApiKey.DESCRIBE_LOG_DIRS] = error
@@ -88,7 +88,7 @@ async def test_safe_to_stop_requires_every_live_broker_to_list_its_replicas(
     )
 
 
-async def test_topic_seen_only_in_a_log_directory_blocks_stopping_the_broker(
+async def test_broker_is_not_safe_to_stop_if_log_dirs_reveal_a_topic_hidden_by_acls(
     brokers: FakeBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def all_hidden(_: object, names: Sequence[str]) -> MissingNames:
@@ -100,7 +100,7 @@ async def test_topic_seen_only_in_a_log_directory_blocks_stopping_the_broker(
     assert block.detail == "needs Describe on Topic for 1 more topic"
 
 
-async def test_safe_to_stop_reuses_replica_listings_until_they_expire(
+async def test_stop_check_reuses_describe_log_dirs_results_until_the_cache_expires(
     brokers: FakeBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     checking = check(brokers, 1)
@@ -122,7 +122,7 @@ async def test_each_stop_check_verifies_zookeeper_by_reading_topic_configs_from_
     assert (found.answer, found.unverified) == ("unknown", ("zookeeper",))
 
 
-async def test_refused_request_does_not_prove_that_zookeeper_is_up(
+async def test_stop_check_leaves_zookeeper_unverified_if_describe_configs_is_denied(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     configs.is_denied = True
@@ -151,7 +151,7 @@ async def test_stop_check_queries_zookeeper_directly_when_given_its_address(
     assert (found.answer, configs.received) == (answer, [])
 
 
-async def test_stop_check_suggests_bootstrap_controller_during_a_kraft_migration(
+async def test_stop_check_suggests_the_bootstrap_controller_option_during_a_kraft_migration(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")
@@ -159,7 +159,7 @@ async def test_stop_check_suggests_bootstrap_controller_during_a_kraft_migration
     assert "--bootstrap-controller" in str(block.detail)
 
 
-async def test_response_from_a_migrated_broker_does_not_prove_that_zookeeper_is_up(
+async def test_stop_check_verifies_zookeeper_only_through_brokers_not_yet_migrated_to_kraft(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     configs.migrated = (1, 2)

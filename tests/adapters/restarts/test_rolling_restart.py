@@ -87,7 +87,7 @@ def test_the_next_restart_waits_until_the_previous_broker_is_in_sync_and_leading
     assert (polls.round.advice, polls.next) == (RestartAdvice.STOP, 2)
 
 
-def test_a_restarted_broker_is_not_considered_in_sync_before_the_settle_time() -> None:
+def test_rolling_restart_waits_a_minimum_time_even_if_the_restarted_broker_looks_in_sync() -> None:
     polls = PolledRestart(ONE, TWO)
     polls.poll(replace(ONE, is_up=False))
     assert polls.poll(ONE).turns[1].stage is RestartStage.CATCHING_UP
@@ -95,7 +95,7 @@ def test_a_restarted_broker_is_not_considered_in_sync_before_the_settle_time() -
     assert polls.poll(ONE).advice is RestartAdvice.STOP
 
 
-def test_a_restart_between_two_polls_is_detected() -> None:
+def test_restart_between_two_polls_is_detected_from_the_newer_broker_start_time() -> None:
     polls = PolledRestart(ONE, TWO)
     assert (
         polls.poll(replace(ONE, since=polls.now + 30), later_s=60).turns[1].stage is RestartStage.CATCHING_UP
@@ -107,7 +107,7 @@ def test_broker_start_time_that_moves_backwards_does_not_count_as_a_restart() ->
     assert polls.poll(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
 
-def test_active_controller_that_loses_leadership_when_due_to_restart_counts_as_restarted() -> None:
+def test_active_controller_counts_as_restarted_if_it_loses_leadership_during_its_turn() -> None:
     polls = PolledRestart(*VOTERS)
     polls.restart(VOTERS[0])
     polls.restart(VOTERS[2])
@@ -115,7 +115,7 @@ def test_active_controller_that_loses_leadership_when_due_to_restart_counts_as_r
     assert round.turns[102].stage is RestartStage.CATCHING_UP
 
 
-def test_election_before_a_controller_is_due_to_restart_does_not_count_as_its_restart() -> None:
+def test_active_controller_still_needs_a_restart_if_it_loses_leadership_before_its_turn() -> None:
     polls = PolledRestart(*VOTERS)
     round = polls.poll(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert [turn.node.id for turn in round.in_stages(RestartStage.TO_GO)] == [102, 103, 101]
@@ -130,7 +130,7 @@ def test_broker_that_was_only_unresponsive_does_not_count_as_restarted() -> None
     assert polls.poll(ONE).turns[1].stage is RestartStage.CATCHING_UP, "the cluster missed it in between"
 
 
-def test_a_broker_restart_after_completion_starts_a_new_rolling_restart() -> None:
+def test_new_rolling_restart_begins_if_a_broker_restarts_after_all_nodes_are_done() -> None:
     polls = PolledRestart(ONE, TWO)
     polls.restart(ONE)
     assert polls.restart(TWO).advice is RestartAdvice.DONE
@@ -140,7 +140,7 @@ def test_a_broker_restart_after_completion_starts_a_new_rolling_restart() -> Non
     assert polls.restart(TWO).advice is RestartAdvice.DONE
 
 
-def test_existing_problem_that_reappears_after_a_restart_does_not_pause_the_rolling_restart() -> None:
+def test_rolling_restart_continues_if_a_preexisting_problem_returns_with_the_restarted_broker() -> None:
     polls = PolledRestart(ONE, TWO, wrong=["disk-full:1"])
     polls.restart(ONE)
     assert polls.poll(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
@@ -171,24 +171,24 @@ def test_a_new_problem_pauses_the_rolling_restart_until_it_resolves() -> None:
     assert polls.poll(wrong=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
 
 
-def test_a_broker_that_is_not_safe_to_stop_lets_others_restart_first() -> None:
+def test_rolling_restart_postpones_a_broker_that_is_not_safe_to_stop() -> None:
     polls = PolledRestart(replace(ONE, may_stop=False), TWO)
     assert polls.next == 2
     polls.restart(TWO)
     assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 1)
 
 
-def test_the_active_controller_does_not_restart_before_a_blocked_controller() -> None:
+def test_active_controller_stays_last_even_if_a_standby_controller_is_not_safe_to_stop() -> None:
     polls = PolledRestart(replace(VOTERS[0], may_stop=False), VOTERS[1])
     assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 101)
 
 
-def test_no_restart_is_advised_without_a_safe_to_stop_verdict() -> None:
+def test_rolling_restart_advises_no_stop_until_the_stop_check_has_a_result() -> None:
     assert PolledRestart(replace(ONE, may_stop=None)).round.advice is RestartAdvice.LOOKING
     assert RollingRestart().advice is RestartAdvice.LOOKING
 
 
-def test_rolling_restart_does_not_wait_for_an_excluded_node_and_can_include_it_again() -> None:
+def test_rolling_restart_ignores_a_down_broker_while_that_broker_is_excluded() -> None:
     polls = PolledRestart(replace(ONE, is_up=False), TWO)
     polls.round = polls.round.toggle_excluded(1, polls.now)
     assert polls.poll().advice is RestartAdvice.STOP
@@ -217,7 +217,7 @@ def test_the_requested_node_restarts_first_unless_it_is_the_active_controller(
     assert polls.next == first
 
 
-def test_node_waits_for_a_stopped_node_unless_both_restart_together() -> None:
+def test_node_must_wait_while_another_is_down_unless_both_are_being_restarted_together() -> None:
     polls = PolledRestart(ONE, TWO, THREE)
     assert not polls.round.should_hold({1, 3})
     away = polls.poll(replace(ONE, is_up=False))
@@ -225,5 +225,5 @@ def test_node_waits_for_a_stopped_node_unless_both_restart_together() -> None:
     assert polls.poll(ONE).should_hold({1, 3})
 
 
-def test_the_active_controller_waits_while_earlier_nodes_are_not_safe_to_stop() -> None:
+def test_active_controller_must_wait_its_turn_even_if_the_other_broker_is_not_safe_to_stop() -> None:
     assert PolledRestart(replace(ONE, may_stop=False), replace(THREE, is_active=True)).round.should_hold({3})

@@ -34,7 +34,7 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
     return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
 
 
-async def test_safe_to_stop_check_queries_every_broker_twice() -> None:
+async def test_stop_check_requests_metadata_from_every_broker_twice() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).check()).may_stop
     queried = [node for node, key in brokers.received if key == ApiKey.METADATA]
@@ -42,14 +42,14 @@ async def test_safe_to_stop_check_queries_every_broker_twice() -> None:
 
 
 @pytest.mark.parametrize("doubting", [1, 2, 3])
-async def test_a_replica_is_in_sync_only_if_all_brokers_agree(doubting: int) -> None:
+async def test_stop_check_counts_a_replica_as_in_sync_only_if_all_brokers_agree(doubting: int) -> None:
     brokers = FakeBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
     found = await check(brokers).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert blocks(found, 3) == []
 
 
-async def test_an_unresponsive_broker_does_not_count_as_in_sync() -> None:
+async def test_stop_check_treats_the_replicas_of_an_unresponsive_broker_as_out_of_sync() -> None:
     found = await check(FakeBrokers(dict.fromkeys((1, 2), WELL))).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
 
@@ -61,7 +61,7 @@ async def test_safe_to_stop_check_does_not_query_a_missing_broker() -> None:
     assert 3 not in {node for node, _ in brokers.received}
 
 
-async def test_safe_to_stop_verdict_must_hold_for_two_consecutive_checks() -> None:
+async def test_broker_is_safe_to_stop_only_after_two_consecutive_healthy_polls() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     checker = check(brokers, 1)
     assert (await checker.check()).may_stop
@@ -77,32 +77,32 @@ async def test_safe_to_stop_check_raises_if_no_broker_responds() -> None:
         await check(FakeBrokers({})).check()
 
 
-async def test_safe_to_stop_check_queries_the_quorum_directly() -> None:
+async def test_stop_check_detects_a_lagging_voter_with_a_fresh_describe_quorum_request() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
     found = await check(brokers).check()
     assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
     assert blocks(found, 103) == []
 
 
-async def test_a_responding_quorum_leader_overrides_a_stale_no_controller_state() -> None:
+async def test_stop_check_trusts_a_responding_quorum_leader_over_cached_state_with_no_controller() -> None:
     known = replace(snapshot(), has_no_controller=True)
     assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
 
 
-async def test_safe_to_stop_check_treats_an_unresponsive_quorum_as_missing_evidence() -> None:
+async def test_broker_is_not_safe_to_stop_while_the_quorum_does_not_respond() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
     assert [reason.unseen for reason in verdict.blocks] == [MissingEvidence.CONTROLLERS]
 
 
-async def test_a_denied_quorum_request_falls_back_to_the_snapshot() -> None:
+async def test_stop_check_uses_the_cached_quorum_if_describe_quorum_is_denied() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     assert (await check(brokers).check()).may_stop
 
 
-async def test_not_safe_to_stop_verdict_includes_the_estimated_catch_up_time(
+async def test_stop_check_estimates_when_the_lagging_replica_will_be_in_sync(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), SHORT))
@@ -123,7 +123,7 @@ async def test_controller_is_not_safe_to_stop_while_the_quorum_does_not_respond(
     assert not (await check(brokers, 102).check()).may_stop
 
 
-async def test_newly_discovered_controllers_also_need_two_safe_to_stop_checks() -> None:
+async def test_controller_is_safe_to_stop_only_on_the_second_check_after_the_quorum_recovers() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     checker = check(brokers)
     await checker.check()
@@ -132,7 +132,7 @@ async def test_newly_discovered_controllers_also_need_two_safe_to_stop_checks() 
     assert blocks(await checker.check(), 102) == []
 
 
-async def test_stop_verdict_is_permanently_unknown_if_the_quorum_is_denied_and_not_cached() -> None:
+async def test_stop_verdict_is_unknown_if_describe_quorum_is_denied_and_no_quorum_is_cached() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).check()
@@ -146,7 +146,7 @@ async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
     return brokers.received.count((1, ApiKey.METADATA))
 
 
-async def test_stop_check_polls_twice_again_after_a_failure_or_a_stale_verdict(
+async def test_repeated_stop_check_polls_only_once_unless_the_previous_check_failed_or_is_stale(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
@@ -161,7 +161,7 @@ async def test_stop_check_polls_twice_again_after_a_failure_or_a_stale_verdict(
     assert await count_polls(checker, brokers) == 2
 
 
-async def test_stop_check_reports_a_combined_node_that_is_not_a_voter(
+async def test_refusal_to_stop_a_voter_names_the_combined_node_that_is_only_an_observer(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     fresh = Quorum(1, 7, 5_000, (replica(1), replica(2)), (replica(3),))

@@ -32,7 +32,7 @@ from tests.tui.builders import GIB, NOW
         pytest.param("live", 3_600, 0, 1_000, [2, 5], None, id="advances"),
     ],
 )
-async def test_topic_review_reports_a_transaction_as_blocking_only_if_it_is_stalled_and_has_an_impact(
+async def test_topic_review_says_compaction_is_blocked_only_for_a_hanging_old_or_large_transaction(
     monkeypatch: pytest.MonkeyPatch,
     status: str,
     open_s: int | None,

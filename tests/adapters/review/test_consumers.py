@@ -47,7 +47,7 @@ class Endpoint:
         ({}, None, None, []),
     ],
 )
-async def test_topic_review_reports_zero_bytes_out_only_with_the_metrics_of_every_broker(
+async def test_topic_review_reports_zero_bytes_out_only_if_every_broker_provides_metrics(
     monkeypatch: pytest.MonkeyPatch,
     urls: Mapping[int, str],
     read: Traffic | None,
@@ -79,7 +79,7 @@ def group(state: str, assigned: Mapping[str, tuple[int, ...]] | None) -> GroupDe
         pytest.param(GroupReport(None, {}, "loading"), [], False, id="failed description"),
     ],
 )  # fmt: skip
-async def test_topic_review_reports_a_group_with_unknown_topics_as_a_read_failure(
+async def test_topic_review_is_incomplete_if_it_cannot_tell_which_topics_a_group_consumes(
     monkeypatch: pytest.MonkeyPatch, report: GroupReport, has_members: list[bool], is_complete: bool
 ) -> None:
     async def list_all(_: object) -> dict[str, GroupListing]:
@@ -110,7 +110,7 @@ async def test_topic_review_reports_a_group_with_unknown_topics_as_a_read_failur
         ({"reason": "denied"}, [True]),
     ],
 )
-async def test_topic_review_counts_a_lagging_group_that_still_commits_as_a_consumer(
+async def test_topic_counts_as_consumed_if_a_group_without_members_committed_recently(
     monkeypatch: pytest.MonkeyPatch, log: dict[str, Any], doubts: list[bool]
 ) -> None:
     monkeypatch.setattr(

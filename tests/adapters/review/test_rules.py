@@ -141,7 +141,9 @@ async def test_healthy_topic_has_no_review_finding(case: str) -> None:
 
 
 @pytest.mark.parametrize("case", WASTEFUL)
-async def test_wasteful_topic_gets_one_review_finding_with_the_command_that_fixes_it(case: str) -> None:
+async def test_each_kind_of_wasteful_topic_gets_one_finding_and_a_fix_command_if_one_exists(
+    case: str,
+) -> None:
     topic, kind, command = WASTEFUL[case]
     (finding,) = await topic.findings()
     explanation = explain(finding, review_of(finding))
@@ -159,7 +161,7 @@ async def test_wasteful_topic_gets_one_review_finding_with_the_command_that_fixe
         ([*OLD, AHEAD, *OLD], True, "Expired records are being kept"),
     ],
 )
-async def test_future_dated_record_counts_as_waste_only_if_it_blocks_deleting_expired_records(
+async def test_future_dated_record_counts_as_wasting_space_only_if_expired_records_are_being_kept(
     ages_ms: list[int], is_reclaimable: bool, advice: str
 ) -> None:
     (finding,) = await Simulated([Log(ages_ms)]).findings()
@@ -183,7 +185,7 @@ def test_every_topic_review_finding_kind_has_a_test_case() -> None:
     assert {kind for _, kind, _ in WASTEFUL.values()} == set(FindingKind) - {FindingKind.COMPACTION_BLOCKED}
 
 
-async def test_topic_review_bytes_cover_all_replicas_and_are_counted_once() -> None:
+async def test_reclaimable_bytes_count_a_topic_with_two_findings_only_once() -> None:
     findings = await Simulated(
         [Log([MINUTE_MS, AHEAD], sizes=1_000), Log(FRESH, sizes=100)], groups=()
     ).findings()
@@ -194,17 +196,17 @@ async def test_topic_review_bytes_cover_all_replicas_and_are_counted_once() -> N
     assert reclaimable_bytes(replace(finding, is_reclaimable=True) for finding in findings) == 3_300
 
 
-async def test_replica_without_a_size_makes_the_topic_review_bytes_unknown() -> None:
+async def test_reclaimable_bytes_are_unknown_if_the_size_of_one_replica_is_unknown() -> None:
     (finding,) = await Simulated([Log(OLD, sizes=(5, 5))], groups=()).findings()
     assert (finding.footprint.bytes, reclaimable_bytes([finding])) == (None, None)
 
 
-async def test_visible_consumer_marks_a_topic_as_used_although_other_groups_are_hidden() -> None:
+async def test_topic_with_a_known_consumer_gets_no_finding_even_if_acls_hide_other_groups() -> None:
     assert await replace(HEALTHY["busy"], groups_gap="denied").findings() == []
 
 
 @pytest.mark.parametrize("start", [0, 5])
-async def test_an_empty_topic_that_is_written_during_the_review_is_not_unused(start: int) -> None:
+async def test_empty_topic_gets_no_finding_if_records_arrive_during_the_review(start: int) -> None:
     class WrittenLater(Log):
         def search(self, at: int) -> OffsetAndTimestamp | AdapterError:
             result = super().search(at)
@@ -214,7 +216,7 @@ async def test_an_empty_topic_that_is_written_during_the_review_is_not_unused(st
     assert await Simulated([WrittenLater(start=start)], groups=()).findings() == []
 
 
-def test_topic_without_loaded_partitions_has_no_size_in_the_review() -> None:
+def test_topic_size_is_unknown_in_the_review_if_its_partitions_are_not_loaded() -> None:
     assert TopicFacts(topic("orders", 0)).footprint(DiskSizes()).bytes is None
 
 
@@ -230,7 +232,7 @@ async def test_topic_review_reports_a_future_timestamp_even_if_fetching_is_denie
 @pytest.mark.parametrize(
     ("start", "is_denied", "is_unverified"), [(7, True, True), (0, True, False), (7, False, False)]
 )
-async def test_idle_finding_on_an_old_broker_is_unverified_if_the_log_is_trimmed_and_read_is_denied(
+async def test_idle_finding_is_uncertain_on_old_kafka_if_records_were_deleted_and_fetch_is_denied(
     start: int, is_denied: bool, is_unverified: bool
 ) -> None:
     error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED") if is_denied else None
@@ -257,7 +259,7 @@ async def test_topic_review_does_not_search_a_busy_topic_for_old_records() -> No
     ("ages_ms", "configs", "offsets"),
     [([DAY_MS, AHEAD, 0], {}, [1]), ([MINUTE_MS, AHEAD], ONE_HOUR, [1]), ([MINUTE_MS, AHEAD], {}, [])],
 )
-async def test_large_topic_review_finds_every_future_dated_record_that_can_delay_retention(
+async def test_review_of_a_large_cluster_still_finds_future_timestamps_that_delay_retention(
     monkeypatch: pytest.MonkeyPatch, ages_ms: list[int], configs: dict[str, int], offsets: list[int]
 ) -> None:
     monkeypatch.setattr("ktui.adapters.review.offsets.MAX_FUTURE_SEARCHES", 0)
@@ -270,7 +272,7 @@ async def test_topic_review_does_not_read_the_oldest_record_of_a_tiered_topic() 
     assert 0 not in topic.searches
 
 
-async def test_topic_review_does_not_search_a_failed_topic_again() -> None:
+async def test_topic_review_sends_no_more_offset_lookups_for_a_topic_after_the_first_times_out() -> None:
     topic = Simulated([Log(FRESH), Log(error=NoResponseError("timeout"))])
     await topic.findings()
     assert topic.searches == [OffsetSpec.LATEST]

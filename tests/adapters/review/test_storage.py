@@ -9,7 +9,7 @@ from ktui.adapters.cluster.model import LogDirUsage
 from ktui.adapters.review.storage import read_sizes
 
 
-async def test_topic_review_reports_a_failed_log_directory_as_a_read_failure() -> None:
+async def test_topic_review_reports_the_broker_and_path_of_a_failed_log_directory() -> None:
     healthy, failed = LogDirUsage("/a", None, 9, 5), LogDirUsage("/b", "storage error", None, None)
     client = AsyncMock()
     client.on_broker.side_effect = [LogDirs((healthy,), {}), LogDirs((healthy, failed), {"orders": {0: 4}})]

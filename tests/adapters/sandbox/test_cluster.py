@@ -27,7 +27,7 @@ def sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Sandbox:
 
 
 @pytest.mark.parametrize("asked", ["3.6", "4.1.1"])
-def test_a_sandbox_directory_of_another_version_is_rejected(
+def test_sandbox_refuses_to_start_in_a_directory_created_for_another_kafka_version(
     asked: str, sandbox: Sandbox, tmp_path: Path
 ) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
@@ -56,7 +56,9 @@ def test_sandbox_neither_uses_nor_deletes_a_directory_that_it_did_not_create(
     assert load_state(tmp_path) is None
 
 
-def test_an_interrupted_sandbox_creation_can_be_repeated(sandbox: Sandbox, tmp_path: Path) -> None:
+def test_sandbox_creation_can_be_retried_in_the_same_directory_after_a_failure(
+    sandbox: Sandbox, tmp_path: Path
+) -> None:
     for _ in range(2):
         with pytest.raises(SandboxError, match="no Java"):
             sandbox.up()
@@ -73,7 +75,7 @@ def test_deleting_a_sandbox_removes_only_the_files_that_it_created(sandbox: Sand
     assert file.exists()
 
 
-def test_sandbox_replace_disk_deletes_the_data_and_changes_the_directory_id(
+def test_replacing_the_disk_of_a_sandbox_broker_deletes_its_data_and_changes_its_directory_id(
     sandbox: Sandbox, tmp_path: Path
 ) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)

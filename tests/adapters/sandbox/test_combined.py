@@ -28,7 +28,7 @@ def test_first_three_brokers_of_a_combined_sandbox_are_also_the_controllers() ->
     assert inspect_sandbox(FOLDER, SandboxMode.KRAFT, state).bootstrap_controllers == controllers
 
 
-def test_sandbox_static_quorum_lists_the_controller_listeners() -> None:
+def test_static_voter_list_uses_the_controller_port_of_a_combined_sandbox_node() -> None:
     state = state_of(SandboxMode.KRAFT, brokers=1, is_combined=True, kafka_version="3.6")
     settings = read(server_properties(FOLDER, state, state.nodes[0]))
     assert settings["controller.quorum.voters"] == "1@127.0.0.1:20001"
@@ -42,7 +42,7 @@ def test_combined_sandbox_stays_combined_when_resumed_with_default_options(tmp_p
     assert (spec.is_combined, spec.brokers, spec.coordinators) == (True, 4, 3)
 
 
-def test_sandbox_state_file_without_controller_ports_opens(tmp_path: Path) -> None:
+def test_older_sandbox_state_file_without_controller_ports_still_loads(tmp_path: Path) -> None:
     state = state_of(SandboxMode.KRAFT)
     save_state(tmp_path, state)
     raw = json.loads((tmp_path / STATE_FILE).read_text())
@@ -61,7 +61,7 @@ def test_sandbox_state_file_without_controller_ports_opens(tmp_path: Path) -> No
     ],
 )
 @pytest.mark.parametrize("command", [("up",), ()])
-def test_impossible_combined_sandbox_options_are_refused(
+def test_combined_sandbox_is_refused_without_kraft_or_with_more_controllers_than_brokers(
     tmp_path: Path, command: tuple[str, ...], options: tuple[str, ...], message: str
 ) -> None:
     ran = CliRunner().invoke(sandbox, [*command, "--combined", *options, "--data-dir", str(tmp_path / "box")])
@@ -69,7 +69,9 @@ def test_impossible_combined_sandbox_options_are_refused(
     assert message in str(ran.exception)
 
 
-def test_existing_sandbox_is_not_converted_to_combined_mode(tmp_path: Path) -> None:
+def test_combined_option_is_refused_for_an_existing_sandbox_with_dedicated_controllers(
+    tmp_path: Path,
+) -> None:
     save_state(tmp_path, state_of(SandboxMode.KRAFT))
     ran = CliRunner().invoke(sandbox, ["up", "--combined", "--data-dir", str(tmp_path)])
     assert ", 3 brokers, 3 controllers, " in str(ran.exception)

@@ -34,7 +34,7 @@ def test_sandbox_connect_worker_is_configured_with_every_broker_address(tmp_path
     assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, state).kafka_connect == "http://127.0.0.1:20003"
 
 
-def test_an_existing_sandbox_gains_and_keeps_a_connect_worker(
+def test_connect_worker_added_to_an_existing_sandbox_is_kept_on_later_starts(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def no_java() -> Path:
@@ -57,7 +57,7 @@ def test_connect_jars_all_belong_to_the_same_release() -> None:
     assert of_connect == {RELEASE.removeprefix("connect-")}
 
 
-def test_a_failed_connector_setup_kills_only_the_worker(
+def test_sandbox_kills_only_the_connect_worker_if_creating_the_sample_connectors_fails(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The cluster was running before."""

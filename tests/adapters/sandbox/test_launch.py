@@ -35,7 +35,7 @@ def test_sandbox_java_command_names_the_directory_class_path_and_config_file(tmp
     assert "-Xmx160m" in words
 
 
-def test_sandbox_zookeeper_runs_its_own_main_class(tmp_path: Path) -> None:
+def test_sandbox_starts_zookeeper_with_the_quorum_peer_main_class(tmp_path: Path) -> None:
     words = server_command(runtime(mode=SandboxMode.ZOOKEEPER), tmp_path, ZOOKEEPER)
     assert "org.apache.zookeeper.server.quorum.QuorumPeerMain" in words
     assert "-Dzookeeper.forceSync=no" in words
@@ -65,7 +65,7 @@ def test_inherited_jvm_options_are_removed_from_the_sandbox_environment(
     assert not {"JAVA_TOOL_OPTIONS", "KAFKA_OPTS"} & server_environment().keys()
 
 
-def test_recorded_jvm_class_archive_is_used_by_the_next_server(tmp_path: Path) -> None:
+def test_jvm_class_archive_written_by_one_sandbox_server_is_reused_by_the_next(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     assert not archives.is_recording(temporary)
@@ -98,7 +98,7 @@ def test_sandbox_creates_a_base_class_archive_for_a_java_that_lacks_one(tmp_path
     assert not [word for word in server_command(bare, tmp_path, BROKER) if "Archive" in word]
 
 
-def test_killed_sandbox_server_leaves_no_jvm_class_archive(tmp_path: Path) -> None:
+def test_no_jvm_class_archive_is_used_if_the_previous_server_died_before_writing_one(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     server_command(runtime(), tmp_path, BROKER, may_record=True)

@@ -37,7 +37,7 @@ def test_sandbox_kraft_broker_config_has_its_node_id_and_every_controller_addres
     assert settings["auto.create.topics.enable"] == "false"
 
 
-def test_sandbox_migration_configures_brokers_and_controller_consistently() -> None:
+def test_sandbox_brokers_and_controller_get_the_same_kraft_migration_settings() -> None:
     state = with_controller(state_of(SandboxMode.ZOOKEEPER), "id", 20_900)
     assert state.spec(FOLDER).controllers == 1
     both = {
@@ -58,7 +58,7 @@ def test_sandbox_migration_configures_brokers_and_controller_consistently() -> N
     assert "broker.id" not in controller
 
 
-def test_sandbox_kraft_controller_listens_for_controllers_only() -> None:
+def test_dedicated_sandbox_controller_has_only_a_controller_listener() -> None:
     state = state_of(SandboxMode.KRAFT)
     settings = read(server_properties(FOLDER, state, named(state, "controller-102")))
     assert settings["process.roles"] == "controller"
@@ -74,7 +74,7 @@ def test_sandbox_zookeeper_mode_broker_has_no_quorum_settings() -> None:
     assert not [name for name in settings if name.startswith("controller.quorum") or name == "process.roles"]
 
 
-def test_sandbox_user_properties_override_the_defaults() -> None:
+def test_server_properties_set_by_the_user_override_the_sandbox_defaults() -> None:
     state = state_of(
         SandboxMode.KRAFT, properties={"auto.create.topics.enable": "true", "delete.topic.enable": "false"}
     )
@@ -91,7 +91,7 @@ def test_sandbox_internal_topic_replication_factor_is_capped_at_the_broker_count
         assert settings["share.coordinator.state.topic.replication.factor"] == replicas
 
 
-def test_only_a_zookeeper_ensemble_lists_its_servers() -> None:
+def test_zookeeper_config_has_server_entries_only_for_a_multi_node_ensemble() -> None:
     single, ensemble = state_of(SandboxMode.ZOOKEEPER), state_of(SandboxMode.ZOOKEEPER, controllers=3)
     alone = read(zookeeper_properties(FOLDER, single, named(single, "zookeeper-1")))
     assert not [name for name in alone if name.startswith("server.")]
@@ -101,11 +101,11 @@ def test_only_a_zookeeper_ensemble_lists_its_servers() -> None:
     assert len({port for node in ensemble.nodes for port in (node.port, *node.peer_ports)}) == 12
 
 
-def test_sandbox_properties_text_is_escaped_for_java() -> None:
+def test_special_characters_are_escaped_in_sandbox_properties_files() -> None:
     assert properties_text({"a": "C:\\x=ü\n😀"}) == "a=C:\\\\x\\=\\u00fc\\n\\ud83d\\ude00\n"
 
 
-def test_sandbox_managed_properties_cannot_be_overridden() -> None:
+def test_sandbox_refuses_a_user_override_of_node_id() -> None:
     with pytest.raises(SandboxError, match=r"node\.id is managed by the sandbox"):
         check_properties({"node.id": "7"})
 
@@ -118,19 +118,21 @@ def test_sandbox_managed_properties_cannot_be_overridden() -> None:
         (SandboxSpec(SandboxMode.KRAFT, Path("/a,b")), "comma"),
     ],
 )
-def test_an_invalid_sandbox_spec_is_rejected(spec: SandboxSpec, said: str) -> None:
+def test_sandbox_rejects_out_of_range_node_counts_and_a_directory_with_a_comma(
+    spec: SandboxSpec, said: str
+) -> None:
     with pytest.raises(SandboxError, match=said):
         check_spec(spec)
 
 
-def test_generated_sandbox_ids_are_unique_and_never_start_with_a_dash() -> None:
+def test_generated_kafka_uuids_are_unique_and_never_start_with_a_dash() -> None:
     ids = {new_id() for _ in range(500)}
     assert len(ids) == 500
     assert {len(text) for text in ids} == {22}
     assert not any(text.startswith("-") for text in ids)
 
 
-def test_sandbox_nodes_are_named_as_documented() -> None:
+def test_sandbox_nodes_are_named_by_role_and_id() -> None:
     names = [node.name for node in state_of(SandboxMode.KRAFT).nodes]
     assert names == ["broker-1", "broker-2", "broker-3", "controller-101", "controller-102", "controller-103"]
     assert [node.name for node in state_of(SandboxMode.ZOOKEEPER).nodes_with_role(Role.ZOOKEEPER)] == [

@@ -22,12 +22,16 @@ def spec(
 
 
 @pytest.mark.parametrize(("asked", "meant"), [("2.4", "2.4.1"), ("2.4.1", "2.4.1"), ("3.9", "3.9.2")])
-def test_sandbox_version_without_a_patch_level_resolves_to_the_available_one(asked: str, meant: str) -> None:
+def test_minor_kafka_version_resolves_to_the_patch_release_that_the_sandbox_offers(
+    asked: str, meant: str
+) -> None:
     assert exact_version(asked) == meant
 
 
 @pytest.mark.parametrize("asked", ["2.4.0", "2.5", "5.0", "3", "", "4.4.0.1", "four"])
-def test_unknown_sandbox_version_is_rejected_with_the_available_ones(asked: str) -> None:
+def test_error_for_an_unavailable_kafka_version_lists_the_versions_that_the_sandbox_offers(
+    asked: str,
+) -> None:
     with pytest.raises(
         SandboxError,
         match=rf"Kafka {asked} is not available in the sandbox; choose one of 2\.4\.1, .*, 4\.4\.0$",
@@ -35,7 +39,7 @@ def test_unknown_sandbox_version_is_rejected_with_the_available_ones(asked: str)
         exact_version(asked)
 
 
-def test_default_sandbox_version_is_the_newest_for_the_mode() -> None:
+def test_sandbox_defaults_to_the_newest_kafka_version_that_supports_the_chosen_mode() -> None:
     assert {mode: resolve_version(spec(mode, None)) for mode in SandboxMode} == dict(NEWEST)
     assert {
         mode: [version for version, modes in VERSIONS.items() if mode in modes][-1] for mode in SandboxMode
@@ -58,7 +62,7 @@ def test_default_sandbox_version_is_the_newest_for_the_mode() -> None:
         ),
     ],
 )
-def test_sandbox_refuses_a_mode_that_its_kafka_version_lacks(
+def test_sandbox_refuses_kraft_on_kafka_2_and_zookeeper_on_kafka_4(
     mode: SandboxMode, version: str, said: str
 ) -> None:
     with pytest.raises(SandboxError, match=said):
@@ -69,14 +73,14 @@ def test_sandbox_refuses_a_mode_that_its_kafka_version_lacks(
     ("mode", "version", "oldest"),
     [(SandboxMode.ZOOKEEPER, "2.8", r"3\.3"), (SandboxMode.KRAFT, "3.3", r"3\.5")],
 )
-def test_sandbox_refuses_security_on_a_kafka_version_that_lacks_the_required_features(
+def test_sandbox_security_option_is_refused_if_the_kafka_version_is_too_old(
     mode: SandboxMode, version: str, oldest: str
 ) -> None:
     with pytest.raises(SandboxError, match=f"--security requires Kafka {oldest} or newer"):
         resolve_version(spec(mode, version, SandboxSecurity.ALL))
 
 
-def test_sandbox_nodes_before_kafka_3_9_list_every_controller() -> None:
+def test_sandbox_uses_a_static_controller_quorum_only_before_kafka_3_9() -> None:
     by_version = {}
     for version in ("3.6", "3.9"):
         state = new_state(spec(SandboxMode.KRAFT, version), range(20_000, 20_003))
@@ -88,5 +92,5 @@ def test_sandbox_nodes_before_kafka_3_9_list_every_controller() -> None:
     assert not [line for line in by_version["3.9"] if "voters" in line]
 
 
-def test_sandbox_migration_is_supported_from_kafka_3_6() -> None:
+def test_sandbox_supports_migration_to_kraft_on_kafka_3_6_and_later() -> None:
     assert next(version for version in VERSIONS if can_migrate(version)) == "3.6.2"

@@ -25,7 +25,7 @@ def state(tmp_path: Path) -> SandboxState:
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
 
-def test_sandbox_state_round_trips(tmp_path: Path, state: SandboxState) -> None:
+def test_sandbox_state_is_unchanged_after_saving_and_loading(tmp_path: Path, state: SandboxState) -> None:
     me = identify(os.getpid())
     full = replace(state, owner=me, is_formatted=True).with_node(
         replace(state.nodes[0], process=me, is_wanted=True)
@@ -35,7 +35,9 @@ def test_sandbox_state_round_trips(tmp_path: Path, state: SandboxState) -> None:
     assert list(tmp_path.iterdir()) == [tmp_path / STATE_FILE]
 
 
-def test_sandbox_state_stores_the_sandbox_spec(tmp_path: Path, state: SandboxState) -> None:
+def test_sandbox_state_keeps_the_requested_mode_node_counts_and_properties(
+    tmp_path: Path, state: SandboxState
+) -> None:
     spec = state.spec(tmp_path)
     assert (spec.mode, spec.brokers, spec.controllers, dict(spec.properties)) == (
         SandboxMode.KRAFT,
@@ -45,7 +47,9 @@ def test_sandbox_state_stores_the_sandbox_spec(tmp_path: Path, state: SandboxSta
     )
 
 
-def test_sandbox_state_file_without_a_kafka_version_opens(tmp_path: Path, state: SandboxState) -> None:
+def test_older_sandbox_state_file_without_a_kafka_version_loads_with_a_default_version(
+    tmp_path: Path, state: SandboxState
+) -> None:
     save_state(tmp_path, state)
     path = tmp_path / STATE_FILE
     raw = json.loads(path.read_text())
@@ -56,7 +60,7 @@ def test_sandbox_state_file_without_a_kafka_version_opens(tmp_path: Path, state:
         assert loaded == replace(state, mode=SandboxMode(mode), kafka_version=version)
 
 
-def test_empty_directory_has_no_sandbox(tmp_path: Path) -> None:
+def test_sandbox_status_lists_no_nodes_for_an_empty_directory(tmp_path: Path) -> None:
     assert load_state(tmp_path) is None
     assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, None).nodes == ()
 
@@ -68,7 +72,9 @@ def test_invalid_sandbox_state_file_is_named_in_the_error(tmp_path: Path, text: 
         load_state(tmp_path)
 
 
-def test_sandbox_node_states_come_from_their_processes(tmp_path: Path, state: SandboxState) -> None:
+def test_sandbox_status_distinguishes_running_killed_and_stopped_nodes(
+    tmp_path: Path, state: SandboxState
+) -> None:
     running = replace(state.nodes[0], process=identify(os.getpid()), is_wanted=True)
     killed = replace(state.nodes[1], process=GONE, is_wanted=True)
     status = inspect_sandbox(tmp_path, SandboxMode.KRAFT, state.with_node(running).with_node(killed))
@@ -81,7 +87,9 @@ def test_sandbox_node_states_come_from_their_processes(tmp_path: Path, state: Sa
     assert not status.is_fully_running
 
 
-def test_a_running_sandbox_without_its_owner_is_orphaned(tmp_path: Path, state: SandboxState) -> None:
+def test_running_sandbox_is_orphaned_if_the_process_that_owns_it_has_exited(
+    tmp_path: Path, state: SandboxState
+) -> None:
     me = identify(os.getpid())
     running = state.with_node(replace(state.nodes[0], process=me, is_wanted=True))
     assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, replace(running, owner=GONE)).is_orphaned

@@ -48,7 +48,7 @@ def test_sandbox_traffic_continues_when_one_topic_cannot_be_written(monkeypatch:
         flow.stop()
 
 
-def test_stopping_sandbox_traffic_ends_clients_that_cannot_close(monkeypatch):
+def test_stopping_sandbox_traffic_cancels_clients_that_hang_while_closing(monkeypatch):
     """A producer flushes before it closes, which never ends while its brokers are down."""
     tasks, started = [], threading.Event()
 

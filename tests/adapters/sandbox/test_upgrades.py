@@ -56,7 +56,9 @@ def test_sandbox_state_file_without_the_upgrade_fields_still_opens(tmp_path: Pat
         (SandboxMode.ZOOKEEPER, "3.6"),
     ],
 )
-def test_sandbox_refuses_an_impossible_release_version(mode: SandboxMode, release: str) -> None:
+def test_release_version_option_is_refused_if_invalid_or_used_with_zookeeper(
+    mode: SandboxMode, release: str
+) -> None:
     with pytest.raises(SandboxError, match="--release-version"):
         state_of(mode, release_version=release)
 

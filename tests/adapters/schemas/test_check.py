@@ -55,7 +55,7 @@ def check_schema(stub: StubRegistry, schema: object) -> SchemaCheck:
     ],
     ids=lambda value: value.name if isinstance(value, Generation) else "",
 )
-def test_new_schema_field_without_a_default_is_reported_as_the_incompatibility(
+def test_compatibility_check_names_the_new_field_that_lacks_a_default(
     generation: Generation, answer: object
 ) -> None:
     with StubRegistry(generation) as stub:
@@ -66,7 +66,7 @@ def test_new_schema_field_without_a_default_is_reported_as_the_incompatibility(
         assert [sent.keys() for sent in stub.sent] == [{"schema"}]
 
 
-def test_latest_metadata_and_rule_set_are_sent_with_the_schema_compatibility_check() -> None:
+def test_compatibility_check_sends_the_metadata_and_rule_set_of_the_latest_version() -> None:
     """Registries compare only versions of one compatibility group, and a text without one with nothing."""
     beside = {"metadata": {"properties": {"major": "1"}}, "ruleSet": {"domainRules": []}}
     with StubRegistry() as stub:
@@ -77,7 +77,7 @@ def test_latest_metadata_and_rule_set_are_sent_with_the_schema_compatibility_che
         assert stub.sent == [{"schema": json.dumps(record()), **beside}]
 
 
-def test_a_transitive_compatibility_level_checks_all_versions() -> None:
+def test_compatibility_check_covers_all_versions_if_the_level_is_transitive() -> None:
     with StubRegistry() as stub:
         stub.add_subject("orders-value", record(), record(), record(), rule="FULL_TRANSITIVE")
         path = "/compatibility/subjects/orders-value/versions"
@@ -86,7 +86,7 @@ def test_a_transitive_compatibility_level_checks_all_versions() -> None:
         assert found == SchemaCheck("FULL_TRANSITIVE", (3, 2, 1), 1, "id was removed and had no default")
 
 
-def test_the_incompatible_version_is_found_when_karapace_rejects_every_version() -> None:
+def test_compatibility_check_finds_the_conflicting_older_version_if_karapace_does_not_name_it() -> None:
     shop = {"name": "shop", "type": "string"}
     with StubRegistry(KARAPACE) as stub:
         stub.add_subject(
@@ -97,7 +97,7 @@ def test_the_incompatible_version_is_found_when_karapace_rejects_every_version()
         assert (found.broken_with, found.reason) == (1, "shop is new and has no default")
 
 
-def test_global_compatibility_level_applies_when_apicurio_reports_none() -> None:
+def test_global_compatibility_level_is_used_if_apicurio_reports_level_none_for_the_subject() -> None:
     with StubRegistry(APICURIO) as stub:
         stub.add_subject("orders-value", record(), rule="NONE")
         stub.responses["/config"] = {"compatibilityLevel": "FORWARD"}
@@ -106,7 +106,7 @@ def test_global_compatibility_level_applies_when_apicurio_reports_none() -> None
         assert (found.rule, found.reason) == ("FORWARD", "id changed from int to long")
 
 
-def test_a_new_subject_accepts_any_valid_schema() -> None:
+def test_compatibility_check_for_a_new_subject_only_requires_a_valid_schema() -> None:
     with StubRegistry() as stub:
         assert check_schema(stub, record()) == SchemaCheck(None)
         with pytest.raises(ConfigError, match=r"(?i)is not valid Avro"):
@@ -146,7 +146,7 @@ def test_incompatibility_in_a_referenced_schema_is_reported() -> None:
         assert found == SchemaCheck("BACKWARD", (1,), 1, "first.size is new and has no default")
 
 
-def test_parse_references_accepts_name_subject_and_optional_version() -> None:
+def test_schema_reference_is_parsed_as_name_subject_and_optional_version() -> None:
     with StatefulRegistry() as server:
         server.add("item", '"int"')
         server.add("item", '"long"')
@@ -163,7 +163,7 @@ def test_parse_references_accepts_name_subject_and_optional_version() -> None:
                 parse_references(registry, [wrong])
 
 
-def test_a_protobuf_incompatibility_uses_the_registry_message_or_the_diff() -> None:
+def test_protobuf_incompatibility_is_explained_by_a_field_diff_if_the_registry_gives_no_reason() -> None:
     old, new = (f'syntax = "proto3"; message Order {{ {kind} id = 1; }}' for kind in ("string", "int64"))
     uses = [{"name": "item.proto", "subject": "item", "version": 3}]
     with StubRegistry() as stub:
@@ -181,7 +181,7 @@ def test_a_protobuf_incompatibility_uses_the_registry_message_or_the_diff() -> N
         assert check_schema(stub, old).reason == "the registry gave no reason, and no field has changed"
 
 
-def test_find_incompatibilities_follows_avro_schema_resolution() -> None:
+def test_local_compatibility_check_follows_the_avro_schema_resolution_rules() -> None:
     node = {"type": "record", "name": "Node", "fields": [{"name": "next", "type": ["null", "Node"]}]}
     wide = {"type": "enum", "name": "E", "symbols": ["A", "B"]}
     narrow = {**wide, "symbols": ["A"]}

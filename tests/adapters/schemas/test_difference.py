@@ -121,12 +121,12 @@ def test_an_invalid_schema_is_rejected_with_the_reason(kind: str, text: str, tol
         parse_schema_fields(kind, text)
 
 
-def test_an_avro_schema_with_comments_can_be_compared() -> None:
+def test_avro_diff_works_on_a_schema_that_contains_comments() -> None:
     old = '{ // an order\n"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}]}'
     assert changes("AVRO", old, record({"name": "id", "type": "int"})) == ["~ id: long → int"]
 
 
-def test_a_protobuf_descriptor_is_compared_and_displayed_as_text() -> None:
+def test_binary_protobuf_descriptor_is_converted_to_proto_source_for_diff_and_display() -> None:
     text = """syntax = "proto3";
 package shop;
 import "item.proto";

@@ -47,7 +47,7 @@ async def test_failed_schema_registry_refresh_keeps_the_cached_subjects() -> Non
         assert book.problems == {"a": "the registry returned HTTP 500"}
 
 
-async def test_only_visible_subjects_are_requested_from_the_schema_registry() -> None:
+async def test_subject_details_are_requested_only_for_subjects_on_screen() -> None:
     with StubRegistry() as stub:
         for name in ("a", "b", "c"):
             stub.add_subject(name, ORDER, rule="FULL")
@@ -68,7 +68,7 @@ async def test_schema_version_lists_the_versions_that_reference_it() -> None:
         assert reader.book.pages[SubjectVersion("item", 1)].users == (SubjectVersion("cart", 1),)
 
 
-async def test_schema_ids_are_resolved_within_their_context() -> None:
+async def test_referencing_schemas_are_looked_up_in_the_registry_context_of_the_subject() -> None:
     with StatefulRegistry() as server:
         server.add(":.eu:item", ORDER)
         server.add(":.eu:cart", '"Order"', "AVRO", ("Order", ":.eu:item", 1))
@@ -89,7 +89,9 @@ async def test_a_record_schema_id_resolves_to_its_subject_and_version() -> None:
 
 
 @pytest.mark.parametrize("subject", [":.eu:orders-value", ":.eu:orders-key"])
-async def test_an_ambiguous_schema_id_resolves_to_the_subject_of_the_topic(subject: str) -> None:
+async def test_schema_id_used_in_two_contexts_resolves_to_the_subject_named_after_the_topic(
+    subject: str,
+) -> None:
     with StatefulRegistry(CONFLUENT_7) as server:
         ids = {server.add("carts-value", '"int"'), server.add(subject, ORDER)}
         assert ids == {1}

@@ -11,7 +11,7 @@ from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.cluster.clusters import broker
 
 
-def test_a_new_address_is_a_restart_even_if_the_broker_was_never_seen_missing() -> None:
+def test_timeline_reports_a_restart_if_a_broker_address_changes_between_polls() -> None:
     detector, moved = BrokerChangeDetector(), replace(broker(4), port=9999)
     detector.update(SourceName.POLL, {4: broker(4)})
 

@@ -41,7 +41,9 @@ def test_timeline_attributes_leader_and_isr_changes_to_the_preceding_broker_fail
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
-def test_timeline_reports_a_cause_first_even_if_it_was_observed_last(source: SourceName) -> None:
+def test_broker_failure_is_reported_before_its_isr_changes_even_if_observed_after_them(
+    source: SourceName,
+) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(A)
     scripted.apply(scripted.topics(without(A, 2)))
@@ -91,7 +93,7 @@ def test_broker_fencing_is_reported_before_its_effects_in_the_same_batch() -> No
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
 
 
-def test_event_without_a_cause_is_listed_at_once_but_sent_to_listeners_after_a_delay() -> None:
+def test_isr_shrink_without_a_known_cause_is_shown_at_once_but_streamed_after_a_delay() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
@@ -122,7 +124,7 @@ def test_broker_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> N
     assert {line.split(" ← ")[1] for line in scripted.lines() if "expanded" in line} == {"broker-joined 2"}
 
 
-def test_isr_expansions_are_not_reported_until_the_brokers_return_is_seen() -> None:
+def test_isr_expansions_are_held_back_until_the_broker_is_seen_to_rejoin() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -135,7 +137,7 @@ def test_isr_expansions_are_not_reported_until_the_brokers_return_is_seen() -> N
     assert all(line.endswith("← broker-joined 2") for line in scripted.lines()[event_count + 1 :])
 
 
-def test_a_later_preferred_leader_election_is_attributed_to_the_broker_return() -> None:
+def test_preferred_leader_election_minutes_after_a_broker_rejoins_is_attributed_to_the_rejoin() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -148,7 +150,7 @@ def test_a_later_preferred_leader_election_is_attributed_to_the_broker_return() 
     assert len(scripted.event_groups) == 1
 
 
-def test_earlier_isr_shrink_joins_the_timeline_event_group_of_the_broker_outage() -> None:
+def test_isr_shrink_seen_seconds_before_a_broker_leaves_is_grouped_with_the_outage() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A, B)
     scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
@@ -197,7 +199,7 @@ def test_controlled_shutdown_and_restart_are_one_timeline_event_group() -> None:
     assert story.healed_at is not None
 
 
-def test_second_failure_before_recovery_starts_a_new_timeline_event_group() -> None:
+def test_new_event_group_starts_if_a_broker_fails_again_before_it_is_back_in_sync() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -211,7 +213,7 @@ def test_second_failure_before_recovery_starts_a_new_timeline_event_group() -> N
     assert second.is_open
 
 
-def test_timeline_attributes_a_controller_move_to_the_death_of_a_zookeeper_mode_controller() -> None:
+def test_controller_move_is_attributed_to_a_broker_failure_that_is_seen_just_afterwards() -> None:
     from ktui.adapters.cluster.events import ControllerChanged
     from ktui.adapters.cluster.model import Controller
 
@@ -224,7 +226,7 @@ def test_timeline_attributes_a_controller_move_to_the_death_of_a_zookeeper_mode_
     assert len(scripted.event_groups) == 1
 
 
-def test_a_controller_move_is_attributed_to_a_broker_that_already_left() -> None:
+def test_controller_move_is_attributed_to_a_broker_failure_that_was_seen_just_before() -> None:
     from ktui.adapters.cluster.events import ControllerChanged
     from ktui.adapters.cluster.model import Controller
 
@@ -239,7 +241,9 @@ def test_a_controller_move_is_attributed_to_a_broker_that_already_left() -> None
 
 
 @pytest.mark.parametrize("is_broker_first", [True, False])
-def test_leaders_lost_and_then_elected_belong_to_one_timeline_event_group(*, is_broker_first: bool) -> None:
+def test_loss_of_leaders_and_the_following_elections_are_grouped_with_the_broker_outage(
+    *, is_broker_first: bool
+) -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A, B)
     lost = [topic(name, partition(0), partition(1, -1, epoch=1), partition(2, 3)) for name in "ab"]
@@ -266,7 +270,7 @@ def test_leaders_lost_and_then_elected_belong_to_one_timeline_event_group(*, is_
     }
 
 
-def test_unrelated_leader_elections_are_not_attributed_to_the_outage() -> None:
+def test_election_for_an_already_offline_partition_is_not_attributed_to_a_new_broker_outage() -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A, topic("b", partition(0), partition(1, -1, epoch=1)))
     scripted.apply(scripted.brokers(1, 3))

@@ -39,7 +39,7 @@ def test_connector_failure_present_at_the_first_poll_is_not_an_event() -> None:
     assert scripted.see(sink("to-s3", "FAILED", "RUNNING")) == ["task 1 of to-s3  running again"]
 
 
-def test_failures_in_a_connect_cluster_that_responds_later_are_not_new_timeline_events() -> None:
+def test_existing_failures_create_no_events_when_a_second_connect_cluster_first_responds() -> None:
     here, there = sink("a", "RUNNING"), replace(sink("b", "FAILED"), connect="http://there")
     scripted = Watched(here)
     assert scripted.see(here, there) == []
@@ -60,7 +60,7 @@ def test_simultaneous_connector_failures_are_one_timeline_event_group_until_all_
     assert len(scripted.event_groups) == 1
 
 
-def test_connector_that_fails_later_gets_its_own_event_group() -> None:
+def test_connectors_that_fail_at_different_times_get_separate_event_groups() -> None:
     scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))

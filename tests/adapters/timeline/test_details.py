@@ -34,7 +34,7 @@ A = topic("a")
         (LOG, one(-1, (2,), 4, 8), one(1, (1,), 5, 9), False),
     ],
 )
-def test_leader_election_is_unclean_only_if_no_other_explanation_exists(
+def test_election_counts_as_unclean_only_if_the_new_leader_was_provably_outside_the_isr(
     source: SourceName, before: TopicState, after: TopicState, is_unclean: bool
 ) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
@@ -44,7 +44,7 @@ def test_leader_election_is_unclean_only_if_no_other_explanation_exists(
     assert any(line.startswith("unclean-election a-0") for line in scripted.lines()) is is_unclean
 
 
-def test_leader_election_flagged_by_the_metadata_log_is_unclean() -> None:
+def test_timeline_reports_an_unclean_election_if_the_metadata_log_marks_it_as_unclean() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(one(2, (2,), 4, 8))
     scripted.apply(scripted.topics(one(1, (1,), 5, 9), unclean=[("a", 0)]))
@@ -52,7 +52,7 @@ def test_leader_election_flagged_by_the_metadata_log_is_unclean() -> None:
     assert "unclean-election a-0 2 → 1" in scripted.lines()
 
 
-def test_topic_creation_deletion_recreation_and_growth_are_timeline_events() -> None:
+def test_timeline_reports_created_deleted_and_recreated_topics_and_added_partitions() -> None:
     scripted = ScriptedCluster()
     scripted.load(A, topic("b"), topic("c"))
     grown = topic("c", *(partition(index) for index in range(5)))
@@ -86,7 +86,7 @@ def moved(state: TopicState, replicas: tuple[int, ...], isr: tuple[int, ...], mo
 
 
 @pytest.mark.parametrize("source", [LOG, ZK])
-def test_a_reassignment_is_the_cause_of_its_isr_changes(source: SourceName) -> None:
+def test_isr_changes_during_a_reassignment_are_attributed_to_the_reassignment(source: SourceName) -> None:
     scripted = ScriptedCluster(source, Mode.ZOOKEEPER if source is ZK else Mode.KRAFT)
     scripted.load(replace(A, moving=()), brokers=(1, 2, 3, 4))
     scripted.apply(scripted.topics(moved(A, (4, 1, 2, 3), (1, 2, 3), True)))
@@ -123,7 +123,7 @@ def test_reassignment_seen_in_both_metadata_and_the_reassignment_list_is_reporte
     ]
 
 
-def test_a_reassignment_missed_by_polling_is_reported_as_finished() -> None:
+def test_reassignment_that_starts_and_ends_between_two_polls_is_reported_as_finished() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(replace(A, moving=None))
     scripted.apply(MovingChanged(scripted.stamp(), {}))
@@ -132,7 +132,7 @@ def test_a_reassignment_missed_by_polling_is_reported_as_finished() -> None:
     assert scripted.lines() == ["reassignment-finished a-0 (1, 2, 3) → (3, 2, 1)"]
 
 
-def test_controller_moves_and_quorum_loss_and_recovery_are_timeline_events() -> None:
+def test_timeline_reports_controller_changes_and_the_loss_and_recovery_of_the_quorum() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
 

@@ -108,7 +108,7 @@ def test_election_from_an_empty_isr_is_unclean_only_if_the_leader_was_provably_i
         (True, (3,), (3,), CLEAN),
     ],
 )
-def test_unclean_election_detection_allows_for_an_isr_expansion_missed_by_polling(
+def test_leader_from_outside_the_polled_isr_gets_a_warning_only_if_unclean_election_is_enabled(
     allows_unclean: bool, eligible: tuple[int, ...], isr: tuple[int, ...], expected: str
 ) -> None:
     cluster = led_by_2(allows_unclean=allows_unclean)
@@ -142,7 +142,7 @@ def test_unclean_election_is_critical_only_if_a_stale_replica_was_elected(
     assert [problem.severity for problem in unclean(problems(cluster))] == severities
 
 
-def test_unclean_election_problem_stays_until_dismissed_and_reappears_if_another_occurs() -> None:
+def test_dismissed_unclean_election_problem_reappears_after_another_unclean_election() -> None:
     cluster, watch, dismissed = led_by_2(), ProblemDetector(), SnoozedProblems()
     watch.unclean.keep_s = inf
     elect_uncleanly(cluster, 2, 3, 6)
@@ -156,7 +156,7 @@ def test_unclean_election_problem_stays_until_dismissed_and_reappears_if_another
     assert unclean(dismissed.apply_to(problems(cluster, watch), "id"))
 
 
-def test_unclean_election_alert_fires_at_once_and_resolves_by_itself() -> None:
+def test_unclean_election_alert_fires_promptly_and_resolves_after_a_fixed_time() -> None:
     cluster, watch, book = led_by_2(), ProblemDetector(), AlertTracker("c")
 
     def news_after(seconds: float) -> list[tuple[str, bool]]:
@@ -175,7 +175,7 @@ def test_unclean_election_alert_fires_at_once_and_resolves_by_itself() -> None:
 
 
 @pytest.mark.parametrize("how", ["deleted", "recreated", "another cluster"])
-def test_unclean_election_problem_ends_with_its_topic(how: str) -> None:
+def test_unclean_election_problem_is_cleared_when_the_topic_is_deleted_or_replaced(how: str) -> None:
     cluster = led_by_2()
     elect_uncleanly(cluster, 2, 3, 6)
     events = {
@@ -187,7 +187,7 @@ def test_unclean_election_problem_ends_with_its_topic(how: str) -> None:
     assert not unclean(problems(cluster))
 
 
-def test_unclean_elections_on_many_topics_are_one_problem_that_excludes_ignored_topics() -> None:
+def test_unclean_elections_beyond_the_topic_limit_are_summarized_in_one_problem() -> None:
     names = [f"t{number}" for number in range(MAX_LISTED_TOPICS + 3)]
     cluster, watch = ScriptedCluster(), ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"unclean-election:{names[-1]}",))
@@ -197,7 +197,7 @@ def test_unclean_elections_on_many_topics_are_one_problem_that_excludes_ignored_
     assert (len(found), found["unclean-election:*"]) == (MAX_LISTED_TOPICS + 1, 2)
 
 
-def test_unclean_election_is_still_reported_after_resuming_from_a_checkpoint() -> None:
+def test_unclean_election_is_still_reported_after_the_timeline_state_is_saved_and_restored() -> None:
     def resume(cluster: ScriptedCluster) -> None:
         memory, blobs = cluster.reducer.checkpoint(), list[bytes]()
         events = [decode_event(encode_event(event, blobs), blobs) for event in memory.events]
@@ -236,7 +236,7 @@ def test_reassignment_that_completes_between_two_polls_is_not_an_unclean_electio
     assert not unclean(problems(cluster))
 
 
-def test_unclean_election_detection_ignores_the_last_isr_of_an_earlier_outage() -> None:
+def test_election_counts_as_clean_if_skipped_leader_epochs_show_the_last_seen_isr_is_outdated() -> None:
     cluster = led_by_2(min_isr=1)
     change(cluster, -1, (), 5)
     change(cluster, -1, (), 8)  # meanwhile, 2 returned, 3 caught up and took over, and both stopped
@@ -244,7 +244,7 @@ def test_unclean_election_detection_ignores_the_last_isr_of_an_earlier_outage() 
     assert elections(cluster) == [CLEAN]
 
 
-def test_leader_replaced_between_polls_is_not_mistaken_for_the_last_known_leader() -> None:
+def test_unclean_election_of_a_former_leader_is_critical_if_another_broker_led_in_between() -> None:
     cluster = ScriptedCluster(LOG)
     cluster.load(one(2, (2, 3), 4, 8))
     cluster.apply(cluster.topics(one(-1, (), 6, 10)))  # one batch: 3 took over from 2, then stopped too

@@ -16,7 +16,7 @@ A, B = replace(topic("a"), moving=()), replace(topic("b"), moving=())
 
 
 @pytest.mark.parametrize("is_made_anew", [False, True])
-def test_reassignment_event_group_ends_when_its_topic_is_deleted(is_made_anew: bool) -> None:
+def test_reassignment_event_group_ends_when_all_of_its_topics_are_deleted(is_made_anew: bool) -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
     scripted.apply(scripted.topics(replace(A, moving=(0,)), replace(B, moving=(1,))))
@@ -28,7 +28,7 @@ def test_reassignment_event_group_ends_when_its_topic_is_deleted(is_made_anew: b
     assert not any(story.is_open for story in scripted.event_groups)
 
 
-def test_distant_changes_are_separate_timeline_event_groups_after_the_clock_is_set_back() -> None:
+def test_topic_creations_minutes_apart_stay_separate_event_groups_after_the_clock_is_set_back() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     scripted.apply(scripted.topics(topic("first")))
@@ -39,7 +39,7 @@ def test_distant_changes_are_separate_timeline_event_groups_after_the_clock_is_s
     assert len(scripted.event_groups) == 5
 
 
-def test_config_changes_around_a_clock_step_are_separate_timeline_event_groups() -> None:
+def test_config_changes_before_and_after_the_clock_is_set_back_are_separate_event_groups() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A)
     for _ in range(2):
@@ -76,7 +76,7 @@ def test_recreated_quorum_is_reported_as_recovered_although_its_epochs_restart_a
     assert not any(story.is_open for story in scripted.event_groups)
 
 
-def test_replaced_cluster_is_a_timeline_discontinuity_and_its_old_brokers_are_not_missing() -> None:
+def test_cluster_id_change_adds_a_timeline_gap_and_drops_the_old_brokers() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0, replicas=(1, 2, 3))))
     scripted.apply(ControllerChanged(scripted.stamp(), Controller(3, 9, "quorum")))
@@ -104,7 +104,7 @@ def test_controller_reported_just_before_a_cluster_id_change_is_kept() -> None:
     assert scripted.reducer.snapshot.controller.id == 2
 
 
-def test_outage_of_a_returned_broker_ends_even_if_its_partitions_wait_for_another_broker() -> None:
+def test_outage_ends_when_the_broker_rejoins_even_if_another_outage_keeps_partitions_offline() -> None:
     scripted, pair = ScriptedCluster(), topic("a", partition(0, 1, replicas=(1, 2), isr=(1, 2)))
     scripted.load(pair)
     scripted.apply(scripted.brokers(2, 3), scripted.topics(without(pair, 1)))
@@ -115,7 +115,7 @@ def test_outage_of_a_returned_broker_ends_even_if_its_partitions_wait_for_anothe
     assert {group.broker: group.is_open for group in scripted.event_groups} == {1: False, 2: True}
 
 
-def test_broker_outage_event_group_starts_when_the_broker_left() -> None:
+def test_broker_outage_has_the_same_start_time_in_the_timeline_and_the_broker_list() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
     scripted.apply(scripted.topics(without(A, 2)))
@@ -125,7 +125,7 @@ def test_broker_outage_event_group_starts_when_the_broker_left() -> None:
     assert group.started_at == scripted.reducer.snapshot.broker(2).since
 
 
-def test_broker_return_after_the_clock_was_set_back_is_listed_last() -> None:
+def test_broker_rejoin_is_listed_as_the_newest_event_even_if_the_clock_was_set_back() -> None:
     scripted = ScriptedCluster()
     scripted.load(A)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))

@@ -5,7 +5,7 @@ from tests.adapters.timeline.scripted_cluster import ScriptedCluster, counts, to
 from tests.adapters.timeline.small_store import small_memory
 
 
-def test_oldest_timeline_event_groups_are_evicted_first_and_counted() -> None:
+def test_timeline_drops_and_counts_its_oldest_events_at_the_memory_limit() -> None:
     scripted = small_memory()
     scripted.load(topic("a"))
     for number in range(200):
@@ -22,7 +22,7 @@ def test_oldest_timeline_event_groups_are_evicted_first_and_counted() -> None:
     assert view.since <= view.stories[0].started_at
 
 
-def test_oversized_open_timeline_event_group_drops_details_but_keeps_counts() -> None:
+def test_ongoing_outage_above_the_timeline_memory_limit_keeps_only_its_cause_and_counts() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
@@ -34,7 +34,7 @@ def test_oversized_open_timeline_event_group_drops_details_but_keeps_counts() ->
     assert len(scripted.entries) == 8_001
 
 
-def test_timeline_view_is_reused_while_nothing_happens() -> None:
+def test_timeline_snapshot_is_not_rebuilt_if_a_poll_finds_no_changes() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a"))
     before = scripted.reducer.timeline.view
@@ -44,7 +44,7 @@ def test_timeline_view_is_reused_while_nothing_happens() -> None:
     assert scripted.reducer.timeline.due is None
 
 
-def test_oversized_timeline_event_group_without_a_cause_is_dropped_entirely() -> None:
+def test_event_group_above_the_memory_limit_is_dropped_entirely_if_it_has_no_known_cause() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)

@@ -42,7 +42,7 @@ def test_initial_load_produces_no_timeline_events() -> None:
     assert scripted.reducer.timeline.view.since is not None
 
 
-def test_timeline_reports_a_change_seen_by_two_metadata_sources_once() -> None:
+def test_change_seen_through_both_zookeeper_and_polling_is_reported_only_once() -> None:
     scripted = both()
     for source in (POLL, ZK, POLL):
         scripted.apply(scripted.brokers(1, 3, source=source), scripted.topics(without(A, 2), source=source))
@@ -56,7 +56,7 @@ def test_timeline_reports_a_change_seen_by_two_metadata_sources_once() -> None:
     ]
 
 
-def test_metadata_source_outage_produces_no_duplicate_or_false_events() -> None:
+def test_falling_back_to_polling_during_a_zookeeper_outage_reports_each_change_once() -> None:
     scripted = both()
     scripted.apply(scripted.topics(without(A, 2), source=ZK), scripted.brokers(1, 3, source=ZK))
     event_count = len(scripted.entries)
@@ -81,7 +81,7 @@ def test_metadata_source_outage_produces_no_duplicate_or_false_events() -> None:
     ]
 
 
-def test_changes_missed_while_a_metadata_source_was_stale_are_reported_when_it_resumes() -> None:
+def test_changes_missed_while_the_metadata_log_was_unreachable_are_reported_on_reconnect() -> None:
     scripted = both(LOG)
     scripted.apply(SourceState(scripted.stamp(LOG), "topics", "log", "unreachable"))
     # Brokers are polled in full again, because their responses from before the log are not kept.
@@ -94,7 +94,7 @@ def test_changes_missed_while_a_metadata_source_was_stale_are_reported_when_it_r
     assert len([line for line in scripted.lines() if " b-" in line]) == 4
 
 
-def test_metadata_source_that_never_delivered_data_is_not_reported_as_stale() -> None:
+def test_timeline_reports_no_zookeeper_outage_if_zookeeper_was_never_reachable() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(lost(scripted, "no server answers"))
@@ -102,7 +102,7 @@ def test_metadata_source_that_never_delivered_data_is_not_reported_as_stale() ->
     assert scripted.entries == []
 
 
-def test_switching_metadata_sources_reports_no_false_broker_restart() -> None:
+def test_switching_between_the_metadata_log_and_polling_reports_no_broker_restart() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
     scripted.apply(scripted.brokers(up(1, 70), up(2, 71), source=LOG))
@@ -126,7 +126,7 @@ def test_polled_config_changes_are_ignored_once_the_metadata_log_reports_configs
     assert scripted.entries[1].detail == "min.insync.replicas"
 
 
-def test_initial_config_of_a_new_topic_is_not_a_timeline_change() -> None:
+def test_recreating_a_topic_with_different_configs_creates_no_config_change_event() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
@@ -135,7 +135,7 @@ def test_initial_config_of_a_new_topic_is_not_a_timeline_change() -> None:
     assert [line.split()[0] for line in scripted.lines()] == ["topic-recreated"]
 
 
-def test_a_config_change_is_reported_after_an_identical_topic_is_recreated() -> None:
+def test_config_changes_are_still_reported_after_a_topic_is_recreated_with_the_same_configs() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=2)}))
@@ -145,7 +145,7 @@ def test_a_config_change_is_reported_after_an_identical_topic_is_recreated() -> 
     assert scripted.lines()[1:] == ["config-changed a 2 → 1"]
 
 
-def test_config_that_becomes_known_is_not_a_timeline_change() -> None:
+def test_config_value_read_for_the_first_time_creates_no_config_change_event() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr=1)}))
@@ -155,13 +155,13 @@ def test_config_that_becomes_known_is_not_a_timeline_change() -> None:
     assert scripted.lines() == ["config-changed a 5 → 6"]
 
 
-def test_timeline_reports_missing_history_with_its_reason() -> None:
+def test_timeline_gap_event_includes_the_reason_for_the_gap() -> None:
     scripted = both()
     scripted.apply(Gap(scripted.stamp(ZK), "everything was read again"))
     assert (scripted.lines(), scripted.entries[0].detail) == (["gap"], "everything was read again")
 
 
-def test_partitions_whose_state_was_unknown_cause_no_timeline_change() -> None:
+def test_first_leader_and_isr_of_a_new_partition_create_no_timeline_events() -> None:
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
     scripted.apply(
@@ -174,7 +174,7 @@ def test_partitions_whose_state_was_unknown_cause_no_timeline_change() -> None:
 
 
 @pytest.mark.parametrize(("removed", "events"), [([], []), (["b"], ["topic-deleted"])])
-def test_queued_topic_deletion_is_not_a_timeline_event_when_zookeeper_restarts(
+def test_topic_marked_for_deletion_is_reported_as_deleted_only_once_zookeeper_confirms(
     removed: list[str], events: list[str]
 ) -> None:
     scripted = both()

@@ -28,5 +28,5 @@ def test_voter_replaced_during_an_election_is_reported_as_removed_and_then_added
     ]
 
 
-def test_converting_a_static_quorum_changes_no_voter() -> None:
+def test_upgrading_a_static_quorum_to_a_dynamic_quorum_creates_no_voter_events() -> None:
     assert events_for([replace(replica(2), directory_id=None)], [replica(2)]) == []

@@ -117,7 +117,7 @@ async def verdict(*brokers: Broker) -> TransactionVerdict | None:
     return (await diagnose(dict(enumerate(brokers, 1)), [producer])).verdicts.get(producer.key)
 
 
-async def test_transaction_whose_producer_no_coordinator_knows_is_hanging() -> None:
+async def test_transaction_is_hanging_if_no_coordinator_knows_its_producer() -> None:
     hanging = TransactionVerdict(TransactionStatus.HANGING)
     assert await verdict(Broker(), Broker()) == hanging
     assert await verdict(Broker(), Broker(), Broker(is_silent=True)) == hanging, (
@@ -136,7 +136,7 @@ async def test_transaction_state_is_unknown_if_the_producer_wrote_after_the_coor
     assert found.status is TransactionStatus.UNKNOWN
 
 
-async def test_transaction_that_becomes_visible_during_the_hanging_check_is_reported_as_live() -> None:
+async def test_transaction_is_live_if_the_coordinator_lists_it_only_on_the_second_request() -> None:
     """The coordinator took over, or an ACL was added, just after the first ListTransactions."""
     assert await verdict(Broker(), Broker(empty_lists=1)) == TransactionVerdict(TransactionStatus.LIVE)
 
@@ -167,7 +167,7 @@ async def test_transaction_that_becomes_visible_during_the_hanging_check_is_repo
         ),
     ],
 )
-async def test_transaction_diagnosis_is_unknown_with_a_reason_when_evidence_is_missing(
+async def test_transaction_status_is_unknown_if_a_coordinator_is_unavailable_or_still_loading(
     brokers: Sequence[Broker], reason: str
 ) -> None:
     found = await verdict(*deepcopy(brokers))

@@ -97,7 +97,7 @@ def test_transaction_poller_sends_each_broker_two_requests_per_minute_when_nothi
 
 
 @pytest.mark.parametrize("denied", [None, ApiKey.DESCRIBE_PRODUCERS, ApiKey.LIST_TRANSACTIONS])
-async def test_second_transaction_scan_of_a_busy_cluster_only_lists_offsets(
+async def test_transaction_scan_sends_only_list_offsets_while_last_stable_offsets_advance(
     monkeypatch: pytest.MonkeyPatch, denied: ApiKey | None
 ) -> None:
     monkeypatch.setattr(poller, "MAX_SUSPECTS", 2)
@@ -120,7 +120,7 @@ async def test_second_hanging_transaction_on_a_partition_is_found_as_soon_as_the
     assert await scanner.background() == [("orders-0", "hanging")]
 
 
-async def test_topics_that_the_principal_may_not_describe_raise_no_transaction_alert() -> None:
+async def test_transaction_scan_raises_no_alert_if_describe_is_denied_on_a_topic() -> None:
     """ZooKeeper and the metadata log list topics whatever the ACLs allow."""
     scanner = Scanner()
     scanner.fake.errors[ApiKey.LIST_OFFSETS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
@@ -139,7 +139,7 @@ async def test_transaction_poller_sends_a_leader_two_requests_however_many_parti
 
 
 @pytest.mark.parametrize("reorders", [False, True])
-async def test_first_transaction_scan_examines_all_partitions_and_later_scans_only_stalled_ones(
+async def test_scans_after_the_first_examine_a_transaction_only_if_the_last_stable_offset_is_stuck(
     reorders: bool,
 ) -> None:
     scanner = Scanner()
@@ -157,7 +157,7 @@ async def test_first_transaction_scan_examines_all_partitions_and_later_scans_on
     assert (problem.about.start_offset, problem.effect.held_back, problem.is_at_least) == (35, 5, False)
 
 
-async def test_hanging_transaction_alert_resolves_only_after_a_successful_scan_finds_none() -> None:
+async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the_transaction_ended() -> None:
     scanner = Scanner()
     assert not scanner.has_recovered("orders")
     await scanner.background()
@@ -185,7 +185,7 @@ async def test_hanging_transaction_alert_resolves_only_after_a_successful_scan_f
     assert (scanner.has_recovered("orders"), scanner.has_recovered(OFFSETS)) == (True, False)
 
 
-async def test_without_read_permission_a_transaction_is_overdue_after_twenty_minutes(
+async def test_open_transaction_is_a_problem_after_twenty_minutes_if_describe_producers_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     scanner, began = Scanner(), time.time()
@@ -202,7 +202,7 @@ async def test_without_read_permission_a_transaction_is_overdue_after_twenty_min
     assert "needs Read on topic orders" in (scanner.state.problems.of(*TRANSACTION_KINDS)[0].reason or "")
 
 
-async def test_hanging_transactions_beyond_the_limit_are_reported_as_one_problem() -> None:
+async def test_hanging_transactions_beyond_the_partition_limit_are_summarized_in_one_problem() -> None:
     scanner = Scanner(cluster(150))
     scanner.fake.open = {("orders", index, 7): 12 for index in range(150)}
     await scanner.background()
@@ -219,7 +219,7 @@ def groups(**committed: int | None) -> GroupsSnapshot:
     return GroupsSnapshot(1, True, tuple(listed.values()), listed, details)
 
 
-async def test_groups_that_have_not_passed_a_hanging_transaction_are_listed_as_waiting() -> None:
+async def test_group_is_listed_as_blocked_unless_its_offset_is_past_the_hanging_transaction() -> None:
     scanner, waiting = Scanner(), WaitingGroups()
     scan, known = await scanner.poller.scan(), groups(at=12, before=11, new=None, past=13)
 
@@ -236,7 +236,7 @@ async def test_groups_that_have_not_passed_a_hanging_transaction_are_listed_as_w
     assert names(replace(known, details={}))["orders-0"] is None
 
 
-async def test_group_blocked_by_a_hanging_transaction_keeps_its_own_alert(
+async def test_hanging_transaction_and_the_group_it_blocks_count_as_separate_problems(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Alert routes and rules match the kind `open-transaction`."""

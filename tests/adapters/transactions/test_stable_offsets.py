@@ -30,7 +30,7 @@ class CachingBrokers:
         return bytes(memoryview(self._responses[body]))
 
 
-async def test_stable_offset_scan_keeps_the_decoded_responses_of_only_one_leader():
+async def test_scan_of_last_stable_offsets_uses_under_150_bytes_per_partition():
     fake = InMemoryTransactions(FakeAdmin())
     fake.open = {("topic-0000", 0, 7): 3, ("topic-0199", 29, 8): 5}
     brokers = CachingBrokers(fake.admin.link)

@@ -12,7 +12,7 @@ def unread(entries):
     return partitions
 
 
-def test_unread_partitions_map_behaves_like_a_dict():
+def test_map_of_partition_read_errors_matches_a_dict_after_random_inserts_and_removals():
     rng, partitions, expected = random.Random(1), UnreadPartitions(), {}
     for _ in range(500):
         key = rng.choice("abc"), rng.randrange(3)
@@ -25,12 +25,12 @@ def test_unread_partitions_map_behaves_like_a_dict():
         assert set(partitions.topics) == {topic for topic, _ in expected}
 
 
-def test_unread_partitions_summary_has_the_first_partition_and_the_count_of_each_reason():
+def test_summary_of_partition_read_errors_gives_a_count_and_an_example_for_each_error():
     partitions = unread({("a", 2): "refused", ("b", 1): "timed out", ("b", 3): "refused"})
     assert partitions.summarize() == {"refused": (("a", 2), 2), "timed out": (("b", 1), 1)}
 
 
-def test_unread_partitions_overlap_only_if_both_have_a_partition_with_an_unignored_error():
+def test_read_error_counts_as_repeated_only_if_the_same_partition_fails_in_both_scans():
     before = unread({("a", 0): "refused", ("a", 1): "no leader"})
     assert unread({("a", 0): "timed out"}).overlaps(before, ignoring=["no leader"])
     for entry in (
@@ -42,7 +42,7 @@ def test_unread_partitions_overlap_only_if_both_have_a_partition_with_an_unignor
         assert not unread(entry).overlaps(before, ignoring=["no leader"])
 
 
-def test_unread_partitions_map_uses_a_few_bytes_per_partition():
+def test_map_of_partition_read_errors_uses_under_10_bytes_per_partition():
     names, indexes = [f"topic-{number}" for number in range(500)], range(100)
     tracemalloc.start()
     try:

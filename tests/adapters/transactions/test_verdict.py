@@ -41,7 +41,7 @@ def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> Coordinato
         (CoordinatorReport(), "unknown"),
     ],
 )
-def test_a_transaction_is_hanging_only_with_complete_evidence(
+def test_transaction_is_hanging_only_if_still_open_and_provably_untracked_by_its_coordinator(
     coordinators: CoordinatorReport, status: str
 ) -> None:
     verdict = judge_transaction(HERE, PRODUCER, coordinators, is_still_open=True)

@@ -50,7 +50,7 @@ def test_http_connection_through_a_proxy_is_reused() -> None:
         assert len(proxy.received) == 1
 
 
-def test_truncated_http_response_fails_and_the_next_request_succeeds() -> None:
+def test_http_client_still_works_after_a_truncated_response() -> None:
     with serving() as server:
 
         class Half(bytes):
@@ -66,7 +66,7 @@ def test_truncated_http_response_fails_and_the_next_request_succeeds() -> None:
         assert json_client.request("/a") == b"[1]"
 
 
-def test_a_registry_is_verified_with_the_broker_truststore(tmp_path: Path) -> None:
+def test_schema_registry_certificate_is_verified_with_the_kafka_client_truststore(tmp_path: Path) -> None:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(CERTIFICATES / "server.pem")
     config = tmp_path / "client.properties"

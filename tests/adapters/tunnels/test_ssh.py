@@ -90,7 +90,9 @@ async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path:
     assert len(children(f"{tmp_path}/ssh_config")) == 2
 
 
-async def test_ssh_tunnel_detects_a_closed_broker_connection_at_once(server: Sshd) -> None:
+async def test_pending_request_fails_when_the_broker_closes_a_connection_tunneled_through_ssh(
+    server: Sshd,
+) -> None:
     """The close is detected even while a response is pending."""
     request_seen = asyncio.Event()
     stub, there = Stub(responses={METADATA: lambda request: request_seen.set()}), connector(server)
@@ -127,7 +129,7 @@ async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
         connection.abort()
 
 
-async def test_a_dead_ssh_host_is_reported_once_for_all_brokers(server: Sshd) -> None:
+async def test_connection_error_names_a_dead_ssh_host_once_instead_of_once_per_broker(server: Sshd) -> None:
     """The error is not repeated for each broker, even during the backoff."""
     server.end()
     pool = BrokerPool([Address(name, 9092) for name in NAMES], Security(via=parse_via(server.via)))
@@ -141,7 +143,7 @@ async def test_a_dead_ssh_host_is_reported_once_for_all_brokers(server: Sshd) ->
     await pool.close()
 
 
-async def test_an_address_unreachable_from_the_ssh_host_is_reported(server: Sshd) -> None:
+async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach(server: Sshd) -> None:
     there = connector(server)
     reason = await refusal(there, Address("nowhere.invalid", 9092))
     assert reason.startswith("127.0.0.1 cannot reach nowhere.invalid:9092: ")
@@ -152,7 +154,7 @@ async def test_an_address_unreachable_from_the_ssh_host_is_reported(server: Sshd
         await asyncio.to_thread(create_opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
 
 
-async def test_ssh_prompts_for_a_passphrase_before_the_first_screen(server: Sshd) -> None:
+async def test_ssh_prompts_on_the_terminal_for_the_passphrase_of_an_encrypted_key(server: Sshd) -> None:
     server.lock_key("open sesame")
     await answered_at_the_terminal(server, "Enter passphrase for key", "open sesame")
 
@@ -195,7 +197,7 @@ async def test_ssh_askpass_supplies_the_passphrase_without_a_terminal(
 
 
 @pytest.mark.thorough
-async def test_a_slow_ssh_login_continues_after_the_request_times_out(
+async def test_second_connection_attempt_succeeds_after_the_first_timed_out_on_a_slow_ssh_login(
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("SLOW_S", "1")
@@ -220,12 +222,16 @@ async def test_a_dead_jump_host_is_named_in_the_error(server: Sshd, tmp_path: Pa
     assert await refusal(there, Address(NAMES[0], 9092)) == message
 
 
-async def test_a_rejected_ssh_key_is_reported(server: Sshd, tmp_path: Path) -> None:
+async def test_connection_error_says_permission_denied_if_the_ssh_key_is_rejected(
+    server: Sshd, tmp_path: Path
+) -> None:
     (tmp_path / "user.pub").write_text("")
     assert "Permission denied (publickey" in await refusal(connector(server), Address(NAMES[0], 9092))
 
 
-async def test_an_unknown_host_key_is_reported(server: Sshd, tmp_path: Path) -> None:
+async def test_connection_error_says_verification_failed_if_the_ssh_host_key_is_unknown(
+    server: Sshd, tmp_path: Path
+) -> None:
     (tmp_path / "known_hosts").write_text("")
     assert "Host key verification failed" in await refusal(connector(server), Address(NAMES[0], 9092))
 

@@ -87,7 +87,7 @@ async def test_tls_through_a_tunnel_verifies_the_broker_hostname(via: str) -> No
         assert caught.value.step is ConnectStep.TLS
 
 
-async def test_an_unreachable_broker_error_names_the_proxy_and_the_broker(via: str) -> None:
+async def test_error_names_the_proxy_and_the_broker_if_the_proxy_cannot_reach_the_broker(via: str) -> None:
     port = int(closed_port().rpartition(":")[2])
     failure = await refusal(via, Address("kafka-1.invalid", port))
     assert failure.step is ConnectStep.CONNECT
@@ -101,7 +101,9 @@ async def test_an_unreachable_broker_error_names_the_proxy_and_the_broker(via: s
 @pytest.mark.parametrize(
     "host", ["-oProxyCommand=id", "a b", "a;id", "$(id)", "a\r\nX: y", "fe80::1%a b", "", "a" * 300]
 )
-async def test_a_broker_host_name_cannot_inject_a_command(host: str, via: str, tmp_path: Path) -> None:
+async def test_tunnel_rejects_a_broker_host_name_that_could_inject_a_command(
+    host: str, via: str, tmp_path: Path
+) -> None:
     marker = tmp_path / "told"
     command = f"touch {marker} {{host}} {{port}}"
     for way in (command, via):
@@ -130,7 +132,9 @@ async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks 
 
 
 @pytest.mark.parametrize("scheme", ["socks5", "http"])
-async def test_an_unreachable_silent_or_non_proxy_server_is_reported(scheme: str) -> None:
+async def test_proxy_error_distinguishes_a_refused_connection_a_timeout_and_a_wrong_protocol(
+    scheme: str,
+) -> None:
     broker = Address("b.invalid", 9092)
     assert ": connection refused" in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
     with black_hole() as silent:
@@ -153,14 +157,16 @@ async def test_an_unreachable_silent_or_non_proxy_server_is_reported(scheme: str
         ("http://h:1/path", "expected http://HOST:PORT"),
     ],
 )
-def test_an_invalid_via_value_is_rejected_without_leaking_the_password(text: str, reason: str) -> None:
+def test_error_for_an_invalid_via_option_gives_the_reason_and_hides_the_password(
+    text: str, reason: str
+) -> None:
     with pytest.raises(ConfigError) as caught:
         parse_via(text)
     assert reason in str(caught.value)
     assert "hunter2" not in str(caught.value)
 
 
-async def test_a_tunnel_command_exits_when_its_connection_closes(tmp_path: Path) -> None:
+async def test_tunnel_command_and_its_children_are_killed_when_the_connection_closes(tmp_path: Path) -> None:
     """This includes a command that ignores SIGTERM, and its child processes."""
     stays = tmp_path / "stays.py"
     stays.write_text(
@@ -207,7 +213,9 @@ class Counters(BaseHTTPRequestHandler):
         """Nothing is printed."""
 
 
-async def test_http_requests_use_the_tunnel(via: str, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_metrics_requests_go_through_the_tunnel_even_if_http_proxy_is_set(
+    via: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Proxies from the environment are ignored."""
     monkeypatch.setenv("http_proxy", f"http://{closed_port()}")
     web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
@@ -243,7 +251,7 @@ async def test_https_through_a_tunnel_verifies_the_server_hostname(
         web.server_close()
 
 
-async def test_address_overrides_match_by_host_and_port_before_host() -> None:
+async def test_address_override_for_host_and_port_wins_over_an_override_for_the_host_alone() -> None:
     """Overrides serve existing port forwards."""
     one, other = Stub(responses={METADATA: b"\0one"}), Stub(responses={METADATA: b"\0other"})
     async with running(one, other):
@@ -258,6 +266,6 @@ async def test_address_overrides_match_by_host_and_port_before_host() -> None:
             connection.abort()
 
 
-def test_a_missing_tunnel_command_is_reported() -> None:
+def test_tunnel_error_names_the_command_if_its_executable_is_missing() -> None:
     with pytest.raises(TunnelError, match="nothing-here cannot be started: No such file"):
         parse_via("nothing-here {host} {port}").open(Address("a", 1), 1)

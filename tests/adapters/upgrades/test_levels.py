@@ -16,7 +16,7 @@ from ktui.adapters.upgrades.levels import (
 )
 
 
-def test_each_kafka_release_maps_to_its_own_last_metadata_version_level() -> None:
+def test_each_kafka_release_maps_to_its_highest_metadata_version() -> None:
     for release, level in LEVELS.items():
         assert metadata_version_text(level).startswith(f"{release}-")
         assert not metadata_version_text(level + 1).startswith(f"{release}-")
@@ -31,7 +31,7 @@ def test_release_parser_rejects_text_that_is_not_a_kafka_release(text: str) -> N
 @pytest.mark.parametrize(
     ("text", "level"), [("3.9", 21), ("3.9.2", 21), ("3.7-IV2", 17), ("2.8-IV1", 0), ("0.10", 0)]
 )
-def test_protocol_level_maps_a_version_to_its_feature_level(text: str, level: int) -> None:
+def test_inter_broker_protocol_version_maps_to_a_metadata_version_level(text: str, level: int) -> None:
     assert protocol_level(text) == level
 
 

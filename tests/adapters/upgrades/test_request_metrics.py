@@ -10,7 +10,7 @@ from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
 
 
-def test_request_samples_without_a_version_or_with_a_zero_count_are_ignored() -> None:
+def test_request_metrics_are_ignored_if_the_api_version_is_missing_or_the_count_is_zero() -> None:
     text = """\
 kafka_network_requestmetrics_requests_total{request="Produce",version="2"} 5.0
 kafka_network_requestmetrics_requests_total{request="Fetch",version="1"} 0.0
@@ -35,7 +35,7 @@ class Jolokia(BaseHTTPRequestHandler):
         self.wfile.write(json.dumps(results).encode())
 
 
-async def test_jolokia_is_queried_for_the_request_mbeans() -> None:
+async def test_api_versions_used_by_clients_are_read_from_jolokia() -> None:
     with HTTPServer(("127.0.0.1", 0), Jolokia) as server:
         Thread(target=server.handle_request, daemon=True).start()
         endpoint = MetricsEndpoint(f"http://127.0.0.1:{server.server_port}/jolokia")

@@ -188,7 +188,7 @@ def test_upgrade_check_proposes_the_next_step_for_each_cluster_state(
         ("min-isr-lowered", facts(node(1, "3.9", MIN_ISR_2, source=ConfigSource.BROKER_DEFAULT)), "4.4"),
     ],
 )
-def test_upgrade_check_does_not_flag_configs_that_narrowly_meet_the_requirements(
+def test_upgrade_check_accepts_configs_that_just_meet_the_requirements_of_the_target_release(
     rule: str, given: UpgradeFacts, target: str
 ) -> None:
     assert rule not in ids(given, target)
@@ -202,7 +202,9 @@ def test_upgrade_check_does_not_flag_configs_that_narrowly_meet_the_requirements
     ],
     ids=["unreachable", "different"],
 )
-def test_upgrade_check_warns_if_any_controller_may_lower_a_brokers_min_isr(given: UpgradeFacts) -> None:
+def test_upgrade_check_warns_if_min_isr_on_a_controller_is_unknown_or_below_the_broker_value(
+    given: UpgradeFacts,
+) -> None:
     finding = report(given).findings[0]
     assert finding.detail == "broker 1 has min.insync.replicas=2, and finalizing may lower it to 1"
     assert finding.fix == "ktui config set --broker-defaults min.insync.replicas=2"
@@ -213,7 +215,7 @@ def test_upgrade_check_asks_the_user_to_choose_when_brokers_differ_in_min_isr() 
     assert report(given).findings[0].fix.startswith("Choose one value")
 
 
-def test_upgrade_check_does_not_accept_the_oauth_claims_settings_of_another_listener() -> None:
+def test_upgrade_check_flags_an_oauth_listener_if_only_another_listener_has_expected_claims() -> None:
     assert "oauth-claims" in ids(kraft(JWKS | claims("listener.name.b.")))
 
 
@@ -226,12 +228,14 @@ def test_upgrade_check_does_not_accept_the_oauth_claims_settings_of_another_list
     ],
     ids=["down", "silent", "registered in ZooKeeper"],
 )
-def test_a_broker_of_unknown_mode_prevents_finalizing_the_migration(unseen: dict[str, Any]) -> None:
+def test_upgrade_check_advises_against_finalizing_if_a_broker_may_still_be_in_zookeeper_mode(
+    unseen: dict[str, Any],
+) -> None:
     findings = report(facts(node(1), node(101, is_migrating=True), **unseen)).findings
     assert [each.about for each in findings if each.id == "do-not-finalize"] == [{"broker": 2}]
 
 
-def test_only_the_controllers_can_confirm_that_a_migration_is_over() -> None:
+def test_upgrade_readiness_is_unknown_until_the_controllers_confirm_the_migration_is_over() -> None:
     assert report(BREACHES["migration-unconfirmed"], "3.9").is_ready is None
     assert report(facts(node(1), gaps={Evidence.QUORUM: "denied"}), "3.9").is_ready is None
     firewalled = BREACHES["controller-unreachable"]
@@ -250,7 +254,7 @@ def test_only_the_controllers_can_confirm_that_a_migration_is_over() -> None:
         (True, 3, -1, False),
     ],
 )
-def test_leftover_znode_does_not_prove_that_metadata_was_migrated(
+def test_migration_znode_is_flagged_as_a_leftover_if_the_current_quorum_cannot_have_written_it(
     is_claimed: bool, epoch: int, offset: int, is_leftover: bool
 ) -> None:
     quorum = Quorum(101, epoch, offset, (), ())
@@ -261,7 +265,7 @@ def test_leftover_znode_does_not_prove_that_metadata_was_migrated(
     assert report(given).steps[0] == ("copy-metadata" if is_leftover else "migrate-brokers")
 
 
-def test_leftover_znode_still_blocks_migration_once_every_broker_has_the_migration_flag() -> None:
+def test_leftover_migration_znode_is_flagged_even_if_all_brokers_have_migration_enabled() -> None:
     assert "migration-znode" in ids(facts(MIGRATING, migration_znode=ZNODE))
 
 
@@ -274,7 +278,7 @@ def test_upgrade_check_flags_an_invalid_static_config_despite_a_dynamic_override
 
 
 @pytest.mark.parametrize("evidence", Evidence)
-def test_upgrade_check_that_could_not_run_is_not_reported_as_passed(evidence: Evidence) -> None:
+def test_upgrade_readiness_is_unknown_if_any_required_data_could_not_be_read(evidence: Evidence) -> None:
     assert report(zookeeper(gaps={evidence: "denied"})).is_ready is None
 
 
@@ -283,6 +287,6 @@ def test_upgrade_to_a_release_that_ktui_does_not_know_is_never_reported_as_ready
     assert report(kraft(MIN_ISR_2), "4.5").is_ready is False
 
 
-def test_zookeeper_cluster_has_no_upgrade_path_to_an_earlier_release() -> None:
+def test_upgrade_check_of_a_zookeeper_cluster_rejects_a_target_release_before_3_9() -> None:
     with pytest.raises(ConfigError, match=r"3\.9 or later"):
         report(zookeeper(), "3.6")

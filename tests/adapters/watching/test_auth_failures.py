@@ -58,7 +58,7 @@ def test_limit_of_three_authentication_attempts_is_shared_across_processes(memor
     assert AuthFailureStore(memory).failures_for(WRONG) is None
 
 
-def test_authentication_attempt_counts_if_the_watcher_is_killed_before_the_response(
+def test_login_counts_toward_the_retry_limit_if_the_watcher_is_killed_before_the_response(
     memory: WatchStateStore,
 ) -> None:
     AuthFailureStore(memory).record_failure(WRONG, "no", 30, 0)
@@ -71,7 +71,9 @@ def test_authentication_attempt_counts_if_the_watcher_is_killed_before_the_respo
         assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
 
 
-def test_authentication_attempt_that_reaches_no_broker_does_not_count(memory: WatchStateStore) -> None:
+def test_login_does_not_count_toward_the_retry_limit_if_no_broker_was_reached(
+    memory: WatchStateStore,
+) -> None:
     login = AuthFailureStore(memory)
     login.record_failure(WRONG, "no", 30, 0)
     login.record_attempt(WRONG, 100)
@@ -81,12 +83,14 @@ def test_authentication_attempt_that_reaches_no_broker_does_not_count(memory: Wa
 
 
 @pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.PROTOCOL, ConnectStep.SASL])
-def test_authentication_attempt_counts_if_any_broker_may_have_received_it(step: ConnectStep) -> None:
+def test_login_counts_toward_the_retry_limit_if_any_broker_may_have_received_the_credentials(
+    step: ConnectStep,
+) -> None:
     failures = [ConnectError("a:1", ConnectStep.CONNECT, "refused"), ConnectError("b:1", step, "no answer")]
     assert failed_before_authentication(AllAddressesFailedError(failures)) is (step is ConnectStep.TLS)
 
 
-def test_rejected_credentials_are_not_resent_to_a_connect_worker(
+def test_restarted_watcher_does_not_resend_credentials_that_a_connect_worker_rejected(
     memory: WatchStateStore, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "*")
@@ -124,7 +128,7 @@ async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterat
         os.close(watcher.lock)
 
 
-async def test_a_restarted_watcher_keeps_its_authentication_backoff_and_alerts(
+async def test_restarted_watcher_repeats_neither_a_rejected_login_nor_the_resulting_alert(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)

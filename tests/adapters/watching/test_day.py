@@ -20,7 +20,7 @@ from ktui.adapters.watching.day import (
 from ktui.adapters.watching.state_store import WatchStateStore
 
 
-def test_health_periods_are_contiguous_except_while_no_watcher_runs() -> None:
+def test_health_history_has_gaps_only_for_times_when_no_watcher_was_running() -> None:
     day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.WELL)
     day = day.with_observation(40, HealthState.RED, "no-controller", "no active controller")
     day = day.with_observation(1_000, HealthState.RED, "no-controller")
@@ -33,7 +33,7 @@ def test_health_periods_are_contiguous_except_while_no_watcher_runs() -> None:
     assert day.current(1_001 + MAX_GAP_S) is None
 
 
-def test_health_periods_expire_after_a_day_and_an_ongoing_period_keeps_its_start() -> None:
+def test_health_history_drops_periods_that_ended_more_than_a_day_ago() -> None:
     day = HealthHistory().with_observation(0, HealthState.BLIND)
     for now in range(60, 2 * int(DAY_S), 60):
         day = day.with_observation(now, HealthState.WELL)
@@ -41,7 +41,9 @@ def test_health_periods_expire_after_a_day_and_an_ongoing_period_keeps_its_start
 
 
 @pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
-def test_health_history_is_saved_and_read_back_from_the_profiles_directory(name: str, tmp_path: Path) -> None:
+def test_health_history_is_saved_inside_the_state_directory_for_any_profile_name(
+    name: str, tmp_path: Path
+) -> None:
     memory, day = (
         WatchStateStore(name, tmp_path),
         HealthHistory().with_observation(5, HealthState.AMBER, "broker-missing:3", "broker 3"),

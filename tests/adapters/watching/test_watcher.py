@@ -51,7 +51,7 @@ def rows(alerts: Iterable[Alert]) -> list[str]:
     return [f"{'resolved' if one.ends_at else 'firing'} {one.severity} {one.key}" for one in alerts]
 
 
-def test_second_outage_fires_an_alert_while_a_broker_is_still_missing() -> None:
+def test_downgraded_missing_broker_alert_turns_critical_again_when_the_isr_drops_below_min_isr() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(without_broker_3(1, 2), 120)
         watcher.show(without_broker_3(1), 40)
@@ -82,7 +82,7 @@ def test_ignoring_a_problem_resolves_its_alert_and_records_the_cluster_as_health
     assert [one.state for one in read_health_history("prod").stretches] == [HealthState.RED, HealthState.WELL]
 
 
-def test_a_day_with_an_unknown_controller_is_not_recorded_as_healthy() -> None:
+def test_health_is_recorded_as_partly_known_while_the_controller_is_unknown() -> None:
     with ScriptedWatcher() as watcher:
         assert watcher.show(replace(small(), controller=None), 600) == []
     assert [one.state for one in read_health_history("prod").stretches] == [HealthState.PARTLY_KNOWN]
@@ -101,21 +101,21 @@ def test_stuck_groups_beyond_the_first_fifty_share_one_summary_alert() -> None:
         ]  # fmt: skip
 
 
-def test_warnings_do_not_count_toward_the_limit_of_critical_alerts() -> None:
+def test_critical_alert_is_sent_individually_even_if_warnings_have_reached_the_alert_limit() -> None:
     with ScriptedWatcher() as watcher:
         assert rows(watcher.show(stuck(amber=range(52)), 400))[50:] == ["firing amber group-stuck:*"]
         assert rows(watcher.show(stuck([60], range(52)), 400)) == ["firing red group-stuck:g60"]
         assert rows(watcher.show(stuck([60, 51], range(51)), 400)) == ["firing red group-stuck:g51"]
 
 
-def test_a_firing_alert_becomes_critical_although_the_limit_is_reached() -> None:
+def test_warning_escalates_to_critical_even_if_the_limit_of_critical_alerts_is_reached() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(stuck(amber=[60]), 400)
         watcher.show(stuck(range(51), [60]), 400)
         assert rows(watcher.show(stuck([*range(51), 60]), 60)) == ["firing red group-stuck:g60"]
 
 
-def test_summary_alert_is_not_downgraded_while_the_state_of_one_of_its_groups_is_unknown() -> None:
+def test_summary_alert_for_stuck_groups_stays_critical_while_one_group_has_unknown_lag() -> None:
     ambers = stuck(range(50), range(100, 151))
     with ScriptedWatcher() as watcher:
         assert rows(watcher.show(stuck(range(51), range(100, 151)), 400))[-1] == "firing red group-stuck:*"
@@ -123,7 +123,7 @@ def test_summary_alert_is_not_downgraded_while_the_state_of_one_of_its_groups_is
         assert rows(watcher.show(ambers, 100)) == ["resolved red group-stuck:*", "firing amber group-stuck:*"]
 
 
-def test_connector_alert_is_not_downgraded_until_its_groups_lag_status_is_known() -> None:
+def test_connector_alert_stays_critical_until_the_lag_of_its_consumer_group_is_known() -> None:
     """A stuck group turns its connector's alert red, and takes minutes to find again after a restart."""
 
     def sink(severity: Severity, status: LagStatus | None) -> ClusterState:
@@ -141,7 +141,7 @@ def test_connector_alert_is_not_downgraded_until_its_groups_lag_status_is_known(
     assert rows(news) == ["resolved red task-failed:s3", "firing amber task-failed:s3"]
 
 
-async def test_delivered_alerts_are_journaled_and_not_resent_after_a_crash(
+async def test_delivered_alerts_are_not_sent_again_after_the_watcher_crashes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     pager, writes, write = Pager(), list[str](), WatchStateStore.write
@@ -161,7 +161,7 @@ async def test_delivered_alerts_are_journaled_and_not_resent_after_a_crash(
         assert watcher.dispatch.waiting == [("pager", 1)]
 
 
-async def test_alert_deliveries_are_saved_with_the_alert_state_if_the_journal_is_unwritable() -> None:
+async def test_delivered_alert_is_not_resent_after_a_restart_even_if_the_delivery_log_is_unwritable() -> None:
     pager = Pager()
     with ScriptedWatcher(pager) as watcher:
         watcher.show(UNDER_MIN_ISR, 60)
@@ -173,7 +173,7 @@ async def test_alert_deliveries_are_saved_with_the_alert_state_if_the_journal_is
         assert watcher.dispatch.waiting == [("pager", 0)]
 
 
-async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> None:
+async def test_alerts_are_queued_until_the_file_with_the_receiver_address_becomes_readable() -> None:
     pager, is_readable = Pager(), False
 
     def load() -> Receiver:
@@ -193,7 +193,7 @@ async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> 
     assert rows(pager.alerts) == ["firing red under-min-isr:test-1", "resolved red under-min-isr:test-1"]
 
 
-async def test_watcher_state_of_the_first_release_is_read_completely() -> None:
+async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktui_release() -> None:
     folder, pager = WatchStateStore("prod").folder, Pager()
     shutil.copytree(RELEASED_STATE, folder)
     assert [one.key for one in read_health_history("prod").stretches] == [
@@ -218,7 +218,7 @@ async def test_watcher_state_of_the_first_release_is_read_completely() -> None:
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
-def test_a_changed_cluster_id_fires_an_alert_for_an_hour(is_restarted: bool) -> None:
+def test_cluster_id_change_fires_an_alert_that_resolves_after_an_hour(is_restarted: bool) -> None:
     old, new = replace(small(), cluster_id="old-id"), replace(small(), cluster_id="new-id")
     with ExitStack() as stack:
         watcher = stack.enter_context(ScriptedWatcher())
@@ -233,7 +233,7 @@ def test_a_changed_cluster_id_fires_an_alert_for_an_hour(is_restarted: bool) -> 
         assert rows(watcher.show(new, 300)) == ["resolved red cluster-mismatch:replaced"]
 
 
-def test_a_changed_cluster_id_can_be_ignored() -> None:
+def test_cluster_id_change_fires_no_alert_if_cluster_mismatch_is_on_the_ignore_list() -> None:
     with ScriptedWatcher(ignore=["cluster-mismatch"]) as watcher:
         watcher.show(replace(small(), cluster_id="old-id"), 60)
         assert watcher.show(replace(small(), cluster_id="new-id"), 60) == []

@@ -61,7 +61,9 @@ async def settled(tree: Tree, start: Callable[..., Watched]) -> Watched:
     return watched
 
 
-async def test_set_and_removed_configs_are_reported_from_zookeeper(settled: Watched) -> None:
+async def test_change_to_a_topic_config_znode_emits_an_event_with_the_set_and_removed_configs(
+    settled: Watched,
+) -> None:
     config(settled.tree, "topics/orders", {"retention.ms": "6", "cleanup.policy": "compact"}, 9_006)
     await settled.until(lambda: settled.of(ConfigsChanged))
     (event,) = settled.of(ConfigsChanged)
@@ -71,7 +73,9 @@ async def test_set_and_removed_configs_are_reported_from_zookeeper(settled: Watc
     assert (event.stamp.happened_at, event.stamp.position) == (node.written_at, node.mzxid)
 
 
-async def test_empty_user_znode_with_only_per_client_quotas_is_not_a_read_failure(settled: Watched) -> None:
+async def test_empty_user_znode_causes_no_error_if_the_user_has_only_per_client_quotas(
+    settled: Watched,
+) -> None:
     """In this case Kafka creates the user's znode without data."""
     config(settled.tree, "users/bob/clients/app", {"producer_byte_rate": "1024"}, 9_006)
     config(settled.tree, "topics/orders", {"retention.ms": "7"}, 9_007)
@@ -98,7 +102,9 @@ async def test_secrets_changed_in_zookeeper_are_reported_without_their_values(se
     assert "hunter2" not in str(settled.events)
 
 
-async def test_added_and_removed_acls_are_reported_from_zookeeper(settled: Watched) -> None:
+async def test_change_to_an_acl_znode_emits_an_event_with_the_added_and_removed_acls(
+    settled: Watched,
+) -> None:
     write_acls(settled.tree, "/kafka-acl/Topic/orders", "User:bob", number=9_009)
     write_acls(settled.tree, "/kafka-acl-extended/prefixed/Group/g-", "User:ann", "User:eve", number=9_010)
     await settled.until(lambda: len(settled.of(AclsChanged)) == 2)
@@ -128,7 +134,7 @@ async def test_config_changes_while_disconnected_from_zookeeper_are_reported_aft
     assert features.levels == {"a.version": 2, "b.version": 0}
 
 
-async def test_hidden_and_unreadable_znodes_are_reported_with_their_path(
+async def test_read_error_names_the_znode_if_access_is_denied_or_the_data_is_malformed(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.put("/config/users/ann", {})
@@ -175,12 +181,12 @@ def test_config_znode_path_maps_to_a_resource_type_and_name(path: str, resource:
 @pytest.mark.parametrize(
     "path", ["/config", "/config/topics", "/config/changes/x", "/config/other/x", "/configx/a/b"]
 )
-def test_non_config_znode_paths_are_ignored(path: str) -> None:
+def test_config_tracking_ignores_znodes_that_hold_no_resource_configs(path: str) -> None:
     assert not ConfigBranch().covers(path)
     assert ConfigBranch().update(path, ZNode(b"{}")) == []
 
 
-def test_configs_of_a_deleted_topic_are_dropped_without_an_event() -> None:
+def test_deleting_a_topic_config_znode_emits_no_config_change_event() -> None:
     branch = ConfigBranch()
     branch.update("/config/topics/a", ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
     assert branch.update("/config/topics/a", ZNode(b"", error=NO_NODE)) == []
@@ -188,7 +194,7 @@ def test_configs_of_a_deleted_topic_are_dropped_without_an_event() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"[]", b'{"acls":{}}', b'{"acls":[1]}'])
-def test_unreadable_acl_znode_keeps_the_previous_acls(data: bytes) -> None:
+def test_last_known_acls_are_kept_if_an_acl_znode_becomes_malformed(data: bytes) -> None:
     branch, path = AclBranch(), "/kafka-acl/Topic/a"
     branch.update(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 0, 1, 1))
     with pytest.raises(UnreadableNodeError):

@@ -58,7 +58,7 @@ def test_topic_ids_in_znodes_are_decoded_as_sixteen_bytes() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"{", b"[]", b"\xff", b'"text"', b"[" * 100_000])
-def test_znode_with_invalid_json_is_unreadable(data: bytes) -> None:
+def test_parsing_a_znode_fails_if_its_data_is_not_a_json_object(data: bytes) -> None:
     for decode in (parse_cluster_id, parse_controller, parse_feature_node, parse_migration_node):
         with pytest.raises(UnreadableNodeError):
             decode(data)
@@ -67,12 +67,12 @@ def test_znode_with_invalid_json_is_unreadable(data: bytes) -> None:
 
 
 @pytest.mark.parametrize("data", [b"x", b"", b"\xff\xfe"])
-def test_non_numeric_controller_epoch_znode_is_unreadable(data: bytes) -> None:
+def test_parsing_the_controller_epoch_znode_fails_if_its_data_is_not_a_number(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError):
         parse_controller_epoch(data)
 
 
-def test_znode_values_of_the_wrong_type_are_unreadable() -> None:
+def test_parsing_a_znode_fails_if_a_json_field_has_the_wrong_type() -> None:
     for data in (b'{"brokerid":null}', b'{"brokerid":true}', b'{"brokerid":"x"}'):
         with pytest.raises(UnreadableNodeError, match="brokerid"):
             parse_controller(data)

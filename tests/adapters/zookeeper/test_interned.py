@@ -6,7 +6,9 @@ from ktui.adapters.zookeeper import interned
 from ktui.adapters.zookeeper.interned import Interned
 
 
-def test_interned_values_are_built_once_and_the_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_interning_cache_reuses_computed_values_and_stays_within_its_size_limit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(interned, "MAX_ENTRIES", 3)
     made: list[int] = []
     doubled = Interned[int, int](lambda number: made.append(number) or 2 * number)  # type: ignore[func-returns-value]

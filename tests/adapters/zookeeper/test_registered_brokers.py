@@ -60,7 +60,7 @@ def test_broker_registration_znode_is_parsed_in_every_version(
     assert (node.endpoints, node.rack, node.epoch) == (endpoints, rack, 33)
 
 
-def test_registered_broker_is_shown_with_the_listener_of_the_client_protocol() -> None:
+def test_broker_address_comes_from_the_listener_that_matches_the_client_security_protocol() -> None:
     node = parse_broker_registration(7, V4, 1)
     assert node.address("SASL_SSL") == Address("host1", 9092)
     assert node.address("PLAINTEXT") == Address("2001:db8::1", 9093)
@@ -69,7 +69,7 @@ def test_registered_broker_is_shown_with_the_listener_of_the_client_protocol() -
     )
 
 
-def test_broker_without_a_matching_listener_is_shown_but_has_no_address() -> None:
+def test_broker_has_no_address_to_connect_to_if_no_listener_matches_the_security_protocol() -> None:
     node = parse_broker_registration(7, V3, 1)
     assert node.address("SASL_SSL") is None
     assert node.as_broker("SASL_SSL").port == 9092
@@ -83,7 +83,7 @@ def test_broker_listener_named_after_the_protocol_is_preferred() -> None:
     assert BrokerNode(1, (), None, None, 1).endpoint("PLAINTEXT") is None
 
 
-def test_broker_endpoints_that_cannot_be_connected_to_are_omitted() -> None:
+def test_endpoints_with_an_invalid_host_or_port_are_omitted_from_a_broker_registration() -> None:
     node = parse_broker_registration(
         1, b'{"endpoints":["PLAINTEXT://:9092","X://h:0","rubbish",5,"SSL://h:99999","SSL://h:1"]}', 1
     )
@@ -92,6 +92,6 @@ def test_broker_endpoints_that_cannot_be_connected_to_are_omitted() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"{]", b"7", b'{"timestamp":"soon","endpoints":[]}'])
-def test_unreadable_registration_error_names_the_znode(data: bytes) -> None:
+def test_error_for_a_malformed_broker_registration_names_the_znode(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError, match="/brokers/ids/5"):
         parse_broker_registration(5, data, 1)

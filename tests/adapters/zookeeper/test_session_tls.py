@@ -68,7 +68,7 @@ async def test_zookeeper_tls_connects_to_a_trusted_server_with_or_without_a_clie
     assert len(found.brokers) == 3
 
 
-async def test_zookeeper_responses_in_one_tls_record_are_delivered_without_delay() -> None:
+async def test_concurrent_zookeeper_reads_over_tls_complete_without_waiting_for_the_next_ping() -> None:
     async with serving() as server:
         session = KazooSession(server.ensemble, replace(config(), session_timeout_s=300))
         session.start()
@@ -86,14 +86,14 @@ async def test_untrusted_zookeeper_server_certificate_is_rejected() -> None:
     assert error.reason.startswith("the server's certificate was rejected: ")
 
 
-async def test_zookeeper_hostname_mismatch_is_rejected() -> None:
+async def test_zookeeper_server_certificate_for_another_hostname_is_rejected() -> None:
     async with serving("elsewhere.pem") as server:
         error = await failure(server, config())
     assert error.step is ConnectStep.TLS
     assert "certificate was rejected" in error.reason
 
 
-async def test_zookeeper_tls_to_a_plaintext_port_fails_at_the_tls_step() -> None:
+async def test_tls_connection_to_a_plaintext_zookeeper_port_reports_that_the_port_does_not_use_tls() -> None:
     async with serving(None) as server:
         error = await failure(server, config(), timeout_s=1)
     assert error.step is ConnectStep.TLS

@@ -36,7 +36,9 @@ def controllers(watched: Watched) -> list[tuple[int, int | None, str | None] | N
     return [named and (named.id, named.epoch, named.endpoint) for named in reported]
 
 
-async def test_initial_zookeeper_read_reports_the_whole_cluster_once(watched: Watched) -> None:
+async def test_initial_zookeeper_read_reports_the_cluster_id_brokers_controller_and_partitions(
+    watched: Watched,
+) -> None:
     assert [(event.cluster_id, event.mode) for event in watched.of(ClusterIdentified)] == [
         ("st1C5ysiS-iZI1dMWpEtBg", Mode.ZOOKEEPER)
     ]
@@ -67,7 +69,9 @@ async def test_zookeeper_polls_without_changes_emit_no_events(watched: Watched) 
     assert len(watched.events) == before
 
 
-async def test_partition_state_znode_change_reports_only_its_topic(watched: Watched) -> None:
+async def test_change_to_a_partition_state_znode_emits_an_event_for_only_the_affected_topic(
+    watched: Watched,
+) -> None:
     before = len(watched.events)
     watched.tree.state("orders", 1, 3, [3, 1], epoch=1)
     await watched.until(lambda: len(watched.events) > before)
@@ -83,7 +87,9 @@ async def test_partition_that_loses_its_leader_is_reported_as_leaderless(watched
     await watched.until(lambda: watched.rows("orders")[0].leader == NO_LEADER)
 
 
-async def test_new_topic_is_reported_before_and_after_its_partition_states_exist(watched: Watched) -> None:
+async def test_new_topic_is_reported_with_an_unknown_leader_until_its_partition_state_znode_exists(
+    watched: Watched,
+) -> None:
     watched.tree.put("/brokers/topics/fresh", {"partitions": {"0": [2]}})
     await watched.until(lambda: [row.leader for row in watched.rows("fresh")] == [NOT_LOADED])
     watched.tree.state("fresh", 0, 2, [2])
@@ -103,7 +109,7 @@ async def test_zookeeper_source_reports_a_topic_as_marked_for_deletion_and_then_
     assert not watched.topics["orders"].is_deleting
 
 
-async def test_pending_topic_deletions_are_listed_or_unknown_if_zookeeper_cannot_be_read(
+async def test_pending_topic_deletions_are_unknown_if_the_delete_topics_znode_cannot_be_read(
     watched: Watched,
 ) -> None:
     assert await watched.source.pending_deletions() == []
@@ -116,7 +122,9 @@ async def test_pending_topic_deletions_are_listed_or_unknown_if_zookeeper_cannot
     assert await watched.source.pending_deletions() is None
 
 
-async def test_zookeeper_source_reports_added_and_reassigning_partitions(watched: Watched) -> None:
+async def test_new_partitions_and_reassignments_are_reported_when_a_topic_znode_changes(
+    watched: Watched,
+) -> None:
     partitions = {"0": [1, 2, 3], "1": [2, 3, 1], "2": [3]}
     watched.tree.put("/brokers/topics/orders", {"partitions": partitions, "adding_replicas": {"1": [1]}})
     watched.tree.state("orders", 2, 3, [3])
@@ -124,7 +132,7 @@ async def test_zookeeper_source_reports_added_and_reassigning_partitions(watched
     assert watched.topics["orders"].moving == (1,)
 
 
-async def test_unreadable_topic_znode_keeps_its_last_state_until_it_is_readable(watched: Watched) -> None:
+async def test_topic_keeps_its_last_known_partitions_while_its_znode_is_malformed(watched: Watched) -> None:
     good = watched.tree.nodes["/brokers/topics/orders"].data
     watched.tree.put("/brokers/topics/orders", b"rubbish")
     await watched.until(lambda: "orders" in watched.faults.get("topic nodes", ""))
@@ -133,7 +141,7 @@ async def test_unreadable_topic_znode_keeps_its_last_state_until_it_is_readable(
     await watched.until(lambda: not watched.faults)
 
 
-async def test_initially_unreadable_topic_znode_is_a_read_failure_rather_than_absent(
+async def test_topic_znode_that_is_malformed_at_startup_is_reported_as_an_error_until_repaired(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.put("/brokers/topics/broken", b"\xff")
@@ -144,7 +152,7 @@ async def test_initially_unreadable_topic_znode_is_a_read_failure_rather_than_ab
     await watched.until(lambda: "broken" in watched.topics and not watched.faults)
 
 
-async def test_each_hidden_znode_is_a_separate_read_failure(
+async def test_denied_reads_of_the_topics_and_controller_znodes_are_reported_as_separate_errors(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.hidden |= {"/brokers/topics", "/controller"}
@@ -159,7 +167,7 @@ async def test_each_hidden_znode_is_a_separate_read_failure(
     await watched.until(lambda: "controller" not in watched.faults and watched.of(ControllerChanged))
 
 
-async def test_zookeeper_root_without_a_cluster_suggests_the_right_chroot(
+async def test_error_suggests_the_right_chroot_if_the_cluster_is_not_at_the_zookeeper_root(
     start: Callable[..., Watched], tree: Tree
 ) -> None:
     tree.nodes.clear()
@@ -171,7 +179,9 @@ async def test_zookeeper_root_without_a_cluster_suggests_the_right_chroot(
     await watched.until(lambda: not watched.faults and watched.of(BrokersChanged))
 
 
-async def test_zookeeper_source_reports_brokers_that_leave_join_and_register_again(watched: Watched) -> None:
+async def test_broker_list_is_updated_when_a_broker_leaves_zookeeper_and_registers_again(
+    watched: Watched,
+) -> None:
     watched.tree.delete("/brokers/ids/2")
     await watched.until(lambda: [broker.id for broker in watched.of(BrokersChanged)[-1].brokers] == [1, 3])
     watched.tree.broker(2, timestamp="1800000000000")
@@ -189,7 +199,7 @@ async def test_broker_restart_between_reads_is_detected_by_its_new_epoch(watched
     await watched.until(lambda: len(watched.of(BrokersChanged)) > event_count)
 
 
-async def test_broker_with_an_unreadable_znode_keeps_its_last_registration(watched: Watched) -> None:
+async def test_broker_keeps_its_last_known_address_if_its_znode_becomes_malformed(watched: Watched) -> None:
     watched.tree.put("/brokers/ids/2", b"{")
     watched.tree.broker(4)
     await watched.until(
@@ -211,7 +221,9 @@ async def test_broker_endpoint_matches_the_client_security_protocol(
     assert controllers(watched)[0] == (1, 7, "outer:2")
 
 
-async def test_zookeeper_source_reports_absent_and_newly_elected_controllers(watched: Watched) -> None:
+async def test_no_controller_is_reported_from_the_deletion_of_its_znode_until_the_next_election(
+    watched: Watched,
+) -> None:
     watched.tree.delete("/controller")
     await watched.until(lambda: watched.of(ControllerChanged)[-1].controller is None)
     assert "/controller" in (watched.of(ControllerChanged)[-1].reason or "")
@@ -270,7 +282,7 @@ async def test_broken_zookeeper_connection_makes_cluster_data_stale_rather_than_
     assert watched.of(Gap) == []
 
 
-async def test_lost_zookeeper_session_triggers_a_full_reload_and_reports_missing_history(
+async def test_zookeeper_session_expiry_causes_a_full_reload_and_a_gap_in_the_event_history(
     watched: Watched,
 ) -> None:
     watched.session.become(SessionState.SUSPENDED)
@@ -292,7 +304,7 @@ async def test_lost_zookeeper_session_triggers_a_full_reload_and_reports_missing
     ("states", "words"),
     [((), "ZooKeeper is responding again"), ((SessionState.LOST,), "the ZooKeeper session expired")],
 )
-async def test_stale_zookeeper_state_after_reconnecting_is_reported_with_its_reason(
+async def test_metadata_is_reported_as_stale_until_reloaded_after_reconnecting_to_zookeeper(
     watched: Watched, states: Sequence[SessionState], words: str
 ) -> None:
     for state in (SessionState.SUSPENDED, *states, SessionState.CONNECTED):
@@ -332,7 +344,9 @@ async def test_errors_before_the_first_zookeeper_connection_are_reported(
     await watched.until(lambda: not watched.faults and watched.is_complete)
 
 
-async def test_zookeeper_session_that_ended_is_replaced(watched: Watched) -> None:
+async def test_new_zookeeper_session_is_opened_after_a_sasl_failure_ends_the_previous_session(
+    watched: Watched,
+) -> None:
     refused = ConnectError("zk:2181", ConnectStep.SASL, "refused")
     watched.session.become(SessionState.ENDED, refused)
     await watched.until(lambda: "connection" in watched.faults)
@@ -340,7 +354,7 @@ async def test_zookeeper_session_that_ended_is_replaced(watched: Watched) -> Non
 
 
 @pytest.mark.thorough_except("polled")
-async def test_visible_topics_are_refreshed_during_a_long_full_zookeeper_read(
+async def test_leader_change_in_a_topic_on_screen_is_reported_without_waiting_for_a_full_reload(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     for number in range(40):
@@ -357,7 +371,9 @@ async def test_visible_topics_are_refreshed_during_a_long_full_zookeeper_read(
     assert watched.session.received["many"] - request_count < whole_round / 2
 
 
-async def test_refresh_rereads_all_zookeeper_data_at_once(watched: Watched) -> None:
+async def test_manual_refresh_reports_a_leader_change_without_waiting_for_the_next_zookeeper_poll(
+    watched: Watched,
+) -> None:
     watched.source.pace(NEVER)
     await watched.rounds(1)
     watched.tree.state("orders", 0, 2, [2], epoch=1)
@@ -378,7 +394,7 @@ async def test_partitions_added_while_disconnected_from_zookeeper_are_reported(w
 
 
 @pytest.mark.thorough_except("told")
-async def test_znode_change_during_a_full_reload_is_read_afterwards(
+async def test_partition_state_change_during_a_full_zookeeper_reload_is_still_reported(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     for number in range(8):
@@ -392,7 +408,7 @@ async def test_znode_change_during_a_full_reload_is_read_afterwards(
     await watched.until(lambda: watched.rows("t0")[0].leader == -1)
 
 
-async def test_deleting_an_unreadable_topic_znode_clears_its_failure(watched: Watched) -> None:
+async def test_error_about_a_malformed_topic_znode_clears_when_the_znode_is_deleted(watched: Watched) -> None:
     watched.tree.put("/brokers/topics/oops")
     await watched.until(lambda: "topic nodes" in watched.faults)
     watched.tree.delete("/brokers/topics/oops")

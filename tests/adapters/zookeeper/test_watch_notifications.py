@@ -93,7 +93,7 @@ async def test_burst_of_znode_changes_is_read_in_bulk_without_loss_or_duplicates
     assert all(row.version == 1 for topic in big.topics.values() for row in partitions(topic.table))
 
 
-async def test_topics_in_one_zookeeper_response_are_reported_in_write_order(big: Watched) -> None:
+async def test_topic_changes_are_reported_in_the_order_they_were_written_to_zookeeper(big: Watched) -> None:
     event_count = len(big.events)
     for name in ("t050", "t001", "t099"):
         big.tree.state(name, 0, 3, [3], epoch=1)
@@ -128,7 +128,9 @@ async def test_quickly_recreated_topic_replaces_the_old_topic_in_the_zookeeper_s
     assert big.topics["t000"].id is not None
 
 
-async def test_no_znode_change_is_lost_when_a_reconnect_interrupts_a_burst(big: Watched) -> None:
+async def test_every_leader_change_is_reported_if_zookeeper_disconnects_during_a_burst_of_changes(
+    big: Watched,
+) -> None:
     session = big.session
     for number in range(TOPICS):
         big.tree.state(f"t{number:03}", 5, 2, [2, 3], epoch=1)
@@ -143,7 +145,7 @@ async def test_no_znode_change_is_lost_when_a_reconnect_interrupts_a_burst(big: 
     assert session.received["tree /brokers/topics"] == 2
 
 
-async def test_partition_states_are_polled_without_zookeeper_tree_watches(
+async def test_partition_states_are_polled_if_zookeeper_does_not_support_recursive_watches(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.has_tree_watches = False
@@ -160,7 +162,9 @@ def offline_reports(watched: Watched, name: str) -> list[bool]:
     return [state.is_deleting for state in states if next(iter(partitions(state.table))).leader == -1]
 
 
-async def test_topic_deletion_during_a_pending_zookeeper_read_is_not_an_outage(big: Watched) -> None:
+async def test_leaderless_topic_is_marked_as_being_deleted_if_deletion_began_during_a_pending_read(
+    big: Watched,
+) -> None:
     big.tree.state("t001", 0, 2, [2, 3], epoch=1)
     await asyncio.sleep(0.002)  # The follower now waits for more changes before it reads.
     big.tree.put("/admin/delete_topics/t000")
@@ -169,7 +173,7 @@ async def test_topic_deletion_during_a_pending_zookeeper_read_is_not_an_outage(b
     assert set(offline_reports(big, "t000")) == {True}
 
 
-async def test_leaderless_topic_is_reported_as_being_deleted_until_it_disappears(big: Watched) -> None:
+async def test_topic_being_deleted_stays_marked_for_deletion_after_losing_its_leader(big: Watched) -> None:
     big.tree.put("/admin/delete_topics/t000")
     await big.until(lambda: big.topics["t000"].is_deleting)
     big.tree.state("t000", 0, -1, [1], epoch=1)

@@ -18,7 +18,9 @@ async def test_zookeeper_cluster_id_mismatch_is_reported_with_the_actual_id(
     assert watched.source.last_error() == watched.source.wrong_cluster()
 
 
-async def test_nothing_is_read_from_the_zookeeper_of_another_cluster(start: Callable[..., Watched]) -> None:
+async def test_no_brokers_or_topics_are_reported_if_zookeeper_belongs_to_another_cluster(
+    start: Callable[..., Watched],
+) -> None:
     watched = start(expected_cluster_id="another")
     await watched.until(lambda: "values" in watched.faults)
     assert not watched.of(BrokersChanged)
@@ -26,7 +28,7 @@ async def test_nothing_is_read_from_the_zookeeper_of_another_cluster(start: Call
     assert await watched.source.pending_deletions() is None
 
 
-async def test_zookeeper_that_hides_its_cluster_id_is_trusted(
+async def test_cluster_id_check_is_skipped_if_an_acl_denies_reading_the_cluster_id_znode(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.hidden.add("/cluster/id")

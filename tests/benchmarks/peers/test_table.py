@@ -63,13 +63,13 @@ def test_benchmark_table_marks_the_best_result_and_explains_failures() -> None:
         ({"ktui": "no", "kaskade": "no"}, "first_row", None),
     ],
 )
-def test_benchmark_comparison_picks_the_winning_tool_or_none(
+def test_benchmark_winner_is_the_tool_with_the_best_result_if_there_is_a_competitor(
     told: dict[str, Any], row: str, first: str | None
 ) -> None:
     assert best(told, ROWS[row]) == first
 
 
-def test_benchmark_numbers_are_rounded_to_their_significant_digits() -> None:
+def test_larger_benchmark_figures_are_printed_with_fewer_decimal_places() -> None:
     assert [written(value) for value in (0.123, 3.456, 34.56, 3456.7, 10.0)] == [
         "0.12",
         "3.46",
@@ -79,7 +79,7 @@ def test_benchmark_numbers_are_rounded_to_their_significant_digits() -> None:
     ]
 
 
-def test_new_benchmark_results_replace_the_previous_ones() -> None:
+def test_new_benchmark_results_replace_only_the_generated_section_of_the_page() -> None:
     page = f"before\n{BEGIN}\nold\n{END}\nafter\n"
     once = with_figures(page, DOCUMENT)
     assert "old" not in once

@@ -31,7 +31,7 @@ def test_opening_a_top_level_screen_clears_the_back_history() -> None:
     assert not stack.can_go_back
 
 
-def test_page_stack_drops_every_page_of_a_deleted_resource() -> None:
+def test_back_navigation_skips_the_pages_of_a_deleted_topic() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
     stack.go(BROKER)
@@ -41,7 +41,7 @@ def test_page_stack_drops_every_page_of_a_deleted_resource() -> None:
     assert stack.back() == TOPICS
 
 
-def test_initial_screen_follows_the_console_settings() -> None:
+def test_initial_screen_is_the_overview_unless_a_screen_or_topic_is_requested() -> None:
     assert ConsoleSettings("x").initial_location == Location(ScreenName.OVERVIEW)
     assert ConsoleSettings("x", first_screen="problems").initial_location == Location(ScreenName.PROBLEMS)
     assert ConsoleSettings("x", first_topic="orders").initial_location == ORDERS

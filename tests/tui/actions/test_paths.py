@@ -19,7 +19,7 @@ from ktui.tui.actions.screens import SCREENS
         ("/tail/orders", Location("tail", "orders")),
     ],
 )
-def test_url_paths_round_trip_to_console_screens(path: str, place: Location) -> None:
+def test_url_path_converts_to_a_console_screen_and_back(path: str, place: Location) -> None:
     assert (parse_location(path), location_path(place)) == (place, path)
 
 
@@ -28,7 +28,7 @@ def test_invalid_url_path_resolves_to_no_screen(path: str) -> None:
     assert parse_location(path) is None
 
 
-def test_a_broker_chart_path_is_not_mistaken_for_a_topic_chart() -> None:
+def test_url_path_of_a_broker_chart_omits_the_broker_id() -> None:
     assert location_path(Location("chart", 1)) == "/chart"
 
 

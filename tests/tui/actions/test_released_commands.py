@@ -40,17 +40,17 @@ def keymap_of(directory: Path, *entries: str) -> dict[str, str]:
     return dict(read_config(path).keymap)
 
 
-def test_command_words_from_earlier_releases_run_the_same_commands() -> None:
+def test_colon_commands_from_earlier_releases_keep_their_meaning() -> None:
     for entry in WORDS.split():
         word, _, name = entry.partition("=")
         assert BY_WORD[word].name == (name or word)
 
 
-def test_key_binding_config_accepts_old_command_names_and_command_words(tmp_path: Path) -> None:
+def test_key_binding_config_accepts_command_names_from_earlier_releases_and_aliases(tmp_path: Path) -> None:
     for name in NAMES.split():
         assert keymap_of(tmp_path, f'{name} = "f9"') == {name: "f9"}
         assert keymap_of(tmp_path, f'{BY_NAME[name].aliases[0]} = "f9"') == {name: "f9"}
 
 
-def test_every_console_command_has_an_alias() -> None:
+def test_every_console_command_has_a_name_to_type_in_the_command_bar() -> None:
     assert [command.name for command in COMMANDS if not command.aliases] == []

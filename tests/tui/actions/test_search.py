@@ -31,7 +31,7 @@ FIRST_RESULT = {
 
 
 @pytest.mark.parametrize(("name", "queries"), FIRST_RESULT.items(), ids=FIRST_RESULT)
-def test_command_search_ranks_the_expected_command_first_for_operator_terms(
+def test_command_search_ranks_the_right_command_first_for_common_kafka_terms(
     name: str, queries: tuple[str, ...]
 ) -> None:
     assert {query: search(query)[0].command.name for query in queries} == dict.fromkeys(queries, name)
@@ -56,12 +56,12 @@ def test_command_search_ranks_the_right_command_first_for_a_natural_phrase(query
     assert search(query)[0].command.name == name
 
 
-def test_command_search_ranks_an_exact_command_word_first() -> None:
+def test_command_search_ranks_a_command_first_if_the_query_is_its_exact_name() -> None:
     first = {word: (search(word)[0].command.name, each.name) for each in COMMANDS for word in each.aliases}
     assert {word: names for word, names in first.items() if names[0] != names[1]} == {}
 
 
-def test_command_search_does_not_match_scattered_letters() -> None:
+def test_command_search_finds_nothing_for_scattered_letters_or_a_blank_query() -> None:
     assert search("dtpc") == []
     assert search("  ") == []
 
@@ -77,6 +77,6 @@ def test_command_that_skips_confirmation_is_found_only_by_searching_its_exact_na
     assert find_by_synonym("restart connector") is None
 
 
-def test_command_search_shows_the_screen_of_screen_specific_commands() -> None:
+def test_screen_specific_commands_declare_a_screen_that_opens_without_an_argument() -> None:
     assert [each.name for each in COMMANDS if each.is_local and each.where is None] == ["unmark"]
     assert not any(SCREENS[each.where.screen].argument.is_required for each in COMMANDS if each.where)

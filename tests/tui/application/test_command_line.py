@@ -78,18 +78,18 @@ def test_command_bar_completion_offers_commands_and_their_arguments() -> None:
     assert "create" not in completions("", snapshot, may_change=False)
 
 
-def test_command_bar_completion_offers_the_command_for_a_synonym() -> None:
+def test_command_bar_completes_a_synonym_such_as_rf_to_the_command_name() -> None:
     assert completions("rf", small(), may_change=True) == ["reassign"]
     assert completions("rf", small(), may_change=False) == []
     assert completions("not-n", small(), may_change=True) == ["snooze"]
 
 
 @pytest.mark.parametrize("name", ["messages", "snoo"])
-def test_command_bar_prefers_a_topic_name_to_a_synonym_or_an_abbreviation(name: str) -> None:
+def test_command_bar_opens_a_topic_whose_name_is_also_a_command_synonym_or_abbreviation(name: str) -> None:
     assert parse(name, kraft([topic(name)])) == parse(f"topic {name}")
 
 
-async def test_a_typed_command_does_the_same_as_its_key() -> None:
+async def test_table_commands_such_as_sort_and_filter_run_from_the_command_bar() -> None:
     async with console(small()) as ui:
 
         async def run(text: str) -> None:
@@ -119,7 +119,7 @@ def test_command_bar_caps_the_number_of_topic_completions() -> None:
     assert len(found) == MAX_COMPLETIONS
 
 
-def test_command_bar_does_not_complete_names_that_cannot_be_typed() -> None:
+def test_command_bar_completion_omits_topic_names_with_control_characters() -> None:
     snapshot = kraft([topic("a\x1b"), topic("ab")])
     assert completions("topic a", snapshot, may_change=True) == ["topic ab"]
 

@@ -8,7 +8,7 @@ from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.harness import console
 
 
-async def test_header_shortens_a_name_only_when_space_runs_out() -> None:
+async def test_header_truncates_a_long_topic_name_only_in_a_narrow_terminal() -> None:
     name = "team-payments.settlement-events.reconciled.v2"
     snapshot = without_broker_2(kraft([topic(name, [partition(0, (2,))])]))
     async with console(snapshot, size=(160, 45)) as ui:
@@ -17,13 +17,13 @@ async def test_header_shortens_a_name_only_when_space_runs_out() -> None:
         await ui.until(lambda: "…" in ui.header and "is offline" in ui.header)
 
 
-async def test_long_problem_text_keeps_the_cluster_name_and_lock_visible_in_the_header() -> None:
+async def test_cluster_name_and_read_only_label_stay_in_the_header_beside_a_long_problem() -> None:
     snapshot = without_broker_2(kraft([topic("team-payments.settlement-events.v2", [partition(0, (2,))])]))
     async with console(snapshot, name="payments-eu-west", is_read_only=True) as ui:
         assert all(part in ui.header for part in ("payments-eu-west", "read-only", "2/3 brokers", "✕"))
 
 
-async def test_badges_do_not_displace_tab_titles_at_80_columns() -> None:
+async def test_tab_titles_are_unchanged_at_80_columns_when_a_problem_badge_appears() -> None:
     async with console(kraft([topic("orders", 3)])) as ui:
         titles = re.findall(r"[A-Z][a-z]+", ui.lines[1])
         await ui.publish(without_broker_2(kraft([topic("orders", 3)])))

@@ -98,7 +98,9 @@ def test_operation_interrupted_by_a_terminal_hangup_is_reported_on_the_next_atte
     check_what_remains(tmp_path)
 
 
-async def test_interrupted_restore_reminder_is_cleared_when_its_topic_is_deleted(tmp_path: Path) -> None:
+async def test_reminder_about_an_interrupted_restore_is_cleared_when_the_topic_is_deleted(
+    tmp_path: Path,
+) -> None:
     executor, deletion = await plan_example("delete-topic", tmp_path)
     restore = executor._last_attempt("restore-topic", deletion.cluster_id, deletion.subject)
     restore.save("Interrupted: orders may lack records.")

@@ -70,7 +70,7 @@ async def _choose(ui: Console, words: str) -> None:
 
 
 @pytest.mark.thorough
-async def test_a_palette_command_is_refused_if_its_topic_was_deleted_meanwhile() -> None:
+async def test_palette_refuses_a_command_if_the_selected_topic_is_deleted_before_enter() -> None:
     async with console(small()) as ui:
         await _choose(ui, "produce")
         await ui.publish(kraft([]))
@@ -80,7 +80,7 @@ async def test_a_palette_command_is_refused_if_its_topic_was_deleted_meanwhile()
         assert ui.lines[2].startswith("Brokers")
 
 
-async def test_a_palette_command_is_refused_if_the_selection_changed() -> None:
+async def test_palette_refuses_to_delete_if_the_selected_topic_changes_before_enter() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await _choose(ui, "delete")
@@ -90,7 +90,7 @@ async def test_a_palette_command_is_refused_if_the_selection_changed() -> None:
 
 
 @pytest.mark.thorough
-async def test_the_palette_creates_a_topic_even_if_the_selection_changed() -> None:
+async def test_palette_opens_the_create_topic_form_even_if_the_selected_topic_changed() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await _choose(ui, "new")

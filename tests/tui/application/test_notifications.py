@@ -7,7 +7,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_error_notification_survives_key_presses_until_its_minimum_display_time() -> None:
+async def test_key_press_dismisses_an_error_notification_only_after_a_minimum_display_time() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("nonsense")
@@ -21,7 +21,7 @@ async def test_error_notification_survives_key_presses_until_its_minimum_display
         assert refusal not in ui.app._notifications
 
 
-async def test_new_command_rejection_notification_replaces_the_previous_one() -> None:
+async def test_only_the_latest_notification_is_shown_after_several_commands_are_refused() -> None:
     async with console(small()) as ui:
         for message in ("The first.", "The second.", "The second."):
             ui.app.refuse(message)
@@ -29,7 +29,7 @@ async def test_new_command_rejection_notification_replaces_the_previous_one() ->
         assert [standing.message for standing in ui.app._notifications] == ["The second."]
 
 
-async def test_failed_change_notification_survives_key_presses_and_later_rejections() -> None:
+async def test_notification_of_a_failed_change_stays_after_a_key_press_or_a_refused_command() -> None:
     async with console(small()) as ui:
         ui.app.notify("It was not deleted.", severity="error", timeout=60)
         ui.app.say("Copied.")

@@ -17,7 +17,7 @@ from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
 
 
-async def test_command_palette_lists_every_offered_command() -> None:
+async def test_command_palette_lists_every_command_available_on_the_current_screen() -> None:
     async with console(small()) as shown:
         titles = [each.title for each in palette_entries(shown.app.dispatch)]
         offered = shown.app.dispatch.offered()
@@ -27,7 +27,7 @@ async def test_command_palette_lists_every_offered_command() -> None:
 
 
 @pytest.mark.thorough
-async def test_a_command_that_needs_an_argument_prefills_the_command_bar() -> None:
+async def test_choosing_a_palette_command_that_needs_an_argument_prefills_the_command_bar() -> None:
     async with console(small()) as shown:
         entries = {each.title: each.callback for each in palette_entries(shown.app.dispatch)}
         entries["broker ID  (:broker)"]()
@@ -38,7 +38,7 @@ async def test_a_command_that_needs_an_argument_prefills_the_command_bar() -> No
         assert shown.app.page_stack.here.subject == 2
 
 
-async def test_palette_switches_to_the_screen_a_command_needs_instead_of_running_the_command() -> None:
+async def test_choosing_reset_offsets_in_the_palette_switches_to_the_groups_screen_with_a_hint() -> None:
     async with console(small()) as shown:
         await shown.press("3", "ctrl+p", *"rewind")
         await shown.until(lambda: "reset the group's offsets (in Groups)" in shown.text)
@@ -88,7 +88,7 @@ async def test_enter_in_the_palette_waits_for_search_results(monkeypatch: pytest
 
 
 @pytest.mark.thorough
-async def test_the_selected_palette_entry_is_underlined_without_colours(
+async def test_selected_palette_entry_is_underlined_when_no_color_is_set(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setenv("NO_COLOR", "1")

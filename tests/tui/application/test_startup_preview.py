@@ -46,7 +46,7 @@ def shown(text: str, size: tuple[int, int]) -> list[str]:
 @pytest.mark.parametrize(
     "snapshot", [small(), without_broker_2(small())], ids=["healthy", "a broker missing"]
 )
-async def test_the_startup_preview_matches_the_console_layout(
+async def test_preview_drawn_during_startup_has_the_same_header_and_rows_as_the_topics_screen(
     drawn: list[str], snapshot: ClusterSnapshot, size: tuple[int, int]
 ) -> None:
     take(snapshot, size)
@@ -60,14 +60,14 @@ async def test_the_startup_preview_matches_the_console_layout(
     assert early[4:8] == later[4:8]
 
 
-def test_startup_preview_of_other_screens_shows_only_the_header(drawn: list[str]) -> None:
+def test_startup_preview_shows_only_the_header_unless_the_first_screen_is_topics(drawn: list[str]) -> None:
     take(small(), (80, 24), has_topics=False)
     lines = shown(drawn[0], (80, 24))
     assert "OK" in lines[0]
     assert not any(lines[1:])
 
 
-def test_the_startup_preview_waits_for_brokers_and_is_drawn_once(drawn: list[str]) -> None:
+def test_startup_preview_is_drawn_exactly_once_after_the_broker_list_has_loaded(drawn: list[str]) -> None:
     preview = StartupPreview(HeaderContext("local"), (80, 24), has_topics=True, has_colours=True)
     preview.take(ClusterState())
     preview.take(ClusterState(replace(small(), brokers_loaded=False)))

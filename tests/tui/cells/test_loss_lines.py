@@ -7,7 +7,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.cluster.clusters import table, topic
 
 
-def test_offline_partition_summary_does_not_claim_that_no_replica_is_running() -> None:
+def test_impact_of_offline_partitions_says_that_they_cannot_be_read_or_written() -> None:
     offline = topic("orders").with_table(table(isr=(2,), leader=-1), None)
     damage = run_steps_sync(ImpactScanner().find(TopicMap.of([offline])))
     assert loss_line(damage, ImpactLevel.OFFLINE, 160)[-1].text.strip() == "cannot be read or written"

@@ -54,7 +54,7 @@ def test_an_idle_topic_has_no_sparkline() -> None:
     assert plain(RateRenderer(rates({"a": (0.0, 5.0, 0.0)}), 8).cell("a")) == "     0      ▁█▁"
 
 
-def test_sparklines_can_share_one_scale() -> None:
+def test_sparklines_on_a_shared_scale_are_drawn_relative_to_the_busiest_topic() -> None:
     top = shared_scale_max(busy(), ("payments", "orders", "nobody"), 8)
     assert top == 8_100
     assert plain(RateRenderer(busy(), 8, top).cell("orders")) == "  3.9k     ▅▅▅▅"
@@ -62,7 +62,7 @@ def test_sparklines_can_share_one_scale() -> None:
     assert shared_scale_max(busy(), ("invoices",), 8) is None
 
 
-def test_estimated_rates_are_marked_and_measured_rates_are_not() -> None:
+def test_byte_rate_is_labelled_as_an_estimate_only_if_derived_from_log_growth() -> None:
     estimate = BytesRate(1.2 * 1024**2, RateMethod.LOG_GROWTH)
     assert plain(bytes_cell(estimate)) == "1.3M est."
     assert plain(bytes_cell(estimate._replace(method=RateMethod.METRICS))) == "1.3M"
@@ -102,7 +102,7 @@ def test_broker_rows_sort_by_rate_and_show_broker_metrics() -> None:
     assert LOG_DIRECTORIES == "log dirs"
 
 
-def test_header_shows_the_message_rate_when_it_is_known() -> None:
+def test_header_shows_the_cluster_message_rate_or_a_question_mark_if_unknown() -> None:
     made = header_segments(small(), HeaderContext("local", rates=busy()))
     assert "12.0k msg/s" in [plain(s.runs) for s in made]
     assert "/s" not in "".join(plain(s.runs) for s in header_segments(small(), HeaderContext("local")))

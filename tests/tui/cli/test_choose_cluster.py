@@ -46,7 +46,7 @@ def picker_for(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker |
     return started
 
 
-def test_safety_guards_of_the_first_cluster_also_apply_to_a_manually_entered_cluster(
+def test_read_only_and_expect_cluster_id_apply_to_a_cluster_entered_in_the_connect_form(
     picker_for: Callable[..., ClusterPicker | None],
 ) -> None:
     ask = picker_for("--read-only", "--expect-cluster-id", "abc")
@@ -56,7 +56,7 @@ def test_safety_guards_of_the_first_cluster_also_apply_to_a_manually_entered_clu
     assert (chosen.is_read_only, chosen.expect_cluster_id) == (True, "abc")
 
 
-def test_live_metadata_log_applies_to_a_manually_entered_cluster_only_when_requested(
+def test_live_log_option_applies_to_a_cluster_entered_in_the_connect_form(
     picker_for: Callable[..., ClusterPicker | None],
 ) -> None:
     asks = [picker_for("--live-log"), picker_for()]
@@ -75,7 +75,7 @@ expect_cluster_id = "of prod"
 
 
 @pytest.mark.parametrize("typed", ["--allow-writes", "--expect-cluster-id=abc", "--live-log"])
-def test_options_for_one_cluster_do_not_carry_over_to_the_next(
+def test_options_such_as_allow_writes_are_dropped_when_switching_to_another_cluster(
     picker_for: Callable[..., ClusterPicker | None], typed: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     file = user_config_path("ktui", appauthor=False) / "config.toml"

@@ -42,7 +42,7 @@ def standard_output(monkeypatch: pytest.MonkeyPatch, number: int) -> Iterator[No
         os.close(nowhere)
 
 
-def test_change_outcome_goes_to_standard_error_after_a_broken_pipe(
+def test_result_of_a_change_is_printed_to_stderr_if_stdout_is_a_broken_pipe(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     reader, writer = os.pipe()
@@ -53,7 +53,7 @@ def test_change_outcome_goes_to_standard_error_after_a_broken_pipe(
     assert capfd.readouterr().err == "ktui: Created orders.\n"
 
 
-def test_change_outcome_goes_to_standard_error_when_the_disk_is_full(
+def test_result_of_a_change_is_printed_to_stderr_if_stdout_is_on_a_full_disk(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     with standard_output(monkeypatch, os.open(FULL, os.O_WRONLY)):

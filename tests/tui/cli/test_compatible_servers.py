@@ -86,7 +86,9 @@ async def test_status_gives_a_reason_for_each_unavailable_api(how: int | None) -
 
 
 @each_way
-async def test_acl_user_and_quota_errors_name_the_api_or_permission(how: int | None) -> None:
+async def test_failure_to_list_acls_or_users_or_quotas_names_the_missing_api_or_permission(
+    how: int | None,
+) -> None:
     with refusing(how) as server:
         async with open_cluster(target(server)) as cluster:
             requests = {
@@ -104,7 +106,7 @@ async def test_acl_user_and_quota_errors_name_the_api_or_permission(how: int | N
                 assert exit_code_for(caught.value) == ExitCode.REFUSED
 
 
-async def test_eligible_leaders_error_names_the_unsupported_api() -> None:
+async def test_error_names_describe_topic_partitions_if_the_server_does_not_support_that_api() -> None:
     with refusing(UNSUPPORTED_VERSION) as server:
         async with open_cluster(target(server)) as cluster:
             link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=10)
@@ -124,14 +126,14 @@ async def test_doctor_reaches_every_broker_when_all_share_one_address(how: int |
     assert all(finding.is_ok for finding in found)
 
 
-async def test_denied_describe_log_dirs_affects_only_disk_usage_and_the_hidden_topic_check() -> None:
+async def test_only_log_dirs_and_hidden_topics_are_unknown_if_describe_log_dirs_is_denied() -> None:
     """Hidden topics can be detected only from the log directories. Nothing else depends on them."""
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await read_snapshot(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_hidden_topic_check_reports_a_failure_when_describe_log_dirs_is_denied_late(
+async def test_hidden_topics_become_unknown_if_describe_log_dirs_is_denied_after_the_first_check(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     ask, counted = LogDirsPoller.poll, asyncio.Event()
@@ -152,7 +154,7 @@ async def test_hidden_topic_check_reports_a_failure_when_describe_log_dirs_is_de
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_throttling_server_still_gives_a_complete_snapshot() -> None:
+async def test_all_topics_and_brokers_are_read_even_if_the_server_throttles_requests() -> None:
     with Foreign(dict.fromkeys(OPTIONAL, MISSING), throttle_ms=100) as server:
         snapshot = await read_snapshot(server)
         assert [topic.name for topic in snapshot.topics] == [TOPIC]
@@ -183,7 +185,7 @@ def test_unsupported_api_is_a_one_line_error_with_exit_code_1() -> None:
 
 
 @pytest.mark.thorough
-def test_console_reports_each_unsupported_api_on_its_screen() -> None:
+def test_each_console_screen_that_needs_an_unsupported_api_names_that_api() -> None:
     messages = {
         "9": "The quorum state is unknown: the server does not support DescribeQuorum",
         ":acls": "ACLs could not be read: the server does not support DescribeAcls",

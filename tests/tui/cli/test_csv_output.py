@@ -18,12 +18,12 @@ LIST_COMMANDS = [
 ]
 
 
-def test_csv_tests_discover_the_list_commands() -> None:
+def test_list_commands_collected_for_the_csv_tests_include_topic_schema_and_quota_list() -> None:
     assert {"topic list", "topic producers", "schema list", "quota list"} <= set(LIST_COMMANDS)
 
 
 @pytest.mark.parametrize("path", LIST_COMMANDS)
-def test_every_list_command_has_csv_as_an_alternative_to_json(path: str) -> None:
+def test_every_list_command_has_a_csv_option_that_cannot_be_combined_with_json(path: str) -> None:
     assert "--csv" in flags_of(path), "add csv_option to the command"
     names = ["x" for param in COMMANDS[path].params if param.required]
     with pytest.raises(click.UsageError, match="either --json or --csv"):
@@ -39,6 +39,6 @@ def test_csv_escapes_control_characters_only_on_a_terminal(
     assert capsys.readouterr().out == f"name,tasks.failed\n{name},2\n"
 
 
-def test_csv_writes_a_negative_config_value_as_a_number(capsys: pytest.CaptureFixture[str]) -> None:
+def test_csv_escapes_a_formula_but_not_a_negative_number(capsys: pytest.CaptureFixture[str]) -> None:
     print_csv(("value",), ({"value": value} for value in ("-1", "-1+2", "007", None)))
     assert capsys.readouterr().out.split() == ["value", "-1", "'-1+2", "007", '""']

@@ -18,7 +18,7 @@ def nohup() -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("nohup")
-def test_a_command_under_nohup_outlives_its_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_command_keeps_ignoring_sighup_when_started_under_nohup(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(exits, "exit_process", sys.exit)
     seen: list[object] = []
 

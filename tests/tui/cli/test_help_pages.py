@@ -55,7 +55,7 @@ def test_help_examples_exist_for_exactly_the_runnable_commands() -> None:
 
 
 @pytest.mark.parametrize("path", EXAMPLES)
-def test_help_examples_parse_and_use_their_own_command(path: str) -> None:
+def test_each_help_example_parses_and_invokes_the_command_that_it_documents(path: str) -> None:
     lines = [line for line in EXAMPLES[path] if not line.startswith("#")]
     assert lines
     for line in lines:
@@ -69,7 +69,7 @@ def test_help_examples_parse_and_use_their_own_command(path: str) -> None:
 @pytest.mark.parametrize(
     "line", ["ktui topic lst", "ktui tail", "ktui status --nope", "ktui topic alter orders --partitions many"]
 )
-def test_help_check_detects_a_broken_example(line: str) -> None:
+def test_validation_of_help_examples_rejects_an_invalid_command_line(line: str) -> None:
     with pytest.raises(click.UsageError):
         check_values(parse(*invocations(line)))
 
@@ -92,7 +92,7 @@ def test_help_page_shows_an_imperative_summary_then_options_then_examples(path: 
             assert re.search(rf"^  (-\S+, )*{option.opts[-1]}\b", where, re.MULTILINE), option.opts
 
 
-def test_the_top_level_help_groups_the_commands_with_their_own_summaries() -> None:
+def test_top_level_help_lists_each_command_with_its_summary_under_a_category() -> None:
     text = PAGES[""].get_help()
     assert re.findall(r"^([\w ]+):$", text, re.MULTILINE) == [
         *("Monitor", "Manage", "Records", "Access", "Set up"),
@@ -136,7 +136,7 @@ def test_command_names_from_earlier_releases_are_aliases_of_the_current_names(
 
 
 @pytest.mark.parametrize("name", ["down", "status"])
-def test_other_sandbox_commands_accept_the_options_of_up_but_omit_them_from_help(name: str) -> None:
+def test_sandbox_down_and_status_accept_the_brokers_option_but_hide_it_from_help(name: str) -> None:
     text = PAGES[f"sandbox {name}"].get_help()
     assert "--data-dir" in text
     assert "--brokers" not in text

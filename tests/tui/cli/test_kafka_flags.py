@@ -55,7 +55,7 @@ def test_flags_of_kafkas_cli_tools_mean_the_same_as_native_arguments(
     assert parsed(f"{command} {kafka}") == parsed(f"{command} {native}")
 
 
-def test_connection_flags_also_work_before_the_command() -> None:
+def test_broker_list_flag_is_accepted_before_the_subcommand() -> None:
     context = command_line().make_context("ktui", ["--broker-list", "h:1", "tail", "--topic", "t"])
     assert (context.params["bootstrap_server"], context.params["topic"]) == ("h:1", None)
     assert context.args == ["--topic", "t"]
@@ -92,7 +92,7 @@ def test_kafka_flag_without_an_equivalent_is_refused(line: str, message: str) ->
 
 
 @pytest.mark.parametrize("path", HINTS)
-def test_kafka_flag_hints_name_only_real_options_that_disable_no_safety_guard(path: str) -> None:
+def test_hints_for_unsupported_kafka_flags_suggest_only_existing_and_safe_options(path: str) -> None:
     for flag, hint in HINTS[path].items():
         assert hint in usage_error(f"{path} {flag} x")
         assert GUARD_OPTIONS.isdisjoint(re.findall(r"--[a-z-]+", hint))
@@ -103,7 +103,7 @@ def test_kafka_flag_hints_name_only_real_options_that_disable_no_safety_guard(pa
 
 
 @pytest.mark.parametrize("path", COMMANDS)
-def test_misspelled_safety_guard_option_is_never_autocorrected(path: str) -> None:
+def test_typo_suggestions_never_include_an_option_that_bypasses_a_safety_guard(path: str) -> None:
     for guard in GUARD_OPTIONS & flags_of(path):
         assert guard not in usage_error(f"{path} {guard[:-1]}_")
 

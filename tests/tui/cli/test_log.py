@@ -31,7 +31,7 @@ def restored() -> Iterator[None]:
 @pytest.mark.parametrize(
     ("level", "expected"), [("debug", ["d", "i", "w", "e"]), ("info", ["i", "w", "e"]), ("error", ["e"])]
 )
-def test_log_level_filters_messages_and_the_file_is_private(
+def test_log_file_contains_only_messages_at_or_above_the_log_level(
     tmp_path: Path, level: str, expected: list[str]
 ) -> None:
     start_log(str(tmp_path / "log"), level)
@@ -63,7 +63,7 @@ def test_secrets_are_redacted_from_every_kind_of_log_message(tmp_path: Path) -> 
     assert "it failed" in written
 
 
-def test_logging_setup_keeps_a_silenced_library_silent(tmp_path: Path) -> None:
+def test_aiokafka_connection_errors_are_not_logged_even_at_debug_level(tmp_path: Path) -> None:
     """ktui reports the library's errors itself, and the library's log may contain request data."""
     from ktui.adapters.client.connections import connection  # noqa: F401
 
@@ -72,12 +72,12 @@ def test_logging_setup_keeps_a_silenced_library_silent(tmp_path: Path) -> None:
     assert "Unexpected" not in (tmp_path / "log").read_text()
 
 
-def test_explicit_log_file_must_be_writable(tmp_path: Path) -> None:
+def test_log_file_option_is_rejected_if_the_path_is_not_writable(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="--log-file"):
         start_log(str(tmp_path / "no" / "log"))
 
 
-def test_command_logs_its_actions_but_not_the_password(tmp_path: Path) -> None:
+def test_debug_log_records_a_refused_connection_without_the_sasl_password(tmp_path: Path) -> None:
     settings = tmp_path / "client.properties"
     settings.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config={JAAS}\n")
     settings.chmod(0o600)

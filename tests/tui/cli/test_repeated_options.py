@@ -59,12 +59,12 @@ COMMANDS: Final = dict(commands(command_line()))
 TOP_LEVEL: Final = {name.split()[0] for name in COMMANDS}
 
 
-def test_exemption_list_for_repeated_options_contains_only_real_commands() -> None:
+def test_every_command_exempt_from_the_repeated_option_check_exists() -> None:
     assert COMMANDS.keys() >= NOT_STRICT
 
 
 @pytest.mark.parametrize("name", sorted(COMMANDS.keys() - NOT_STRICT))
-def test_every_repeated_option_keeps_both_values_or_is_refused(name: str) -> None:
+def test_change_commands_reject_a_repeated_option_unless_it_takes_multiple_values(name: str) -> None:
     parameters = COMMANDS[name].get_params(click.Context(COMMANDS[name]))
     words = [*name.split(), *MAKES_IT_A_CHANGE.get(name, ())]
     for needed in (one for one in parameters if one.required):
@@ -114,5 +114,5 @@ def test_option_repeated_with_conflicting_values_is_refused(line: str) -> None:
         "broker may-stop 1 --wait 5 --wait 9 --margin 0 --margin 1 -b a:1 -b b:1",
     ],
 )
-def test_repeated_options_are_accepted_when_no_value_is_lost(line: str) -> None:
+def test_repeated_option_is_accepted_in_harmless_cases_such_as_identical_values(line: str) -> None:
     assert not isinstance(parse(line.split()).command, click.Group)

@@ -23,7 +23,7 @@ def test_version_option_prints_the_version(arguments: list[str]) -> None:
     assert done.stdout.startswith("ktui ")
 
 
-def test_help_names_every_command_and_the_connection_options() -> None:
+def test_help_lists_the_main_commands_and_the_connection_options() -> None:
     done = ktui("--help")
     assert done.returncode == 0
     for word in ("status", "topic", "sandbox", "--bootstrap-server", "--zookeeper", "--command-config"):
@@ -58,7 +58,7 @@ def test_usage_error_is_one_line_with_exit_code_2(arguments: list[str], sentence
     assert "Traceback" not in done.stderr
 
 
-def test_unreachable_cluster_is_reported_with_the_step_that_failed() -> None:
+def test_status_reports_a_connect_failure_for_each_unreachable_bootstrap_server() -> None:
     done = ktui("status", "--json", "-b", "127.0.0.1:1,127.0.0.1:2", "--timeout", "3")
     assert (done.returncode, done.stdout) == (2, "")
     assert "127.0.0.1:1: connect: " in done.stderr
@@ -66,7 +66,7 @@ def test_unreachable_cluster_is_reported_with_the_step_that_failed() -> None:
     assert done.stderr.count("\n") == 1
 
 
-def test_unresolvable_host_is_reported_at_the_dns_step() -> None:
+def test_status_reports_a_name_resolution_failure_for_an_unresolvable_host() -> None:
     done = ktui("status", "-b", "no-such-host.invalid:9092", "--timeout", "5")
     assert done.returncode == 2
     assert "no-such-host.invalid:9092: name: " in done.stderr
@@ -74,7 +74,7 @@ def test_unresolvable_host_is_reported_at_the_dns_step() -> None:
 
 @pytest.mark.thorough_except("-b")
 @pytest.mark.parametrize("option", ["-b", "-z"])
-def test_port_that_accepts_but_never_responds_is_reported(option: str) -> None:
+def test_status_exits_2_if_the_server_accepts_the_connection_but_never_responds(option: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = f"127.0.0.1:{silent.getsockname()[1]}"
         done = ktui("status", option, address, "--timeout", "2")
@@ -91,7 +91,7 @@ def test_unreachable_zookeeper_is_reported() -> None:
     assert "127.0.0.1:1: connect: " in done.stderr
 
 
-def test_options_before_the_command_and_in_the_environment_apply() -> None:
+def test_bootstrap_server_can_be_given_before_the_command_or_in_the_environment() -> None:
     for done in (
         ktui("-b", "127.0.0.1:1", "status", "--timeout", "2"),
         ktui("status", "--timeout", "2", KTUI_BOOTSTRAP_SERVER="127.0.0.1:1"),
@@ -126,13 +126,13 @@ def test_command_exits_quietly_on_a_closed_pipe() -> None:
         assert process.wait(30) in (0, 1)
 
 
-def test_json_mode_prints_nothing_but_json_on_standard_output() -> None:
+def test_connection_error_prints_no_plain_text_on_stdout_in_json_mode() -> None:
     done = ktui("topic", "list", "--json", "-b", "127.0.0.1:1", "--timeout", "2")
     assert done.returncode == 2
     assert done.stdout == "" or json.loads(done.stdout)
 
 
-def test_ktui_runs_for_a_user_without_a_home_directory() -> None:
+def test_user_without_a_home_directory_gets_a_config_error_instead_of_a_traceback() -> None:
     unknown = (
         "import os, pwd; pwd.getpwuid = {}.__getitem__; del os.environ['HOME'], os.environ['XDG_CONFIG_HOME']"
     )
@@ -152,7 +152,7 @@ def test_characters_that_the_locale_cannot_encode_are_escaped() -> None:
 
 @pytest.mark.thorough
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="only Linux has /dev/full")
-def test_full_disk_is_a_one_line_error() -> None:
+def test_writing_output_to_a_full_disk_prints_a_one_line_error() -> None:
     with Path("/dev/full").open("w") as full:
         done = subprocess.run(
             [sys.executable, "-m", "ktui", "sandbox", "status"],
@@ -187,7 +187,9 @@ def test_building_the_cli_parser_twice_does_not_duplicate_options() -> None:
         (["completion", "bash"], ""),
     ],
 )
-def test_unused_option_before_a_command_is_ignored_with_a_note(arguments: list[str], sentence: str) -> None:
+def test_global_option_that_the_command_does_not_use_is_ignored_with_a_note(
+    arguments: list[str], sentence: str
+) -> None:
     done = ktui(*arguments)
     assert done.returncode == 0
     assert sentence in done.stderr
@@ -197,7 +199,7 @@ def test_unused_option_before_a_command_is_ignored_with_a_note(arguments: list[s
 @pytest.mark.parametrize(
     "command", [["group", "delete", "g"], ["group", "delete-offsets", "g", "--topic", "t"]]
 )
-def test_topic_option_before_a_group_deletion_is_refused(command: list[str]) -> None:
+def test_topic_option_is_rejected_if_placed_before_the_group_delete_command(command: list[str]) -> None:
     done = ktui("--topic", "orders", *command, "-b", "127.0.0.1:1")
     assert done.returncode == 2
     name = " ".join(command[:2])

@@ -79,7 +79,7 @@ def test_topic_list_takes_five_round_trips(
 @pytest.mark.parametrize(
     ("name", "users", "leaders"), [("audit", [], 1), ("orders", [GROUP], 3)], ids=["unused", "consumed"]
 )
-def test_topic_describe_takes_six_round_trips_including_the_lookup_of_its_clients(
+def test_topic_describe_takes_six_round_trips_including_the_consumer_group_lookup(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
@@ -108,7 +108,7 @@ def test_topic_describe_takes_six_round_trips_including_the_lookup_of_its_client
     }
 
 
-def test_topic_describe_takes_one_more_round_trip_on_a_coordinator_with_many_groups(
+def test_topic_describe_takes_seven_round_trips_if_a_coordinator_has_many_groups(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("ktui.adapters._topic_users.groups._MAX_GROUPS_READ_WHOLE", 0)
@@ -144,7 +144,7 @@ def test_tail_of_the_last_five_records_takes_five_round_trips(
     assert cluster.counts() == {"ApiVersions": 1, "Fetch": 1, "ListOffsets": 3, "Metadata": 2}
 
 
-def test_the_console_gets_its_topics_one_round_trip_after_the_first_connection_is_verified(
+def test_console_loads_its_topics_in_six_round_trips_with_sasl(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     target = replace(cluster.target, security=parse_security(SASL_PLAIN, "client.properties"))
@@ -195,7 +195,7 @@ def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_n
 
 @pytest.mark.usefixtures("one_input_line")
 @pytest.mark.parametrize("command", ["describe", "produce"])
-def test_broker_of_another_cluster_receives_only_the_cluster_id_request(
+def test_broker_of_another_cluster_receives_only_api_versions_and_metadata_requests(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],

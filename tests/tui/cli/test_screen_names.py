@@ -19,7 +19,7 @@ def test_screen_option_accepts_every_top_level_screen() -> None:
     assert list(SYNONYMS) == [word for screen in TOP_LEVEL for word in screen.words]
 
 
-def test_displayed_screen_names_are_accepted_as_the_first_screen_and_in_urls() -> None:
+def test_reassignments_and_records_are_accepted_as_names_of_the_moves_and_tail_screens() -> None:
     assert ConsoleSettings("test", first_screen="reassignments").initial_location == Location("moves")
     assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
     assert parse_location("/reassignments") == Location("moves")
@@ -31,5 +31,5 @@ def test_screen_names_ignore_case() -> None:
         assert option.type.convert("Topics", option, None) == "topics"
 
 
-def test_a_replay_accepts_the_screens_that_are_recorded() -> None:
+def test_replay_screen_option_offers_only_the_screens_available_in_a_replay() -> None:
     assert list(RECORDED) == [screen.name for screen in TOP_LEVEL if screen.in_replay is not False]

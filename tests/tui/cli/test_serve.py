@@ -116,7 +116,7 @@ def served() -> Iterator[tuple[str, int]]:
 
 
 @pytest.mark.parametrize("part", ["_make_app", "_process_messages", "handle_index", "handle_websocket"])
-def test_serve_refuses_a_textual_serve_version_without_request_check_hooks(
+def test_serve_refuses_to_start_if_textual_serve_lacks_a_method_that_ktui_overrides(
     part: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server = pytest.importorskip("textual_serve.server")
@@ -128,7 +128,7 @@ def test_serve_refuses_a_textual_serve_version_without_request_check_hooks(
         ConsoleServer("true", host="127.0.0.1").serve()
 
 
-async def test_serve_forbids_a_websocket_request_that_bypassed_the_host_check() -> None:
+async def test_websocket_handler_returns_403_if_the_host_header_check_has_not_run() -> None:
     """This holds however a newer textual-serve reaches the handler."""
     server = pytest.importorskip("textual_serve.server")
     from aiohttp import web
@@ -141,7 +141,9 @@ async def test_serve_forbids_a_websocket_request_that_bypassed_the_host_check() 
         assert (await visitor.get("/ws")).status == web.HTTPForbidden.status_code
 
 
-async def test_served_page_responds_and_its_console_is_read_only(served: tuple[str, int]) -> None:
+async def test_serve_starts_a_read_only_console_on_the_screen_named_in_the_url(
+    served: tuple[str, int],
+) -> None:
     import aiohttp
 
     address, pid = served
@@ -170,7 +172,7 @@ async def test_served_page_responds_and_its_console_is_read_only(served: tuple[s
     await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
-async def test_web_visitor_console_uses_the_same_proxy_and_exposes_no_password() -> None:
+async def test_served_console_uses_the_via_proxy_without_its_password_in_the_process_list() -> None:
     """The password must not appear in the process list either."""
     import aiohttp
 
@@ -264,7 +266,9 @@ async def test_served_page_has_a_title_and_an_icon_and_loads_nothing_from_other_
         assert (await page.get(part, headers={"Host": "kafka.example:8000"})).status == 200
 
 
-async def test_served_screens_and_resources_have_urls(page: TestClient[Any, Any]) -> None:
+async def test_serve_returns_a_page_for_a_valid_screen_url_and_404_for_an_unknown_url(
+    page: TestClient[Any, Any],
+) -> None:
     assert "width=device-width" in await (await page.get("/topics/orders")).text()
     assert (await page.get("/?screen=groups")).url.path == "/groups"
     for path in ("/nothing", "/brokers/one", "/ws/nothing", "/?screen=nothing"):
@@ -315,7 +319,7 @@ def test_serve_host_check_accepts_only_names_of_the_listening_address(
     assert is_allowed_host(listens, asked) is expected
 
 
-async def test_request_with_a_foreign_host_header_is_forbidden() -> None:
+async def test_serve_returns_403_if_the_host_header_names_another_host() -> None:
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
@@ -330,7 +334,7 @@ async def test_request_with_a_foreign_host_header_is_forbidden() -> None:
         assert (await client.get("/")).status == 200
 
 
-async def test_web_visitor_terminal_size_is_bounded(
+async def test_terminal_size_requested_by_a_browser_is_clamped_to_limits(
     page: TestClient[Any, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from textual_serve.app_service import AppService

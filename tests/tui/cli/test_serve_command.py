@@ -27,7 +27,7 @@ def test_web_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
     assert words[words.index("--expect-cluster-id") + 1] == "abc"
 
 
-def test_named_profile_is_served_regardless_of_the_environment(
+def test_serve_with_a_profile_ignores_the_bootstrap_server_environment_variable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     pytest.importorskip("textual_serve")
@@ -46,7 +46,9 @@ def test_named_profile_is_served_regardless_of_the_environment(
 
 
 @pytest.mark.parametrize("before", [0, 5])
-def test_web_visitors_see_connectors_and_schemas(before: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_serve_passes_the_connect_and_schema_registry_options_to_each_browser_console(
+    before: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     pytest.importorskip("textual_serve")
     from ktui.tui.cli.web_server import ConsoleServer
 
@@ -62,7 +64,7 @@ def test_web_visitors_see_connectors_and_schemas(before: int, monkeypatch: pytes
 
 
 @pytest.mark.parametrize(("error", "code"), [(BrokenPipeError(), 129), (KeyError(), 2)])
-def test_served_console_does_not_report_an_error_when_the_web_server_is_gone(
+def test_served_console_exits_129_without_an_error_report_on_a_broken_pipe(
     error: Exception, code: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")

@@ -43,7 +43,7 @@ def server(settings: str) -> ConnectionConfig:
     return target(*SERVER)
 
 
-def test_client_properties_supply_the_brokers_only_if_nothing_else_does(
+def test_bootstrap_servers_in_client_properties_are_used_only_if_no_other_address_is_given(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert target("-c", "kcat.conf").bootstrap_servers == BROKER
@@ -52,7 +52,7 @@ def test_client_properties_supply_the_brokers_only_if_nothing_else_does(
     assert target("-c", "kcat.conf").bootstrap_servers[0].port == 4
 
 
-def test_server_config_uses_each_listeners_security_and_is_read_only_by_default() -> None:
+def test_server_config_supplies_separate_security_settings_for_brokers_and_controllers() -> None:
     found = target(*SERVER)
     assert (found.bootstrap_servers, found.bootstrap_controllers[0].port) == (BROKER, 2)
     assert found.security_for_brokers().reread().principal == "User:admin"
@@ -61,7 +61,7 @@ def test_server_config_uses_each_listeners_security_and_is_read_only_by_default(
     assert format_ktui_command(["status"], found).count(" ".join(SERVER)) == 1
 
 
-def test_only_command_line_options_can_send_the_brokers_credentials_to_another_address(
+def test_server_config_address_is_overridden_by_an_option_but_not_by_the_environment(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     config_path().parent.mkdir(parents=True, exist_ok=True)
@@ -90,7 +90,7 @@ def test_only_command_line_options_can_send_the_brokers_credentials_to_another_a
         ),
     ],
 )
-def test_inter_broker_listener_gives_the_bootstrap_address(settings: str, address: str) -> None:
+def test_bootstrap_address_is_derived_from_the_inter_broker_listener(settings: str, address: str) -> None:
     assert list(map(str, server(settings).bootstrap_servers)) == [address]
 
 
@@ -102,7 +102,7 @@ def test_inter_broker_listener_gives_the_bootstrap_address(settings: str, addres
         ("zookeeper.metadata.migration.enable=true", (True, True)),
     ],
 )
-def test_zookeeper_and_controller_addresses_follow_the_migration_phase(
+def test_server_config_yields_both_zookeeper_and_controller_addresses_only_during_migration(
     settings: str, expected: tuple[bool, bool]
 ) -> None:
     quorum = "controller.quorum.voters=1@[::1]:2 controller.listener.names=C"
@@ -110,7 +110,7 @@ def test_zookeeper_and_controller_addresses_follow_the_migration_phase(
     assert (bool(found.zookeeper), bool(found.bootstrap_controllers)) == expected
 
 
-def test_server_config_skips_kerberos_for_zookeeper_and_says_so() -> None:
+def test_zookeeper_sasl_is_skipped_with_a_note_if_the_jaas_file_uses_kerberos() -> None:
     Path("kafka_server_jaas.conf").write_text("Client { a.Krb5LoginModule required useKeyTab=true; };")
     found = server("zookeeper.connect=[::1]:3")
     assert load_target_zk_config(found).sasl is None
@@ -131,19 +131,19 @@ def test_unusable_server_config_error_names_the_cause(settings: str, cause: str)
         server(settings)
 
 
-def test_client_properties_file_is_not_mistaken_for_a_default_broker_config() -> None:
+def test_client_properties_passed_as_server_config_are_rejected_with_a_hint() -> None:
     with pytest.raises(ConfigError, match="use -c"):
         target("--server-config", "client.properties")
 
 
-def test_server_config_credentials_apply_only_until_the_console_switches_clusters() -> None:
+def test_cluster_switcher_treats_server_config_as_an_option_for_a_single_cluster() -> None:
     command = click.command("test")(add_connection_options(lambda **given: ClusterSwitcher(given, target)))
     assert command.main(SERVER, standalone_mode=False)._has_options
     assert not command.main((), standalone_mode=False)._has_options
 
 
 @pytest.mark.parametrize("options", [(), ("-c", "kcat.conf")])
-def test_server_config_reports_credentials_that_are_sent_only_to_controllers(
+def test_startup_note_names_the_controller_credentials_taken_from_the_server_config(
     options: tuple[str, ...],
 ) -> None:
     Path("kafka_server_jaas.conf").write_text(
@@ -167,7 +167,7 @@ SASL = (
 @pytest.mark.parametrize(
     ("client", "notes"), [("", 0), ("DigestLoginModule required username=z password=z;", 1)]
 )
-def test_zookeeper_credentials_that_cannot_be_used_do_not_stop_a_command(
+def test_zookeeper_sasl_is_skipped_if_its_optional_library_is_not_installed(
     client: str, notes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.zookeeper.connection.zk_sasl.find_spec", lambda _: None)
@@ -177,7 +177,7 @@ def test_zookeeper_credentials_that_cannot_be_used_do_not_stop_a_command(
     assert sum("zookeeper-sasl" in note for note in connection_notes(found)) == notes
 
 
-def test_plain_authentication_takes_credentials_from_the_scram_module_in_the_same_jaas_section() -> None:
+def test_sasl_plain_uses_the_scram_modules_credentials_if_the_plain_module_has_no_username() -> None:
     Path("kafka_server_jaas.conf").write_text(
         f"KafkaServer {{ {MODULES}.scram.ScramLoginModule required username=admin password=secret; "
         f"{MODULES}.plain.PlainLoginModule required user_admin=secret; }};"
@@ -202,7 +202,7 @@ def test_plain_authentication_takes_credentials_from_the_scram_module_in_the_sam
         ),
     ],
 )
-def test_server_config_error_names_the_property_and_suggests_a_client_file_instead_of_an_edit(
+def test_error_for_an_unusable_server_property_suggests_a_client_properties_file(
     mechanism: str, setting: str, others: str
 ) -> None:
     setting = f"listener.name.sasl_plaintext.{mechanism}.{setting}"
@@ -232,7 +232,7 @@ def test_server_config_with_a_keystore_password_generator_is_rejected() -> None:
     ("content", "is_own", "expected"),
     [("node.id=1", True, "kafka"), ("acks=all", True, "server"), ("node.id=1", False, "server")],
 )
-def test_server_config_discovery_prefers_the_container_images_generated_file_to_the_sample(
+def test_generated_kafka_properties_is_preferred_if_it_is_a_broker_config_owned_by_the_user(
     content: str, is_own: bool, expected: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     Path("kafka.properties").write_text(content)

@@ -62,7 +62,7 @@ def test_mistyped_ordinary_option_gets_a_suggestion() -> None:
     assert "--json" in usage_error("status --jsno")
 
 
-def test_name_suggestion_compares_only_a_few_candidates_in_detail_on_a_large_cluster(
+def test_did_you_mean_search_caps_the_number_of_names_compared_on_a_large_cluster(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     compared: list[int] = []
@@ -96,7 +96,7 @@ NO_TOPIC = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
         ("tail ordres", ErrorCode.TOPIC_AUTHORIZATION_FAILED, "ordres", [], None),
     ],
 )
-async def test_suggestion_candidates_are_fetched_only_for_a_not_found_error(
+async def test_names_for_a_did_you_mean_hint_are_fetched_only_after_a_not_found_error(
     line: str,
     code: ErrorCode,
     named: str,
@@ -118,7 +118,9 @@ async def test_suggestion_candidates_are_fetched_only_for_a_not_found_error(
     assert question == (f"Did you mean '{meant}'?" if meant else "")
 
 
-async def test_slow_lookup_of_name_suggestions_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_fetching_names_for_a_did_you_mean_hint_times_out_if_the_cluster_hangs(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(missing_names, "_fetch_existing_names", lambda *_: asyncio.Event().wait())
     monkeypatch.setattr(missing_names, "LOOKUP_TIMEOUT_S", 0.01)
     with parse(["tail", "ordres"]) as context:

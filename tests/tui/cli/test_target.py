@@ -56,7 +56,7 @@ def target(*arguments: str, **environment: str) -> ConnectionConfig:
     return taken[0]
 
 
-def test_profile_supplies_addresses_and_safety_guards(config: Path) -> None:
+def test_profile_supplies_the_addresses_and_the_protected_topics(config: Path) -> None:
     resolved = target("-p", "prod")
     assert resolved.bootstrap_servers == (Address("prod", 9092),)
     assert (resolved.zookeeper, resolved.name, resolved.environment) == ("zk:2181", "prod", "production")
@@ -65,14 +65,14 @@ def test_profile_supplies_addresses_and_safety_guards(config: Path) -> None:
     assert (resolved.is_read_only, resolved.allows_writes) == (False, False)
 
 
-def test_address_option_replaces_all_addresses_of_the_profile() -> None:
+def test_bootstrap_server_option_discards_the_profiles_broker_and_zookeeper_addresses() -> None:
     resolved = target("-p", "prod", "-b", "other:1")
     assert resolved.bootstrap_servers == (Address("other", 1),)
     assert resolved.zookeeper is None
     assert resolved.environment == "production"
 
 
-def test_profile_option_overrides_the_environment() -> None:
+def test_profile_option_overrides_addresses_from_environment_variables() -> None:
     resolved = target("-p", "prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1", KTUI_ZOOKEEPER="elsewhere:2")
     assert resolved.bootstrap_servers == (Address("prod", 9092),)
     assert resolved.zookeeper == "zk:2181"
@@ -84,14 +84,14 @@ def test_address_environment_variable_overrides_the_profile_environment_variable
     assert resolved.name == "prod"
 
 
-def test_encryption_settings_come_from_the_profile_unless_a_config_file_is_given() -> None:
+def test_command_config_option_replaces_the_tls_settings_of_the_profile() -> None:
     security = target("-p", "safe").security
     assert security is not None
     assert security.protocol is SecurityProtocol.SSL
     assert target("-p", "safe", "-c", "x.properties").security is None
 
 
-def test_client_rack_comes_from_the_same_source_as_the_security_settings() -> None:
+def test_client_rack_of_the_profile_is_ignored_if_a_command_config_is_given() -> None:
     assert target("-p", "safe").rack == "r3"
     assert target("-p", "safe", "-c", "other.properties").rack is None
     assert target("-p", "prod").rack is None
@@ -148,7 +148,7 @@ def test_invalid_via_proxy_or_addresses_in_a_profile_are_refused(
     assert str(error).count(str(config)) == 1
 
 
-def test_copied_command_includes_an_address_that_was_given_with_a_profile() -> None:
+def test_equivalent_cli_command_includes_both_the_profile_and_an_overriding_address() -> None:
     typed = target("-p", "far", "-b", "staging:9092", "-c", "staging.properties")
     assert format_ktui_command(["topic", "list"], typed) == (
         "ktui topic list --profile far --bootstrap-server staging:9092 --command-config staging.properties"

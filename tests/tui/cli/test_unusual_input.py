@@ -48,7 +48,9 @@ NAMED = [
 
 
 @pytest.mark.parametrize(("operation", "field"), NAMED)
-def test_a_copied_command_works_for_a_name_that_looks_like_an_option(operation: str, field: str) -> None:
+def test_equivalent_cli_command_parses_even_if_a_resource_name_looks_like_an_option(
+    operation: str, field: str
+) -> None:
     change = replace(EXAMPLES[operation].change, **{field: "--json"})
     command = format_ktui_command(operation_for(change).command_args(change), ConnectionConfig(name="dev"))
     given = parse(shlex.split(command)[1:]).params
@@ -57,7 +59,7 @@ def test_a_copied_command_works_for_a_name_that_looks_like_an_option(operation: 
     assert "--json" in given.values() or ("--json",) in given.values()
 
 
-def test_copied_command_reorders_arguments_only_for_a_name_that_starts_with_a_dash() -> None:
+def test_equivalent_cli_command_adds_a_double_dash_only_if_a_name_starts_with_a_dash() -> None:
     def command(*names: str) -> str:
         change = DeleteTopics(tuple(map(DeleteTopic, names)))
         return format_ktui_command(operation_for(change).command_args(change), ConnectionConfig())
@@ -115,7 +117,7 @@ def test_produce_reports_why_a_json_line_is_invalid(line: bytes, message: str) -
         JsonLineParser().parse_line(line, 1)
 
 
-def test_produce_warns_once_per_kind_of_missing_or_implausible_json_field(
+def test_produce_warns_only_once_about_each_missing_json_field_or_timestamp_in_seconds(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     parser = build_line_parser(
@@ -138,7 +140,7 @@ def test_produce_warns_once_per_kind_of_missing_or_implausible_json_field(
     assert "line 4: there is no timestamp" in no_timestamp
 
 
-async def test_produce_counts_its_lines_on_a_terminal(
+async def test_produce_shows_the_number_of_lines_read_if_stderr_is_a_terminal(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(produce_runner, "_PROGRESS_DELAY_S", 0)
@@ -169,25 +171,27 @@ def test_file_parse_errors_point_out_a_quoted_version_number_and_a_no_break_spac
     ids=["-1", "long"],
 )
 @pytest.mark.parametrize("field", ["partitions", "replication_factor"])
-def test_invalid_count_error_says_what_to_do(field: str, value: str, message: str) -> None:
+def test_negative_or_huge_partition_count_or_replication_factor_is_rejected_with_a_reason(
+    field: str, value: str, message: str
+) -> None:
     with pytest.raises(click.UsageError, match=message):
         parse_field_values(OPERATIONS_BY_NAME["create-topic"], {"name": "t", field: value})
 
 
-def test_duration_in_months_is_rejected_with_a_complete_error_message() -> None:
+def test_duration_with_a_capital_m_is_rejected_with_hints_for_minutes_and_months() -> None:
     assert "use 5m for five minutes, or 30d for a month. A plain number means seconds." in usage_error(
         "status --timeout 5M"
     )
 
 
-def test_prefixed_acl_with_a_star_suggests_the_literal_wildcard() -> None:
+def test_acl_with_a_star_as_its_prefix_gets_a_warning_to_use_the_literal_pattern_type() -> None:
     entry = AclEntry("User:alice", "Topic", "*", "prefixed", "Read", "Allow")
     (warning,) = ineffective_acl_warnings(entry)
     assert "To match all names, use * with the literal pattern type" in warning
     assert not list(ineffective_acl_warnings(replace(entry, pattern="literal")))
 
 
-def test_key_format_hint_appears_only_for_a_numeric_key_searched_as_text() -> None:
+def test_tail_suggests_an_integer_key_format_if_a_numeric_key_may_be_stored_as_binary() -> None:
     number = Filter((KeyIs(b"42"),))
     assert str(numeric_key_hint(number, samples=0, bits=None)).endswith("--key-format int64 or int32")
     assert str(numeric_key_hint(number, samples=9, bits=32)).endswith("format int32")
@@ -210,7 +214,7 @@ def test_key_format_hint_appears_only_for_a_numeric_key_searched_as_text() -> No
     ],
 )
 @pytest.mark.parametrize("partitions", [1, 3])
-def test_only_binary_keys_of_a_uniform_size_are_detected_as_integers(
+def test_keys_are_detected_as_integers_only_if_all_are_binary_and_4_or_8_bytes_long(
     keys: list[bytes], bits: int | None, partitions: int
 ) -> None:
     learner = PartitionerLearner(partitions)

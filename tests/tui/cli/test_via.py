@@ -75,7 +75,7 @@ async def test_oauth_token_endpoint_is_reached_through_the_proxy(tokens: int, tm
         assert any(b"the-token" in request.tail for request in broker.received), done.stdout
 
 
-def test_doctor_reports_which_proxy_hop_failed() -> None:
+def test_doctor_distinguishes_an_unreachable_proxy_from_an_unreachable_broker_behind_it() -> None:
     nowhere = closed_port()
     broker = Address("b1.invalid", int(nowhere.partition(":")[2]))
     with Socks() as socks:

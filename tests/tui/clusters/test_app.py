@@ -40,7 +40,7 @@ def locked_out(*names: str) -> list[str]:
     return [profile(name, closed_port(), TYPED_PASSWORD) for name in names]
 
 
-async def test_the_cluster_list_restores_its_filter_and_cursor(
+async def test_cluster_list_restores_its_filter_and_cursor_when_reopened(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     known, place = make_known_clusters(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState()
@@ -72,7 +72,7 @@ async def test_a_cluster_is_opened_by_a_unique_name_prefix(make_known_clusters: 
     assert app.return_value == OpenConsole("us-1")
 
 
-async def test_connect_form_saves_a_production_profile_and_preserves_the_config_file(
+async def test_connect_form_appends_a_new_profile_without_altering_the_rest_of_the_config_file(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     known = make_known_clusters("# mine\n", *locked_out("a"), "# the end, without a new line")

@@ -51,19 +51,19 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
 
 
 @pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])
-def test_option_that_applies_to_one_cluster_opens_the_profile_chooser_at_startup(
+def test_startup_asks_for_a_profile_if_allow_writes_or_via_is_given_without_a_cluster(
     starting: Starting, words: tuple[str, ...]
 ) -> None:
     assert starting(*words)[0].choose_first() is BY_NAME
 
 
-def test_returning_to_a_console_keeps_its_options(starting: Starting) -> None:
+def test_console_keeps_its_command_line_options_after_a_visit_to_the_cluster_list(starting: Starting) -> None:
     others, given = starting("-p", "prod", "--allow-writes", keys=(KeepCluster(),))
     target = target_from_options(given)
     assert others.choose_next(Feed(target), "") is target
 
 
-def test_returning_to_a_console_applies_profile_edits(
+def test_profile_edit_made_in_the_cluster_list_applies_on_return_to_the_console(
     starting: Starting, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def edit(file: Path, name: str) -> None:

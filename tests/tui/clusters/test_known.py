@@ -73,7 +73,7 @@ def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
         assert (known.hidden_profiles, untouched.connected_at) == (["out"], [])
 
 
-def test_an_unreachable_cluster_keeps_its_last_snapshot_but_reports_no_current_state(
+def test_cluster_list_keeps_the_last_known_brokers_of_a_cluster_that_stops_responding(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     with Foreign() as server:
@@ -129,7 +129,7 @@ def test_profile_opened_at_another_address_gets_its_own_row_in_the_cluster_list(
         assert list(known.by_name) == ["a", "a at other:1"]
 
 
-def test_health_history_keeps_growing_while_a_cluster_is_unreachable(
+def test_health_history_keeps_recording_an_outage_while_the_cluster_is_unreachable(
     make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
@@ -169,7 +169,7 @@ def test_cluster_list_loads_the_health_history_saved_by_the_watch_command(
     assert becomes(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == history
 
 
-async def test_credentials_that_never_worked_are_retried_only_on_request(
+async def test_cluster_list_retries_rejected_credentials_only_when_the_user_asks(
     make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     brokers = Cluster("new", brokers=1)
@@ -194,7 +194,7 @@ async def test_credentials_that_never_worked_are_retried_only_on_request(
             cluster.refresh(with_login=tries == 1)
 
 
-def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(
+def test_refreshing_a_cluster_resets_only_its_own_kafka_connect_authentication_backoff(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     known = make_known_clusters(
@@ -209,7 +209,7 @@ def test_refreshing_a_cluster_keeps_the_connect_backoff_of_other_clusters(
     assert other.wait_s == float("inf")
 
 
-def test_writable_cluster_at_an_overridden_address_is_unlisted_after_switching_clusters(
+def test_ad_hoc_address_opened_with_allow_writes_leaves_the_list_after_switching_clusters(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     known = make_known_clusters(profile("a", closed_port(), 'environment = "production"'))

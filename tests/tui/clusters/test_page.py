@@ -107,13 +107,13 @@ def test_clusters_are_sorted_worst_first_and_healthy_last(size: tuple[int, int])
     assert any("Next: enter, then 5, then press W to diagnose" in line for line in lines)
 
 
-def test_an_unresponsive_cluster_shows_only_its_last_known_health() -> None:
+def test_unresponsive_cluster_shows_question_marks_and_its_last_seen_health() -> None:
     lines = drawn([silent("test")], (160, 44))
     assert set(lines[3].partition("11:30:00")[2].split()) == {"?"}
     assert any("Last seen 11:30:00: healthy." in line for line in lines)
 
 
-def test_a_partly_checked_cluster_is_not_shown_as_healthy() -> None:
+def test_cluster_is_shown_as_healthy_so_far_if_its_groups_could_not_be_checked() -> None:
     glance = responding("a", not_known=("groups",))
     assert (glance.health, status_text(glance)) == (
         ClusterHealth.PARTLY_KNOWN,
@@ -130,7 +130,7 @@ def test_the_selected_cluster_is_visible_in_a_long_list(size: tuple[int, int]) -
     assert any("more" in line for line in drawn(many, (size[0], max(size[1], 6))))
 
 
-def test_health_history_becomes_a_column_in_a_long_cluster_list() -> None:
+def test_24_hour_health_history_is_shown_as_a_table_column_if_there_are_many_clusters() -> None:
     lines = drawn([responding(f"c{number}") for number in range(20)], (160, 44))
     assert "LAST 24 HOURS" in lines[2]
 
@@ -140,7 +140,7 @@ def test_cluster_list_escapes_control_characters_in_names_and_reasons() -> None:
     assert all(line.isprintable() for line in drawn([hostile], (160, 44)))
 
 
-def test_health_history_bar_shows_the_worst_state_of_each_hour_and_gaps() -> None:
+def test_health_history_bar_shows_the_worst_state_of_each_hour_and_dots_for_no_data() -> None:
     watcher = day((20, 10, HealthState.WELL), (10, 9.9, HealthState.RED), (9.9, 6, HealthState.WELL))
     glance = replace(responding("a", MISSING), watcher=watcher, day=day((2, 0, HealthState.WELL)))
     bar = day_bar(glance, NOW, 24)
@@ -156,7 +156,7 @@ def test_health_history_bar_shows_the_worst_state_of_each_hour_and_gaps() -> Non
     ]
 
 
-def test_health_history_does_not_show_a_partly_known_period_as_healthy() -> None:
+def test_health_history_bar_is_dashed_for_hours_with_incomplete_data() -> None:
     def bar(own: HealthHistory, watcher: HealthHistory) -> str:
         return plain(day_bar(replace(responding("a"), day=own, watcher=watcher), NOW, 24))[-4:]
 
@@ -168,7 +168,7 @@ def test_health_history_does_not_show_a_partly_known_period_as_healthy() -> None
     assert HISTORY_STATES[responding("a", not_known=("groups",)).health] is HealthState.PARTLY_KNOWN
 
 
-def test_cluster_health_duration_includes_the_history_saved_by_ktui_watch() -> None:
+def test_time_in_the_current_health_state_includes_history_saved_by_ktui_watch() -> None:
     own = replace(responding("a"), day=day((0.5, 0, HealthState.WELL)))
     assert status_text(own) == "healthy for 30m+"
     assert (
@@ -189,12 +189,12 @@ def test_cluster_health_duration_includes_the_history_saved_by_ktui_watch() -> N
     assert status_text(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
 
 
-def test_healthy_duration_restarts_after_a_problem_that_ktui_watch_missed() -> None:
+def test_healthy_duration_counts_from_the_last_problem_even_if_ktui_watch_missed_it() -> None:
     own = replace(responding("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.WELL)))
     assert status_text(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
 
 
-def test_cluster_list_uses_health_from_ktui_watch_only_until_it_has_its_own_data() -> None:
+def test_cluster_list_shows_problems_found_by_ktui_watch_until_its_own_checks_complete() -> None:
     watcher = day((1, 0, HealthState.RED), key=STUCK.key)
     early, late = (replace(responding("a"), day=day((hours, 0, HealthState.WELL))) for hours in (0.01, 1))
     locked_out = ClusterSummary("a", ClusterHealth.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
@@ -212,7 +212,7 @@ def test_cluster_list_uses_health_from_ktui_watch_only_until_it_has_its_own_data
     )
 
 
-def test_reconnected_cluster_is_not_healthy_while_ktui_watch_reports_a_stuck_group() -> None:
+def test_just_reconnected_cluster_is_critical_while_ktui_watch_reports_a_stuck_group() -> None:
     back = replace(responding("a"), day=day((1, 0.01, HealthState.BLIND), (0.01, 0, HealthState.WELL)))
     assert (
         merge_watcher_history(back, day((1, 0, HealthState.RED), key=STUCK.key), NOW).health

@@ -43,7 +43,7 @@ async def test_start_screen_lists_profiles_first_and_enter_selects_one(tmp_path:
     assert app.return_value == UseProfile("prod")
 
 
-async def test_the_cluster_under_the_cursor_is_marked_without_colours(
+async def test_selected_start_screen_entry_is_underlined_when_no_color_is_set(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("NO_COLOR", "1")
@@ -82,7 +82,7 @@ async def test_connect_form_reports_a_refused_connection_and_keeps_the_input(
     assert (tmp_path / "config.toml").read_text() == ""
 
 
-async def test_connect_form_asks_only_for_an_address_until_it_detects_tls(tmp_path: Path) -> None:
+async def test_connect_form_asks_for_a_ca_certificate_only_after_detecting_tls(tmp_path: Path) -> None:
     app = make_connect_app(tmp_path)
     with tls_server() as server:
         async with app.run_test(size=(80, 24)) as pilot:
@@ -97,7 +97,7 @@ async def test_connect_form_asks_only_for_an_address_until_it_detects_tls(tmp_pa
             assert server.address in lines(app)
 
 
-async def test_connect_form_asks_for_a_keystore_password_when_one_is_needed(tmp_path: Path) -> None:
+async def test_connect_form_asks_for_the_password_of_a_pkcs12_truststore(tmp_path: Path) -> None:
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
@@ -161,7 +161,7 @@ async def test_pasted_properties_file_fills_the_whole_connect_form(tmp_path: Pat
         ('sasl.jaas.config=x.PlainLoginModule required username="ops" password="hunter2";', "Password"),
     ],
 )
-async def test_connect_form_never_displays_a_pasted_line_that_contains_a_password(
+async def test_connect_form_never_displays_a_password_from_pasted_text(
     tmp_path: Path, text: str, told: str
 ) -> None:
     app = make_connect_app(tmp_path)
@@ -175,7 +175,7 @@ async def test_connect_form_never_displays_a_pasted_line_that_contains_a_passwor
 
 
 @pytest.mark.thorough
-async def test_connect_form_inserts_a_pasted_partial_address_at_the_cursor(tmp_path: Path) -> None:
+async def test_connect_form_appends_a_pasted_address_to_the_addresses_already_typed(tmp_path: Path) -> None:
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("enter")
@@ -224,7 +224,7 @@ async def test_the_start_screen_help_opens_and_closes(tmp_path: Path) -> None:
         await wait_for(app, pilot, "Choose a cluster")
 
 
-async def test_pasted_credentials_are_not_sent_unencrypted_without_confirmation(
+async def test_connect_form_warns_before_sending_pasted_credentials_without_encryption(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def find_entrance(*_: object, **__: object) -> DetectedSecurity:
@@ -243,7 +243,7 @@ async def test_pasted_credentials_are_not_sent_unencrypted_without_confirmation(
         await wait_for(app, pilot, "The connection is not encrypted.")
 
 
-async def test_an_error_about_pasted_text_is_not_parsed_as_markup(tmp_path: Path) -> None:
+async def test_error_about_pasted_text_shows_markup_tags_literally(tmp_path: Path) -> None:
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")

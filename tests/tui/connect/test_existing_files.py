@@ -40,7 +40,7 @@ def test_config_files_of_other_kafka_tools_fill_the_connect_form(name: str, addr
         "config.providers=vault\nssl.key.location=${vault:kafka:key}",
     ],
 )
-def test_connect_form_ignores_unrelated_or_unusable_settings_but_keeps_the_address(
+def test_pasting_an_address_with_unrelated_or_unusable_settings_fills_only_the_address(
     other: str, address: str
 ) -> None:
     assert parse_connection_text(f"KAFKA_BROKERS={address}\n{other}") == {"address": address}
@@ -52,7 +52,9 @@ def test_broker_config_without_an_address_suggests_the_server_config_option(text
         parse_connection_text(text)
 
 
-async def test_pasted_broker_config_fills_the_connect_form_with_a_warning(tmp_path: Path) -> None:
+async def test_pasting_a_broker_config_fills_the_form_and_suggests_the_server_config_option(
+    tmp_path: Path,
+) -> None:
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
         await pilot.press("enter")
@@ -63,7 +65,7 @@ async def test_pasted_broker_config_fills_the_connect_form_with_a_warning(tmp_pa
 
 
 @pytest.mark.parametrize("name", ["provider-env.properties", "placeholder.properties"])
-def test_secrets_referenced_by_pasted_settings_are_not_read_before_consent(
+def test_reading_an_environment_variable_named_in_pasted_settings_requires_user_consent(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with pytest.raises(ConsentRequiredError) as request:
@@ -75,7 +77,7 @@ def test_secrets_referenced_by_pasted_settings_are_not_read_before_consent(
 
 @pytest.mark.parametrize("is_path", [False, True])
 @pytest.mark.parametrize("agrees", [False, True])
-async def test_connect_form_shows_the_source_file_and_the_address(
+async def test_connect_form_asks_permission_before_reading_a_password_from_a_referenced_file(
     tmp_path: Path, address: str, agrees: bool, is_path: bool
 ) -> None:
     text = f"bootstrap.servers={address}\n{(tmp_path / 'provider-file.properties').read_text()}"
@@ -97,7 +99,7 @@ async def test_connect_form_shows_the_source_file_and_the_address(
         assert form.values().get("password") == (PASSWORD if agrees else None)
 
 
-async def test_an_unusable_broker_file_keeps_the_start_screen_open(
+async def test_start_screen_stays_open_with_an_error_if_the_chosen_server_config_is_unusable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "quorum").write_text("process.roles=controller")

@@ -35,7 +35,7 @@ def test_connect_form_builds_a_connection_config_and_a_profile_from_an_address_a
     assert result.settings == {"bootstrap_servers": ["a:1", "b:2"]}
 
 
-def test_a_zookeeper_address_is_saved_instead_of_the_discovered_brokers() -> None:
+def test_profile_stores_the_entered_zookeeper_address_instead_of_the_discovered_brokers() -> None:
     result = build_entered_cluster({"address": "z:3/kafka"}, DetectedSecurity(BROKERS, zookeeper="z:3/kafka"))
     assert (result.target.bootstrap_servers, result.target.zookeeper) == ((), "z:3/kafka")
     assert result.settings == {"zookeeper": "z:3/kafka"}
@@ -66,7 +66,7 @@ def test_connect_form_omits_credentials_that_the_cluster_does_not_require() -> N
     assert result.target.security.login is None
 
 
-def test_relative_certificate_paths_still_load_from_the_saved_profile(
+def test_relative_certificate_paths_still_work_from_a_profile_saved_in_another_directory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     here, file = tmp_path / "here", tmp_path / "elsewhere" / "config.toml"
@@ -97,7 +97,7 @@ def test_connect_form_uses_pasted_keystore_passwords_to_connect_but_never_saves_
     assert file.read_text().count('.password" = { prompt = true }') == 3
 
 
-def test_pasted_keystore_alias_selects_the_key() -> None:
+def test_pasted_keystore_alias_is_kept_in_the_profile_settings() -> None:
     values = parse_connection_text(f"bootstrap.servers=a:1\n{VARIANTS['pkcs12-alias'].properties()}")
     assert {spec.key for spec in prefilled_fields(values)} == set(values)
     assert form_tls_settings(values).key_choice == ""
@@ -115,7 +115,7 @@ def test_every_sasl_mechanism_offered_by_the_connect_form_can_be_used() -> None:
         )
 
 
-def test_connect_form_asks_no_password_for_mechanisms_that_need_none() -> None:
+def test_connect_form_has_no_credential_fields_for_gssapi_or_oauthbearer() -> None:
     assert credential_fields(("GSSAPI", "OAUTHBEARER")) == ()
 
 

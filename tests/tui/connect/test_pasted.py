@@ -60,7 +60,7 @@ def test_the_address_is_extracted_from_many_pasted_formats(text: str, address: s
 @pytest.mark.parametrize(
     "text", ["PLAINTEXT://b1:9092,PLAINTEXT://b2:9092", "INTERNAL://b1:9092,EXTERNAL://b2:9092"]
 )
-def test_pasted_listeners_are_accepted_as_addresses(text: str) -> None:
+def test_pasted_listener_urls_are_parsed_as_broker_addresses(text: str) -> None:
     assert list(map(str, parse_addresses(parse_connection_text(text)["address"], "address"))) == TWO.split(
         ","
     )
@@ -129,7 +129,7 @@ def test_pasted_properties_support_line_continuations() -> None:
         "password: hunter2",
     ],
 )
-def test_pasted_settings_are_never_used_as_the_address(text: str) -> None:
+def test_pasted_credentials_without_bootstrap_servers_are_rejected_without_being_echoed(text: str) -> None:
     with pytest.raises(ConfigError, match="has no broker addresses") as refused:
         parse_connection_text(text)
     assert "hunter2" not in str(refused.value)
@@ -140,6 +140,6 @@ def test_an_error_in_pasted_text_has_no_line_number() -> None:
         parse_connection_text("# ours\n\n\nsasl.password=x")
 
 
-def test_pasted_brokers_of_two_clusters_are_not_merged() -> None:
+def test_pasted_text_with_the_bootstrap_servers_of_two_clusters_is_rejected() -> None:
     with pytest.raises(ConfigError, match="found two clusters, staging:9092 and prod:9092"):
         parse_connection_text("a.bootstrap.servers=staging:9092\nb.bootstrap.servers=prod:9092")

@@ -64,7 +64,7 @@ async def started(after_s=0, *, snapshot=None, loses_broker=False):
         yield running
 
 
-async def test_saved_events_survive_a_console_restart_with_a_gap_for_the_downtime():
+async def test_restarted_console_lists_earlier_events_and_how_long_ktui_was_not_running():
     async with started(loses_broker=True):
         pass
     async with started(HOUR + 60) as running:
@@ -84,7 +84,7 @@ async def test_saved_events_are_separate_for_each_cluster():
     assert len({path.parent for path in saved_files()}) == 2
 
 
-async def test_sort_order_and_navigation_commands_survive_a_console_restart():
+async def test_sort_order_and_command_history_survive_a_console_restart():
     async with started() as running:
         await running.command("topics")
         default = running.app.pages.view.effective_sort
@@ -99,7 +99,7 @@ async def test_sort_order_and_navigation_commands_survive_a_console_restart():
         assert running.app.pages.view.effective_sort == chosen
 
 
-async def test_search_terms_are_never_saved():
+async def test_search_terms_are_omitted_from_the_saved_command_history():
     async with started() as running:
         for command in ("topics s3cret", "events s3cret", "filter s3cret", "tail orders s3cret"):
             await running.command(command)
@@ -153,7 +153,7 @@ async def test_topic_history_says_that_it_includes_earlier_console_sessions():
         lambda data: data.replace(b'"kind":"', b'"kind":"x'),
     ],
 )
-def test_corrupt_saved_events_file_loses_only_its_own_session(tmp_path, damage):
+def test_events_of_other_sessions_still_load_if_one_session_file_is_corrupt(tmp_path, damage):
     RunStore(tmp_path, "id").save(run_that_created("lost", NOW, NOW + 10))
     (path,) = tmp_path.glob("*/*.json")
     path.write_bytes(damage(path.read_bytes()))
@@ -173,7 +173,7 @@ async def test_console_works_without_a_writable_state_directory():
     assert running.app.state._memory._saving.exception() is None
 
 
-def test_events_saved_by_two_concurrent_consoles_are_listed_once(tmp_path):
+def test_event_saved_by_two_concurrent_consoles_is_listed_only_once(tmp_path):
     first, second = RunStore(tmp_path, "id"), RunStore(tmp_path, "id")
     shared = run_that_created("seen-by-both", NOW + 50, NOW + 200, created_at=NOW + 60)
     early = run_that_created("seen-by-one", NOW, NOW + 100)
@@ -189,7 +189,7 @@ def test_event_seen_only_by_the_shorter_of_two_overlapping_sessions_is_kept():
     assert summary(join_runs([longer, shorter], NOW + 200)) == ["earlier", "later"]
 
 
-def test_a_brokers_return_is_listed_after_the_events_during_its_outage():
+def test_restored_events_list_a_broker_rejoining_after_the_events_during_its_outage():
     scripted = cluster(NOW, loses_broker=True)
     scripted.wait(60)
     scripted.apply(scripted.topics(topic("between")))
@@ -207,16 +207,16 @@ async def test_partition_name_typed_as_a_command_is_saved_in_the_command_history
         assert running.app.state._memory.commands == ["partitions orders-3"]
 
 
-def test_time_after_a_console_was_killed_is_listed_as_a_gap_in_the_saved_events():
+def test_event_history_says_no_events_were_saved_for_the_time_after_a_console_was_killed():
     killed = run_that_created("a", NOW, NOW + 100, has_ended=False)
     assert summary(join_runs([killed], NOW + 400)) == ["a", "no events were saved for 5m"]
 
 
-def test_old_saved_events_expire():
+def test_saved_events_older_than_the_maximum_age_are_not_restored():
     assert join_runs([run_that_created("a", NOW, NOW + 10)], NOW + MAX_AGE_S + 60) == ()
 
 
-def test_console_session_saves_only_its_newest_events():
+def test_console_saves_only_the_newest_events_if_there_are_more_than_the_limit():
     scripted = cluster(NOW)
     for number in range(MAX_GROUPS + 5):
         scripted.wait(60)
@@ -225,7 +225,7 @@ def test_console_session_saves_only_its_newest_events():
     assert summary(run.groups) == [f"t{number}" for number in range(5, MAX_GROUPS + 5)]
 
 
-def test_saved_event_files_past_the_size_limit_are_deleted(tmp_path, monkeypatch):
+def test_saved_event_files_are_pruned_when_their_total_size_exceeds_the_limit(tmp_path, monkeypatch):
     run = run_that_created("a", NOW, NOW + 10)
     monkeypatch.setattr(store, "MAX_BYTES", 3 * len(encode_run(run)))
     for _ in range(5):

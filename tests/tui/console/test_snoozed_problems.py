@@ -27,7 +27,7 @@ def counted_keys(snoozed: SnoozedProblems, view: ProblemsSnapshot) -> list[str]:
     return [problem.key for problem in snoozed.apply_to(view, "one").counted_problems]
 
 
-def test_a_snoozed_problem_and_its_effects_are_listed_but_not_counted(tmp_path: Path) -> None:
+def test_snoozed_problem_stays_listed_but_is_excluded_from_the_problem_count(tmp_path: Path) -> None:
     snoozed = SnoozedProblems(tmp_path / "ktui" / "not-now.json")
     assert snoozed.apply_to(BOTH, "one") is BOTH
     snoozed.toggle(GONE, 100.0)
@@ -40,7 +40,7 @@ def test_a_snoozed_problem_and_its_effects_are_listed_but_not_counted(tmp_path: 
     assert len(counted_keys(snoozed, BOTH)) == 2
 
 
-def test_a_snooze_persists_across_consoles_for_its_cluster_only(tmp_path: Path) -> None:
+def test_snooze_applies_to_later_consoles_on_the_same_cluster_only(tmp_path: Path) -> None:
     path = tmp_path / "not-now.json"
     first = SnoozedProblems(path)
     first.apply_to(BOTH, "one")
@@ -49,7 +49,7 @@ def test_a_snooze_persists_across_consoles_for_its_cluster_only(tmp_path: Path) 
     assert len(SnoozedProblems(path).apply_to(BOTH, "two").counted_problems) == 2
 
 
-def test_a_snoozed_problem_counts_again_if_it_worsens_or_recurs(tmp_path: Path) -> None:
+def test_snooze_stops_applying_if_the_problem_worsens_or_recurs(tmp_path: Path) -> None:
     snoozed = SnoozedProblems(tmp_path / "not-now.json")
     snoozed.apply_to(BOTH, "one")
     snoozed.toggle(GONE, 100.0)
@@ -58,7 +58,7 @@ def test_a_snoozed_problem_counts_again_if_it_worsens_or_recurs(tmp_path: Path) 
     assert counted_keys(snoozed, ProblemsSnapshot((GONE,))) == []
 
 
-def test_a_snooze_ends_on_recovery_but_not_while_the_state_is_unknown(tmp_path: Path) -> None:
+def test_snooze_is_removed_only_once_the_problem_is_known_to_be_resolved(tmp_path: Path) -> None:
     path = tmp_path / "not-now.json"
     snoozed = SnoozedProblems(path)
     snoozed.apply_to(BOTH, "one")
@@ -78,7 +78,9 @@ def test_a_corrupt_snooze_file_hides_no_problem(tmp_path: Path) -> None:
         assert len(counted_keys(SnoozedProblems(path), BOTH)) == 2
 
 
-def test_an_old_snooze_does_not_hide_the_next_incident(tmp_path: Path) -> None:
+def test_snooze_from_an_earlier_session_does_not_apply_to_a_problem_first_seen_much_later(
+    tmp_path: Path,
+) -> None:
     """The next console cannot tell since when the broker is missing."""
     path, red = tmp_path / "not-now.json", replace(GONE, severity=Severity.RED)
     first = SnoozedProblems(path)
@@ -95,7 +97,7 @@ def test_an_old_snooze_does_not_hide_the_next_incident(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("driver", ["", "textual.drivers.web_driver:WebDriver"])
-def test_a_web_visitor_does_not_snooze_problems_for_other_users(
+def test_snooze_made_in_a_browser_session_is_not_saved_to_disk(
     driver: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", driver)
@@ -105,7 +107,7 @@ def test_a_web_visitor_does_not_snooze_problems_for_other_users(
     assert default_snooze_path().exists() is (not driver)
 
 
-def test_a_timed_snooze_expires_in_this_console_and_the_next(tmp_path: Path) -> None:
+def test_timed_snooze_expires_on_time_even_after_a_console_restart(tmp_path: Path) -> None:
     path, now = tmp_path / "not-now.json", 100.0
     snoozed = SnoozedProblems(path, lambda: now)
     snoozed.apply_to(BOTH, "one")
@@ -119,7 +121,7 @@ def test_a_timed_snooze_expires_in_this_console_and_the_next(tmp_path: Path) -> 
     assert json.loads(path.read_text()) == {}
 
 
-def test_two_consoles_on_one_cluster_keep_each_others_snoozes(tmp_path: Path) -> None:
+def test_two_consoles_on_one_cluster_do_not_overwrite_each_others_snoozes(tmp_path: Path) -> None:
     path = tmp_path / "not-now.json"
     first, second = SnoozedProblems(path), SnoozedProblems(path)
     assert counted_keys(first, BOTH) == counted_keys(second, BOTH) == [LATE.key, GONE.key]

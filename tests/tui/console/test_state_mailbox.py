@@ -9,7 +9,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.console.state_mailbox import MAX_GAP_S, MIN_GAP_S, StateMailbox, UpdateThrottle
 
 
-def test_state_mailbox_wakes_its_reader_once_for_many_updates_and_keeps_the_newest() -> None:
+def test_burst_of_cluster_updates_wakes_the_ui_once_and_delivers_only_the_newest() -> None:
     woken: list[int] = []
     crossing = StateMailbox(lambda: woken.append(1))
     states = [ClusterState(ClusterSnapshot(cluster_id=str(number))) for number in range(4)]
@@ -23,7 +23,7 @@ def test_state_mailbox_wakes_its_reader_once_for_many_updates_and_keeps_the_newe
 
 
 @pytest.mark.parametrize("wakes_always", [False, True])
-def test_state_mailbox_does_not_wake_its_reader_for_a_timestamp_only_change_by_default(
+def test_cluster_update_that_changes_only_the_timestamp_does_not_wake_the_ui_by_default(
     wakes_always: bool,
 ) -> None:
     woken: list[int] = []

@@ -30,20 +30,20 @@ def typed(**texts: str) -> dict[str, str]:
     return {"until": "an offset", "until offset": "", "partitions": "", **texts}
 
 
-def test_change_form_values_are_parsed_into_the_change() -> None:
+def test_delete_records_form_parses_the_typed_offset_and_partition_list() -> None:
     texts = {**typed(partitions="0, 3"), "until offset": "500"}
     assert form().faults(texts) == {}
     change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert change == DeleteRecords("orders", 500, partitions=(0, 3))
 
 
-def test_change_form_parses_a_typed_time_in_the_displayed_time_zone() -> None:
+def test_delete_records_form_converts_a_relative_time_to_a_timestamp() -> None:
     texts = {**typed(until="a time"), "until time": "2h"}
     change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert (change.time_ms, change.zone) == (NOW.ms() - 7_200_000, UTC)
 
 
-def test_change_form_reports_a_validation_error_at_its_field() -> None:
+def test_delete_records_form_reports_each_validation_error_at_the_invalid_field() -> None:
     assert form().faults(typed()) == {"until offset": "is required"}
     wrong = {**typed(partitions="0, all"), "until offset": "5"}
     assert form().faults(wrong) == {"partitions": "must be a whole number"}
@@ -53,7 +53,7 @@ def test_change_form_reports_a_validation_error_at_its_field() -> None:
     )
 
 
-def test_offset_reset_form_shows_each_input_only_for_its_reset_strategy() -> None:
+def test_offset_reset_form_shows_only_the_input_needed_by_the_chosen_strategy() -> None:
     reset = OPERATIONS_BY_NAME["reset-offsets"]
     prompting_form = ChangeForm(
         reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"}
@@ -69,14 +69,14 @@ def test_offset_reset_form_shows_each_input_only_for_its_reset_strategy() -> Non
     }  # fmt: skip
 
 
-def test_acl_form_keeps_the_typed_topic_when_a_cluster_acl_is_also_requested() -> None:
+def test_acl_form_creates_both_acls_if_a_topic_and_the_cluster_are_selected() -> None:
     rules = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
     change = rules.build_change(parse_form(rules, {**texts, "topic": "payments"}, NOW))
     assert [entry.name for entry in change.entries] == ["payments", "kafka-cluster"]
 
 
-def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> None:
+def test_acl_form_splits_the_hosts_at_commas_but_not_the_principal() -> None:
     acls = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Deny", "who principal": "User:CN=a, O=b", "operations": "Read", "topic": "payments"}
     change = acls.build_change(parse_form(acls, {**texts, "allow_host": "10.0.0.1, ::1"}, NOW))
@@ -86,7 +86,7 @@ def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> Non
     ]
 
 
-def test_partition_list_of_only_separators_does_not_select_all_partitions() -> None:
+def test_partitions_field_is_invalid_if_it_contains_only_separators() -> None:
     for signs in (",", " , ", ";"):
         assert form().faults({**typed(partitions=signs), "until offset": "5"}) == {
             "partitions": "enter at least one name"
@@ -94,14 +94,14 @@ def test_partition_list_of_only_separators_does_not_select_all_partitions() -> N
     assert form().faults({**typed(partitions=" "), "until offset": "5"}) == {}
 
 
-def test_the_cli_and_the_form_build_the_same_change() -> None:
+def test_cli_and_form_build_the_same_delete_records_request() -> None:
     given = {"topic": "orders", "offset": "500", "time": None, "partitions": ("0", "3")}
     texts = {**typed(partitions="0;3"), "until offset": "500"}
     by_form = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert RECORDS.build_change(parse_field_values(RECORDS, given)) == by_form
 
 
-def test_change_requires_exactly_one_of_its_mutually_exclusive_options() -> None:
+def test_delete_records_requires_either_an_offset_or_a_time_but_not_both() -> None:
     given = {"topic": "orders", "offset": None, "time": None, "partitions": ()}
     for more in ({}, {"offset": "1", "time": "2h"}):
         with pytest.raises(click.UsageError, match="Specify exactly one of --before-offset or --before"):
@@ -109,13 +109,13 @@ def test_change_requires_exactly_one_of_its_mutually_exclusive_options() -> None
 
 
 @pytest.mark.parametrize("wrong", [{"offset": "", "time": None}, {"partitions": ("0", " ")}])
-def test_change_rejects_an_empty_option_value(wrong: dict[str, Any]) -> None:
+def test_delete_records_rejects_an_empty_offset_or_partition_option(wrong: dict[str, Any]) -> None:
     given = {"topic": "orders", "offset": "5", "time": None, "partitions": (), **wrong}
     with pytest.raises(click.UsageError, match="must not be empty"):
         parse_field_values(RECORDS, given)
 
 
-def test_a_password_is_confirmed_including_leading_and_trailing_spaces() -> None:
+def test_password_confirmation_must_match_including_leading_and_trailing_spaces() -> None:
     operation = OPERATIONS_BY_NAME["set-user"]
     texts = {"password": " pass word ", "password again": "pass word"}
     here = {"user": "ann", "mechanisms": ()}
@@ -145,7 +145,7 @@ def test_every_form_field_has_a_label_and_a_cli_option_or_argument_with_help(
     assert all(field.label for field in form_fields(operation))
 
 
-def test_every_change_that_needs_input_has_form_fields() -> None:
+def test_all_change_operations_except_three_known_exceptions_define_form_fields() -> None:
     """The fields of `alter-configs` also ask for the settings of one topic or broker."""
     assert {each.name for each in OPERATIONS if not each.fields} == {
         "alter-config",

@@ -25,12 +25,12 @@ def details(value: ConfigValue) -> list[str]:
     return [" ".join(plain(line).split()) for line in config_detail_lines(value, value)]
 
 
-def test_an_unset_config_is_shown_differently_from_an_unknown_config() -> None:
+def test_config_without_a_value_shows_not_set_unless_its_source_is_unknown() -> None:
     assert value_text(UNSET) == "(not set)"
     assert value_text(replace(UNSET, source=ConfigSource.UNKNOWN)) == "?"
 
 
-def test_config_details_list_the_effective_source_first() -> None:
+def test_config_details_list_the_value_in_effect_before_the_overridden_default() -> None:
     synonyms = (
         ConfigSynonym("log.retention.hours", "48", ConfigSource.STATIC),
         ConfigSynonym("log.retention.hours", "168", ConfigSource.DEFAULT),
@@ -44,7 +44,7 @@ def test_config_details_list_the_effective_source_first() -> None:
     ]
 
 
-def test_config_list_and_details_say_which_retention_config_is_in_effect() -> None:
+def test_log_retention_hours_is_marked_as_overridden_if_log_retention_ms_is_set() -> None:
     hours = ConfigValue("log.retention.hours", "168", ConfigSource.DEFAULT, False, True)
 
     def sources(*values: ConfigValue) -> dict[object, str]:
@@ -60,7 +60,7 @@ def test_config_list_and_details_say_which_retention_config_is_in_effect() -> No
     assert "log.retention.ms = 5s" in in_effect
 
 
-def test_config_details_hide_a_secret_value_in_every_source() -> None:
+def test_config_details_hide_the_synonym_values_of_a_sensitive_config() -> None:
     synonyms = (ConfigSynonym("ssl.key.password", "hunter2", ConfigSource.STATIC),)
     assert "hunter2" not in str(details(replace(UNSET, is_sensitive=True, synonyms=synonyms)))
 

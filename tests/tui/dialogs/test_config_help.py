@@ -22,7 +22,7 @@ KNOWN = {
 }
 
 
-def test_config_help_shows_the_value_type_and_broker_documentation() -> None:
+def test_config_help_shows_the_current_value_with_its_type_and_documentation() -> None:
     assert (
         config_help_text("retention.ms", KNOWN) == "retention.ms is 5 (topic), a long. How long\\x1b to keep."
     )

@@ -127,7 +127,7 @@ async def retype_every_input(ui: Console, form: FormScreen) -> None:
 
 @pytest.mark.thorough_except("ChangeForm-reassign", "CreateTopicForm", "ResendForm")
 @pytest.mark.parametrize("name", FORMS)
-async def test_every_form_shows_the_cluster_name_and_keeps_its_input_on_return_from_the_plan(
+async def test_every_form_keeps_its_input_after_going_back_from_the_confirmation_dialog(
     name: str,
 ) -> None:
     async def any_change(values: Mapping[str, str]) -> Change:

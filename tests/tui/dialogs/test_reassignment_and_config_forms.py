@@ -31,7 +31,7 @@ def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("signs", [",", " ,, ", ";"])
-def test_topic_list_of_only_separators_does_not_select_all_topics(signs: str) -> None:
+def test_topics_field_is_invalid_if_it_contains_only_separators(signs: str) -> None:
     assert move_faults(DRAIN_BROKER_LABEL, "1", " ") == {}
     assert move_faults(DRAIN_BROKER_LABEL, "1", signs) == {"topics": "enter at least one name"}
 
@@ -63,7 +63,7 @@ def test_the_cli_and_the_form_build_the_same_reassignment() -> None:
 @pytest.mark.parametrize(
     ("more", "fault"), [("retention.ms=6", "already specified above"), ("segment.ms", "NAME=VALUE")]
 )
-def test_config_form_reports_errors_in_its_additional_configs_field(more: str, fault: str) -> None:
+def test_config_form_rejects_a_duplicate_or_malformed_additional_config(more: str, fault: str) -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
     assert (
         fault
@@ -80,7 +80,7 @@ def test_config_form_rejects_a_value_when_resetting_a_config() -> None:
     assert form.validation_errors({"key": "retention.ms", "what": SET, "value": "5"}) == {}
 
 
-async def test_config_form_expands_a_name_prefix_even_if_it_opened_before_the_configs_loaded(
+async def test_config_form_completes_a_partial_config_name_even_if_configs_load_late(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def too_late(*_: Any) -> dict[str, Any]:

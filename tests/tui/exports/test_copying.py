@@ -65,7 +65,9 @@ def framed(made: Made, payload: bytes, number: int, *, in_headers: bool) -> tupl
 
 
 @pytest.mark.parametrize("count", [30, pytest.param(600, marks=pytest.mark.matrix)])
-async def test_random_schema_encoded_records_are_copied_byte_for_byte(stub: StubRegistry, count: int) -> None:
+async def test_copying_schema_encoded_records_keeps_the_payload_bytes_and_replaces_the_schema_id(
+    stub: StubRegistry, count: int
+) -> None:
     chance = random.Random(4711)
     for at, made in enumerate(islice(schemas(chance), count)):
         add(stub, "old", READ, made)
@@ -132,7 +134,7 @@ def sorted_fields(content: Any) -> Any:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.matrix)])
-async def test_record_copy_to_a_reordered_schema_keeps_its_content_or_is_refused(
+async def test_copy_to_a_reordered_avro_schema_keeps_the_content_unless_a_union_is_ambiguous(
     stub: StubRegistry, count: int
 ) -> None:
     """A union value that is ambiguous in the new schema is refused."""
@@ -208,7 +210,7 @@ async def test_a_schema_encoded_null_is_not_copied_as_a_tombstone(stub: StubRegi
     assert await copied(stub, by_json, by_json, b"null") == b"null"
 
 
-async def test_a_copied_record_keeps_its_union_branch_or_message_type(stub: StubRegistry) -> None:
+async def test_copied_record_keeps_its_avro_union_branch_or_protobuf_message_type(stub: StubRegistry) -> None:
     """This holds even if the target schema orders its types differently."""
     events = avro([CHARGE, REFUND])
     assert await copied(stub, events, events, b"\x02\x0e") == b"\x02\x0e"
@@ -219,7 +221,9 @@ async def test_a_copied_record_keeps_its_union_branch_or_message_type(stub: Stub
     assert await copied(stub, messages, proto("Refund", "Charge"), b"\x02\x02\x08\x07") == b"\0\x08\x07"
 
 
-async def test_record_copy_refuses_a_record_of_another_schema_type(stub: StubRegistry) -> None:
+async def test_copy_is_refused_if_the_records_type_name_differs_from_that_of_the_target_schema(
+    stub: StubRegistry,
+) -> None:
     message = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to use"
     with pytest.raises(ConfigError, match=message):
         await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e")
@@ -234,7 +238,7 @@ async def test_record_copy_refuses_a_record_of_another_schema_type(stub: StubReg
     assert await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e", without_type) == b"\x0e"
 
 
-async def test_record_copy_writes_edited_fields_and_keeps_the_bytes_of_the_others(stub: StubRegistry) -> None:
+async def test_copy_applies_an_edited_field_but_restores_a_long_that_jq_rounded(stub: StubRegistry) -> None:
     """jq before 1.7 rounds a large ID to the precision of a float."""
     fields = [{"name": "id", "type": "long"}, {"name": "name", "type": "string"}]
     order = avro({"type": "record", "name": "Order", "fields": fields})
@@ -317,7 +321,9 @@ async def test_record_exports_of_older_releases_without_type_names_can_be_produc
     assert copy.value == b"\0\0\0\0\x09\x02\x0e"
 
 
-async def test_a_deeply_nested_value_crashes_neither_export_nor_produce(stub: StubRegistry) -> None:
+async def test_copying_a_too_deeply_nested_json_value_gives_an_error_instead_of_a_crash(
+    stub: StubRegistry,
+) -> None:
     by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
     # Deep enough to parse but not to serialize. Before Python 3.12, a comprehension takes a frame of its own.
     depth = 700 if sys.version_info < (3, 12) else 1_200
@@ -348,7 +354,7 @@ async def test_record_export_escapes_non_ascii_characters_in_the_decoded_value(s
     assert json.loads(line)["decoded"]["value"] == "ü\u2028🚀"
 
 
-def test_masked_records_are_not_copied() -> None:
+def test_produce_refuses_an_exported_record_whose_value_was_masked() -> None:
     decoder = Decoder(masks=Masks([MaskRule("orders", ".card.number")]))
     line = record_line(record(value=b'{"card": {"number": "4711"}, "sum": 1}'), decoder)
     assert json.loads(line)["value"] == '{"card":{"number":"***"},"sum":1}'
@@ -363,7 +369,9 @@ def test_masked_records_are_not_copied() -> None:
 
 
 @pytest.mark.parametrize("before", [b"", b"\0\0\0\0\7"])
-async def test_records_with_schema_files_are_copied_byte_for_byte(tmp_path: Path, before: bytes) -> None:
+async def test_records_decoded_with_a_local_schema_file_are_copied_byte_for_byte(
+    tmp_path: Path, before: bytes
+) -> None:
     """No new schema ID is assigned, whether or not the value starts with one."""
     (tmp_path / "refund.avsc").write_text(json.dumps(REFUND))
     (tmp_path / "both.proto").write_text(PROTO.format("Charge", "Refund"))

@@ -12,7 +12,7 @@ from ktui.tui.exports.record_fields import fields_csv
 
 
 @pytest.mark.parametrize("text", ["=1+1", "+1+1", "-5-A1", "-", "-e5", "-inf", "@SUM(A1)"])
-def test_csv_export_prefixes_text_that_looks_like_a_formula(text: str) -> None:
+def test_csv_export_escapes_formula_like_text_with_a_leading_apostrophe(text: str) -> None:
     assert csv_line([text, [text, "b"], f"a{text}"]) == f"'{text},'{text} b,a{text}"
 
 
@@ -28,16 +28,16 @@ def test_csv_export_round_trips_text_through_a_csv_reader() -> None:
 
 
 @pytest.mark.parametrize("text", ["-40.00", "-7", "+4915112345678", "-1.5E-7", "-.5", "-" + "9" * 38])
-def test_csv_export_does_not_prefix_a_numeric_string(text: str) -> None:
+def test_csv_export_does_not_escape_a_signed_number_as_a_formula(text: str) -> None:
     assert csv_line([text]) == fields_csv([f'"{text}"']) == text
 
 
 @pytest.mark.parametrize("space", ["\t", "\r", "\n"])
-def test_csv_export_prefixes_a_formula_after_a_tab_or_line_break(space: str) -> None:
+def test_csv_export_escapes_a_formula_preceded_by_a_tab_or_line_break(space: str) -> None:
     assert csv_line([f"{space}=1+1"]) == f'"\'{space}=1+1"'
 
 
 @pytest.mark.parametrize("separator", [";", "\t", "\n"])
-def test_csv_export_quotes_a_formula_after_another_separator_without_changing_it(separator: str) -> None:
+def test_csv_export_quotes_a_cell_with_a_formula_after_a_semicolon_tab_or_newline(separator: str) -> None:
     text = f"a{separator}=1+1{separator}b"
     assert csv_line([1, text]) == f'1,"{text}"'

@@ -54,7 +54,7 @@ def test_record_json_encodes_binary_data_as_base64_and_escapes_control_character
     assert json.loads(line)["value"].encode() == hostile.value
 
 
-def test_masked_data_appears_in_no_json_field() -> None:
+def test_record_json_replaces_masked_keys_and_fields_with_asterisks() -> None:
     rules = (MaskRule("orders", ".id"), MaskRule("orders", part=RecordPart.KEY))
     document = record_document(record(headers=()), Decoder(masks=Masks(rules)))
     assert (document["key"], document["value"]) == ("***", '{"id":"***"}')

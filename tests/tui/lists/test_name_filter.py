@@ -54,7 +54,7 @@ def test_invalid_filter_regex_reports_an_error_and_matches_nothing(text: str) ->
 
 
 @pytest.mark.parametrize("text", [r"~(\w|\w\w)+[!?]", r"!~(\w|\w\w)+[!?]"])
-def test_runaway_filter_regex_reports_an_error_and_matches_nothing(text: str) -> None:
+def test_filter_regex_with_catastrophic_backtracking_is_reported_as_too_slow(text: str) -> None:
     endless = NameFilter(text)
     assert not endless.matches("customer_profile_updates_" + "e" * 200)
     assert plain(endless.remark).startswith("this regular expression is too slow")
@@ -62,14 +62,14 @@ def test_runaway_filter_regex_reports_an_error_and_matches_nothing(text: str) ->
 
 
 @pytest.mark.timeout(10)
-def test_a_filter_with_many_wildcards_terminates() -> None:
+def test_filter_with_many_wildcards_matches_a_long_name_without_hanging() -> None:
     many = NameFilter("e*" * 30 + "z")
     assert not many.matches("e" * 249)
     assert many.matches("e" * 249 + "Z")
     assert many.error is None
 
 
-def test_filter_regex_is_abandoned_when_its_total_time_exceeds_the_budget(
+def test_filter_regex_fails_once_its_total_matching_time_exceeds_the_limit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     clock = itertools.count(step=0.005)
@@ -80,13 +80,13 @@ def test_filter_regex_is_abandoned_when_its_total_time_exceeds_the_budget(
     assert slow.error is not None
 
 
-def test_the_no_match_message_suggests_the_regex_syntax() -> None:
+def test_no_match_message_suggests_the_tilde_prefix_if_the_filter_looks_like_a_regex() -> None:
     assert NameFilter("zzz").no_match_message == "No matches for /zzz. Press esc to clear the filter."
     assert NameFilter("~^pay").no_match_message == "No matches for /~^pay. Press esc to clear the filter."
     assert NameFilter("^pay").no_match_message.endswith(" For a regular expression, use /~^pay")
 
 
-def test_list_title_shows_the_filter_or_its_error() -> None:
+def test_list_title_shows_the_filter_text_or_an_error_if_the_regex_is_invalid() -> None:
     assert plain(NameFilter("pay").remark) == "/pay"
     assert plain(NameFilter("~(").remark).startswith("invalid regular expression")
     assert NameFilter("").remark == ()

@@ -25,7 +25,7 @@ def test_sorted_position_of_a_topic_name_is_found_whether_or_not_the_topic_exist
         [],
     ],
 )
-def test_topics_with_a_leading_underscore_sort_last_with_their_partitions(names: list[str]) -> None:
+def test_names_with_a_leading_underscore_sort_last_in_topic_and_partition_lists(names: list[str]) -> None:
     topics = TopicMap.of(topic(name, [partition(index, [1]) for index in range(3)]) for name in names)
     by_name = TopicsByName(topics)
     assert [by_name.name_at(row) for row in range(by_name.count)] == names

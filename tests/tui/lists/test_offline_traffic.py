@@ -28,12 +28,12 @@ RATES = rates(
 )
 
 
-def test_topics_count_as_interrupted_if_they_had_traffic_until_they_went_offline() -> None:
+def test_topic_traffic_is_reported_as_interrupted_if_it_stopped_when_the_topic_went_offline() -> None:
     assert find_interrupted_topics(TopicMap.of(TOPICS), RATES) == [("audit", NOW - 2, 2.0)]
     assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
 
 
-async def test_topic_whose_traffic_stopped_in_an_outage_stays_listed_as_offline() -> None:
+async def test_busy_topic_that_goes_offline_stays_in_the_busiest_topics_list_marked_offline() -> None:
     async with console(kraft(TOPICS), size=(120, 40)) as ui:
         await ui.move(RATES)
         assert ui.line_with("Busiest topics")

@@ -58,7 +58,7 @@ def test_only_a_fully_searched_topic_is_reported_as_having_no_match() -> None:
         ("2026-11-23 13:00", "since 2026-11-23 13:00"),
     ],
 )
-def test_incomplete_search_message_says_which_part_of_the_topic_was_searched(start: str, part: str) -> None:
+def test_not_found_message_states_the_start_position_of_a_partial_search(start: str, part: str) -> None:
     view = replace(search(topic("a", 0)), spec=replace(SPEC, start=parse_start(start, AT_MS)))
     assert (describe_topic_matches(view) or "").startswith(f"Not found in a {part}")
 
@@ -87,6 +87,6 @@ def test_long_record_search_prints_its_size_and_time_estimate_once(
 
 
 @pytest.mark.parametrize(("left", "text"), [(0.02, "0% read"), (12.0, "0% read, 12s left")])
-def test_search_progress_never_claims_that_no_time_is_left(left: float, text: str) -> None:
+def test_search_progress_omits_the_time_left_if_it_is_nearly_zero(left: float, text: str) -> None:
     view = replace(search(topic("a", 0)), state=TailState.READING, progress=TailProgress(0, 800, left))
     assert describe_search_progress(view) == text

@@ -28,7 +28,7 @@ class Counted:
         return self._holds(one)
 
 
-def test_topic_selector_rechecks_only_the_chunk_of_topics_that_changed() -> None:
+def test_topic_filter_rechecks_only_256_of_2000_topics_after_one_topic_changes() -> None:
     topics = large(2_000, 3).topics
     condition = Counted(lambda one: one.name.endswith("7"))
     kept = TopicSelector(condition)
@@ -39,13 +39,13 @@ def test_topic_selector_rechecks_only_the_chunk_of_topics_that_changed() -> None
     assert condition.asked == 2_000 + 256
 
 
-def test_topic_selector_keeps_a_chunk_of_topics_intact_if_all_of_them_match() -> None:
+def test_topic_filter_returns_the_topic_list_unchanged_if_every_topic_matches() -> None:
     topics = large(600, 3).topics
     assert run_steps_sync(TopicSelector(lambda one: True).select(topics)).chunks == topics.chunks
     assert run_steps_sync(TopicSelector(lambda one: False).select(topics)).chunks == ()
 
 
-def test_all_partitions_index_maps_rows_to_partitions_and_back() -> None:
+def test_full_partition_list_maps_row_numbers_to_partitions_and_back() -> None:
     index = AllPartitions(large(700, 3).topics)
     assert index.count == 2_100
     for row in (0, 1, 768, 2_099):
@@ -54,7 +54,7 @@ def test_all_partitions_index_maps_rows_to_partitions_and_back() -> None:
     assert index.row_of(("nothing", 0)) is None
 
 
-def test_a_partition_selection_maps_rows_to_partitions_and_back() -> None:
+def test_filtered_partition_list_maps_row_numbers_to_partitions_and_back() -> None:
     topics = large(700, 4).topics
     index = run_steps_sync(PartitionSelector(lambda one: (1, 3)).select(topics))
     assert index.count == 1_400
@@ -66,7 +66,7 @@ def test_a_partition_selection_maps_rows_to_partitions_and_back() -> None:
         assert index.row_of(absent) is None
 
 
-def test_partition_selector_skips_chunks_of_topics_that_cannot_match() -> None:
+def test_partition_filter_skips_blocks_of_topics_that_a_precheck_rules_out() -> None:
     requested: list[str] = []
 
     def pick(one: Topic) -> Iterable[int]:
@@ -80,7 +80,7 @@ def test_partition_selector_skips_chunks_of_topics_that_cannot_match() -> None:
     assert index.count == len(requested) == 700 - 2 * 256
 
 
-def test_partition_selector_stops_scanning_at_the_limit() -> None:
+def test_partition_filter_stops_scanning_topics_once_it_has_enough_matches() -> None:
     index = run_steps_sync(PartitionSelector(lambda one: (0,)).select(large(700, 3).topics, 100))
     assert index.count == 256
 
@@ -107,7 +107,7 @@ def test_partitions_of_a_broker_can_be_filtered_by_leadership_or_out_of_sync_sta
     assert run_steps_sync(broker_partition_selector(9, ask).select(topics)).count == 0
 
 
-def test_the_unhealthy_selector_selects_only_unhealthy_partitions() -> None:
+def test_unhealthy_filter_matches_no_partitions_until_a_broker_goes_down() -> None:
     assert run_steps_sync(unhealthy_partition_selector().select(small().topics)).count == 0
     assert run_steps_sync(unhealthy_partition_selector().select(without_broker_2(small()).topics)).count == 30
 

@@ -6,7 +6,7 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Pr
 from ktui.tui.problems.descriptions import problem_title
 
 
-def test_problem_title_that_counts_additional_topics_is_pluralized_by_the_count() -> None:
+def test_title_for_more_single_replica_topics_is_singular_for_one_and_plural_for_two() -> None:
     others = [
         Problem(
             ProblemKind.ONE_COPY,

@@ -17,7 +17,7 @@ from ktui.tui.problems.document import problem_document
 from tests.tui.builders import NOW
 
 
-def test_problem_json_contains_only_known_fields() -> None:
+def test_problem_json_omits_subject_and_impact_fields_that_have_no_value() -> None:
     about = ProblemSubject(topic="orders", partitions=(0, 3))
     offline = Problem(ProblemKind.PARTITIONS_OFFLINE, about, Severity.RED, NOW, ProblemImpact(offline=2))
     assert problem_document(offline) == {
@@ -69,7 +69,7 @@ def test_problem_json_has_a_null_start_time_for_a_problem_older_than_the_first_p
         (SuggestedAction.START, ProblemSubject(broker=3), "start broker 3"),
     ],
 )
-def test_suggested_command_in_problem_json_can_be_pasted_into_a_shell(
+def test_command_suggested_for_a_problem_is_quoted_for_the_shell(
     act: SuggestedAction, about: ProblemSubject, line: str
 ) -> None:
     assert shell_step(Problem(ProblemKind.GROUP_STUCK, about, Severity.RED, next=act)) == line

@@ -32,7 +32,7 @@ def test_a_healthy_cluster_has_no_outage_summary() -> None:
     assert outage_lines(small()) == outage_lines(zookeeper([])) == []
 
 
-def test_lost_quorum_summary_fits_wide_and_narrow_windows() -> None:
+def test_lost_quorum_summary_shortens_its_advice_to_fit_80_columns() -> None:
     headline, goes_on, blocked_line, following = outage_lines(no_quorum().snapshot)
     assert headline == "The quorum has no majority: 1 of 3 controllers responding, 2 required."
     assert goes_on == "   Working    24 of 30 partitions, with the leaders as of 13:59:48Z"
@@ -59,7 +59,7 @@ def test_lost_quorum_summary_fits_wide_and_narrow_windows() -> None:
     ],
     ids=str,
 )  # fmt: skip
-def test_the_outage_summary_names_the_controllers_to_start(
+def test_advice_for_a_leaderless_quorum_depends_on_how_many_controllers_respond(
     answers: tuple[bool, ...], headline: str, following: str
 ) -> None:
     first, *_, last = outage_lines(leaderless(*answers))
@@ -67,14 +67,14 @@ def test_the_outage_summary_names_the_controllers_to_start(
     assert last.startswith(f"   Next       {following}")
 
 
-def test_an_unresponsive_zookeeper_is_summarized_with_the_next_step() -> None:
+def test_outage_summary_advises_starting_zookeeper_if_zookeeper_is_not_responding() -> None:
     headline, goes_on, _, following = outage_lines(zookeeper_lost().snapshot, 80)
     assert headline == "ZooKeeper is not responding."
     assert goes_on.endswith("with the leaders as of 13:59:27Z")
     assert following == "   Next       start ZooKeeper. Do not stop any broker: it would not rejoin."
 
 
-def test_broker_states_are_unknown_when_zookeeper_is_unresponsive_from_the_start() -> None:
+def test_outage_summary_suggests_a_broker_address_if_zookeeper_has_never_responded() -> None:
     silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
     _, goes_on, _, following = outage_lines(ClusterSnapshot(faults=(silence,)))
     assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
@@ -90,7 +90,7 @@ def test_outage_summary_says_all_requests_are_blocked_when_only_zookeeper_respon
     ]
 
 
-def test_responding_controllers_are_reported_when_no_broker_responds() -> None:
+def test_outage_summary_lists_the_controllers_as_working_if_only_the_brokers_are_down() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     headline, goes_on, *_ = outage_lines(replace(small(), faults=(silence,)))
     assert headline == "No broker is responding."
@@ -105,7 +105,7 @@ def test_responding_controllers_are_reported_when_no_broker_responds() -> None:
         (FailureKind.REFUSED, "start"),
     ],
 )
-def test_only_a_refused_connection_counts_as_evidence_that_brokers_are_stopped(
+def test_outage_summary_advises_starting_brokers_only_if_connections_are_refused(
     kind: FailureKind, step: str
 ) -> None:
     fault = ReadFailure(*NO_BROKER, "failed", NOW - 9, blocks=True, kind=kind)
@@ -115,7 +115,7 @@ def test_only_a_refused_connection_counts_as_evidence_that_brokers_are_stopped(
 
 
 @pytest.mark.parametrize("reason", [None, "the port does not use TLS"])
-def test_a_controller_that_rejects_ktui_does_not_prove_a_lost_quorum(reason: str | None) -> None:
+def test_outage_summary_reports_no_lost_quorum_if_tls_to_the_controller_fails(reason: str | None) -> None:
     fault = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     probe = ControllerProbe(101, "c:1", True, reason=reason)
     working = outage_lines(replace(leaderless(), faults=(fault,), controllers=(probe,)))[1]

@@ -37,7 +37,7 @@ def two_brokers_down(isr: Sequence[int]) -> ClusterSnapshot:
     return kraft([topic("orders", [partition(0, (2, 3), isr, leader=-1)])], brokers=brokers)
 
 
-def test_recovery_advice_starts_the_last_in_sync_replica_before_a_stale_replica() -> None:
+def test_advice_is_to_start_the_last_in_sync_broker_before_an_out_of_sync_broker() -> None:
     snapshot = two_brokers_down(isr=(3,))
     stale, in_sync = (problems(snapshot)[f"broker-missing:{number}"] for number in (2, 3))
     assert (shell_step(stale), shell_step(in_sync)) == ("start broker 3 first", "start broker 3")
@@ -46,7 +46,7 @@ def test_recovery_advice_starts_the_last_in_sync_replica_before_a_stale_replica(
     assert in_sync.reason is None
 
 
-def test_recovery_advice_lists_a_down_node_before_a_broker_that_cannot_catch_up() -> None:
+def test_next_step_is_to_start_a_down_broker_even_if_another_broker_is_catching_up() -> None:
     lagging = [with_isr(name, (1, 2), min_isr=3) for name in ("a", "b")]
     brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
     snapshot = kraft([*lagging, topic("c", [partition(0, (1, 2, 4), (1, 2))])], brokers=brokers)
@@ -55,7 +55,7 @@ def test_recovery_advice_lists_a_down_node_before_a_broker_that_cannot_catch_up(
     assert plain(line) == "Next: start broker 4"
 
 
-def test_two_brokers_are_not_advised_to_wait_for_each_other() -> None:
+def test_advice_gives_no_start_order_if_each_down_broker_is_the_last_in_some_isr() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
     parts = [partition(0, (2, 3), (3,), leader=-1), partition(1, (2, 3), (2,), leader=-1)]
     found = problems(kraft([topic("orders", parts)], brokers=brokers))
@@ -66,7 +66,7 @@ def test_two_brokers_are_not_advised_to_wait_for_each_other() -> None:
 
 
 @pytest.mark.parametrize(("epochs_ago", "step"), [(0, "start broker 3 first"), (1, "start broker 2")])
-def test_recovery_advice_starts_an_eligible_leader_replica_before_a_stale_replica(
+def test_advice_is_to_start_the_eligible_leader_replica_first_unless_the_elr_is_outdated(
     epochs_ago: int, step: str
 ) -> None:
     snapshot = two_brokers_down(isr=())
@@ -78,7 +78,7 @@ def test_recovery_advice_starts_an_eligible_leader_replica_before_a_stale_replic
     assert (found["broker-missing:3"].reason is None) == (epochs_ago == 0)
 
 
-def test_recovery_advice_reports_an_unknown_start_order_when_the_isr_is_empty() -> None:
+def test_advice_is_to_start_with_the_broker_that_stopped_last_if_the_isr_is_empty() -> None:
     """With eligible leader replicas, Kafka removes the last replica from the ISR too."""
     snapshot = two_brokers_down(isr=())
     for number in (2, 3):
@@ -96,7 +96,7 @@ def test_recovery_advice_reports_an_unknown_start_order_when_the_isr_is_empty() 
         ([(1,)], 3, "inspect"),
     ],
 )
-def test_suggested_replication_factor_tolerates_a_broker_restart_and_removes_no_replica(
+def test_replication_factor_suggested_for_a_single_replica_topic_exceeds_its_min_isr(
     replicas: list[tuple[int, ...]], min_isr: int, step: str
 ) -> None:
     partitions = [partition(index, some) for index, some in enumerate(replicas)]
@@ -104,7 +104,7 @@ def test_suggested_replication_factor_tolerates_a_broker_restart_and_removes_no_
     assert shell_step(problems(snapshot)["one-copy:audit"]).endswith(step)
 
 
-def test_advice_never_suggests_clearing_the_throttle_of_a_running_reassignment() -> None:
+def test_throttle_is_reported_as_leftover_only_if_no_reassignment_is_running() -> None:
     """Throttles are polled less often than reassignments, so the fault can be older than the reassignment."""
     faults = (ReadFailure(THROTTLE, "broker 1", "slow", NOW),)
     assert "throttle-left" in problems(kraft([topic("orders")], faults=faults))
@@ -114,7 +114,7 @@ def test_advice_never_suggests_clearing_the_throttle_of_a_running_reassignment()
 @pytest.mark.parametrize(
     ("used", "step"), [(0.96, "ktui partition balance --below 80"), (0.6, "ktui partition balance")]
 )
-def test_full_disk_advice_suggests_a_command_that_only_shows_a_plan(used: float, step: str) -> None:
+def test_full_disk_advice_suggests_partition_balance_without_the_execute_flag(used: float, step: str) -> None:
     full = Problem(
         ProblemKind.DISK_FULL,
         ProblemSubject(broker=1),

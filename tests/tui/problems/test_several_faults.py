@@ -98,7 +98,9 @@ def health(snapshot: ClusterSnapshot, name: str) -> str:
 @pytest.mark.parametrize(
     ("lose", "needed"), [(without_quorum, "a controller"), (without_zookeeper, "ZooKeeper")]
 )
-def test_offline_partition_cause_never_asks_to_start_a_running_broker(lose, needed: str) -> None:
+def test_offline_partition_with_a_live_replica_is_blamed_on_the_lost_quorum_or_zookeeper(
+    lose, needed: str
+) -> None:
     snapshot = lose(1, 2)
     found = snapshot.topics.get("led-by-3")
     row = partition_at(found.table, 0)
@@ -107,7 +109,7 @@ def test_offline_partition_cause_never_asks_to_start_a_running_broker(lose, need
 
 
 @pytest.mark.parametrize("lose", [without_quorum, without_zookeeper])
-def test_dead_follower_stalls_writes_when_there_is_no_controller_to_shrink_the_isr(lose) -> None:
+def test_partition_is_shown_as_stalled_if_a_follower_dies_while_there_is_no_controller(lose) -> None:
     snapshot = lose(1, 2)
     assert [health(snapshot, each.name) for each in TOPICS] == [
         "offline",
@@ -130,7 +132,7 @@ def test_single_replica_notice_is_omitted_for_topics_affected_by_an_outage() -> 
     assert [key for key in keys if key.startswith("one-copy")] == ["one-copy:unaffected"]
 
 
-def test_the_last_isr_member_is_marked_when_it_is_dead() -> None:
+def test_last_isr_member_is_marked_with_a_cross_if_its_broker_is_down() -> None:
     assert (
         text(replicas_cell(partition(0, (2, 3), (3,), leader=-1), BrokerStates(frozenset({1, 2})))) == "2! 3✕"
     )
@@ -159,7 +161,7 @@ def test_the_last_isr_member_is_marked_when_it_is_dead() -> None:
         ),
     ],
 )
-def test_recovery_steps_list_the_nodes_that_others_depend_on_first(
+def test_advice_is_to_start_zookeeper_or_the_controllers_before_the_brokers(
     lose, worst: str, steps: str, own_step: str
 ) -> None:
     snapshot = lose(1)
@@ -171,7 +173,7 @@ def test_recovery_steps_list_the_nodes_that_others_depend_on_first(
     assert shell_step(found.by_key["broker-missing:3"]) == own_step
 
 
-def test_recovery_advice_starts_combined_nodes_in_the_order_that_is_safe_for_their_brokers() -> None:
+def test_advice_for_a_lost_quorum_is_to_start_the_combined_node_with_the_newest_data_first() -> None:
     found = problems(without_quorum(1, voters=(1, 2, 3))).by_key
     assert shell_step(found["no-controller"]) == "start broker 3, then broker 2"
     assert shell_step(found["controller-missing:2"]) == "start broker 3 first"
@@ -185,7 +187,7 @@ def test_recovery_advice_starts_combined_nodes_in_the_order_that_is_safe_for_the
         (FailureKind.TIMEOUT, "start broker 3,", "start broker 3"),
     ],
 )
-def test_recovery_advice_checks_a_suspected_zookeeper_outage_first(
+def test_advice_is_to_check_zookeeper_first_if_a_zookeeper_outage_is_suspected(
     kind: FailureKind, steps: str, own_step: str
 ) -> None:
     fault = ReadFailure("min.insync.replicas", "cluster", "not read", START, kind=kind)
@@ -197,7 +199,7 @@ def test_recovery_advice_checks_a_suspected_zookeeper_outage_first(
     assert ("ZooKeeper" in found.not_known) is (kind is FailureKind.ZOOKEEPER_SUSPECTED)
 
 
-def test_unresponsive_broker_is_a_warning_on_every_screen_and_changes_no_exit_code() -> None:
+def test_hung_broker_is_shown_as_not_responding_but_status_still_exits_0() -> None:
     snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
     assert "not responding" in text(*broker_rows.rows(snapshot, TIMES, START)[2].cells)
     assert "not responding" in text(*quorum_rows.rows(replace(snapshot, quorum=builders.quorum()))[-1].cells)
@@ -226,7 +228,7 @@ def test_dead_broker_is_not_shown_as_controller_while_zookeeper_is_down() -> Non
     assert without_zookeeper(1, 2).controller is None
 
 
-def test_dead_broker_is_not_shown_as_back_when_zookeeper_renews_its_session() -> None:
+def test_dead_broker_is_not_reported_as_rejoined_while_zookeeper_still_lists_it() -> None:
     scripted = cluster(
         1, 2, replace(up(3), state=BrokerState.MISSING, silent_since=START), mode=Mode.ZOOKEEPER
     )
@@ -241,7 +243,7 @@ def test_dead_broker_is_not_shown_as_back_when_zookeeper_renews_its_session() ->
     ("voters", "steps"),
     [((101, 102, 103), "check the controllers, then start the brokers"), ((1, 2, 3), "start the brokers")],
 )
-def test_recovery_advice_starts_the_controllers_first_when_every_node_is_down(
+def test_advice_is_to_check_dedicated_controllers_first_if_every_node_is_down(
     voters: tuple[int, ...], steps: str
 ) -> None:
     scripted = cluster(1, 2, 3)
@@ -259,7 +261,7 @@ def test_recovery_advice_starts_the_controllers_first_when_every_node_is_down(
 
 
 @pytest.mark.parametrize("is_ignored", [False, True], ids=["snoozed", "ignored"])
-def test_recovery_advice_starts_the_newer_replica_first_even_if_its_problem_is_snoozed(
+def test_advice_is_to_start_the_broker_with_newer_data_first_even_if_its_outage_is_snoozed(
     is_ignored: bool,
 ) -> None:
     snapshot = cluster(1).reducer.snapshot
@@ -268,14 +270,14 @@ def test_recovery_advice_starts_the_newer_replica_first_even_if_its_problem_is_s
     assert text(next_step_line(stale, snapshot, str, 120, among)) == "Next: start broker 3, then broker 2"
 
 
-def test_recovery_advice_lists_a_snoozed_zookeeper_outage_before_the_brokers() -> None:
+def test_advice_is_to_start_zookeeper_first_even_if_its_outage_is_snoozed() -> None:
     snapshot = without_zookeeper(1, 2)
     zookeeper, broker = problems(snapshot).counted_problems
     among = [broker, replace(zookeeper, is_put_off=True)]
     assert "start ZooKeeper, then broker 3" in text(next_step_line(broker, snapshot, str, 120, among))
 
 
-def test_unresponsive_follower_does_not_hide_that_a_partition_is_offline() -> None:
+def test_partition_is_shown_as_offline_if_its_leader_is_dead_and_a_follower_hangs() -> None:
     snapshot = cluster(replace(up(1), silent_since=START), 2).reducer.snapshot
     assert (health(snapshot, "led-by-3"), health(snapshot, "follows-3")) == ("offline", "not responding")
 
@@ -286,7 +288,7 @@ def test_status_of_all_profiles_does_not_count_an_unresponsive_broker_as_up() ->
 
 
 @pytest.mark.parametrize(("behind_s", "state"), [(0.1, "caught up"), (60, "down")])
-def test_combined_node_counts_as_a_voter_while_its_broker_is_still_starting(
+def test_combined_node_is_shown_as_a_caught_up_voter_while_its_broker_is_still_starting(
     behind_s: float, state: str
 ) -> None:
     snapshot = builders.kraft([], quorum=builders.quorum(behind_s=behind_s))
@@ -294,7 +296,7 @@ def test_combined_node_counts_as_a_voter_while_its_broker_is_still_starting(
     assert f"102 {state}" in text(broker_rows.controllers_line(snapshot))
 
 
-def test_recovery_advice_makes_a_stale_broker_wait_for_a_fenced_broker_with_newer_data() -> None:
+def test_advice_is_to_check_a_fenced_broker_with_newer_data_before_starting_a_stale_broker() -> None:
     snapshot = cluster(1).reducer.snapshot
     stale, newer = (problems(snapshot).by_key[f"broker-missing:{broker}"] for broker in (2, 3))
     among = [stale, replace(newer, kind=ProblemKind.BROKER_FENCED, next=SuggestedAction.LOOK)]
@@ -320,7 +322,7 @@ def test_recovery_advice_says_to_check_rather_than_start_a_hung_combined_node() 
     ],
     ids=["starting", "down", "just stopped"],
 )
-def test_recovery_advice_does_not_say_to_start_a_node_that_is_already_starting(
+def test_advice_is_to_check_rather_than_start_a_combined_node_that_is_already_starting(
     behind_s: float, missing_s: float, steps: str
 ) -> None:
     snapshot = builders.kraft([], quorum=builders.quorum(behind_s=behind_s))
@@ -342,7 +344,7 @@ def test_recovery_advice_does_not_say_to_start_a_node_that_is_already_starting(
 
 
 @pytest.mark.parametrize(("version", "is_at_least"), [("4.1", False), (None, True)])
-def test_hung_broker_duration_is_a_lower_bound_if_the_broker_never_responded(
+def test_duration_of_a_broker_hang_is_a_lower_bound_if_the_broker_has_never_responded(
     version: str | None, is_at_least: bool
 ) -> None:
     brokers = (up(1), up(2), replace(up(3), version=version, silent_since=START))

@@ -62,25 +62,25 @@ def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> HealthIndi
         ),
     ],
 )
-def test_health_verdict_is_the_worst_known_problem_and_ok_only_if_fully_known(
+def test_header_shows_ok_only_if_the_cluster_is_fully_loaded_and_has_no_problem(
     snapshot: ClusterSnapshot, words: str, tone: Tone
 ) -> None:
     run = verdict_for(snapshot).run
     assert (run.text, run.tone) == (words, tone)
 
 
-def test_a_stale_or_disconnected_cluster_is_not_ok() -> None:
+def test_header_says_stale_if_data_is_old_and_not_connected_if_the_connection_failed() -> None:
     assert verdict_for(small(), silence_s=14.2).words == "STALE 14s"
     assert verdict_for(ClusterSnapshot(), error="127.0.0.1:1: connect: refused").words == "NOT CONNECTED"
 
 
-def test_all_brokers_unreachable_is_reported_with_its_start_time() -> None:
+def test_header_says_since_when_all_brokers_have_been_unreachable() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     verdict = verdict_for(replace(small(), faults=(silence,)), silence_s=61.0)
     assert (verdict.words, verdict.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
 
 
-def test_health_verdict_names_the_impact_of_a_missing_broker_first() -> None:
+def test_header_prioritizes_an_offline_topic_over_a_stuck_consumer_group() -> None:
     several = ProblemImpact(offline=1, refuse_writes=4)
     down = Problem(
         ProblemKind.BROKER_MISSING,
@@ -96,14 +96,14 @@ def test_health_verdict_names_the_impact_of_a_missing_broker_first() -> None:
     assert of([stuck]).words == "group reports is stuck"
 
 
-def test_health_verdict_keeps_the_end_of_a_long_name() -> None:
+def test_header_truncates_a_long_group_name_from_the_left() -> None:
     long = Problem(
         ProblemKind.GROUP_STUCK, ProblemSubject(group=f"{'team.platform.' * 9}reports"), Severity.RED
     )
     assert of([long]).words == "group …rm.team.platform.reports is stuck"
 
 
-def test_informational_problem_does_not_affect_the_health_verdict() -> None:
+def test_header_shows_ok_if_the_only_problem_is_informational() -> None:
     note = Problem(ProblemKind.ONE_COPY, ProblemSubject(topic="audit"), Severity.NOTE)
     assert of([note]).words == "OK"
 
@@ -112,7 +112,7 @@ def no_problems_text(snapshot: ClusterSnapshot) -> str:
     return no_problems_message(snapshot, ProblemDetector().check(snapshot, now=NOW))
 
 
-def test_the_no_problems_message_describes_the_cluster() -> None:
+def test_no_problems_message_gives_the_topic_and_partition_counts_of_a_healthy_cluster() -> None:
     assert no_problems_text(small()) == "No problems found: 5 topics, 30 partitions, all in sync."
     assert no_problems_text(kraft([])) == "No problems found: the cluster has no topics yet."
     strayed = kraft([topic("a", [partition(0, [2, 1], leader=1), partition(1, [1, 2])])])
@@ -123,7 +123,7 @@ def test_the_no_problems_message_describes_the_cluster() -> None:
     assert no_problems_text(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
 
 
-def test_no_problems_message_lists_what_is_unknown() -> None:
+def test_no_problems_message_lists_zookeeper_as_unknown_if_zookeeper_is_unreachable() -> None:
     lost = ReadFailure("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
     assert no_problems_text(replace(small(), faults=(lost,))) == (
         "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."

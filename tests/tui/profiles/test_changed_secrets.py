@@ -51,7 +51,9 @@ async def test_an_inline_secret_is_reloaded_from_the_config_file(tmp_path: Path)
     assert password_of(await CredentialReloader(lambda: 1.0).reload(before)) == "new"
 
 
-async def test_a_secret_command_runs_again_only_on_request(secret: Path, tmp_path: Path) -> None:
+async def test_password_command_is_rerun_only_when_the_user_requests_a_retry(
+    secret: Path, tmp_path: Path
+) -> None:
     """The command may prompt for its own password."""
     before = security(tmp_path, f'{{ command = ["cat", "{secret}"] }}')
     change(secret)

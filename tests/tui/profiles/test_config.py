@@ -164,7 +164,7 @@ def password(file: Path, source: str, extra: str = "") -> str:
     return security.login.password.reveal()
 
 
-def test_profile_secrets_come_from_a_file_or_a_command(file: Path, tmp_path: Path) -> None:
+def test_profile_password_can_be_read_from_a_file_or_a_command(file: Path, tmp_path: Path) -> None:
     (tmp_path / "password").write_text("from the file\n")
     (tmp_path / "password").chmod(0o600)
     assert password(file, "{ file = 'password' }") == "from the file"
@@ -235,7 +235,9 @@ def test_a_file_of_secrets_that_others_may_read_is_refused(file: Path, tmp_path:
 
 
 @pytest.mark.skipif(os.name != "posix", reason="what a file is called differs")
-def test_a_relative_ca_path_resolves_against_the_config_file(file: Path, tmp_path: Path) -> None:
+def test_relative_ca_path_is_resolved_from_the_directory_of_the_config_file(
+    file: Path, tmp_path: Path
+) -> None:
     loaded = profile(file, '[profiles.p.client]\n"security.protocol" = "SSL"\n"ssl.ca.location" = "ca.pem"')
     with pytest.raises(ConfigError, match=r"ca\.pem cannot be read"):
         loaded.security()
@@ -251,7 +253,7 @@ def test_an_invalid_client_property_is_reported_with_its_line(file: Path) -> Non
         loaded.security()
 
 
-def test_relative_schema_paths_resolve_against_the_config_file(file: Path) -> None:
+def test_relative_schema_paths_are_resolved_from_the_directory_of_the_config_file(file: Path) -> None:
     loaded = profile(
         file, 'schemas = { "a, b*" = "a.avsc", c = "/x/c.proto#shop.C" }\nkey_schemas = { a = "k.avsc" }'
     )
@@ -299,7 +301,9 @@ def test_protected_topics_can_be_a_string_or_a_list(file: Path, written: str) ->
     ["'pay*, orders*' = ['.card.number']", "' pay*' = [' .card.number']", "'pay*' = ['.card . number ']",
      "'pay*' = ['.sum, .card.number']", "'pay*' = ['$.card.number']", "'pay*' = ['.']"],
 )  # fmt: skip
-def test_spaces_and_commas_do_not_disable_a_field_mask(file: Path, written: str) -> None:
+def test_field_mask_still_applies_if_its_pattern_or_path_contains_spaces_or_commas(
+    file: Path, written: str
+) -> None:
     decoder = Decoder(masks=Masks(profile(file, f"masks = {{ {written} }}").mask_rules))
     assert "4711" not in decoder.read(b'{"card":{"number":"4711"}}', "payments", RecordPart.VALUE).text
 
@@ -322,7 +326,7 @@ def test_incomplete_or_unsupported_client_property_is_rejected_with_its_line(
     assert sentence in str(raised.value)
 
 
-def test_config_key_with_thousands_of_parts_is_refused(file: Path) -> None:
+def test_toml_key_with_thousands_of_dots_is_a_config_error(file: Path) -> None:
     # Recent versions of tomllib reject the key before ktui sees it.
     with pytest.raises(ConfigError, match=r"unknown setting|nested too deeply"):
         profile(file, f"[profiles.p.client]\n{'a.' * 2000}b = 1").security()
@@ -351,7 +355,7 @@ client.rack = "eu-1a"
     [("Ctrl+N", "ctrl+n"), ("ctrl-n", "ctrl+n"), ("^n", "ctrl+n"), ("C-n", "ctrl+n"), ("%", "%"), ("F5", "f5"),
      ("shift+n", "N"), ("N, %", "N,%"), ("Esc", "escape"), ("percent_sign", "percent_sign"), (",", "comma")],
 )  # fmt: skip
-def test_key_binding_names_are_normalized_from_common_notations(typed: str, key: str) -> None:
+def test_key_notations_such_as_caret_n_and_c_n_are_normalized(typed: str, key: str) -> None:
     assert (
         ",".join(str(normalize_key_name(one)) for one in ([typed] if typed == "," else typed.split(",")))
         == key
@@ -359,7 +363,7 @@ def test_key_binding_names_are_normalized_from_common_notations(typed: str, key:
 
 
 @pytest.mark.parametrize(("alias", "released"), COMMAND_ALIASES.items())
-def test_key_bindings_accept_a_command_alias_or_its_old_name_but_not_both(
+def test_key_can_be_bound_under_either_the_old_or_the_new_command_name_but_not_both(
     file: Path, alias: str, released: str
 ) -> None:
     assert released in BY_NAME
@@ -371,7 +375,9 @@ def test_key_bindings_accept_a_command_alias_or_its_old_name_but_not_both(
 
 
 @pytest.mark.parametrize("key", [*"gjkGHIJOVYZ*#-", "asterisk", "ctrl+k", "ctrl+r", "shift+tab", "backspace"])
-def test_every_key_that_was_free_in_the_first_release_can_be_bound(file: Path, key: str) -> None:
+def test_user_can_still_bind_every_key_that_had_no_default_binding_in_the_first_release(
+    file: Path, key: str
+) -> None:
     keymap = read(file, f"[keys]\ncopy = '{key}'").keymap
     owners = [name for name, command in BY_NAME.items() if key in keymap.get(name, command.keys).split(",")]
     assert owners == ["copy"]

@@ -29,7 +29,7 @@ def opened(folder: Path, password: str) -> ConnectionConfig:
     return unattended_connection_config(read_config(file).profile("p"))
 
 
-def test_an_unattended_connection_does_not_prompt_for_a_password(
+def test_background_connection_fails_instead_of_prompting_for_a_password(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
@@ -38,7 +38,7 @@ def test_an_unattended_connection_does_not_prompt_for_a_password(
         opened(tmp_path, "{ prompt = true }")
 
 
-def test_an_unattended_secret_command_has_no_terminal(
+def test_background_connection_runs_its_password_command_detached_from_the_terminal(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("GPG_TTY", "/dev/pts/0")
@@ -51,7 +51,9 @@ def test_an_unattended_secret_command_has_no_terminal(
         assert (int(session) != os.getsid(0), terminal) == (True, "None")
 
 
-def test_secret_command_raises_prompt_required_if_it_fails_but_not_if_it_is_missing(tmp_path: Path) -> None:
+def test_password_command_that_exits_nonzero_is_treated_as_needing_an_interactive_login(
+    tmp_path: Path,
+) -> None:
     with pytest.raises(PromptRequiredError, match="false exited with code 1"):
         opened(tmp_path, '{ command = ["false"] }')
     with pytest.raises(ConfigError, match="no-such-program") as caught:
@@ -59,7 +61,9 @@ def test_secret_command_raises_prompt_required_if_it_fails_but_not_if_it_is_miss
     assert not isinstance(caught.value, PromptRequiredError)
 
 
-def test_unattended_secret_reload_does_not_prompt_after_the_profile_changes(tmp_path: Path) -> None:
+def test_background_password_reload_fails_if_the_profile_was_changed_to_require_a_prompt(
+    tmp_path: Path,
+) -> None:
     security = opened(tmp_path, '"old"').security
     (tmp_path / "config.toml").write_text(PROFILE + "{ prompt = true }")
     assert security is not None
@@ -68,7 +72,7 @@ def test_unattended_secret_reload_does_not_prompt_after_the_profile_changes(tmp_
         security.reread()
 
 
-def test_ssh_askpass_is_not_used_until_the_user_logs_in(
+def test_ssh_askpass_is_used_for_an_explicit_login_but_not_for_a_background_connection(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if (reason := sshd.skip_reason()) is not None:

@@ -39,7 +39,7 @@ def test_group_lag_thresholds_and_ignore_patterns_are_loaded(tmp_path: Path) -> 
         ("ignored = []", "unknown setting; did you mean ignore?"),
     ],
 )
-def test_an_invalid_problem_setting_is_reported_with_the_reason(
+def test_invalid_lag_threshold_or_ignore_pattern_is_rejected_with_the_reason(
     tmp_path: Path, text: str, complaint: str
 ) -> None:
     with pytest.raises(ConfigError) as error:

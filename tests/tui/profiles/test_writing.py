@@ -14,7 +14,7 @@ from ktui.tui.profiles.writing import add_profile
 BEFORE = "# mine\ntheme = 'nord' # and this\n[profiles.a]\nzookeeper = 'z:1'"
 
 
-def test_adding_a_profile_preserves_the_existing_content_and_mode(tmp_path: Path) -> None:
+def test_adding_a_profile_preserves_the_content_and_permissions_of_the_config_file(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text(BEFORE)
     file.chmod(0o600)

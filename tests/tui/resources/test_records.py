@@ -25,7 +25,7 @@ def test_tail_does_not_turn_valid_or_mistyped_filters_into_key_searches(text: st
 
 
 @pytest.mark.parametrize("value", [b'{"v": 1}', b"text", None])
-async def test_record_key_mistaken_for_a_missing_field_gets_a_working_filter_suggestion(
+async def test_filter_on_a_field_that_no_record_has_gets_a_hint_to_search_by_key(
     value: bytes | None,
 ) -> None:
     records = [record(0, key=b"acct=7", value=value), record(1, key=b"other", value=value)]
@@ -49,7 +49,7 @@ async def test_filter_on_an_existing_field_gets_no_key_search_suggestion() -> No
         ("name~(a", "regular expression"),
     ],
 )
-def test_mistyped_filter_comparison_keeps_its_error_and_suggests_the_key_filter(
+def test_error_for_an_invalid_filter_also_shows_how_to_search_for_the_text_as_a_key(
     text: str, advice: str
 ) -> None:
     with pytest.raises(ValueError, match=advice) as raised:

@@ -18,7 +18,7 @@ VIEW = rates(
 )
 
 
-def test_application_message_rate_excludes_internal_topics() -> None:
+def test_message_rate_in_the_header_excludes_internal_topics() -> None:
     assert split_produce_rate(VIEW) == (14.5, 24.0)
     assert [value for _, value in application_history(VIEW, 300)] == [None, 14.5, 14.5]
     assert any(
@@ -27,11 +27,11 @@ def test_application_message_rate_excludes_internal_topics() -> None:
     )
 
 
-def test_application_message_rate_treats_a_rounding_remainder_as_zero() -> None:
+def test_rate_excluding_internal_topics_is_zero_if_only_a_rounding_error_remains() -> None:
     still = rates({CLUSTER: (20.01,), "__consumer_offsets": (20.0,)})
     assert split_produce_rate(still) == (0.0, 20.0)
     assert [value for _, value in application_history(still, 300)] == [0.0]
 
 
-def test_application_message_rate_is_unknown_before_the_first_sample() -> None:
+def test_rate_excluding_internal_topics_is_unknown_before_the_first_sample() -> None:
     assert split_produce_rate(EMPTY_RATES).by_applications is None

@@ -25,7 +25,7 @@ def test_a_topic_chart_has_a_series_for_each_partition() -> None:
     assert data.unit == "msg/s"
 
 
-def test_a_chart_shows_only_the_busiest_partitions_in_index_order() -> None:
+def test_topic_chart_shows_only_the_five_busiest_partitions_in_partition_order() -> None:
     samples = {("payments", i): (float(i),) for i in range(12)} | {"payments": (66.0,)}
     data = chart_data(ChartQuery("payments"), rates(samples), small(), NOW)
     assert [series.name for series in data.series] == ["payments", "p7", "p8", "p9", "p10", "p11"]
@@ -33,7 +33,7 @@ def test_a_chart_shows_only_the_busiest_partitions_in_index_order() -> None:
     assert [series.name for series in long.series] == ["payments"]
 
 
-def test_chart_has_series_for_the_requested_cluster_topics_or_broker() -> None:
+def test_chart_has_one_series_per_requested_topic_or_broker() -> None:
     assert [s.name for s in chart_data(ChartQuery(None), busy(), small(), NOW).series] == [
         "cluster", "broker 1", "broker 2",
     ]  # fmt: skip
@@ -43,7 +43,7 @@ def test_chart_has_series_for_the_requested_cluster_topics_or_broker() -> None:
     assert [s.name for s in chart_data(ChartQuery(2), busy(), small(), NOW).series] == ["broker 2"]
 
 
-def test_marked_topics_and_partitions_become_chart_series() -> None:
+def test_chart_has_one_series_for_each_topic_or_partition_that_the_user_marked() -> None:
     assert make_chart_subject(("a", "b"), {}) == "a b"
     assert (
         make_chart_subject(("orders",), {"orders": (0, 1), "payments": (3,)})
@@ -78,14 +78,14 @@ def test_a_byte_chart_is_labelled_as_an_estimate() -> None:
     assert "average record size is unknown" in unknown.empty_text
 
 
-def test_each_chart_point_is_the_mean_of_the_preceding_seconds() -> None:
+def test_chart_smooths_the_message_rate_with_a_moving_average() -> None:
     """Writes on every other second give a smooth line, which then returns to zero."""
     data = chart_data(ChartQuery("a"), rates({"a": (8.0, 0.0) * 20 + (0.0,) * 10}), small(), NOW)
     assert set(data.series[0].values[9:40]) == {4.0}
     assert data.series[0].values[-1] == 0.0
 
 
-def test_chart_reports_an_unknown_topic_or_broker_and_a_shortened_history() -> None:
+def test_chart_of_a_nonexistent_topic_or_broker_shows_a_not_found_message() -> None:
     assert "Topic nope does not exist" in chart_data(ChartQuery("nope"), busy(), small(), NOW).empty_text
     assert "Broker 9 was not found" in chart_data(ChartQuery(9), busy(), small(), NOW).empty_text
     kept = chart_data(ChartQuery(None), busy(shortened="Only an hour is kept."), small(), NOW)
@@ -101,7 +101,7 @@ def test_a_text_chart_has_axes_and_a_time_range() -> None:
     assert lines[-1].split() == ["13:55", "13:56", "13:57", "13:58", "13:59", "14:00"]
 
 
-def test_chart_file_names_are_portable() -> None:
+def test_file_name_of_a_saved_chart_has_a_timestamp_and_no_slashes_or_spaces() -> None:
     assert file_stem("orders", NOW) == "ktui-orders-20261123T140000Z"
     assert file_stem("../a b", NOW) == "ktui-.._a_b-20261123T140000Z"
     assert file_stem(None, NOW) == "ktui-cluster-20261123T140000Z"

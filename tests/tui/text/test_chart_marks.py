@@ -22,7 +22,7 @@ def test_chart_keeps_the_outage_marker_after_the_broker_returns() -> None:
     assert mark == (NOW - 780, "broker 2 left", Tone.MUTED)
 
 
-def test_a_chart_shows_only_the_markers_in_its_time_range() -> None:
+def test_chart_shows_event_markers_only_for_events_within_its_time_range() -> None:
     hour, minutes = (
         chart_data(ChartQuery(None, span=span), busy(), small(), NOW, HISTORY).happened
         for span in (SPANS[1], SPANS[0])

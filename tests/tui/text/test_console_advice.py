@@ -12,7 +12,7 @@ from ktui.widgets.text.cells import line
 
 
 @pytest.mark.parametrize("target", [ConnectionConfig(), ConnectionConfig(name="eu. prod")])
-def test_console_advice_replaces_shell_commands_and_their_options_with_console_commands(
+def test_advice_shown_in_the_console_names_colon_commands_instead_of_shell_commands(
     target: ConnectionConfig,
 ) -> None:
     ((run,),) = with_console_keys((line(with_connection_args(HOW_TO_CONTINUE, target)),), str)

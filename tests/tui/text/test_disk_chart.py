@@ -37,7 +37,7 @@ def test_disk_chart_draws_usage_before_during_and_after_a_reassignment_to_scale(
     ]
 
 
-def test_disk_chart_shows_a_tiny_change_without_lengthening_the_bar() -> None:
+def test_disk_chart_draws_a_tiny_usage_change_as_one_cell_without_widening_the_bar() -> None:
     rows = draw([usage(1, 0.2, 0.2, 0.1, other=50), usage(2, 0, 0.1, 0.1)])
     assert [row.split()[1] for row in rows[1:3]] == [":::::::::-.......|...", "+................|..."]
 
@@ -49,7 +49,7 @@ def test_disk_chart_shows_no_percentage_or_limit_for_unknown_disk_sizes() -> Non
     assert "|" not in text
 
 
-def test_disk_chart_reports_the_one_disk_whose_size_is_unknown() -> None:
+def test_disk_chart_names_the_broker_whose_disk_size_is_unknown() -> None:
     rows = draw([usage(1, 80, 80, 40), usage(2, 0, 40, 40, capacity=None)])
     assert rows[2].split()[2:] == ["0", "?", "40Gi", "?", "40Gi", "?"]
     assert rows[-1].startswith("The disk size is unknown for broker 2,")
@@ -57,7 +57,9 @@ def test_disk_chart_reports_the_one_disk_whose_size_is_unknown() -> None:
 
 @pytest.mark.parametrize("width", [55, 71, 79, 115, 300])
 @pytest.mark.parametrize("limit", [0.01, 0.85, 1.0])
-def test_disk_chart_fits_a_hundred_brokers_with_the_largest_changes_first(width: int, limit: float) -> None:
+def test_disk_chart_of_a_hundred_brokers_lists_the_largest_usage_changes_first(
+    width: int, limit: float
+) -> None:
     brokers = [usage(1000 + number, 50, 50 + number, 50 + number) for number in range(100)]
     lines = draw(brokers, width, limit)
     rows = [row for row in lines if row[:6].strip().isdigit()]

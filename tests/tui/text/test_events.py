@@ -82,7 +82,7 @@ def test_a_reassignment_title_counts_partitions_and_names_the_source_broker() ->
     ]
 
 
-def test_each_event_entry_states_its_subject_and_change() -> None:
+def test_event_line_names_the_broker_or_partition_and_what_changed() -> None:
     story = healed()
     lines = {
         f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
@@ -96,7 +96,7 @@ def test_each_event_entry_states_its_subject_and_change() -> None:
     } <= lines
 
 
-def test_reassignment_event_with_unknown_target_replicas_lists_none() -> None:
+def test_reassignment_started_event_omits_the_target_replicas_if_they_are_unknown() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     for moving in ({}, {"a": (0,)}, {}):
@@ -130,7 +130,7 @@ def test_event_summary_counts_topics_created_together_and_lists_the_first_names(
         ("topic", "a\x1b[31m", {"x": "y\x07"}, None),
     ],
 )
-def test_a_config_change_is_summarized_in_printable_text(
+def test_config_change_event_shows_the_new_value_without_control_characters(
     kind: str, name: str, changes: dict[str, str | None], said: str | None
 ) -> None:
     scripted = ScriptedCluster(POLL)
@@ -157,7 +157,7 @@ def test_stale_metadata_event_text_does_not_repeat_the_name_of_the_data_source()
     )
 
 
-def test_an_outage_with_an_unobserved_start_has_no_duration() -> None:
+def test_resolved_outage_shows_no_duration_if_the_broker_was_already_down_at_startup() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(without(topic("a"), 2), brokers=(1, 3))
     scripted.wait(30)
@@ -171,7 +171,7 @@ def test_an_outage_with_an_unobserved_start_has_no_duration() -> None:
     )
 
 
-def test_a_broker_that_returns_before_any_isr_change_has_no_recovery_duration() -> None:
+def test_outage_shows_no_recovery_time_if_the_broker_returns_before_any_isr_change() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.apply(scripted.brokers(1, 2))

@@ -24,7 +24,7 @@ def test_formatted_sizes_fit_into_five_characters(value: int | None, shown: str)
     assert len(shown) <= 5
 
 
-def test_size_with_unit_spells_out_the_unit() -> None:
+def test_long_size_format_uses_full_units_such_as_byte_and_gib() -> None:
     assert formats.size_with_unit(None) == formats.size_with_unit(-1) == "?"
     assert formats.size_with_unit(1) == "1 byte"
     assert formats.size_with_unit(41 * 1024**3) == "41 GiB"
@@ -51,7 +51,7 @@ def test_topic_ids_are_formatted_as_in_kafkas_tools() -> None:
     assert formats.topic_id(None) == "?"
 
 
-def test_counts_and_percentages_are_formatted_or_unknown() -> None:
+def test_missing_count_or_impossible_percentage_is_formatted_as_a_question_mark() -> None:
     assert formats.number(1224) == "1,224"
     assert formats.number(None) == "?"
     assert counted(1, "topic") == "1 topic"

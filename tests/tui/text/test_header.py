@@ -28,7 +28,7 @@ def shown(snapshot: ClusterSnapshot, width: int = 80, **around: object) -> str:
     return plain(arrange(header_segments(snapshot, surroundings), width)).rstrip()
 
 
-def test_a_cluster_is_not_ok_when_only_a_controller_responds() -> None:
+def test_header_reports_all_brokers_unreachable_if_only_the_controllers_respond() -> None:
     unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     line = shown(unanswered)
     assert "✕ All 3 brokers unreachable since 14:00:00" in line
@@ -42,7 +42,7 @@ def test_a_cluster_is_not_ok_when_only_a_controller_responds() -> None:
     }
 
 
-def test_a_healthy_header_shows_ok_and_the_cluster_counts() -> None:
+def test_header_of_a_healthy_cluster_shows_ok_with_broker_topic_and_partition_counts() -> None:
     assert shown(small()) == (
         "local  ● OK                         3/3 brokers  5 topics  30 partitions  ● live"
     )
@@ -55,13 +55,13 @@ def test_the_header_shows_a_dead_broker_and_its_impact() -> None:
 
 
 @pytest.mark.parametrize("width", range(50, 120, 3))
-def test_header_keeps_the_health_broker_count_and_data_age_at_every_width(width: int) -> None:
+def test_header_shows_the_worst_problem_and_the_broker_count_at_every_width(width: int) -> None:
     line = shown(without_broker_2(small()), width, environment="production")
     for part in ("2/3 brokers", "orders is under min ISR", "live"):
         assert part in line
 
 
-def test_a_narrowing_header_drops_partitions_then_topics_then_environment() -> None:
+def test_narrow_header_drops_the_partition_count_then_the_topic_count_then_the_environment() -> None:
     wide = shown(small(), 120, environment="production", is_read_only=True)
     whole = "local production ● OK read-only 3/3 brokers 5 topics 30 partitions ● live"
     assert " ".join(wide.split()) == whole
@@ -81,7 +81,7 @@ def test_a_narrowing_header_drops_partitions_then_topics_then_environment() -> N
         ("green", None, [Tone.BADGE_GREEN]),
     ],
 )
-def test_the_header_badge_uses_the_colour_of_the_profile(
+def test_cluster_name_in_the_header_is_coloured_by_the_profile_colour_or_environment(
     color: str | None, environment: str | None, tones: list[Tone]
 ) -> None:
     around = HeaderContext("prod-eu", environment, color, age=age_line(0.1, 1.0))
@@ -98,7 +98,7 @@ def test_an_unknown_broker_count_is_not_shown_as_zero() -> None:
     assert "? brokers" in shown(replace(small(), brokers=(), brokers_loaded=False))
 
 
-def test_the_data_age_is_shown_only_after_two_poll_periods() -> None:
+def test_header_replaces_live_with_the_data_age_after_two_poll_intervals() -> None:
     assert [plain(age_line(s, 1.0)) for s in (0.0, 1.9, 2.0, 14.0)] == [
         "● live",
         "● live",

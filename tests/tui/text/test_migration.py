@@ -25,13 +25,13 @@ def test_kraft_migration_status_shows_the_primary_metadata_store_and_dual_write_
     ]
 
 
-def test_dual_write_progress_is_omitted_without_zookeeper() -> None:
+def test_dual_write_progress_is_omitted_if_the_migration_znode_has_not_been_read() -> None:
     assert [plain(each) for each in migration_lines(migrating(None), NOW)] == [
         "Migrating from ZooKeeper: the KRaft quorum is the source of truth."
     ]
 
 
-def test_dual_write_status_warns_when_lagging_or_not_started() -> None:
+def test_dual_write_status_is_a_warning_if_zookeeper_lags_or_has_received_nothing() -> None:
     undated = migrating(replace(MIGRATION, copied_at=None))
     assert dual_write_status(undated, NOW) == ("ZooKeeper is at offset 4,981 of 4,999", Tone.NORMAL)
     behind = "ZooKeeper is at offset 4,981 of 4,999, 18 records behind, written 1m ago"
@@ -42,7 +42,7 @@ def test_dual_write_status_warns_when_lagging_or_not_started() -> None:
     assert dual_write_status(nothing, NOW) == ("nothing has been copied to ZooKeeper yet", Tone.WARN)
 
 
-def test_kraft_migration_lists_the_modes_of_live_brokers_only() -> None:
+def test_migration_status_lists_only_running_brokers_as_being_in_kraft_mode() -> None:
     gone = replace(migrating(), brokers=(broker(3, BrokerState.MISSING),))
     assert describe_broker_modes(gone, replace(MIGRATION, zookeeper_brokers=())) == "no broker is up"
     assert (
@@ -64,6 +64,6 @@ def test_status_reports_the_migration_in_text_and_json() -> None:
     assert "migration" not in status_document(small(), limit=10)
 
 
-def test_dual_write_with_a_future_timestamp_has_an_unknown_age() -> None:
+def test_age_of_the_last_dual_write_is_unknown_if_the_controllers_clock_is_ahead() -> None:
     lines = list(migration_lines(migrating(replace(MIGRATION, copied_at=NOW + 600)), NOW))
     assert plain(lines[2]).endswith("4,981 of 4,999, age unknown: the controller's clock is ahead")

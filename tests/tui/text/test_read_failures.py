@@ -18,7 +18,7 @@ def test_read_failures_with_the_same_cause_share_a_line() -> None:
     ]
 
 
-def test_read_failure_lists_every_affected_broker_only_on_the_problems_screen() -> None:
+def test_long_list_of_brokers_with_the_same_error_is_shortened_except_on_the_problems_screen() -> None:
     failures = [ReadFailure("log dirs", f"broker {n}", "timed out", NOW) for n in range(1, 6)]
     assert "broker 3 and 2 more:" in plain(read_failure_lines(failures, NOW)[0])
     assert "broker 4, broker 5:" in plain(read_failure_lines(failures, NOW, MAX_FAILURE_LINES)[0])

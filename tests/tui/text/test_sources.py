@@ -22,17 +22,17 @@ def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
     return printed
 
 
-def test_metadata_source_is_not_shown_when_ktui_only_polls() -> None:
+def test_source_line_is_omitted_if_metadata_comes_only_from_polling() -> None:
     assert not any("Source " in line for line in lines_of(small()))
 
 
-def test_metadata_log_is_shown_as_the_data_source_with_its_required_permission() -> None:
+def test_source_line_names_the_metadata_log_and_the_permission_needed_to_read_it() -> None:
     followed = replace(small(), sources=("metadata-log", "poll"))
     assert FOLLOWED in lines_of(followed)
     assert len(FOLLOWED) <= 80
 
 
-def test_replay_shows_the_metadata_log_as_its_data_source_without_naming_a_permission() -> None:
+def test_source_line_in_a_replay_names_the_metadata_log_but_no_permission() -> None:
     played = replace(small(), sources=("metadata-log",))
     assert "Source      the metadata log" in lines_of(played, is_replay=True)
 

@@ -53,7 +53,9 @@ THREE = (("a", (1,)), ("b", (1, 2)))
         ),
     ],
 )
-def test_safe_to_stop_blocker_states_the_impact_and_remedy(reason: UnsafeReason, expected: str) -> None:
+def test_reason_not_to_stop_a_broker_states_the_impact_and_the_remedy(
+    reason: UnsafeReason, expected: str
+) -> None:
     assert describe_stop_reason(reason) == expected
 
 

@@ -75,7 +75,7 @@ def test_the_terminal_theme_uses_only_named_ansi_colours() -> None:
 
 
 @pytest.mark.parametrize("theme", OWN_THEMES)
-async def test_status_styles_use_the_status_colours_of_each_theme(theme: str) -> None:
+async def test_error_warning_and_success_text_use_the_colours_of_the_active_theme(theme: str) -> None:
     made = variables(theme)
     async with console(without_broker_2(small()), look=ConsoleAppearance(theme)) as shown:
         styles = shown.app.header._tones
@@ -94,7 +94,7 @@ def test_an_unknown_theme_is_rejected_with_its_line_and_the_valid_names(tmp_path
 
 
 @pytest.mark.thorough
-async def test_the_theme_command_selects_or_cycles_themes() -> None:
+async def test_theme_command_selects_the_named_theme_or_the_next_theme_if_none_is_named() -> None:
     async with console(small()) as shown:
         assert shown.app.theme == "ktui-dark"
         for typed, worn in (
@@ -122,7 +122,7 @@ async def test_the_theme_command_selects_or_cycles_themes() -> None:
 
 
 @pytest.mark.parametrize("name", KNOWN_THEMES)
-def test_adapted_textual_themes_have_enough_contrast(name: str) -> None:
+def test_themes_borrowed_from_the_textual_library_have_enough_contrast(name: str) -> None:
     made = adapt_textual_theme(name).variables | {
         part: getattr(adapt_textual_theme(name), part) for part in ("background", "surface", "foreground")
     }
@@ -157,14 +157,14 @@ def test_colour_literals_appear_only_in_the_palette_modules() -> None:
         ("0;15", "nord", "nord"),
     ],
 )
-def test_a_light_terminal_gets_the_light_theme_unless_one_is_configured(
+def test_light_theme_is_the_default_on_a_terminal_with_a_light_background(
     colours: str, configured: str | None, worn: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLORFGBG", colours)
     assert resolve_appearance(Config(theme=configured)).theme == worn
 
 
-async def test_a_chosen_theme_is_used_at_the_next_start_unless_one_is_configured() -> None:
+async def test_theme_chosen_in_the_console_is_remembered_unless_the_config_file_sets_a_theme() -> None:
     async with console(small()) as shown:
         shown.app.switch_theme("nord")
     assert resolve_appearance(Config()).theme == "nord"

@@ -62,7 +62,7 @@ def test_every_symbol_and_its_ascii_replacement_is_one_cell_wide() -> None:
         assert (len(plain), text_width(sign)) == (1, 1), sign
 
 
-def test_sparkline_symbols_for_zero_gap_and_every_level_are_all_distinct() -> None:
+def test_eight_sparkline_levels_have_distinct_ascii_replacements() -> None:
     drawn = "▁▂▃▄▅▆▇█·".translate(TABLE)
     assert drawn.isascii()
     assert len(set(drawn[:-1])) == 8
@@ -79,7 +79,7 @@ async def test_screens_contain_only_ascii_in_ascii_mode() -> None:
 
 
 @pytest.mark.thorough
-def test_ascii_terminal_receives_no_non_ascii_byte_and_no_colour() -> None:
+def test_console_writes_only_uncoloured_ascii_if_ktui_ascii_and_no_color_are_set() -> None:
     command = (sys.executable, "-m", "tests.tui.scripted_console")
     env = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "KTUI_ASCII": "1", "NO_COLOR": "1"}
     with Terminal(command, columns=100, rows=30, env=env, keeps_bytes=True) as terminal:
@@ -94,7 +94,7 @@ def test_ascii_terminal_receives_no_non_ascii_byte_and_no_colour() -> None:
     assert re.search(rb"\x1b\[(?:[0-9;]*;)?(?:3[0-8]|4[0-8]|9[0-7]|10[0-7])(?:;[0-9;]*)?m", drawn) is None
 
 
-async def test_ascii_symbol_mode_keeps_letters_in_names_but_escapes_symbols() -> None:
+async def test_ascii_symbol_mode_keeps_non_ascii_letters_in_topic_names_but_escapes_an_arrow() -> None:
     names = ("zahlungen-für-größe", "注文", "a→b")
     snapshot = kraft([topic(name) for name in names])
     async with console(
@@ -106,7 +106,7 @@ async def test_ascii_symbol_mode_keeps_letters_in_names_but_escapes_symbols() ->
         assert "a\\u2192b" in shown.text
 
 
-async def test_terminal_without_utf8_receives_only_characters_that_it_can_display() -> None:
+async def test_non_ascii_topic_names_are_escaped_on_a_terminal_without_utf8() -> None:
     snapshot = kraft([topic("größe"), topic("注文")])
     async with console(snapshot, size=(120, 24), look=ConsoleAppearance(charset=Charset.ASCII)) as shown:
         await shown.press("3")
@@ -118,5 +118,5 @@ async def test_terminal_without_utf8_receives_only_characters_that_it_can_displa
         assert "größe" in shown.text
 
 
-def test_dotted_bar_is_not_rendered_as_question_marks_in_a_limited_charset() -> None:
+def test_dashed_and_heavy_bar_characters_become_tildes_and_equals_signs_in_ascii_mode() -> None:
     assert "╌╌━".translate(TABLE) == "~~="

@@ -33,7 +33,7 @@ def fails() -> None:
         raise ValueError(f"{password} at {SECRETS[2]}") from None
 
 
-def test_a_crash_report_has_the_location_and_type_but_no_values() -> None:
+def test_crash_report_shows_the_exception_type_and_function_but_no_secrets_or_local_paths() -> None:
     with pytest.raises(ValueError, match="hunter2") as caught:
         fails()
     text = format_crash_report(caught.value)
@@ -59,7 +59,7 @@ def test_crash_report_includes_chained_errors_but_omits_messages_that_may_hold_u
     assert "payments-eu" not in text
 
 
-def test_a_failure_to_write_the_crash_report_is_reported(tmp_path: Path) -> None:
+def test_crash_message_says_when_the_report_file_could_not_be_written(tmp_path: Path) -> None:
     in_the_way = tmp_path / "file"
     in_the_way.touch()
     assert "The crash report could not be written" in report_crash(ValueError("x"), folder=in_the_way)
@@ -92,7 +92,7 @@ def test_injected_crash_restores_the_terminal_and_writes_a_report(tmp_path: Path
     assert "in fault" in report.read_text()
 
 
-def test_a_crash_report_lists_grouped_errors_without_local_paths() -> None:
+def test_crash_report_lists_the_errors_in_an_exception_group_without_local_paths() -> None:
     def grouped() -> None:
         missing = ImportError("cannot import name 'a' from 'b' (/home/zoe/lib/site-packages/b/__init__.py)")
         raise ExceptionGroup("hunter2", [missing, ExceptionGroup("hunter2", [KeyError("payments-eu")])])

@@ -14,7 +14,7 @@ from ktui.tui.tty.driver import BlockingInputDriver, _SelectableEvent
 from tests.support.patience import PATIENCE_S
 
 
-def test_a_closed_terminal_is_not_read_repeatedly(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_input_thread_stops_reading_when_the_terminal_is_closed(monkeypatch: pytest.MonkeyPatch) -> None:
     reads = list[bytes]()
     read = os.read
     driver = BlockingInputDriver.__new__(BlockingInputDriver)
@@ -57,7 +57,9 @@ def _reading(keyboard: bytes, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str
     return keys, errors
 
 
-def test_an_invalid_input_byte_becomes_a_replacement_character(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_input_byte_that_is_invalid_utf8_is_read_as_a_replacement_character(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     assert _reading("aöb.".encode("latin-1"), monkeypatch) == (["a", "\ufffd", "b", "."], [])
 
 

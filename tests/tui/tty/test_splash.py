@@ -38,7 +38,7 @@ def assert_restored(terminal: Terminal) -> None:
     assert terminal.emulator.is_cursor_shown
 
 
-def test_splash_screen_imports_no_library_and_restores_the_terminal_on_failure() -> None:
+def test_terminal_is_restored_if_startup_fails_while_the_splash_screen_is_shown() -> None:
     with splash() as terminal:
         assert terminal.emulator.is_alternate
         assert not terminal.emulator.is_cursor_shown
@@ -51,7 +51,7 @@ def test_splash_screen_imports_no_library_and_restores_the_terminal_on_failure()
 
 
 @pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGINT, signal.SIGTERM])
-def test_a_signal_during_the_splash_restores_the_terminal(number: signal.Signals) -> None:
+def test_terminal_is_restored_if_a_signal_ends_ktui_during_the_splash_screen(number: signal.Signals) -> None:
     with splash() as terminal:
         terminal.signal(number)
         assert terminal.wait_exit() == 128 + number

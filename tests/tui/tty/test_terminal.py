@@ -24,12 +24,14 @@ def test_a_terminal_is_supported_unless_it_is_dumb() -> None:
 
 
 @pytest.mark.parametrize("missing", [0, 2])
-def test_piped_stdin_or_stderr_is_refused(monkeypatch: pytest.MonkeyPatch, missing: int) -> None:
+def test_console_refuses_to_start_if_stdin_or_stderr_is_not_a_terminal(
+    monkeypatch: pytest.MonkeyPatch, missing: int
+) -> None:
     monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != missing)
     assert "requires a terminal" in (terminal.unsupported_terminal_reason({"TERM": "xterm"}) or "")
 
 
-def test_piped_stdout_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_console_can_start_if_only_stdout_is_piped(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != 1)
     assert terminal.unsupported_terminal_reason({"TERM": "xterm"}) is None
 

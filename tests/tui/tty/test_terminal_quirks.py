@@ -27,7 +27,7 @@ def test_ctrl_l_redraws_the_screen_over_text_written_by_another_program():
         terminal.wait_for("Topics  4")
 
 
-def test_stale_terminal_size_variables_are_ignored():
+def test_console_uses_the_real_terminal_size_even_if_environment_variables_disagree():
     with started(COLUMNS="200", LINES="60") as terminal:
         terminal.wait_for(lambda lines: "q quit" in lines[29] and "Topics  4" in lines[2])
         terminal.resize(90, 25)
@@ -43,7 +43,9 @@ def test_numeric_keypad_keys_open_and_fill_the_filter():
 
 
 @pytest.mark.parametrize("is_upgraded", [False, True])
-def test_error_after_a_ktui_upgrade_asks_for_a_restart(tmp_path, monkeypatch, is_upgraded):
+def test_error_message_advises_a_restart_if_ktui_was_upgraded_while_running(
+    tmp_path, monkeypatch, is_upgraded
+):
     module = tmp_path / "module.py"
     module.touch()
     monkeypatch.setattr(_installation, "_PATH", str(module))

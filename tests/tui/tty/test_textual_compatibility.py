@@ -29,7 +29,7 @@ PATHS = f"{ROOT / 'src'}:{ROOT}"
         "textual._xterm_parser:XTermParser",
     ],
 )
-def test_the_console_works_without_a_private_textual_import(part: str) -> None:
+def test_console_still_works_if_a_private_textual_api_cannot_be_imported(part: str) -> None:
     command = [sys.executable, "-m", "tests.tui.tty.patched_textual", part]
     with Terminal(command, columns=80, rows=24, env={"PYTHONPATH": PATHS}) as terminal:
         terminal.wait_for("payments", 30)
@@ -52,7 +52,7 @@ def test_the_console_works_without_a_private_textual_import(part: str) -> None:
         (Screen, "_compositor"),
     ],
 )
-async def test_the_console_works_without_a_private_textual_attribute(
+async def test_console_still_works_if_a_private_textual_attribute_is_missing(
     of: type, name: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -68,13 +68,15 @@ async def test_the_console_works_without_a_private_textual_attribute(
         assert ui.app.failure is None
 
 
-def test_app_failure_is_detected_even_if_textual_does_not_store_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_crash_is_detected_from_the_return_code_if_textual_stores_no_exception(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     app = KtuiApp.__new__(KtuiApp)
     monkeypatch.setattr(App, "return_code", 1)
     assert isinstance(app.failure, RuntimeError)
 
 
-def test_the_driver_falls_back_to_textual_input_without_its_private_attributes(
+def test_driver_falls_back_to_textuals_input_loop_if_private_attributes_are_missing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     from ktui.tui.tty.driver import BlockingInputDriver

@@ -6,7 +6,7 @@ from ktui.tui.tty._tmux import _load_buffer
 
 
 @pytest.mark.parametrize(("rejected", "arguments"), [("none", "load-buffer -w -"), ("-w", "load-buffer -")])
-def test_copied_text_reaches_new_and_old_tmux_versions_on_standard_input(
+def test_copied_text_is_piped_to_tmux_load_buffer_on_both_old_and_new_tmux_versions(
     tmp_path, monkeypatch, rejected, arguments
 ):
     tmux = tmp_path / "tmux"

@@ -77,7 +77,7 @@ async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(set_res
         ((), "No ACLs. Only super users have access, unless allow.everyone"),
     ],
 )
-async def test_empty_acl_list_explains_the_reason(
+async def test_empty_acl_screen_distinguishes_no_authorizer_denied_access_and_no_acls(
     set_response: SetResponse, response: Any, message: str
 ) -> None:
     set_response(response)
@@ -87,7 +87,7 @@ async def test_empty_acl_list_explains_the_reason(
 
 
 @pytest.mark.parametrize("where", ["acls", "topic orders"])
-async def test_stale_acls_stay_listed_with_the_age_of_the_read_failure(
+async def test_acls_stay_listed_with_a_warning_if_a_later_refresh_is_denied(
     set_response: SetResponse, where: str
 ) -> None:
     set_response(RULES)
@@ -121,7 +121,7 @@ async def test_access_tab_shows_each_principals_permissions_and_the_deciding_acl
         assert "Super users bypass ACLs" in ui.text
 
 
-async def test_users_and_quotas_screens_list_their_entries(set_response: SetResponse) -> None:
+async def test_scram_users_and_client_quotas_are_listed_on_their_screens(set_response: SetResponse) -> None:
     set_response((ScramUser("ann", {"SCRAM-SHA-512": 8192}),))
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "users")

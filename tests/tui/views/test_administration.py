@@ -33,7 +33,9 @@ def stage(tmp_path: Path) -> Stage:
     return Stage(tmp_path)
 
 
-async def test_add_partitions_form_validates_confirms_and_applies_the_change(stage: Stage) -> None:
+async def test_add_partitions_form_increases_the_partition_count_only_after_confirmation(
+    stage: Stage,
+) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "plus")
         assert "Add partitions: payments" in ui.text
@@ -53,7 +55,7 @@ async def test_add_partitions_form_validates_confirms_and_applies_the_change(sta
         assert len(stage.sent(ApiKey.CREATE_PARTITIONS)) == 1
 
 
-async def test_missing_topic_is_reported_before_the_form_opens(stage: Stage) -> None:
+async def test_add_partitions_and_delete_records_commands_reject_a_nonexistent_topic(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         for word in ("add-partitions", "delete-records"):
             await ui.press("colon")
@@ -65,7 +67,7 @@ async def test_missing_topic_is_reported_before_the_form_opens(stage: Stage) -> 
 
 
 @pytest.mark.thorough
-async def test_keys_typed_after_submitting_a_form_wait_for_the_confirmation_dialog(
+async def test_keys_typed_before_the_confirmation_dialog_opens_are_delivered_to_that_dialog(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     may_open = asyncio.Event()
@@ -107,7 +109,7 @@ async def test_config_edit_shows_the_documentation_and_the_old_and_new_values(st
         assert stage.little.topics["payments"]["retention.ms"] == "5000"
 
 
-async def test_keys_typed_after_a_confirmation_go_to_the_underlying_screen(
+async def test_keys_typed_while_a_confirmed_change_is_being_applied_reach_the_topics_screen(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     may_apply, apply = asyncio.Event(), stage.cluster.operator.apply
@@ -132,7 +134,9 @@ async def test_keys_typed_after_a_confirmation_go_to_the_underlying_screen(
         await ui.until(lambda: stage.little.topics["payments"]["retention.ms"] == "5000")
 
 
-async def test_dry_run_rejection_is_shown_before_confirmation(stage: Stage) -> None:
+async def test_policy_violation_from_the_dry_run_is_shown_before_a_config_change_is_confirmed(
+    stage: Stage,
+) -> None:
     stage.little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (44, "Not on a Friday.")
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
@@ -146,7 +150,9 @@ async def test_dry_run_rejection_is_shown_before_confirmation(stage: Stage) -> N
         await ui.until(lambda: "Press esc to return to the form, then ctrl+s to try again." in ui.text)
 
 
-async def test_several_marked_topics_are_listed_and_deleted_with_a_confirmation_phrase(stage: Stage) -> None:
+async def test_marked_topics_are_deleted_only_after_the_exact_confirmation_phrase_is_typed(
+    stage: Stage,
+) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "space", "k", "space")
         await ui.until(lambda: "2 marked" in ui.text)
@@ -168,7 +174,7 @@ async def test_several_marked_topics_are_listed_and_deleted_with_a_confirmation_
         assert len(stage.admin.sent) == 2
 
 
-async def test_marked_topics_are_listed_before_their_change_plan_has_loaded(
+async def test_delete_dialog_names_the_marked_topics_while_the_plan_is_still_loading(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(stage.cluster.operator, "plan", lambda change: asyncio.Event().wait())
@@ -187,7 +193,7 @@ async def test_unmark_shortcut_clears_all_marked_rows(stage: Stage) -> None:
         await ui.until(lambda: "marked" not in ui.lines[2])
 
 
-async def test_delete_records_up_to_an_offset_is_confirmed_by_the_topic_name(stage: Stage) -> None:
+async def test_records_are_deleted_up_to_an_offset_after_the_user_types_the_topic_name(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "colon")
         await ui.type("delete-records payments")
@@ -207,7 +213,7 @@ async def test_delete_records_up_to_an_offset_is_confirmed_by_the_topic_name(sta
 
 
 @pytest.mark.thorough
-async def test_delete_records_time_uses_the_display_zone_and_the_plan_names_it(stage: Stage) -> None:
+async def test_delete_records_form_interprets_a_timestamp_in_the_consoles_time_zone(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await ui.press("G", "colon")
@@ -225,7 +231,7 @@ async def test_delete_records_time_uses_the_display_zone_and_the_plan_names_it(s
 
 
 @pytest.mark.thorough
-async def test_delete_records_relative_time_counts_from_submission(stage: Stage) -> None:
+async def test_delete_records_form_resolves_a_relative_time_when_the_form_is_submitted(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "colon")
         await ui.type("delete-records payments")
@@ -269,7 +275,9 @@ async def test_leader_election_covers_all_topics_when_none_is_selected(stage: St
 
 
 @pytest.mark.thorough
-async def test_leader_election_on_a_broker_covers_only_partitions_that_prefer_it(stage: Stage) -> None:
+async def test_leader_election_covers_only_partitions_whose_preferred_leader_is_the_selected_broker(
+    stage: Stage,
+) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1), leader=1)]
     stage.admin.put("orders", ((1, 2), (2, 1)), leaders=(2, 1))
     async with console(kraft([topic("orders", rows)]), cluster=stage.cluster) as ui:
@@ -316,14 +324,14 @@ async def test_starting_a_reassignment_opens_the_reassignments_screen_and_report
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
-def test_leftover_throttle_is_removed_with_a_shortcut_in_the_console() -> None:
+def test_advice_to_remove_a_throttle_names_the_console_shortcut_instead_of_the_cli_command() -> None:
     (advice,) = with_console_keys(
         (line(f"To remove it, run: {CLEAR_THROTTLE_COMMAND}"),), lambda command: "T"
     )
     assert plain(advice) == "To remove it, press T in :reassignments."
 
 
-async def test_enter_on_a_partition_selects_it_in_its_topic(stage: Stage) -> None:
+async def test_enter_on_a_partition_opens_the_topic_page_with_that_partition_selected(stage: Stage) -> None:
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("4", "j", "j", "enter")
         await ui.until(lambda: "[partitions]" in ui.text)
@@ -345,7 +353,7 @@ async def test_only_marked_partitions_are_reassigned(stage: Stage) -> None:
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
-async def test_config_edit_of_marked_topics_is_one_request(stage: Stage) -> None:
+async def test_configs_of_several_marked_topics_are_changed_in_a_single_request(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "space", "k", "space")
         await ui.until(lambda: "2 marked" in ui.text)
@@ -369,7 +377,7 @@ async def test_config_edit_of_marked_topics_is_one_request(stage: Stage) -> None
         }
 
 
-async def test_single_topic_command_refuses_several_marked_topics(stage: Stage) -> None:
+async def test_add_partitions_is_refused_if_several_topics_are_marked(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("j", "space", "space", "G", "plus")
         await ui.until(lambda: "2 topics are marked, but this command accepts only one" in ui.text)
@@ -391,7 +399,7 @@ async def test_reassignments_are_listed_and_can_be_cancelled(stage: Stage) -> No
         assert list(stage.little.moving) == [("payments", 1)]
 
 
-async def test_finished_reassignment_is_unmarked(stage: Stage) -> None:
+async def test_users_mark_on_a_partition_is_cleared_when_its_reassignment_finishes(stage: Stage) -> None:
     stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
@@ -416,7 +424,7 @@ async def test_read_only_console_opens_no_topic_change_form(stage: Stage) -> Non
 
 
 @pytest.mark.parametrize("has_finished", [True, False])
-async def test_undo_of_a_topic_deletion_says_whether_the_topic_was_backed_up_or_still_exists(
+async def test_undo_of_a_topic_deletion_mentions_the_backup_only_if_the_backup_finished(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_finished: bool
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
@@ -459,7 +467,7 @@ async def test_recreate_form_is_prefilled_with_the_deleted_topics_definition(
 
 
 @pytest.mark.thorough
-async def test_refused_change_plan_returns_to_the_filled_in_form(stage: Stage) -> None:
+async def test_reassignment_form_reopens_with_its_input_if_the_plan_is_rejected(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")
         await ui.press("tab", "9", "ctrl+s")

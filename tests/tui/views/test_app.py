@@ -14,7 +14,7 @@ from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zooke
 from tests.tui.harness import console
 
 
-async def test_first_paint_does_not_wait_for_the_cluster() -> None:
+async def test_console_draws_its_header_and_tabs_while_still_connecting() -> None:
     async with console() as ui:
         assert ui.header == "local  ○ connecting…"
         assert "─ Loading…" in ui.text
@@ -35,7 +35,7 @@ async def test_connection_error_is_shown_while_the_console_retries() -> None:
         assert "Retrying automatically." not in ui.text
 
 
-async def test_failed_authentication_shows_the_retry_time_and_the_retry_key() -> None:
+async def test_console_says_when_it_will_retry_after_authentication_fails() -> None:
     async with console() as ui:
         ui.feed.error, ui.feed.login_waits_s = "b1:9092: SASL: no such user", 540.0
         await ui.pass_time(1)
@@ -76,7 +76,7 @@ async def test_refresh_switches_clusters_only_if_the_address_now_belongs_to_anot
         cluster.switch_to_replacement.assert_called_once()
 
 
-async def test_wide_overview_renders_a_cluster_without_brokers() -> None:
+async def test_wide_overview_says_no_brokers_yet_if_the_cluster_has_none() -> None:
     """Every metadata log starts in this state."""
     async with console(kraft([], brokers=()), size=(160, 45)) as ui:
         assert "no brokers yet" in ui.text
@@ -109,7 +109,7 @@ async def test_repeated_message_shows_one_toast() -> None:
         assert ui.text.count("Refreshing.") == 1
 
 
-async def test_retry_zookeeper_command_unblocks_suspended_requests_but_refresh_does_not() -> None:
+async def test_retry_zookeeper_command_lifts_the_block_on_requests_that_need_zookeeper() -> None:
     async with console(small()) as ui:
         cluster_id = ui.app.state.snapshot.cluster_id
         slot = ClusterSlots(cluster_id).for_broker(1)
@@ -123,7 +123,7 @@ async def test_retry_zookeeper_command_unblocks_suspended_requests_but_refresh_d
         assert "Requests that need ZooKeeper are allowed" in ui.text
 
 
-async def test_feedback_toast_replaces_the_previous_one() -> None:
+async def test_only_the_latest_toast_is_shown_after_several_shortcuts_are_pressed() -> None:
     async with console(small()) as ui:
         await ui.press("less_than_sign", "less_than_sign", "U", "r")
         assert "Refreshing." in ui.text
@@ -131,7 +131,7 @@ async def test_feedback_toast_replaces_the_previous_one() -> None:
         assert "Times are shown" not in ui.text
 
 
-async def test_header_shows_the_data_age_after_two_periods_and_then_marks_it_stale() -> None:
+async def test_header_changes_from_live_to_the_data_age_to_stale_when_updates_stop() -> None:
     async with console(small()) as ui:
         assert ui.header.endswith("live")
         await ui.pass_time(1.5)
@@ -146,7 +146,7 @@ async def test_header_shows_the_data_age_after_two_periods_and_then_marks_it_sta
         assert "● OK" in ui.header
 
 
-async def test_pause_freezes_the_snapshot_and_shows_its_age() -> None:
+async def test_paused_console_keeps_showing_the_old_cluster_state_until_resumed() -> None:
     async with console(small()) as ui:
         await ui.press("p")
         await ui.publish(without_broker_2(small()))
@@ -204,7 +204,7 @@ async def test_ctrl_c_exits_with_code_130() -> None:
     assert ui.feed.stopped
 
 
-async def test_command_bar_opens_screens_with_their_arguments() -> None:
+async def test_command_bar_opens_a_screen_for_the_given_filter_broker_or_topic() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("topics pay")
@@ -222,7 +222,7 @@ async def test_command_bar_opens_screens_with_their_arguments() -> None:
         assert ui.lines[2].startswith("orders  ID ")
 
 
-async def test_unknown_command_is_reported() -> None:
+async def test_command_bar_shows_an_error_for_an_unknown_command() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("nonsense")
@@ -230,7 +230,7 @@ async def test_unknown_command_is_reported() -> None:
         await ui.until(lambda: "Unknown command 'nonsense'" in ui.text)
 
 
-async def test_tab_completes_a_command() -> None:
+async def test_tab_completes_a_topic_name_in_the_command_bar() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("topic pa")
@@ -245,7 +245,7 @@ async def test_q_in_the_command_bar_quits_from_any_screen() -> None:
         await ui.until(lambda: not ui.app.is_running)
 
 
-async def test_letters_typed_into_an_input_bar_run_no_command() -> None:
+async def test_characters_typed_into_the_filter_bar_do_not_trigger_shortcuts() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("pq3")
@@ -282,7 +282,7 @@ async def test_shortcuts_refresh_the_console_and_change_its_refresh_rate() -> No
         await ui.until(lambda: "Refresh rate: 2x faster." in ui.text)
 
 
-async def test_read_only_console_offers_no_changes() -> None:
+async def test_read_only_console_hides_and_refuses_topic_creation_and_deletion() -> None:
     async with console(small(), is_read_only=True) as ui:
         assert "read-only" in ui.header
         await ui.press("3")
@@ -296,7 +296,7 @@ async def test_read_only_console_offers_no_changes() -> None:
         await ui.until(lambda: "This console is read-only." in ui.text)
 
 
-async def test_read_failure_is_shown_while_the_rows_stay_listed() -> None:
+async def test_topics_stay_listed_with_a_warning_if_reading_log_dirs_times_out() -> None:
     fault = ReadFailure("log dirs", "broker 3", "did not answer in 2 s", NOW - 5)
     async with console(replace(small(), faults=(fault,))) as ui:
         await ui.press("3")
@@ -306,14 +306,14 @@ async def test_read_failure_is_shown_while_the_rows_stay_listed() -> None:
         assert "log dirs" not in ui.text
 
 
-async def test_custom_key_opens_its_screen_and_appears_in_the_tab_bar() -> None:
+async def test_custom_key_binding_for_the_topics_screen_works_and_appears_in_the_tab_bar() -> None:
     async with console(small(), keymap={"topics": "f3"}) as ui:
         assert "f3 Topic" in ui.lines[1]
         await ui.press("f3")
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_console_passes_its_visible_topics_to_the_poller() -> None:
+async def test_console_tells_the_background_poller_which_topics_are_on_screen() -> None:
     async with console(small()) as ui:
         assert ui.feed.visible_topics == frozenset()
         await ui.press("3")
@@ -335,7 +335,7 @@ async def test_control_characters_from_the_cluster_are_escaped_on_every_screen()
                 assert line.isprintable(), line
 
 
-async def test_unexpected_worker_error_is_reported_and_the_console_keeps_running() -> None:
+async def test_console_shows_an_error_and_keeps_running_if_a_background_task_raises() -> None:
     async with console(small()) as ui:
 
         async def broken() -> None:
@@ -365,7 +365,7 @@ async def test_a_wide_terminal_shows_more_columns_in_the_same_order() -> None:
         assert [title for title in wide if title in narrow] == narrow
 
 
-async def test_palette_runs_a_command_available_on_the_current_screen() -> None:
+async def test_choosing_partitions_in_the_command_palette_opens_the_partitions_screen() -> None:
     async with console(small()) as ui:
         await ui.press("3", "ctrl+p")
         await ui.until(lambda: len(ui.app.screen_stack) == 2)

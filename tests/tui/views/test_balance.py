@@ -73,7 +73,7 @@ async def test_confirmed_balance_runs_in_the_background_and_shows_its_progress()
     assert (cluster.replica_counts(), cluster.throttles, take_interruptions()) == ([3, 3, 3, 3], {}, ())
 
 
-async def test_cancelling_in_the_console_ends_a_running_balance() -> None:
+async def test_cancel_balance_command_stops_the_reassignments_and_removes_the_throttle() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster) as ui:
@@ -112,7 +112,7 @@ async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.
 
 
 @pytest.mark.parametrize("is_running", [True, False], ids=["running", "idle"])
-async def test_quitting_from_a_replay_asks_if_the_live_console_is_running_a_balance(
+async def test_quitting_a_replay_needs_confirmation_only_while_a_disk_balance_is_running(
     is_running: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     incident(tmp_path / "r")
@@ -128,7 +128,7 @@ async def test_quitting_from_a_replay_asks_if_the_live_console_is_running_a_bala
         await ui.until(lambda: exits == [0])
 
 
-async def test_running_balance_continues_if_a_cluster_switch_is_not_confirmed() -> None:
+async def test_disk_balance_keeps_running_if_the_user_cancels_switching_clusters() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster, can_switch=True) as ui:
@@ -181,7 +181,7 @@ async def test_balance_planning_shows_progress_and_escape_stops_it(monkeypatch: 
         has_ended.set()
 
 
-async def test_balance_started_from_a_full_disk_problem_uses_an_80_percent_disk_limit() -> None:
+async def test_balance_defaults_to_an_80_percent_limit_when_opened_from_a_disk_usage_problem() -> None:
     cluster = UnevenCluster()
     snapshot = cluster.snapshot()
     sizes = replace(snapshot.sizes, directories={1: (LogDirUsage("/data", None, 100, 8),)})
@@ -196,14 +196,14 @@ async def test_balance_started_from_a_full_disk_problem_uses_an_80_percent_disk_
         assert "Type yes" not in ui.text
 
 
-async def test_marked_brokers_are_offered_as_balance_destinations() -> None:
+async def test_balance_form_prefills_the_marked_brokers_as_destinations() -> None:
     async with on_brokers(UnevenCluster()) as ui:
         await ui.press("G", "space", "Z")
         await see(ui, "Review plan")
         assert ui.line_with("To brokers").split()[4] == "4"
 
 
-async def test_broker_drain_plan_shows_the_same_disk_chart_as_a_balance() -> None:
+async def test_broker_drain_plan_charts_disk_usage_before_and_after_the_drain() -> None:
     async with on_brokers(UnevenCluster(), size=(160, 45)) as ui:
         await ui.press("M")
         await see(ui, "Review plan")
@@ -213,7 +213,7 @@ async def test_broker_drain_plan_shows_the_same_disk_chart_as_a_balance() -> Non
         assert figures == ["3.9Ki", "50%", "3.9Ki", "50%", "0", "0%", "2", "→", "0"]
 
 
-async def test_a_read_only_console_does_not_balance() -> None:
+async def test_disk_balancing_is_refused_in_a_read_only_console() -> None:
     async with on_brokers(UnevenCluster(), is_read_only=True) as ui:
         await ui.press("Z")
         await see(ui, "This console is read-only.")

@@ -15,7 +15,7 @@ def stage(tmp_path: Path) -> Stage:
     return Stage(tmp_path)
 
 
-async def test_broker_configs_show_their_source_and_can_be_reset(stage: Stage) -> None:
+async def test_dynamic_broker_config_can_be_reverted_to_its_inherited_value(stage: Stage) -> None:
     stage.little.brokers["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
@@ -38,7 +38,7 @@ async def test_broker_configs_show_their_source_and_can_be_reset(stage: Stage) -
         await ui.until(lambda: "this broker" in ui.text)
 
 
-async def test_config_is_edited_from_the_broker_screen(stage: Stage) -> None:
+async def test_edit_shortcut_on_a_broker_page_opens_that_brokers_config_form(stage: Stage) -> None:
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "enter")
         await opened(ui, "e")
@@ -63,7 +63,9 @@ async def test_broker_config_form_can_set_the_cluster_wide_default(stage: Stage)
         assert stage.little.brokers == {"": {"log.retention.ms": "9"}, "1": {"log.retention.ms": "7"}}
 
 
-async def test_configs_of_one_broker_are_never_shown_for_another(stage: Stage) -> None:
+async def test_config_screen_drops_the_previous_brokers_values_when_another_broker_is_opened(
+    stage: Stage,
+) -> None:
     stage.little.brokers["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")

@@ -89,7 +89,9 @@ def test_each_lag_cause_is_explained_with_its_evidence(cause: LagCause, told: Ev
 
 
 @pytest.mark.parametrize("status", TransactionStatus)
-def test_only_a_hanging_transaction_gets_the_abort_command(status: TransactionStatus) -> None:
+def test_lag_explanation_suggests_aborting_a_transaction_only_if_it_is_hanging(
+    status: TransactionStatus,
+) -> None:
     transaction = LIVE._replace(verdict=TransactionVerdict(status))
     text = explain_finding(
         Finding(LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(transaction, 4), "orders", 2, 12), NOW
@@ -136,7 +138,5 @@ def test_lag_explanations_omit_masked_keys() -> None:
         ),
     ],
 )  # fmt: skip
-def test_lag_diagnosis_describes_what_it_observed_when_it_finds_no_cause(
-    facts: GroupFacts, said: str
-) -> None:
+def test_lag_diagnosis_summarizes_the_groups_state_if_no_cause_is_found(facts: GroupFacts, said: str) -> None:
     assert no_cause_message(facts).startswith(said)

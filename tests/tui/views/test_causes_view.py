@@ -53,7 +53,7 @@ async def open_causes(ui: Console) -> None:
     await ui.press("W")
 
 
-async def test_stuck_record_diagnosis_opens_the_record_and_the_offset_reset_form(
+async def test_lag_diagnosis_has_shortcuts_to_view_and_skip_the_record_a_group_is_stuck_on(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
@@ -79,7 +79,7 @@ async def test_stuck_record_diagnosis_opens_the_record_and_the_offset_reset_form
         assert "billing, at orders-1 @ 7" in ui.text
 
 
-async def test_overview_diagnoses_a_lagging_group_listed_below_a_worse_problem(
+async def test_diagnose_shortcut_on_the_overview_works_even_if_lag_is_not_the_worst_problem(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     late = detail("billing", lagging(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
@@ -91,7 +91,7 @@ async def test_overview_diagnoses_a_lagging_group_listed_below_a_worse_problem(
         await ui.until(lambda: "Why is billing lagging?" in ui.text)
 
 
-async def test_lag_diagnosis_screen_does_not_show_an_outdated_result(
+async def test_lag_diagnosis_discards_an_expired_result_when_reopened(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
@@ -106,7 +106,7 @@ async def test_lag_diagnosis_screen_does_not_show_an_outdated_result(
 
 
 @pytest.mark.thorough
-async def test_lag_diagnosis_remembers_the_stuck_record_after_viewing_another_group(
+async def test_lag_diagnosis_still_offers_to_skip_the_blocking_record_after_another_group_is_viewed(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
@@ -120,7 +120,7 @@ async def test_lag_diagnosis_remembers_the_stuck_record_after_viewing_another_gr
 
 
 @pytest.mark.thorough
-async def test_lag_diagnosis_remembers_the_stuck_record_after_the_members_are_stopped(
+async def test_lag_diagnosis_still_offers_to_skip_the_blocking_record_after_the_consumers_stop(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     stopped = part(1, end=50, committed=7, owner=None)
@@ -139,7 +139,7 @@ async def test_lag_diagnosis_remembers_the_stuck_record_after_the_members_are_st
 
 
 @pytest.mark.thorough
-async def test_lag_diagnosis_that_blames_a_broker_opens_the_events_screen(
+async def test_enter_opens_the_events_screen_if_the_diagnosed_lag_cause_is_a_broker_failure(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, ("orders", 1))
@@ -151,7 +151,7 @@ async def test_lag_diagnosis_that_blames_a_broker_opens_the_events_screen(
         assert ui.app.page_stack.here.screen == "events"
 
 
-async def test_pending_lag_diagnosis_ends_when_the_group_turns_out_not_to_be_lagging(
+async def test_lag_diagnosis_reports_no_lag_once_a_rebalancing_group_turns_out_to_be_caught_up(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     moving = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 2)
@@ -163,7 +163,9 @@ async def test_pending_lag_diagnosis_ends_when_the_group_turns_out_not_to_be_lag
         await ui.until(lambda: "The group is not lagging." in ui.text)
 
 
-async def test_failed_group_inspection_is_reported(responses: list[GroupFacts | AdapterError]) -> None:
+async def test_lag_diagnosis_shows_an_error_if_reading_the_group_times_out(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
     responses[:] = [NoResponseError("no response within 5 s")]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
@@ -188,7 +190,7 @@ async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(
     ("seen_at", "said"),
     [(7, "stuck on one record"), (6, "43 records are waiting. The diagnosis will be ready")],
 )
-async def test_lag_diagnosis_reuses_a_stall_that_the_group_list_observed(
+async def test_stuck_group_is_diagnosed_at_once_if_it_was_already_seen_stuck_at_the_same_offset(
     responses: list[GroupFacts | AdapterError], seen_at: int, said: str
 ) -> None:
     responses[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]
@@ -201,7 +203,7 @@ async def test_lag_diagnosis_reuses_a_stall_that_the_group_list_observed(
         await ui.until(lambda: said in ui.text)
 
 
-async def test_lag_diagnosis_explains_a_committed_offset_without_a_record(
+async def test_lag_diagnosis_shows_the_next_record_if_there_is_none_at_the_committed_offset(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     responses[:] = [group(part(1, end=50, committed=6, unread=unread(7, 60), seen_from=NOW - 60))]

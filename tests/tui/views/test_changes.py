@@ -98,7 +98,7 @@ async def test_create_topic_form_offers_rf_3_on_three_brokers_although_the_defau
 
 
 @pytest.mark.thorough
-async def test_create_topic_form_explains_why_it_offers_fewer_replicas(
+async def test_create_topic_form_offers_rf_2_and_says_why_if_only_two_brokers_are_up(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
@@ -151,7 +151,7 @@ def _with(name: str) -> Any:
     return replace(SNAPSHOT, topics=SNAPSHOT.topics.updated([topic(name, 1)]))
 
 
-async def test_create_topic_form_errors_are_shown_while_typing_and_nothing_is_sent(
+async def test_create_topic_form_rejects_an_existing_name_without_sending_a_request(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     async with topics(cluster) as ui:
@@ -176,7 +176,7 @@ async def test_rejected_topic_creation_shows_the_controllers_message(cluster: An
 
 
 @pytest.mark.thorough
-async def test_timeout_before_the_request_reports_that_no_topic_was_created(
+async def test_create_topic_form_says_nothing_was_created_if_the_preliminary_check_times_out(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     async with topics(cluster) as ui:
@@ -233,7 +233,7 @@ async def test_very_long_topic_name_leaves_the_other_fields_visible(cluster: Any
 
 
 @pytest.mark.thorough
-async def test_create_topic_form_opens_when_the_defaults_cannot_be_read(admin: FakeAdmin) -> None:
+async def test_create_topic_form_opens_even_if_the_broker_defaults_cannot_be_read(admin: FakeAdmin) -> None:
     async with topics(None) as ui:
         await opened(ui, "n")
         assert "default (unknown)" in ui.text
@@ -267,7 +267,9 @@ async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, admin
         assert ui.feed.refreshes == 1
 
 
-async def test_ctrl_d_alone_never_confirms_a_deletion(cluster: Any, admin: FakeAdmin) -> None:
+async def test_pressing_ctrl_d_repeatedly_does_not_confirm_a_topic_deletion(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.press("ctrl+d", "ctrl+d", "enter", "escape")
@@ -285,7 +287,7 @@ async def test_deleting_the_open_topic_returns_to_the_topic_list(cluster: Any, a
         await ui.until(lambda: ui.lines[2].startswith("Topics"))
 
 
-async def test_topic_deletion_refused_by_a_safety_guard_is_explained_and_not_sent(
+async def test_delete_dialog_refuses_to_delete_the_consumer_offsets_topic(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     async with topics(cluster) as ui:
@@ -311,7 +313,7 @@ def block_planning(admin: FakeAdmin) -> asyncio.Event:
     return may_answer
 
 
-async def test_topic_name_typed_before_the_deletion_plan_loads_does_not_bypass_a_refusal(
+async def test_deleting_an_internal_topic_is_refused_even_if_confirmed_before_the_plan_loads(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     may_answer = block_planning(admin)
@@ -325,7 +327,7 @@ async def test_topic_name_typed_before_the_deletion_plan_loads_does_not_bypass_a
         assert admin.sent == []
 
 
-async def test_topic_name_typed_before_the_deletion_plan_loads_needs_another_enter(
+async def test_topic_deletion_needs_a_second_enter_if_confirmed_before_the_plan_loads(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     may_answer = block_planning(admin)
@@ -342,7 +344,9 @@ async def test_topic_name_typed_before_the_deletion_plan_loads_needs_another_ent
 
 
 @pytest.mark.thorough
-async def test_topic_deletion_is_reported_after_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
+async def test_confirmed_topic_deletion_is_sent_even_if_the_dialog_is_closed_at_once(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     admin.takes_effect = False
     cluster.operator._wait_policy = WaitPolicy(1.0, 0.01)
     async with topics(cluster) as ui:

@@ -64,7 +64,7 @@ async def test_marked_topics_keep_their_rate_history_and_are_charted_together() 
 
 
 @pytest.mark.thorough
-async def test_charted_topic_keeps_its_rate_history_until_the_chart_is_closed() -> None:
+async def test_rate_history_is_collected_for_a_charted_topic_until_the_chart_is_closed() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "c")
         assert ui.feed.pinned == ("payments",)
@@ -78,7 +78,7 @@ async def test_charted_topic_keeps_its_rate_history_until_the_chart_is_closed() 
 
 
 @pytest.mark.thorough
-async def test_marked_partitions_become_chart_series() -> None:
+async def test_chart_shortcut_charts_the_marked_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("4")
         await ui.move(busy())
@@ -87,7 +87,7 @@ async def test_marked_partitions_become_chart_series() -> None:
         assert ui.feed.pinned == ("payments",)
 
 
-async def test_exceeding_the_limit_on_partitions_with_rate_history_is_reported_once() -> None:
+async def test_console_warns_once_if_there_are_too_many_partitions_to_keep_rate_history_for() -> None:
     async with console(small()) as ui:
         await ui.move(busy(pins_left_out=7_000))
         await ui.until(lambda: "no history for 7,000 partitions" in ui.text)
@@ -150,9 +150,7 @@ async def test_charts_exported_in_the_same_second_get_separate_files(
         assert kinds == ["bytes-5min.svg", "bytes-5min.txt", "messages-5min.svg", "messages-5min.txt"]
 
 
-async def test_browser_session_exports_no_files_on_the_server(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_export_is_unavailable_in_the_web_view(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
     async with console(small()) as ui:
@@ -172,7 +170,7 @@ async def test_chart_without_samples_shows_a_placeholder() -> None:
         assert "Messages per second" in ui.app.clipboard
 
 
-async def test_filter_text_runs_no_commands_on_a_screen_without_a_filter() -> None:
+async def test_text_typed_after_a_slash_triggers_no_shortcuts_on_the_chart_screen() -> None:
     async with console(small()) as ui:
         await ui.press("c", "slash")
         await ui.until(lambda: "This screen has no filter." in ui.text)
@@ -190,7 +188,7 @@ async def test_chart_command_without_arguments_keeps_the_current_chart() -> None
         assert ui.app.page_stack.here.subject == 1
 
 
-async def test_unused_filter_text_is_discarded_when_leaving_the_chart() -> None:
+async def test_text_typed_into_the_filter_bar_is_discarded_when_leaving_the_chart() -> None:
     async with console(small()) as ui:
         await ui.press("c", "slash", "x")
         chart = ui.app.pages.view
@@ -198,7 +196,7 @@ async def test_unused_filter_text_is_discarded_when_leaving_the_chart() -> None:
         assert chart.filter_text == ""
 
 
-async def test_chart_has_a_single_series_until_a_breakdown_is_requested():
+async def test_pipe_key_toggles_the_per_partition_breakdown_of_a_topic_chart():
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.command("chart orders")

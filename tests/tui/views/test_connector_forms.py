@@ -16,7 +16,7 @@ def test_pasted_connector_json_is_parsed_into_configs() -> None:
         changed_configs({EXTRA_CONFIGS_FIELD: '{"a": 1 "b": 2}'})
 
 
-def test_connector_class_is_found_without_its_package_name() -> None:
+def test_short_connector_class_name_resolves_to_the_full_name_only_if_unambiguous() -> None:
     assert classes_by_short_name(("org.file.FileSink", "a.Jdbc", "b.Jdbc")) == {
         "FileSink": "org.file.FileSink"
     }

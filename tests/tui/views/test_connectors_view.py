@@ -61,7 +61,7 @@ async def go(ui: Console, words: str, part: str) -> None:
     await ui.until(lambda: part in ui.text)
 
 
-async def test_worst_connector_is_listed_first_with_its_cause(ui: Console) -> None:
+async def test_connector_with_a_failed_task_is_listed_first_with_the_error(ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     bad, good = ui.line_with(" bad  "), ui.line_with(" good ")
     assert "1 task failed" in bad
@@ -75,7 +75,9 @@ async def test_worst_connector_is_listed_first_with_its_cause(ui: Console) -> No
     assert "hunter2" not in ui.text
 
 
-async def test_header_counts_failed_connectors(stub: StubWorker, ui: Console) -> None:
+async def test_header_includes_connector_failures_in_its_problem_summary(
+    stub: StubWorker, ui: Console
+) -> None:
     await ui.until(lambda: "▲ connector bad has failed tasks" in ui.header)
     stub.put("good", state="FAILED")
     await ui.until(lambda: "✕ connector good has failed (+1 more)" in ui.header)
@@ -87,7 +89,9 @@ async def test_header_counts_failed_connectors(stub: StubWorker, ui: Console) ->
     await ui.until(lambda: "● OK" in ui.header)
 
 
-async def test_overview_names_a_failed_connector_and_opens_it(ui: Console) -> None:
+async def test_enter_on_a_failed_connector_in_the_overview_shows_the_cause_of_the_failure(
+    ui: Console,
+) -> None:
     await ui.until(lambda: "─▌▲ connector bad has failed tasks ─" in ui.text)
     assert "3 of 4 tasks run" in ui.text
     assert "no bucket orders" in ui.text
@@ -141,7 +145,7 @@ async def test_one_keystroke_restarts_the_failed_connector_tasks(stub: StubWorke
 
 
 @pytest.mark.thorough
-async def test_key_presses_do_not_wait_for_an_unresponsive_connect_worker(
+async def test_console_stays_responsive_while_a_connector_restart_request_hangs(
     stub: StubWorker, ui: Console
 ) -> None:
     await go(ui, "connectors", CAUSE)
@@ -156,7 +160,9 @@ async def test_key_presses_do_not_wait_for_an_unresponsive_connect_worker(
 
 
 @pytest.mark.thorough
-async def test_connector_that_fails_again_after_a_restart_is_reported(stub: StubWorker, ui: Console) -> None:
+async def test_console_warns_if_a_connector_fails_again_after_a_restart(
+    stub: StubWorker, ui: Console
+) -> None:
     stub.takes_effect = False
     await go(ui, "connectors", CAUSE)
     await ui.press("A")
@@ -189,7 +195,7 @@ async def test_failed_connector_is_opened_and_restarted_with_two_keystrokes(
     await ui.until(lambda: "bad was restarted and is running." in ui.text)
 
 
-async def test_restart_key_works_for_a_connector_listed_below_a_worse_problem(
+async def test_restart_shortcut_on_the_overview_works_even_if_the_connector_is_not_the_worst_problem(
     stub: StubWorker, ui: Console
 ) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
@@ -214,7 +220,7 @@ async def test_restart_is_not_offered_for_a_failed_connector_that_cannot_be_rest
     assert "restart-connector" not in ui.app.pages.view.offered_commands()
 
 
-async def test_connector_tabs_show_trace_topics_offsets_and_masked_config(
+async def test_connector_page_has_tabs_for_the_stack_trace_topics_offsets_and_masked_config(
     stub: StubWorker, ui: Console
 ) -> None:
     stub.put(
@@ -266,7 +272,7 @@ async def test_connectors_tab_appears_only_when_a_worker_is_configured(ui: Conso
         assert "Con" not in without.lines[1]
 
 
-async def test_connector_config_form_shows_validation_errors_and_applies_the_change(
+async def test_connector_config_form_applies_a_change_only_after_validation_errors_are_fixed(
     stub: StubWorker, ui: Console
 ) -> None:
     stub.put("bad", "RUNNING", "FAILED", password="hunter2", **{"tasks.max": "2"})
@@ -316,7 +322,9 @@ async def test_schema_shortcut_opens_the_schemas_screen_when_a_registry_is_confi
             assert ui.app.page_stack.here == Location(ScreenName.SCHEMAS)
 
 
-async def test_a_marked_connector_is_not_paused_without_confirmation(stub: StubWorker, ui: Console) -> None:
+async def test_pausing_marked_connectors_needs_confirmation_even_if_only_one_is_marked(
+    stub: StubWorker, ui: Console
+) -> None:
     await go(ui, "connectors", CAUSE)
     await ui.press("space")
     await go(ui, "pause-connector", "Pause a connector")
@@ -327,7 +335,7 @@ async def test_a_marked_connector_is_not_paused_without_confirmation(stub: StubW
     await ui.until(lambda: stub.changes == ["PUT /connectors/bad/pause"])
 
 
-async def test_marked_connectors_are_deleted_with_a_confirmation_phrase(
+async def test_marked_connectors_are_deleted_after_the_confirmation_phrase_is_typed(
     stub: StubWorker, ui: Console
 ) -> None:
     stub.put("kept", "RUNNING")

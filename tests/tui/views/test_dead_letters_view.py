@@ -50,7 +50,7 @@ def open_console(
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
 
 
-async def test_single_dead_letter_record_is_found_from_the_topic_list_and_redriven(
+async def test_redriving_one_dead_letter_marks_it_as_sent_back_and_leaves_the_other_pending(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with open_console(dead_letters, tmp_path) as ui:
@@ -77,7 +77,7 @@ async def test_single_dead_letter_record_is_found_from_the_topic_list_and_redriv
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
-async def test_field_masks_of_the_source_and_dead_letter_topics_both_apply(
+async def test_dead_letter_field_is_masked_if_either_the_source_topic_or_the_dlq_has_a_mask_rule(
     dead_letters: InMemoryDeadLetters, tmp_path: Path, masked: str
 ) -> None:
     async with open_console(dead_letters, tmp_path, mask_rules=(MaskRule(masked, ".card"),)) as ui:
@@ -90,7 +90,7 @@ async def test_field_masks_of_the_source_and_dead_letter_topics_both_apply(
         assert in_the_tail.text == '{"card":"***","order":7}'
 
 
-async def test_dead_letter_list_applies_the_key_masks_of_every_source_topic(
+async def test_dead_letter_key_is_masked_if_any_of_its_source_topics_masks_keys(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     dead_letters.logs[DLQ, 0].clear()
@@ -107,7 +107,7 @@ async def test_dead_letter_list_applies_the_key_masks_of_every_source_topic(
         assert "secret" not in ui.text
 
 
-async def test_ordinary_topic_is_not_treated_as_a_dead_letter_topic(
+async def test_dlq_screen_offers_no_redrive_if_the_topics_records_are_not_dead_letters(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with open_console(dead_letters, tmp_path) as ui:
@@ -143,7 +143,7 @@ async def test_dead_letter_timestamp_in_nanoseconds_is_shown_as_unknown(
         await ui.until(lambda: "1 dead letter with cause" in ui.text and "pending" in ui.text)
 
 
-async def test_back_key_returns_from_the_dead_letter_records_to_their_causes(
+async def test_dlq_shortcut_returns_from_the_record_list_to_the_list_of_causes(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with open_console(dead_letters, tmp_path) as ui:

@@ -41,7 +41,7 @@ async def test_empty_events_screen_explains_why_it_is_empty() -> None:
         assert running.lines[2].startswith("Events  0 changes since 13:55:00")
 
 
-async def test_event_group_expands_and_collapses_and_an_entry_opens_its_topic() -> None:
+async def test_enter_toggles_an_event_group_and_opens_the_topic_of_a_partition_event() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     async with console(small(), size=(100, 24)) as running:
@@ -64,7 +64,7 @@ async def test_event_group_expands_and_collapses_and_an_entry_opens_its_topic() 
         assert "▾" in running.line_with("broker 2 left")
 
 
-async def test_broker_event_opens_the_broker() -> None:
+async def test_enter_on_a_broker_event_opens_that_brokers_page() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     async with console(small()) as running:
@@ -200,7 +200,7 @@ async def test_broker_history_lists_only_that_brokers_events() -> None:
         assert "topic created" in running.text
 
 
-async def test_detail_panel_does_not_repeat_an_expanded_event_group() -> None:
+async def test_events_of_an_expanded_group_are_not_repeated_in_the_details_panel() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     async with console(small(), size=(100, 24)) as running:

@@ -243,7 +243,7 @@ async def check_marking(table: Table) -> None:
     assert not view.marks
 
 
-async def test_shared_table_tests_cover_every_screen_with_a_table(
+async def test_every_screen_that_contains_a_table_subclasses_table_screen(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     async with filled_console(monkeypatch, tmp_path) as ui:

@@ -85,7 +85,7 @@ async def test_offset_reset_shows_the_new_offsets_before_it_is_applied(stage: St
         assert list(stage.groups.offsets["billing"].values()) == [7, 7]
 
 
-async def test_a_share_group_is_reset_from_its_acknowledged_position(stage: Stage) -> None:
+async def test_share_group_offsets_are_reset_with_an_alter_share_group_offsets_request(stage: Stage) -> None:
     stage.groups.types["billing"] = "share"
     stage.groups.share_lags = {("orders", 0): 0, ("orders", 1): 6}
     async with on_billing(stage) as ui:
@@ -121,7 +121,7 @@ async def test_offset_reset_plan_waits_until_the_group_has_no_members(
 
 
 @pytest.mark.parametrize("denied", [(SubjectKind.GROUP, "billing"), (SubjectKind.TOPIC, "orders")])
-async def test_unauthorized_offset_reset_does_not_advise_stopping_the_members(
+async def test_offset_reset_reports_a_missing_permission_instead_of_waiting_for_members_to_stop(
     stage: Stage, denied: tuple[SubjectKind, str]
 ) -> None:
     stage.groups.members["billing"] = [MEMBER]
@@ -133,7 +133,7 @@ async def test_unauthorized_offset_reset_does_not_advise_stopping_the_members(
         assert "Keep this dialog open" not in ui.text
 
 
-async def test_offset_reset_form_defaults_cannot_rewind_a_group(stage: Stage) -> None:
+async def test_offset_reset_form_requires_a_target_if_submitted_with_its_defaults(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         assert "a time" in ui.line_with("To  ")
@@ -173,7 +173,7 @@ def _only_file(folder: Path) -> Path:
     return file
 
 
-async def test_offsets_are_exported_and_reset_from_the_file(
+async def test_exported_offsets_file_can_be_edited_and_loaded_into_the_reset_form(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -195,7 +195,7 @@ async def test_offsets_are_exported_and_reset_from_the_file(
         await ui.until(lambda: "orders 0   3 → 9" in ui.text)
 
 
-async def test_partial_offset_export_warns_about_omitted_offsets(
+async def test_offset_export_warns_if_only_some_of_the_groups_offsets_could_be_read(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -207,7 +207,7 @@ async def test_partial_offset_export_warns_about_omitted_offsets(
         await ui.until(lambda: any("are omitted" in each.message for each in ui.app._notifications))
 
 
-async def test_browser_session_cannot_read_offset_files_on_the_server(
+async def test_offset_reset_form_has_no_file_option_in_the_web_view(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
@@ -218,7 +218,7 @@ async def test_browser_session_cannot_read_offset_files_on_the_server(
 
 
 @pytest.mark.thorough
-async def test_offset_reset_time_uses_the_display_time_zone(stage: Stage) -> None:
+async def test_offset_reset_form_interprets_a_timestamp_in_the_consoles_time_zone(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await opened(ui, "R")
@@ -229,7 +229,7 @@ async def test_offset_reset_time_uses_the_display_time_zone(stage: Stage) -> Non
 
 
 @pytest.mark.thorough
-async def test_relative_offset_reset_time_counts_from_submission(stage: Stage) -> None:
+async def test_offset_reset_form_resolves_a_relative_time_when_the_form_is_submitted(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         ui.feed.clocks.passed += 600
@@ -250,14 +250,14 @@ async def test_group_is_deleted_after_its_name_is_typed(stage: Stage) -> None:
         assert stage.groups.offsets == {}
 
 
-async def test_read_only_console_offers_no_group_changes(stage: Stage) -> None:
+async def test_offset_reset_and_group_deletion_are_disabled_in_a_read_only_console(stage: Stage) -> None:
     async with on_billing(stage, is_read_only=True) as ui:
         assert "R set" not in ui.keys
         await ui.press("R", "ctrl+d")
         assert "╭" not in ui.text
 
 
-async def test_one_form_creates_all_acls_of_a_consumer_role(stage: Stage) -> None:
+async def test_acl_form_creates_topic_and_group_acls_if_the_consumer_role_is_chosen(stage: Stage) -> None:
     stage.groups.rules = []
     async with console(small(), cluster=stage.cluster, size=(100, 40)) as ui:
         await ui.press("colon")
@@ -281,7 +281,7 @@ async def test_one_form_creates_all_acls_of_a_consumer_role(stage: Stage) -> Non
         assert topics == ["orders", "orders", "payments", "payments"]
 
 
-async def test_acl_is_created_and_deleted(stage: Stage) -> None:
+async def test_acls_can_be_created_and_deleted_from_the_acl_screen(stage: Stage) -> None:
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await ui.press("colon")
         await ui.type("acls")

@@ -74,7 +74,7 @@ async def test_edit_shortcut_changes_the_selected_group_config(
 
 
 @pytest.mark.parametrize("keys", [("e",), ("enter", "e")], ids=["in the list", "on a partition"])
-async def test_edit_shortcut_edits_the_group_and_not_its_topic(
+async def test_edit_shortcut_opens_the_group_config_form_even_if_a_partition_row_is_selected(
     cluster: InMemoryCluster, tmp_path: Path, keys: tuple[str, ...]
 ) -> None:
     async with on_billing(cluster, tmp_path) as ui:
@@ -83,7 +83,7 @@ async def test_edit_shortcut_edits_the_group_and_not_its_topic(
 
 
 @pytest.mark.parametrize("key", ["d", "e"])
-async def test_group_configs_on_an_old_cluster_report_the_required_version(
+async def test_opening_group_configs_on_an_older_cluster_says_that_kafka_4_0_is_required(
     cluster: InMemoryCluster, tmp_path: Path, key: str
 ) -> None:
     cluster.groups = None

@@ -31,7 +31,7 @@ def test_group_details_state_the_problem_and_the_next_step() -> None:
     assert lines(BILLING)[1].startswith("   PARTITION")
 
 
-def test_group_partitions_are_sorted_by_displayed_time_lag_then_by_lag() -> None:
+def test_group_partitions_are_sorted_by_time_lag_in_minutes_then_by_offset_lag() -> None:
     """Time lag is shown in minutes, so ties are broken by the larger offset lag."""
     parts = [
         part(at, 0, lag, behind_s=age) for at, (lag, age) in enumerate([(16, 119.0), (48, 61.0), (9, 185.0)])
@@ -74,14 +74,14 @@ def test_group_partition_rows_are_built_on_demand(monkeypatch: pytest.MonkeyPatc
     ("state", "status"),
     [({}, "keeping up"), ({"is_empty": True}, "no members"), ({"is_stale": True}, "unknown")],
 )
-def test_partition_is_shown_as_caught_up_only_in_a_reachable_group_with_members(
+def test_partition_is_shown_as_keeping_up_only_if_its_group_has_members_and_fresh_data(
     state: dict[str, bool], status: str
 ) -> None:
     rows = group_rows.GroupPartitionRows([part(0, 9, 9, status=LagStatus.OK)], lambda topic: True, **state)
     assert status in map(plain, rows.row(0).cells)
 
 
-def test_group_that_commits_on_other_partitions_is_not_reported_as_stopped() -> None:
+def test_group_details_say_how_many_partitions_are_stuck_if_the_others_are_caught_up() -> None:
     stuck = part(0, 5, 9, behind_s=100.0, status=LagStatus.STALLED)
     group = detail("mailer", stuck, part(1, 9, 9), part(2, 9, 9))
     assert "stuck on 1 of 3 partitions" in lines(group)[1]

@@ -121,7 +121,7 @@ async def test_group_history_is_retried_after_a_coordinator_timeout(monkeypatch:
 
 
 @pytest.mark.thorough
-async def test_group_history_stays_visible_while_the_log_cannot_be_read(
+async def test_group_history_stays_visible_with_a_warning_if_a_refresh_fails(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     histories: list[GroupHistory] = []
@@ -145,7 +145,7 @@ async def test_group_history_stays_visible_while_the_log_cannot_be_read(
         await ui.until(lambda: "is silent" not in ui.text)
 
 
-async def test_denied_group_history_reports_the_permission_and_shows_observed_lag(
+async def test_group_history_falls_back_to_sampled_lag_if_reading_the_offsets_topic_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:
@@ -162,7 +162,7 @@ async def test_denied_group_history_reports_the_permission_and_shows_observed_la
         await ui.until(lambda: "Total lag" in ui.text)
 
 
-def test_partial_group_history_is_reported_as_incomplete() -> None:
+def test_group_history_is_marked_incomplete_if_the_lag_on_one_topic_is_unknown() -> None:
     partial = replace(history(0), behind=(), errors=("the lag on payments is unknown: needs Describe",))
     first, error = (plain(line) for line in rows.summary_lines(partial, TimeFormatter(is_utc=True)))
     assert first.startswith("Lag history is incomplete, lag ?")

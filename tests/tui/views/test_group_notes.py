@@ -19,14 +19,14 @@ def test_healthy_group_has_no_offset_warnings() -> None:
     assert warning_texts(part(0, 900, 1_000, behind_s=5.0), part(1, None, 50)) == []
 
 
-def test_lost_records_warning_reports_the_partitions() -> None:
+def test_group_warning_names_the_partitions_where_unconsumed_records_were_deleted() -> None:
     lost = [part(at, 5, 100, start=25, lost=20) for at in range(5)]
     assert warning_texts(*lost) == [
         "▲ 100 records deleted before being consumed: orders-0, orders-1, orders-2 and 2 more."
     ]
 
 
-def test_lost_records_warning_states_the_minimum_age_of_the_deleted_records() -> None:
+def test_warning_about_records_deleted_before_consumption_states_their_minimum_age() -> None:
     lost = [
         part(0, 5, 100, start=25, lost=20, behind_s=7_200.0),
         part(1, 5, 100, start=6, lost=1, behind_s=600.0),
@@ -65,14 +65,14 @@ def test_retention_time_applies_only_with_a_delete_policy_and_a_time_limit() -> 
     assert retention_seconds(TopicSettings()) is None
 
 
-def test_purged_repartition_topic_is_not_flagged_as_at_risk_of_data_loss() -> None:
+def test_group_at_the_log_start_gets_no_retention_warning_if_retention_is_unlimited() -> None:
     unlimited = TopicRetention(
         lambda _: TopicSettings(retention_ms=-1, retention_bytes=-1, cleanup_policy="delete")
     )
     assert not list(offset_warnings([part(0, 364, 375, start=364, behind_s=1.0)], unlimited))
 
 
-def test_consumer_that_stopped_committing_is_not_shown_as_catching_up() -> None:
+def test_consumer_with_an_overdue_commit_is_shown_as_lagging_rather_than_catching_up() -> None:
     def status(stall: Stall) -> str:
         return status_cell(
             part(0, 90, 100, status=LagStatus.OK, trend=-0.5, behind_s=40.0, standing=stall)
@@ -81,7 +81,7 @@ def test_consumer_that_stopped_committing_is_not_shown_as_catching_up() -> None:
     assert (status(Stall(40.0, 5.0)), status(Stall(40.0, 60.0))) == ("lagging", "catching up")
 
 
-def test_purged_partition_far_below_its_size_limit_is_not_flagged_as_at_risk_of_data_loss() -> None:
+def test_group_at_the_log_start_gets_a_warning_only_if_the_partition_is_near_retention_bytes() -> None:
     def warns(size: int) -> bool:
         sizes = DiskSizes(by_topic={"orders": size}, replicas={1: {"orders": {0: size}}, 2: {}})
         capped = TopicRetention(lambda _: TopicSettings(retention_bytes=1_000), sizes)

@@ -67,7 +67,7 @@ async def test_only_visible_groups_are_polled() -> None:
         assert ui.feed.wanted_groups is NO_INTEREST
 
 
-async def test_cursor_follows_the_worst_group_until_a_key_is_pressed() -> None:
+async def test_cursor_follows_the_group_with_the_highest_time_lag_until_the_user_presses_a_key() -> None:
     groups = view()
     async with console(small()) as ui:
         await ui.press("6")
@@ -91,7 +91,7 @@ async def test_cursor_follows_the_worst_group_until_a_key_is_pressed() -> None:
 
 
 @pytest.mark.thorough
-async def test_unfinished_filter_is_not_carried_to_the_next_screen() -> None:
+async def test_filter_being_typed_stays_on_the_group_list_when_a_double_click_opens_a_group() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())
@@ -134,14 +134,14 @@ async def test_groups_of_an_unresponsive_coordinator_are_marked_as_stale() -> No
         assert "▲ list of groups, broker 2: did not answer in 5 s" in ui.text
 
 
-async def test_empty_group_list_shows_an_explanation() -> None:
+async def test_empty_group_list_says_that_no_groups_exist_or_none_may_be_described() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True))
         assert "No consumer groups exist, or you are not authorized to describe any." in ui.text
 
 
-async def test_unresponsive_coordinators_are_not_mistaken_for_no_groups() -> None:
+async def test_empty_group_list_says_it_is_incomplete_if_a_coordinator_is_unresponsive() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1})))
@@ -178,7 +178,7 @@ async def test_group_page_lists_partitions_and_members() -> None:
         assert ui.lines[2].startswith("Groups")
 
 
-async def test_group_command_reports_an_unknown_group() -> None:
+async def test_group_page_says_when_the_requested_group_does_not_exist() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("group nope")
@@ -206,7 +206,7 @@ async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
         assert ui.lines[2].startswith("billing")
 
 
-async def test_groups_tab_counts_only_the_lag_on_its_topic() -> None:
+async def test_groups_tab_of_a_topic_excludes_lag_on_other_topics() -> None:
     both = detail("billing", part(0, 0, 7), part(5, 0, 90, topic="payments"))
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "tab")
@@ -238,7 +238,7 @@ async def test_control_characters_in_group_fields_are_escaped() -> None:
             assert line.isprintable()
 
 
-async def test_partitions_of_the_selected_group_appear_below_a_short_list() -> None:
+async def test_selected_groups_partitions_are_shown_below_the_group_list_if_there_is_room() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())

@@ -49,7 +49,9 @@ async def test_console_does_not_redraw_while_the_cluster_is_idle(
         assert repaints == []
 
 
-async def test_quorum_offset_changes_do_not_redraw_other_screens(repaints: list[Widget]) -> None:
+async def test_quorum_offset_changes_cause_no_redraw_outside_the_quorum_screen(
+    repaints: list[Widget],
+) -> None:
     async with console(small()) as ui:
         for key in VIEWS:
             await ui.press(key)
@@ -60,7 +62,7 @@ async def test_quorum_offset_changes_do_not_redraw_other_screens(repaints: list[
             assert repaints == [], key
 
 
-async def test_quorum_offset_changes_are_shown_on_the_next_tick() -> None:
+async def test_quorum_screen_shows_a_new_high_watermark_only_at_the_next_clock_tick() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await ui.press("9")
@@ -80,7 +82,7 @@ async def test_clock_tick_redraws_only_the_header(repaints: list[Widget]) -> Non
         assert ui.header.endswith("3s old")
 
 
-async def test_hidden_views_do_no_work(repaints: list[Widget]) -> None:
+async def test_hidden_screen_is_not_redrawn_when_its_data_changes(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("4", "3")
         hidden = ui.app.pages.view
@@ -90,7 +92,9 @@ async def test_hidden_views_do_no_work(repaints: list[Widget]) -> None:
         assert not any(widget in hidden.walk_children() for widget in repaints)
 
 
-async def test_topic_rows_are_rarely_rebuilt_without_traffic(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_rows_are_rebuilt_every_second_only_while_there_is_recent_traffic(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     made = list[str]()
     topic_row = rows.topic_row
 

@@ -25,20 +25,20 @@ async def burst(ui: Console, text: str) -> None:
     await ui.until(lambda: ui.app._drain_task is None and not ui.app.message_queue_size)
 
 
-async def test_key_burst_with_a_command_and_argument_opens_that_topic() -> None:
+async def test_topic_command_typed_in_one_burst_opens_the_named_topic() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await burst(ui, ":topic orders\r")
         assert ui.lines[2].startswith("orders")
 
 
-async def test_key_burst_fills_the_filter_and_then_runs_commands() -> None:
+async def test_one_burst_of_keystrokes_can_filter_the_topics_and_open_the_match() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/ord\r\r")
         assert ui.lines[2].startswith("orders")
 
 
-async def test_letters_in_a_key_burst_never_run_commands_by_accident() -> None:
+async def test_letters_typed_right_after_a_slash_go_to_the_filter_instead_of_triggering_shortcuts() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/nqp")
         assert ui.app.filter_bar.text == "nqp"
@@ -47,19 +47,19 @@ async def test_letters_in_a_key_burst_never_run_commands_by_accident() -> None:
         assert ui.app.filter_bar.text == "ord"
 
 
-async def test_colon_and_slash_can_be_typed_as_text_in_a_key_burst() -> None:
+async def test_colon_and_slash_are_treated_as_text_when_typed_rapidly_into_the_filter() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/a:b/c")
         assert ui.app.filter_bar.text == "a:b/c"
 
 
-async def test_key_burst_moves_the_cursor_before_opening_the_row() -> None:
+async def test_enter_pressed_right_after_a_cursor_move_opens_the_newly_selected_row() -> None:
     async with console(small()) as ui:
         await burst(ui, "3G\r")
         assert ui.lines[2].startswith("payments")
 
 
-async def test_ctrl_c_is_not_queued_behind_other_keys() -> None:
+async def test_ctrl_c_exits_with_code_130_after_a_burst_of_keystrokes() -> None:
     async with console(small()) as ui:
         await burst(ui, "3")
         await ui.press("ctrl+c")
@@ -77,7 +77,9 @@ async def test_key_burst_fills_a_form_field_by_field() -> None:
 
 
 @pytest.mark.thorough
-async def test_typed_letters_wait_for_the_form_that_is_about_to_open(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_letters_typed_while_a_form_is_loading_appear_in_its_first_field(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     may_open = asyncio.Event()
 
     async def slowly(state: ConsoleState) -> TopicDefaults:
@@ -101,7 +103,7 @@ async def test_ctrl_u_in_a_key_burst_clears_only_the_text_typed_before_it() -> N
         assert "> hello" in ui.text
 
 
-async def test_paste_goes_to_the_input_opened_before_it() -> None:
+async def test_text_pasted_right_after_a_slash_goes_to_the_filter() -> None:
     async with console(small()) as ui:
         ui.app.post_message(events.Key("3", "3"))
         ui.app.post_message(events.Key("slash", "/"))
@@ -111,7 +113,7 @@ async def test_paste_goes_to_the_input_opened_before_it() -> None:
 
 
 @pytest.mark.thorough
-async def test_repeated_presses_of_a_held_key_are_never_lost() -> None:
+async def test_every_repeat_of_a_held_key_reaches_the_filter() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/" + "x" * 200)
         assert ui.app.filter_bar.text == "x" * 200

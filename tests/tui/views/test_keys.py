@@ -37,13 +37,13 @@ def test_key_bar_lists_the_available_commands() -> None:
     assert shown(TOPICS, 80, way_back=True).endswith("q back")
 
 
-def test_key_bar_omits_a_command_whose_key_the_user_has_rebound() -> None:
+def test_key_bar_omits_a_command_that_is_left_without_a_key_binding() -> None:
     offered, first = TOPICS | {"abort-transaction"}, {"abort-transaction": "abort"}
     assert shown(offered, 80, first=first).startswith("H abort")
     assert "abort" not in shown(offered, 80, first=first, keymap={"abort-transaction": ""})
 
 
-def test_key_bar_lists_the_views_own_commands_first() -> None:
+def test_key_bar_lists_screen_specific_commands_first() -> None:
     own = {"open": "partitions", "describe": "settings"}
     assert shown(TOPICS, 80, first=own).startswith("enter partitions  d settings  / filter")
 
@@ -57,7 +57,7 @@ def test_wider_key_bar_never_shows_fewer_keys() -> None:
 
 
 @pytest.mark.parametrize("deletion", ["delete-group", "delete-rule"])
-def test_topic_keys_are_omitted_from_the_key_bar_of_other_resources(deletion: str) -> None:
+def test_key_bar_omits_new_topic_and_chart_on_the_group_and_acl_screens(deletion: str) -> None:
     line = shown(GLOBAL | {"open", "delete", deletion, "chart"}, 200)
     assert "n new" not in line
     assert "c chart" not in line

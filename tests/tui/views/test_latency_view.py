@@ -20,7 +20,9 @@ LATENCY = LatencySnapshot(
 @pytest.mark.parametrize(
     ("keys", "shown"), [(("2", "j", "W"), "180ms"), (("5", "enter"), "broker 2 is slow")]
 )
-async def test_slow_broker_links_to_its_latency_diagnosis(keys: tuple[str, ...], shown: str) -> None:
+async def test_diagnosis_of_a_slow_broker_opens_from_the_brokers_and_problems_screens(
+    keys: tuple[str, ...], shown: str
+) -> None:
     async with console(small()) as ui:
         ui.feed.publish(latency=LATENCY)
         await ui.press(keys[0])
@@ -30,7 +32,7 @@ async def test_slow_broker_links_to_its_latency_diagnosis(keys: tuple[str, ...],
         assert "clicks 84%" in " ".join(" ".join(ui.lines).split())
 
 
-async def test_broker_response_times_push_no_column_off_a_narrow_screen() -> None:
+async def test_response_time_column_fits_on_a_narrow_screen_without_displacing_other_columns() -> None:
     async with console(small(), first_screen="brokers") as ui:
         await ui.until(lambda: "DISK" in ui.lines[3])
         before = set(ui.lines[3].split())

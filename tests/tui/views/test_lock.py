@@ -7,7 +7,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_locked_console_offers_no_changes_until_the_cluster_name_is_typed() -> None:
+async def test_typing_the_cluster_name_unlocks_changes_for_15_minutes() -> None:
     now = [0.0]
     lock = WriteLock(is_locked=True, monotonic=lambda: now[0])
     async with console(small(), environment="production", lock=lock) as ui:
@@ -44,7 +44,7 @@ async def test_lock_key_locks_an_unlocked_console_immediately() -> None:
         await ui.until(lambda: "Changes are locked. Press L to unlock them." in ui.text)
 
 
-async def test_lock_messages_show_the_custom_key() -> None:
+async def test_lock_messages_name_the_new_key_if_the_lock_shortcut_is_rebound() -> None:
     lock = WriteLock(is_locked=True)
     async with console(small(), lock=lock, keymap={"lock": "K"}) as ui:
         await ui.press("3", "n")

@@ -87,7 +87,7 @@ async def test_bulk_change_skips_a_marked_row_that_the_filter_hides(ui: Console,
     await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
 
 
-async def test_several_named_groups_are_deleted_with_one_confirmation_phrase(
+async def test_delete_group_command_deletes_several_groups_after_a_single_confirmation(
     ui: Console, stage: Stage
 ) -> None:
     await ui.command("delete-group dead-1 dead-2")
@@ -113,7 +113,7 @@ async def test_one_form_resets_the_offsets_of_all_marked_groups(ui: Console, sta
     assert offsets["dead-1"] == offsets["dead-2"] != offsets["billing"]
 
 
-async def test_each_step_of_a_bulk_change_is_audited(ui: Console, stage: Stage) -> None:
+async def test_bulk_user_deletion_writes_one_audit_log_result_per_user(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
     await ui.press("ctrl+d")
     await confirm(ui, "ann")
@@ -154,7 +154,9 @@ async def test_failed_bulk_change_summarizes_completed_and_unattempted_items_as_
     )
 
 
-async def test_bulk_change_stops_at_a_change_that_does_not_take_effect(ui: Console, stage: Stage) -> None:
+async def test_bulk_deletion_stops_if_one_deletion_is_accepted_but_does_not_take_effect(
+    ui: Console, stage: Stage
+) -> None:
     await mark_all_users(ui)
     stage.admin.takes_effect = False
     await ui.press("ctrl+d")
@@ -165,7 +167,7 @@ async def test_bulk_change_stops_at_a_change_that_does_not_take_effect(ui: Conso
     assert "bob" not in stage.audit.read_text()
 
 
-async def test_bulk_change_verifies_the_cluster_before_each_step(ui: Console, stage: Stage) -> None:
+async def test_bulk_change_stops_if_the_cluster_id_changes_partway_through(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
     stage.admin.on_change = lambda: setattr(stage.admin, "cluster_id", "another")
     await ui.press("ctrl+d")
@@ -175,7 +177,7 @@ async def test_bulk_change_verifies_the_cluster_before_each_step(ui: Console, st
     assert "planned for cluster" in stage.audit.read_text().splitlines()[-1]
 
 
-async def test_marked_acls_can_be_deleted_and_copied_as_commands(
+async def test_bulk_acl_deletion_dialog_can_copy_one_cli_command_per_marked_acl(
     ui: Console, stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     acls = [replace(RULES[0], principal=f"User:{name}", name=f"{name}-topic") for name in USERS]
@@ -199,7 +201,7 @@ async def test_marked_acls_can_be_deleted_and_copied_as_commands(
     assert stage.groups.rules == acls[2:]
 
 
-async def test_marked_loggers_are_listed_by_name(ui: Console, stage: Stage) -> None:
+async def test_log_level_change_applies_to_all_marked_loggers(ui: Console, stage: Stage) -> None:
     loggers = InMemoryLoggers(stage.admin)
     stage.cluster.log_level_timers = LogLevelTimers(stage.cluster.operator)
     await ui.command("log-levels 1")
@@ -221,7 +223,7 @@ async def test_marked_loggers_are_listed_by_name(ui: Console, stage: Stage) -> N
     }
 
 
-async def test_single_row_command_refuses_several_marked_rows(ui: Console) -> None:
+async def test_set_password_is_refused_if_several_users_are_marked(ui: Console) -> None:
     await mark_all_users(ui)
     await ui.press("e")
     await ui.until(
@@ -251,7 +253,9 @@ async def test_a_config_is_changed_on_all_marked_brokers(tmp_path: Path) -> None
         assert changed == {"1", "2"}
 
 
-async def test_marked_configs_are_reset_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_edit_shortcut_removes_the_overrides_of_all_marked_topic_configs(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     stage = administration.Stage(tmp_path)
     overrides = {"max.message.bytes": "9", "retention.ms": "1000", "segment.ms": "5"}
     stage.little.topics["payments"] = dict(overrides)

@@ -75,7 +75,7 @@ async def test_safe_to_stop_check_opens_on_the_selected_broker(brokers: Brokers)
         assert "Brokers  3 known" in ui.text
 
 
-async def test_next_broker_is_not_safe_to_stop_until_the_restarted_broker_has_settled(
+async def test_next_broker_is_safe_to_stop_only_after_the_restarted_one_stays_in_sync_for_a_while(
     brokers: Brokers,
 ) -> None:
     away = without_broker_2(small())
@@ -88,7 +88,9 @@ async def test_next_broker_is_not_safe_to_stop_until_the_restarted_broker_has_se
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
 
 
-async def test_safe_to_stop_screen_names_the_broker_to_wait_for_when_unsafe(brokers: Brokers) -> None:
+async def test_safe_to_stop_check_advises_waiting_until_a_down_broker_is_back_in_sync(
+    brokers: Brokers,
+) -> None:
     async with opened(without_broker_2(small()), "g") as ui:
         await ui.until(lambda: "─ Broker 1: no" in ui.text)
         assert "down 41s" in ui.line_with("○ 2 ")
@@ -116,7 +118,7 @@ async def test_safe_to_stop_check_warns_that_a_single_replica_partition_would_go
         assert f"{well.shares[1].leaders} leaders would move" in ui.text
 
 
-async def test_safe_to_stop_verdict_waits_until_every_broker_has_responded(brokers: Brokers) -> None:
+async def test_safe_to_stop_check_stays_pending_while_no_broker_responds(brokers: Brokers) -> None:
     brokers.error = NoResponseError("no broker is responding")
     async with opened(small()) as ui:
         await ui.until(lambda: "checking" in ui.text)
@@ -135,7 +137,7 @@ async def test_rolling_restart_suggests_no_next_broker_while_zookeeper_is_down(b
         assert "Next:" not in ui.text
 
 
-async def test_safe_to_stop_screen_lists_unverified_preconditions(brokers: Brokers) -> None:
+async def test_safe_to_stop_verdict_is_unknown_if_some_topics_cannot_be_described(brokers: Brokers) -> None:
     hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 1 more topic", NOW)
     async with opened(replace(small(), faults=(hidden,))) as ui:
         await ui.until(lambda: "─ Broker 1: unknown" in ui.text)
@@ -143,7 +145,7 @@ async def test_safe_to_stop_screen_lists_unverified_preconditions(brokers: Broke
         assert "Next: broker" not in ui.text
 
 
-async def test_safe_to_stop_verdict_expires_when_the_next_check_does_not_finish(brokers: Brokers) -> None:
+async def test_safe_to_stop_verdict_reverts_to_checking_if_a_recheck_hangs(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         brokers.is_held = True
@@ -152,7 +154,9 @@ async def test_safe_to_stop_verdict_expires_when_the_next_check_does_not_finish(
         brokers.is_held = False
 
 
-async def test_rolling_restart_advances_after_a_broker_returns_and_settles(brokers: Brokers) -> None:
+async def test_rolling_restart_counts_a_restarted_broker_as_done_only_after_a_waiting_period(
+    brokers: Brokers,
+) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         away = without_broker_2(small())
@@ -182,7 +186,9 @@ async def test_rolling_restart_notices_a_broker_restart_while_another_screen_is_
         await ui.until(lambda: "Broker 2 came back" in ui.text)
 
 
-async def test_safe_to_stop_checks_marked_nodes_together(brokers: Brokers) -> None:
+async def test_safe_to_stop_screen_gives_one_verdict_for_stopping_all_marked_nodes_at_once(
+    brokers: Brokers,
+) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
         await ui.press("space", "space")
@@ -218,7 +224,9 @@ async def test_rolling_restart_can_skip_a_broker_and_include_it_again(brokers: B
         assert "Next: broker 1." in ui.text
 
 
-async def test_rolling_restart_can_skip_a_controller_whose_restart_goes_unnoticed(brokers: Brokers) -> None:
+async def test_rolling_restart_mentions_the_skip_shortcut_when_the_next_node_is_a_controller(
+    brokers: Brokers,
+) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("x", "down", "x", "down", "x")
@@ -268,7 +276,9 @@ async def test_safe_to_stop_check_of_30_brokers_fits_every_terminal_size(
 
 
 @pytest.mark.thorough
-async def test_safe_to_stop_verdict_for_one_set_of_nodes_is_not_shown_for_another(brokers: Brokers) -> None:
+async def test_safe_to_stop_verdict_reverts_to_checking_when_different_nodes_are_marked(
+    brokers: Brokers,
+) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
         await ui.press("space", "space")
@@ -291,7 +301,7 @@ async def test_safe_to_stop_command_reports_an_unknown_node_or_rack(brokers: Bro
         assert "marked" not in ui.text
 
 
-async def test_skipped_broker_does_not_block_the_rolling_restart(brokers: Brokers) -> None:
+async def test_rolling_restart_continues_after_the_user_skips_a_broker_that_is_down(brokers: Brokers) -> None:
     alone = topic("audit", [partition(0, (2,))])
     async with opened(without_broker_2(replace(small(), topics=TopicMap.of([alone]))), "g", "down") as ui:
         await ui.until(lambda: "Broker 2 has been down" in ui.text)
@@ -301,7 +311,7 @@ async def test_skipped_broker_does_not_block_the_rolling_restart(brokers: Broker
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
-def test_affected_partition_list_omits_partitions_missing_from_the_snapshot() -> None:
+def test_affected_partition_list_shows_only_a_count_for_partitions_missing_from_the_metadata() -> None:
     reason = UnsafeReason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
     lines = affected_partition_lines(
         StopVerdict(1, NodeRole.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20
@@ -310,7 +320,7 @@ def test_affected_partition_list_omits_partitions_missing_from_the_snapshot() ->
 
 
 @pytest.mark.parametrize(("since", "holds_up"), [(NOW - 300, False), (NOW + 1, True)])
-async def test_group_stuck_before_the_rolling_restart_does_not_block_it(
+async def test_stuck_group_blocks_a_rolling_restart_only_if_it_got_stuck_after_the_restart_began(
     brokers: Brokers, since: float, holds_up: bool
 ) -> None:
     async with opened(small()) as ui:
@@ -324,7 +334,7 @@ async def test_group_stuck_before_the_rolling_restart_does_not_block_it(
         assert ("snooze the problem: press 5, then x." in ui.text) is holds_up
 
 
-async def test_safe_to_stop_check_opened_while_paused_explains_why_it_waits(brokers: Brokers) -> None:
+async def test_safe_to_stop_screen_asks_the_user_to_resume_if_the_console_is_paused(brokers: Brokers) -> None:
     async with opened(small(), "p") as ui:
         await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
         await ui.press("p")
@@ -332,7 +342,7 @@ async def test_safe_to_stop_check_opened_while_paused_explains_why_it_waits(brok
 
 
 @pytest.mark.thorough
-async def test_safe_to_stop_command_keeps_its_node_arguments_after_a_change_was_applied(
+async def test_safe_to_stop_command_checks_the_given_nodes_even_if_a_cluster_change_just_finished(
     brokers: Brokers,
 ) -> None:
     async with opened(small()) as ui:
@@ -343,7 +353,7 @@ async def test_safe_to_stop_command_keeps_its_node_arguments_after_a_change_was_
         await ui.until(lambda: "Nodes 1 and 3 together" in ui.text)
 
 
-def test_broker_stop_impact_summary_counts_all_offline_partitions() -> None:
+def test_broker_stop_summary_adds_up_partitions_that_would_go_offline_for_different_reasons() -> None:
     behind = UnsafeReason(ReasonKind.OFFLINE, 2, (("clicks", (0, 1)),), waits_for=(2,))
     alone = UnsafeReason(ReasonKind.OFFLINE, 1, (("audit", (0,)),))
     assert (

@@ -96,7 +96,9 @@ async def test_mirror_screen_shows_only_the_target_cluster_while_the_source_is_d
         assert "billing" in ui.text
 
 
-async def test_mirror_screen_shows_only_the_peer_while_its_own_cluster_is_down(peer: Peer) -> None:
+async def test_mirror_screen_still_checks_the_other_cluster_while_the_current_cluster_is_down(
+    peer: Peer,
+) -> None:
     peer.own_error = NoResponseError("no response")
     async with opened("mirror prod", "Could not check the cluster standby: no response"):
         assert set(peer.checked) == {(None, "prod")}
@@ -111,7 +113,9 @@ async def test_mirror_screen_checks_only_one_direction_if_both_profiles_are_the_
 
 
 @pytest.mark.usefixtures("peer")
-async def test_narrow_mirror_screen_names_each_of_several_flows(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_mirror_rows_name_their_source_and_target_at_80_columns_if_there_are_several_flows(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def run(_: MirrorCheck, source: Side, target: Side) -> MirrorReport:
         flow = replace(MIRROR_REPORT.flows[0], source=source.name[0], target=target.name[0])
         return MirrorReport((flow,), ())
@@ -133,7 +137,9 @@ async def test_mirror_screen_retries_failed_authentication_only_on_request(peer:
         await ui.until(lambda: peer.attempts == 2)
 
 
-async def test_mirror_screen_reaches_no_other_profile_when_cluster_switching_is_disabled(peer: Peer) -> None:
+async def test_mirror_screen_refuses_to_connect_to_another_cluster_if_switching_is_disabled(
+    peer: Peer,
+) -> None:
     async with opened("mirror prod", "cannot connect to other clusters", can_switch=False):
         assert peer.attempts == 0
 
@@ -144,7 +150,7 @@ async def test_mirror_screen_reports_an_unknown_profile() -> None:
         assert "billing" not in ui.text
 
 
-async def test_replay_shows_a_stopped_mirror_flow_but_cannot_check_it(tmp_path: Path) -> None:
+async def test_replay_lists_a_mirroring_problem_but_refuses_to_open_the_mirror_screen(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
     stopped_at = cluster.now - 600
     flow = FlowHeartbeat("eu").followed_by(stopped_at, cluster.now - 10).followed_by(stopped_at, cluster.now)

@@ -26,7 +26,7 @@ async def test_partitions_screen_lists_all_partitions() -> None:
         assert " ".join(row(ui, "audit.log", 1).split()) == "audit.log 1 2 2 3 1 3/3 ? ? ok"
 
 
-async def test_largest_partition_on_a_full_disk_is_listed_first_and_preselected() -> None:
+async def test_page_of_a_broker_with_a_full_disk_lists_its_largest_partition_first() -> None:
     replicas = {1: {"orders": {0: 2 * GIB}}, 2: {"orders": {0: GIB}, "payments": {0: 9 * GIB, 1: 0}}}
     full = {2: (LogDirUsage("/data", None, 100 * GIB, 4 * GIB),)}
     async with console(replace(small(), sizes=DiskSizes(1, {}, full, replicas=replicas))) as ui:
@@ -48,7 +48,7 @@ async def test_largest_partition_on_a_full_disk_is_listed_first_and_preselected(
         assert (chosen.partitions, chosen.resource) == ({"payments": (0,)}, SelectedBroker(2))
 
 
-async def test_changed_partition_row_is_marked_briefly() -> None:
+async def test_partition_row_is_flagged_for_two_seconds_after_a_leader_change() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("4")
@@ -71,7 +71,7 @@ async def test_problems_filter_toggles_showing_only_unhealthy_partitions() -> No
         assert "problems only" not in ui.lines[2]
 
 
-async def test_partitions_screen_shows_new_problems_immediately_in_any_sort_order() -> None:
+async def test_newly_unhealthy_partitions_appear_at_once_even_if_the_list_is_sorted() -> None:
     async with console(small()) as ui:
         await ui.press("4", "z", "s")
         await ui.until(lambda: "No partitions have problems." in ui.text)
@@ -126,7 +126,7 @@ async def test_screen_of_200_000_partitions_builds_only_the_visible_rows() -> No
 
 
 @pytest.mark.thorough
-async def test_broker_page_filters_its_partitions_by_leadership_or_out_of_sync_state() -> None:
+async def test_broker_page_can_be_narrowed_to_leaders_or_to_out_of_sync_replicas() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("2", "enter")
         assert ui.lines[2].startswith("Broker 2  10.0.0.12:9092  missing 41s  30 partitions")
@@ -151,7 +151,7 @@ async def test_marks_are_cleared_when_another_broker_is_opened() -> None:
             assert "1 marked" in ui.lines[2]
 
 
-async def test_broker_command_reports_an_unknown_broker() -> None:
+async def test_broker_page_says_not_found_for_an_unknown_broker_id() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("broker 77")
@@ -160,7 +160,7 @@ async def test_broker_command_reports_an_unknown_broker() -> None:
 
 
 @pytest.mark.thorough
-async def test_broker_page_finds_its_partitions_in_a_large_cluster() -> None:
+async def test_broker_page_counts_the_brokers_partitions_in_a_cluster_with_200_000() -> None:
     async with console(large(66_667, 3, brokers=20)) as ui:
         await ui.press("colon")
         await ui.type("broker 4")
@@ -168,14 +168,14 @@ async def test_broker_page_finds_its_partitions_in_a_large_cluster() -> None:
         await ui.until(lambda: "133,334 partitions" in ui.lines[2])
 
 
-async def test_unloaded_partitions_are_not_shown_as_an_empty_cluster() -> None:
+async def test_partitions_screen_says_not_loaded_until_metadata_arrives() -> None:
     async with console(replace(small(), is_loaded=False, topics=TopicMap())) as ui:
         await ui.press("4")
         assert "Partitions  not loaded" in ui.lines[2]
         assert "Nothing has been loaded yet." in ui.text
 
 
-async def test_topics_hidden_by_missing_permissions_are_not_reported_as_healthy() -> None:
+async def test_problem_lists_say_that_no_topics_are_visible_if_describe_is_denied() -> None:
     blind = without_broker_2(
         kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     )
@@ -192,7 +192,7 @@ def listed_partitions(ui):
 
 
 @pytest.mark.parametrize("text", ["orders-3", "orders 3", "orders/3"])
-async def test_a_partition_is_found_by_its_name(text):
+async def test_partition_filter_accepts_a_topic_and_number_separated_by_a_dash_space_or_slash(text):
     async with console(kraft([topic("orders", 40), topic("old-orders", 6)])) as ui:
         await ui.press("4", "slash", *text, "enter")
         assert listed_partitions(ui) == [("orders", 3)]
@@ -204,7 +204,7 @@ async def test_partition_name_typed_as_a_command_lists_that_partition_and_matchi
         assert listed_partitions(ui) == [("orders", 3), ("orders-3x", 0), ("orders-3x", 1)]
 
 
-async def test_partitions_led_by_a_broker_open_from_the_broker_list():
+async def test_leaders_shortcut_lists_the_partitions_led_by_the_selected_broker():
     async with console(kraft([topic("orders", 6)])) as ui:
         await ui.press("2", "down", "l")
         await ui.until(lambda: "as leader" in ui.text)
@@ -213,7 +213,7 @@ async def test_partitions_led_by_a_broker_open_from_the_broker_list():
         await ui.until(lambda: "6 partitions" in ui.lines[2])
 
 
-async def test_a_partition_that_was_found_by_its_name_is_tailed_alone():
+async def test_tail_shortcut_reads_only_the_partition_named_in_the_filter():
     async with console(kraft([topic("orders", 6)])) as ui:
         await ui.command("orders-3")
         await ui.press("t")
@@ -221,13 +221,13 @@ async def test_a_partition_that_was_found_by_its_name_is_tailed_alone():
         assert (here.screen, here.subject, here.aspect) == ("tail", "orders", "partition=3")
 
 
-async def test_nonexistent_partition_is_not_reported_as_an_unknown_command():
+async def test_command_bar_says_that_the_topic_has_no_such_partition_if_the_number_is_too_high():
     async with console(kraft([topic("orders", 6)])) as ui:
         await ui.command("orders-6")
         await ui.until(lambda: "orders has no partition 6" in ui.text)
 
 
-async def test_the_palette_and_the_topic_filter_lead_to_a_named_partition():
+async def test_typing_a_partition_name_in_the_palette_opens_its_topic_at_that_partition():
     async with console(kraft([topic("orders", 6)])) as ui:
         await ui.press("3", "slash", *"orders-3", "enter")
         await ui.until(lambda: "Type :orders-3" in ui.text)

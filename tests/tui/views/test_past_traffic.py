@@ -31,7 +31,7 @@ def open_console(logs: FakeLogs, partitions: int = 1, **settings: Any) -> Any:
     return console(kraft([topic("orders", partitions)]), cluster=SimpleNamespace(pool=logs), **settings)
 
 
-async def test_traffic_chart_cursor_finds_a_past_burst_and_opens_its_records() -> None:
+async def test_enter_on_a_peak_in_the_traffic_chart_tails_the_topic_from_that_time() -> None:
     async with open_console(brokers(), first_screen="topics") as ui:
         await ui.press("c", "]", "]", "]")
         assert "[1 week]" in ui.text
@@ -58,7 +58,7 @@ async def test_traffic_chart_shows_a_period_with_deleted_records_as_unknown() ->
         assert "orders unknown" in ui.text
 
 
-async def test_leaving_the_traffic_chart_cancels_its_query() -> None:
+async def test_leaving_the_chart_cancels_the_pending_request_for_past_traffic() -> None:
     logs = brokers()
     logs.delays_s[1] = 3_600
     async with open_console(logs, first_screen="topics") as ui:
@@ -69,7 +69,7 @@ async def test_leaving_the_traffic_chart_cancels_its_query() -> None:
         assert request.cancelled()
 
 
-async def test_rate_history_backfill_is_drawn_but_never_enters_the_cluster_state() -> None:
+async def test_backfilled_rates_are_charted_but_kept_separate_from_live_samples() -> None:
     logs = brokers()
     async with open_console(logs, backfills=True) as ui:
         state = ui.app.state

@@ -55,7 +55,7 @@ async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_p
         assert "missing" not in ui.text
 
 
-async def test_problem_remedy_without_a_shortcut_is_shown_as_a_command() -> None:
+async def test_next_step_for_a_missing_broker_without_replicas_mentions_the_unregister_command() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     async with console(kraft([topic("a")], brokers=brokers)) as ui:
         await ui.press("5")
@@ -77,7 +77,7 @@ async def test_problem_list_cursor_moves_from_an_informational_item_to_a_new_pro
 @pytest.mark.parametrize(
     ("row", "before", "after"), [(1, "broker 2", "no active controller"), (2, "broker 4", "broker 4")]
 )
-async def test_problem_list_cursor_does_not_move_from_a_resolved_problem_to_an_informational_item(
+async def test_cursor_moves_to_a_real_problem_rather_than_a_notice_when_the_selected_one_is_resolved(
     row, before, after
 ):
     brokers = (*small().brokers, broker(4, BrokerState.MISSING))
@@ -91,7 +91,7 @@ async def test_problem_list_cursor_does_not_move_from_a_resolved_problem_to_an_i
 
 
 @pytest.mark.parametrize(("resolved", "selected"), [("a", "b is offline"), ("b", "no active controller")])
-async def test_cursor_on_a_resolved_problem_moves_to_the_next_similar_problem_or_the_worst(
+async def test_cursor_moves_to_the_next_similar_or_else_the_worst_problem_when_its_row_is_resolved(
     resolved, selected
 ):
     topics = [topic(name, [partition(0, [1, 2, 3], isr)]) for name, isr in (("a", []), ("b", []), ("c", [1]))]
@@ -117,7 +117,7 @@ async def test_enter_on_a_controller_or_broker_problem_opens_the_quorum_or_broke
         assert ui.app.page_stack.here == Location("broker", 2)
 
 
-async def test_snoozed_problem_leaves_the_header_and_the_same_key_restores_it() -> None:
+async def test_snooze_shortcut_toggles_whether_a_problem_is_shown_in_the_header() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5", "x")
         assert "● OK, 1 snoozed" in ui.header
@@ -130,7 +130,7 @@ async def test_snoozed_problem_leaves_the_header_and_the_same_key_restores_it() 
         assert "orders is under min ISR" in ui.header
 
 
-async def test_enter_opens_the_displayed_row_while_rows_are_being_rebuilt(
+async def test_enter_opens_the_row_still_on_screen_if_the_next_tab_has_not_been_drawn_yet(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with console(without_broker_2(small())) as ui:
@@ -151,7 +151,7 @@ async def test_affected_topics_can_be_filtered_and_opened() -> None:
 
 
 @pytest.mark.thorough
-async def test_problem_list_reports_truncation_at_10_000_partitions() -> None:
+async def test_problem_list_says_when_it_shows_only_the_worst_10_000_partitions() -> None:
     short = topic("m", [partition(i, [1, 2, 3], [1]) for i in range(3)])
     topics = TopicMap.of(replace(short, name=one.name) for one in large(6_000, 3).topics)
     async with console(kraft(topics)) as ui:
@@ -161,7 +161,7 @@ async def test_problem_list_reports_truncation_at_10_000_partitions() -> None:
         await ui.until(lambda: "showing only the worst 10,000" in ui.lines[2])
 
 
-async def test_problem_is_snoozed_for_a_given_duration() -> None:
+async def test_snoozed_problem_returns_to_the_header_after_the_given_duration() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
         for typed in ("not-now 2 moons", "not-now 2h"):

@@ -52,7 +52,9 @@ async def opened(ui: Console, key: str) -> None:
 
 
 @pytest.mark.thorough
-async def test_first_quota_is_created_from_an_empty_list(quotas: InMemoryQuotas, tmp_path: Path) -> None:
+async def test_quota_can_be_created_when_the_cluster_has_no_quotas_yet(
+    quotas: InMemoryQuotas, tmp_path: Path
+) -> None:
     quotas.quotas.clear()
     async with on_quotas(quotas, tmp_path) as ui:
         assert "a new" in ui.keys
@@ -74,7 +76,7 @@ async def test_first_quota_is_created_from_an_empty_list(quotas: InMemoryQuotas,
 
 
 @pytest.mark.thorough
-async def test_quota_form_offers_only_the_connection_rate_for_the_default_ip(
+async def test_quota_form_offers_only_the_connection_rate_if_the_entity_is_an_ip(
     quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
@@ -128,7 +130,9 @@ async def test_untouched_quota_fields_do_not_overwrite_a_concurrent_change(
     assert quotas.quotas == {ALICE: {"producer_byte_rate": 1e6, "consumer_byte_rate": 2e6}}
 
 
-async def test_quota_deletion_is_confirmed_by_the_entity_name(quotas: InMemoryQuotas, tmp_path: Path) -> None:
+async def test_users_quotas_are_deleted_after_the_user_name_is_typed(
+    quotas: InMemoryQuotas, tmp_path: Path
+) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "producer rate   5 MB/s → none" in ui.text)
@@ -156,7 +160,7 @@ async def test_read_only_console_offers_no_quota_changes(quotas: InMemoryQuotas,
         assert "╭" not in ui.text
 
 
-async def test_delete_user_is_not_prefilled_from_a_selected_quota(
+async def test_delete_scram_user_form_opens_empty_even_if_a_users_quota_is_selected(
     quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
@@ -167,7 +171,7 @@ async def test_delete_user_is_not_prefilled_from_a_selected_quota(
         assert ui.line_with("User *").rstrip(" │").endswith(">"), "asked for"
 
 
-async def test_bulk_quota_edit_keeps_the_entity_of_each_marked_quota(
+async def test_bulk_quota_edit_sets_the_rate_on_each_marked_entity_and_keeps_its_other_quotas(
     quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     others = ((("client-id", "alice"),), (("user", None),))

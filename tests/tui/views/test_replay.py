@@ -34,7 +34,7 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return made
 
 
-async def test_a_replay_has_no_topic_review(path: Path) -> None:
+async def test_review_command_is_refused_in_a_replay(path: Path) -> None:
     async with replay(path) as console:
         await console.command("review")
         await console.until(lambda: "Not available in a replay." in console.text)
@@ -115,7 +115,7 @@ async def test_replay_offers_only_the_commands_that_work_without_a_live_cluster(
         assert "\nReplay\n" in "\n".join(_help(console))
 
 
-async def test_replay_does_not_wait_for_a_configuration_that_was_not_recorded(path: Path) -> None:
+async def test_config_tab_in_a_replay_says_that_topic_configs_are_not_recorded(path: Path) -> None:
     async with replay(path, first_screen="topics") as console:
         await console.press("d")
         await console.until(lambda: "is not recorded" in console.text)

@@ -44,7 +44,7 @@ async def test_replay_shows_a_recorded_stuck_group_and_failed_connector_task(tmp
 
 
 @pytest.mark.thorough
-async def test_live_console_opens_the_recording_of_its_cluster(
+async def test_seek_command_in_a_live_console_opens_the_clusters_recording_at_that_time(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
@@ -90,7 +90,7 @@ async def test_replay_suggests_no_shortcut_that_needs_a_live_cluster(tmp_path: P
             ]
 
 
-async def test_replay_does_not_show_unrecorded_members_or_events_as_absent(tmp_path: Path) -> None:
+async def test_replay_does_not_show_zero_members_if_group_membership_was_not_recorded(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
     for _ in range(3):
         cluster.second(groups=groups(replace(group("shipping", cluster.now), seen=None)))

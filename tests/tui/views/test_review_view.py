@@ -76,7 +76,7 @@ async def test_topic_review_rescans_only_on_request(reviewer: Reviewer) -> None:
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_topic_with_several_marked_review_findings_is_selected_only_once() -> None:
+async def test_config_edit_targets_a_topic_once_even_if_several_of_its_findings_are_marked() -> None:
     async with opened() as ui:
         await ui.press("space", "space", "space")
         selection = ui.app.pages.view.selection_for_command("edit-config")
@@ -99,7 +99,7 @@ async def test_enter_on_a_review_finding_opens_its_topic() -> None:
         await ui.until(lambda: ui.app.pages.view.places[-1] == Location("topic", "payments"))
 
 
-async def test_recreated_topic_does_not_inherit_a_review_finding(reviewer: Reviewer) -> None:
+async def test_review_finding_is_dropped_if_the_topic_was_recreated_with_a_new_id(reviewer: Reviewer) -> None:
     ids = {"payments": b"an earlier topic", "orders": topic("orders").id}
     reviewer.review = replace(REVIEW, end_offsets={name: EndOffsets(ids[name], 5, None) for name in ids})
     async with opened() as ui:
@@ -108,7 +108,7 @@ async def test_recreated_topic_does_not_inherit_a_review_finding(reviewer: Revie
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_read_only_console_reviews_topics_but_offers_no_change() -> None:
+async def test_topic_review_in_a_read_only_console_lists_findings_but_refuses_deletion() -> None:
     async with opened(is_read_only=True) as ui:
         assert "3 findings" in ui.text
         assert "delete" not in ui.keys

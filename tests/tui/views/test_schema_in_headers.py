@@ -18,7 +18,7 @@ GUID = UUID("89791762-2336-4186-9674-299b90a802e2")
 HEADERS = tuple((f"__{part}_schema_id", b"\x01" + GUID.bytes) for part in ("key", "value"))
 
 
-async def test_schema_ids_in_headers_decode_keys_and_values_in_every_view() -> None:
+async def test_every_record_view_decodes_keys_and_values_whose_schema_ids_are_in_headers() -> None:
     one = record(key=b"\x0e", value=b"\x10", headers=HEADERS)
     with StubRegistry(CONFLUENT_8) as stub:
         stub.add(

@@ -31,7 +31,7 @@ async def go(ui: Console, words: str) -> None:
     await ui.press("enter")
 
 
-async def test_schemas_screen_lists_subjects_and_the_latest_versions_changes() -> None:
+async def test_schemas_screen_lists_subjects_and_shows_what_changed_in_the_latest_version() -> None:
     with StubRegistry() as stub:
         item = 'syntax = "proto3";\nmessage Item {\n\tstring sku = 1;\n}'
         stub.add_subject("item", item, kind="PROTOBUF")
@@ -66,7 +66,7 @@ async def test_enter_focuses_a_long_schema_for_scrolling_and_escape_returns_to_t
 
 
 @pytest.mark.thorough
-async def test_only_visible_schema_subjects_are_requested() -> None:
+async def test_schemas_are_fetched_only_for_the_subjects_on_screen() -> None:
     with StubRegistry() as stub:
         names = [f"topic-{number:04}-value" for number in range(5_000)]
         for name in names:
@@ -121,7 +121,7 @@ async def go_to_schemas(ui: Console, part: str) -> None:
     await ui.until(lambda: part in ui.text)
 
 
-async def test_each_schema_version_can_be_viewed() -> None:
+async def test_tab_cycles_through_the_schema_versions_of_a_subject() -> None:
     with StatefulRegistry() as server:
         server.add("orders-value", order())
         server.add("orders-value", order(CURRENCY))
@@ -145,7 +145,7 @@ async def test_schema_references_are_shown_in_both_directions() -> None:
             await ui.until(lambda: "referenced by version 1 of cart" in ui.text)
 
 
-async def test_schema_subject_lists_a_topic_whose_tailed_records_used_its_schema() -> None:
+async def test_subject_row_names_the_topic_in_which_a_tail_encountered_the_schema() -> None:
     with StatefulRegistry() as server:
         number = server.add("shop.Order", order())
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
@@ -184,7 +184,7 @@ async def test_edit_shortcut_sets_the_schema_compatibility_level(cluster: Simple
             await ui.until(lambda: "BACKWARD_TRANSITIVE" in ui.line_with(" orders-value "))
 
 
-async def test_schema_subject_deletion_is_confirmed_by_its_name(cluster: SimpleNamespace) -> None:
+async def test_schema_subject_is_deleted_after_its_name_is_typed(cluster: SimpleNamespace) -> None:
     with StatefulRegistry() as server:
         server.add("orders-value", order())
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
@@ -201,7 +201,9 @@ async def test_schema_subject_deletion_is_confirmed_by_its_name(cluster: SimpleN
             await ui.until(lambda: "The registry has no subjects." in ui.text)
 
 
-async def test_marked_subjects_can_get_a_compatibility_level_and_be_deleted(cluster: SimpleNamespace) -> None:
+async def test_compatibility_changes_and_deletions_apply_to_all_marked_subjects(
+    cluster: SimpleNamespace,
+) -> None:
     with StatefulRegistry() as server:
         for name in ("a-value", "b-value", "c-value"):
             server.add(name, order())

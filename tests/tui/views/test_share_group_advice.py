@@ -26,7 +26,7 @@ def test_advice_for_a_share_group_beyond_the_log_end_does_not_mention_a_reset_po
     assert "auto.offset.reset" not in plain(line)
 
 
-def test_the_duration_of_a_share_group_stall_is_an_upper_bound() -> None:
+def test_lag_explanation_words_a_share_groups_stall_duration_as_an_upper_bound() -> None:
     evidence = StuckRecordEvidence(40, "worker")
     finding = Finding(LagCause.STUCK_RECORD, evidence, "jobs", 0, 7, since=0, is_share_group=True)
     assert "for up to 5m" in explain_finding(finding, 300)

@@ -53,7 +53,7 @@ async def test_table_export_writes_exact_values_and_null_for_unknown_values() ->
         assert (last["name"], last["msg_per_s"], last["bytes_per_s"]) == ("audit.log", None, None)
 
 
-async def test_export_shortcut_saves_a_screenshot_and_a_csv_file_without_formulas() -> None:
+async def test_export_shortcut_saves_a_screenshot_and_a_csv_with_spreadsheet_formulas_escaped() -> None:
     async with console(small(), first_screen="groups") as ui:
         ui.feed.publish(groups=view(listed("=cmd()"), listed(" padded")))
         await ui.until(lambda: "=cmd()" in ui.text)
@@ -67,7 +67,7 @@ async def test_export_shortcut_saves_a_screenshot_and_a_csv_file_without_formula
         assert "'=cmd()" in await exported(ui, "csv")
 
 
-def test_configs_are_exported_with_negative_numbers_and_without_secrets() -> None:
+def test_config_export_hides_secrets_and_leaves_negative_numbers_unescaped() -> None:
     configs = [
         ConfigValue("retention.ms", "-1", ConfigSource.TOPIC, False, False),
         ConfigValue("ssl.key.password", "hunter2", ConfigSource.TOPIC, True, False),
@@ -92,7 +92,9 @@ def test_an_empty_topic_has_no_last_write_time() -> None:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(("screen", "column"), [("topics", "partitions"), ("partitions", "leader")])
-async def test_table_export_includes_rows_beyond_the_limit_of_a_sorted_list(screen: str, column: str) -> None:
+async def test_table_export_includes_all_rows_even_if_only_the_first_10_000_are_shown(
+    screen: str, column: str
+) -> None:
     count = ordering.LIMIT + 5
     async with console(large(count, 1), first_screen=screen) as ui:
         await ui.command(f"sort {column}")
@@ -117,7 +119,7 @@ async def test_invalid_sort_export_and_mark_commands_are_refused(command: str, m
         assert any(message in note.message for note in ui.app._notifications)
 
 
-async def test_key_press_without_an_effect_explains_why() -> None:
+async def test_console_explains_why_a_pressed_key_does_nothing_on_the_current_screen() -> None:
     async with console(small()) as ui:
         await ui.press("9")
         for key, message in (
@@ -132,7 +134,7 @@ async def test_key_press_without_an_effect_explains_why() -> None:
             assert [note.message for note in ui.app._notifications] == [message]
 
 
-async def test_keys_that_work_are_not_reported_as_unbound() -> None:
+async def test_valid_shortcuts_and_filter_text_trigger_no_unbound_key_warning() -> None:
     async with console(small()) as ui:
         await ui.press(
             "3", "j", "k", "G", "g", "space", "u", "s", "slash", "tilde", "escape", "question_mark", "q"
@@ -140,7 +142,7 @@ async def test_keys_that_work_are_not_reported_as_unbound() -> None:
         assert not ui.app._notifications
 
 
-async def test_a_key_that_two_commands_share_runs_the_one_that_applies() -> None:
+async def test_key_bound_to_two_commands_runs_whichever_is_available_on_the_current_screen() -> None:
     async with console(
         small(), first_screen="partitions", keymap={"problems-only": "Z", "put-off": "Z"}
     ) as ui:

@@ -32,7 +32,7 @@ def test_tab_badges_appear_only_for_screens_with_problems() -> None:
     }
 
 
-def test_highlighted_tab_matches_the_displayed_resource() -> None:
+def test_tab_bar_highlights_the_tab_that_the_current_page_belongs_to() -> None:
     came = (Location("connectors"), Location("topic", "orders"), Location("why", "billing"))
     assert [current_tab(came[:most]) for most in (1, 2, 3)] == ["connectors", "topics", "groups"]
     assert current_tab((Location("topics"), Location("chart"))) == "topics"
@@ -59,7 +59,7 @@ async def test_clicking_the_more_tab_lists_every_screen_until_the_user_types() -
         await ui.until(lambda: "Screens" not in ui.text)
 
 
-def test_screen_menu_flags_the_screens_that_need_attention() -> None:
+def test_screen_menu_flags_the_upgrade_screen_if_an_upgrade_is_not_finalized() -> None:
     note = Problem(ProblemKind.UPGRADE_NOT_FINALIZED, ProblemSubject(), Severity.NOTE)
     lines = screen_menu_lines(SCREENS, ClusterState(problems=ProblemsSnapshot((note,))), {}, 80)
     assert any("upgrade (not finalized)" in plain(line) for line in lines)

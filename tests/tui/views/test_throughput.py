@@ -82,7 +82,7 @@ async def test_topics_sorted_by_rate_keep_their_order_between_periodic_sorts() -
         assert "9.9k" in ui.line_with("orders")
 
 
-async def test_topics_that_recently_went_idle_or_became_active_can_be_listed_by_command() -> None:
+async def test_stopped_and_began_commands_list_the_topics_that_went_idle_or_became_active() -> None:
     view = busy(
         stopped=(ActivityChange("invoices", NOW - 5, 402.0),), began=(ActivityChange("orders", NOW - 9, 0.0),)
     )
@@ -142,7 +142,7 @@ async def test_broker_and_partition_rows_show_rates() -> None:
         assert ui.line_with("orders               ").split()[-3:] == ["650", "?", "ok"]
 
 
-async def test_a_paused_screen_keeps_its_rates() -> None:
+async def test_message_rates_stay_frozen_while_the_console_is_paused() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -179,7 +179,7 @@ def repaints(monkeypatch: pytest.MonkeyPatch) -> list[Widget]:
     return made
 
 
-async def test_new_rates_cause_no_work_while_the_screen_is_paused(repaints: list[Widget]) -> None:
+async def test_new_rates_cause_no_redraw_while_the_console_is_paused(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -192,7 +192,7 @@ async def test_new_rates_cause_no_work_while_the_screen_is_paused(repaints: list
         assert (calls, repaints) == ([], [])
 
 
-async def test_traffic_is_not_shown_as_zero_when_no_topic_is_visible() -> None:
+async def test_overview_shows_no_message_rate_if_permissions_hide_all_topics() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     async with console(blind, size=WIDE) as ui:
         await ui.move(rates({CLUSTER: (0.0,) * 5}))
@@ -217,7 +217,9 @@ async def test_periodic_refresh_skips_a_view_that_was_just_redrawn_for_new_rates
 
 
 @pytest.mark.parametrize("key", ["1", "2", "3", "4", "5"])
-async def test_continued_zero_rates_cause_no_redraw(key: str, repaints: list[Widget]) -> None:
+async def test_screens_are_not_redrawn_while_all_message_rates_stay_at_zero(
+    key: str, repaints: list[Widget]
+) -> None:
     quiet = dict.fromkeys((*(topic.name for topic in small().topics), 1, 2, 3, CLUSTER), (0.0,) * 60)
     async with console(small()) as ui:
         await ui.press(key)
@@ -238,7 +240,7 @@ async def test_new_rates_do_not_redraw_a_hidden_view(repaints: list[Widget]) -> 
         assert not any(widget in hidden.walk_children() for widget in repaints)
 
 
-async def test_busiest_command_selects_the_busiest_topic_but_going_back_keeps_the_cursor() -> None:
+async def test_listing_the_busiest_topics_moves_the_cursor_to_the_top_row() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("3", "G", "colon", *"busiest", "enter")

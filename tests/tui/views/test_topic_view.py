@@ -60,7 +60,7 @@ async def test_topic_page_shows_summary_partitions_and_offsets(cluster: Cluster)
         assert "create" not in ui.keys
 
 
-async def test_topic_details_are_polled_only_while_visible(cluster: Cluster) -> None:
+async def test_topic_details_are_polled_only_while_the_topic_page_is_open(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: cluster.asked == ["orders"])
         await ui.pass_time(1)
@@ -72,7 +72,7 @@ async def test_topic_details_are_polled_only_while_visible(cluster: Cluster) -> 
         assert cluster.asked == ["orders"] * 2
 
 
-async def test_opening_another_topic_replaces_the_summary() -> None:
+async def test_topic_page_updates_its_summary_when_another_topic_is_opened() -> None:
     async with console(small()) as ui:
         await ui.press("3", "end", "enter", "escape", "home", "enter")
         assert ui.lines[2].startswith("audit.log")
@@ -93,7 +93,7 @@ async def test_configuration_tab_lists_overrides_first_and_can_be_filtered(clust
         assert "[partitions]" in ui.text
 
 
-async def test_topic_page_shows_read_failures(cluster: Cluster) -> None:
+async def test_topic_page_shows_a_warning_if_reading_offsets_times_out(cluster: Cluster) -> None:
     cluster.faults = (ReadFailure("offsets", "orders, broker 2", "did not answer in 4 s", NOW),)
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: "▲ offsets, orders, broker 2: did not answer in 4 s" in ui.text)
@@ -114,7 +114,7 @@ async def test_configuration_tab_reports_an_unknown_topic(cluster: Cluster) -> N
         assert "Topic ordres does not exist in this cluster." in ui.text
 
 
-async def test_topic_page_does_not_show_offsets_of_an_older_topic_of_the_same_name(cluster: Cluster) -> None:
+async def test_topic_page_discards_the_old_offsets_when_the_topic_is_recreated(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: "1,234" in ui.text)
         ui.feed.cluster = None
@@ -123,7 +123,7 @@ async def test_topic_page_does_not_show_offsets_of_an_older_topic_of_the_same_na
         assert "1,234" not in ui.text
 
 
-async def test_topic_page_marks_changed_partitions_and_updates_the_health() -> None:
+async def test_topic_page_flags_the_changed_partitions_after_a_broker_fails() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.publish(without_broker_2(small()))
         assert "6 under min ISR" in ui.text
@@ -156,7 +156,7 @@ async def test_tab_key_cycles_through_tabs_and_only_the_visible_tab_is_drawn(
             await ui.press("tab")
 
 
-async def test_navigating_to_a_topic_tab_opens_that_tab(cluster: Cluster) -> None:
+async def test_topic_page_can_open_directly_on_the_configuration_tab(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "payments", "configuration"))
         await ui.settle()
@@ -164,7 +164,9 @@ async def test_navigating_to_a_topic_tab_opens_that_tab(cluster: Cluster) -> Non
         assert "[configuration]" in ui.text
 
 
-async def test_topic_tab_without_data_explains_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_empty_config_tab_says_whether_the_console_is_paused_or_no_broker_responds(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async def fail(*_: Any, **__: Any) -> TopicDetails:
         raise NoResponseError("No broker is responding.")
 
@@ -176,7 +178,7 @@ async def test_topic_tab_without_data_explains_why(cluster: Cluster, monkeypatch
         await ui.until(lambda: "No broker is responding." in ui.text)
 
 
-async def test_config_filter_selects_the_exact_match_and_editing_focuses_its_value(monkeypatch):
+async def test_config_filter_selects_the_exact_name_rather_than_a_longer_match(monkeypatch):
     async def fetch(pool, topic, *, timeout_s):
         names = ("delete.retention.ms", "retention.ms")
         return TopicDetails(

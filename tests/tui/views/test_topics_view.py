@@ -21,7 +21,7 @@ def names(ui: Console) -> list[str]:
     return [row.split()[0] for row in takewhile(str.strip, rows)]
 
 
-async def test_topics_screen_lists_all_topics_and_hides_internal_ones() -> None:
+async def test_topics_screen_hides_internal_topics_until_the_user_toggles_them_on() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         assert ui.lines[2] == "Topics  4   1 internal hidden (i to show)"
@@ -33,7 +33,7 @@ async def test_topics_screen_lists_all_topics_and_hides_internal_ones() -> None:
         assert names(ui) == ["audit.log", "invoices", "orders", "payments", "__consumer_offsets"]
 
 
-async def test_unhealthy_internal_topics_are_not_hidden() -> None:
+async def test_internal_topic_is_listed_by_default_if_it_is_under_min_isr() -> None:
     refusing = topic("__consumer_offsets", [partition(0, [1, 2, 3], [1])], is_internal=True)
     async with console(kraft([topic("orders"), refusing])) as ui:
         await ui.press("3")
@@ -97,7 +97,7 @@ async def test_topic_filter_supports_negation_and_regular_expressions() -> None:
         assert "invalid regular expression" in ui.lines[2]
 
 
-async def test_slow_regular_expression_is_abandoned_while_it_is_typed() -> None:
+async def test_topic_filter_rejects_a_regular_expression_that_is_too_slow() -> None:
     snapshot = kraft([topic("orders"), topic("customer_profile_updates_of_last_year")])
     async with console(snapshot) as ui:
         await ui.press("3", "slash")
@@ -115,7 +115,7 @@ async def test_filter_without_matches_shows_a_message() -> None:
         assert "No matches for /zzz" in ui.text
 
 
-async def test_keys_change_the_topic_sort_column_and_direction() -> None:
+async def test_sort_shortcuts_change_the_column_and_direction_of_the_topic_list() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("3", "i")
         await ui.command("sort health")
@@ -153,7 +153,7 @@ async def test_problems_filter_shows_only_unhealthy_topics() -> None:
         assert len(names(ui)) == 5
 
 
-async def test_topic_list_cursor_stays_on_its_topic() -> None:
+async def test_cursor_stays_on_the_same_topic_when_new_topics_appear_above_it() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("3", "j", "j")
@@ -181,7 +181,7 @@ async def test_copy_shortcut_copies_the_selected_row() -> None:
         await ui.until(lambda: "Copied: payments  12  3" in ui.text)
 
 
-async def test_copying_twice_in_quick_succession_copies_only_the_name() -> None:
+async def test_pressing_y_twice_quickly_copies_only_the_topic_name() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "y", "y")
         assert ui.app.clipboard == "payments"
@@ -191,7 +191,7 @@ async def test_copying_twice_in_quick_succession_copies_only_the_name() -> None:
         assert ui.app.clipboard.startswith("payments\t12")
 
 
-async def test_denied_topic_sizes_are_shown_as_denied() -> None:
+async def test_topic_size_column_shows_denied_if_describing_log_dirs_is_denied() -> None:
     faults = (ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW),)
     async with console(replace(small(), sizes=DiskSizes(), faults=faults)) as ui:
         await ui.press("3")
@@ -199,7 +199,7 @@ async def test_denied_topic_sizes_are_shown_as_denied() -> None:
 
 
 @pytest.mark.thorough
-async def test_large_topic_list_is_filtered_and_sorted_incrementally() -> None:
+async def test_list_of_over_60_000_topics_can_be_filtered_and_sorted() -> None:
     async with console(large(66_667, 3)) as ui:
         await ui.press("3")
         assert "66,667 of 66,667" in ui.lines[2]
@@ -210,7 +210,7 @@ async def test_large_topic_list_is_filtered_and_sorted_incrementally() -> None:
         await ui.until(lambda: "the first 10,000 of 66,667 in this order" in ui.lines[2])
 
 
-async def test_partitions_of_the_selected_topic_appear_below_a_short_list() -> None:
+async def test_unhealthy_partitions_of_the_selected_topic_are_shown_below_the_topic_list() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("3", "end")
         assert "payments  unhealthy partitions, worst first" in ui.text
@@ -231,7 +231,7 @@ async def test_rows_are_not_reordered_while_the_user_navigates() -> None:
         assert "orders" in ui.lines[4]
 
 
-async def test_key_bar_click_opens_the_filter_which_appears_beside_the_title() -> None:
+async def test_clicking_filter_in_the_key_bar_opens_the_filter_bar() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.pilot.click(ui.app.key_bar, offset=(ui.keys.index("filter"), 0))
@@ -256,7 +256,7 @@ async def test_marked_topics_hidden_by_the_name_filter_are_not_selected_for_a_ch
         assert "marked" not in ui.lines[2]
 
 
-async def test_marked_topics_hidden_by_the_problems_filter_are_ignored() -> None:
+async def test_marked_topics_hidden_by_the_problems_filter_are_excluded_from_the_selection() -> None:
     async with console(small()) as ui:
         await ui.press("3", "space", "z")
         assert not ui.app.pages.view.current_selection().is_marked
@@ -272,7 +272,7 @@ async def test_space_key_does_not_move_the_cursor_where_nothing_can_be_marked() 
         await ui.until(lambda: "These rows cannot be marked" in ui.text)
 
 
-async def test_applied_change_clears_the_marked_rows_on_the_topic_page() -> None:
+async def test_partitions_are_unmarked_on_the_topic_page_after_a_cluster_change_is_applied() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "enter", "space", "space")
         assert "2 marked" in ui.text
@@ -281,7 +281,7 @@ async def test_applied_change_clears_the_marked_rows_on_the_topic_page() -> None
         assert not ui.app.pages.view.current_selection().is_marked
 
 
-async def test_copy_takes_the_marked_rows_in_their_listed_order() -> None:
+async def test_marked_rows_are_copied_in_table_order_rather_than_marking_order() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "space", "g", "space", "y")
         assert [row.split("\t")[0] for row in ui.app.clipboard.splitlines()] == ["audit.log", "payments"]

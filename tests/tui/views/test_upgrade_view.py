@@ -44,7 +44,7 @@ async def opened(command: str) -> AsyncIterator[Console]:
 
 
 @pytest.mark.usefixtures("check")
-async def test_upgrade_screen_lists_each_finding_under_its_step_with_its_fix() -> None:
+async def test_upgrade_screen_shows_the_current_step_and_the_command_that_fixes_a_blocker() -> None:
     async with opened("upgrade") as ui:
         assert "Not ready: 1 blocker. No blocker applies before step 2." in ui.text
         assert "current" in ui.line_with("Restart each controller and broker on Kafka 4.4")
@@ -60,7 +60,9 @@ async def test_upgrade_command_argument_sets_the_target_version() -> None:
         assert "Ready for step 1, subject to 2 manual checks." in ui.text
 
 
-async def test_failed_upgrade_check_clears_an_earlier_ready_verdict(check: Check) -> None:
+async def test_upgrade_screen_replaces_ready_with_an_error_if_the_cluster_stops_responding(
+    check: Check,
+) -> None:
     async with opened("upgrade 4.0") as ui:
         check.error = NoResponseError("no broker responds")
         await ui.pass_time(view.PERIOD_S + 1)
@@ -70,7 +72,7 @@ async def test_failed_upgrade_check_clears_an_earlier_ready_verdict(check: Check
 
 
 @pytest.mark.usefixtures("check")
-async def test_unfinalized_upgrade_notice_opens_the_upgrade_screen() -> None:
+async def test_enter_on_the_unfinalized_upgrade_notice_opens_the_upgrade_screen() -> None:
     async with console(replace(small(), metadata_version="4.0-IV3"), cluster=CLUSTER) as ui:
         await ui.press("5")
         assert "upgrade is not finalized" in ui.text
@@ -79,7 +81,7 @@ async def test_unfinalized_upgrade_notice_opens_the_upgrade_screen() -> None:
 
 
 @pytest.mark.parametrize(("target", "undo"), [("4.2", "can be undone"), ("4.4", "cannot be undone")])
-async def test_finalizing_an_upgrade_shows_its_feature_levels_and_whether_it_is_permanent(
+async def test_finalize_step_shows_the_new_metadata_version_and_whether_it_can_be_undone(
     check: Check, target: str, undo: str
 ) -> None:
     check.facts = facts(node(1, "4.4", level=25), node(101, "4.4", level=25))

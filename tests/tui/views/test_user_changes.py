@@ -57,7 +57,7 @@ async def opened(ui: Console, *keys: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
-async def test_first_scram_user_is_created_from_an_empty_list(stage: Stage) -> None:
+async def test_scram_user_is_created_once_both_password_entries_match(stage: Stage) -> None:
     stage.users.users = {}
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "users")
@@ -83,7 +83,7 @@ async def test_first_scram_user_is_created_from_an_empty_list(stage: Stage) -> N
         assert stage.users.users == {"bob": {"SCRAM-SHA-512": (4096, NEW)}}
 
 
-async def test_user_gets_a_new_password_and_is_then_deleted(stage: Stage) -> None:
+async def test_users_screen_can_change_a_scram_password_and_delete_the_user(stage: Stage) -> None:
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "users")
         await ui.until(lambda: "SCRAM-SHA-256 (8,192)" in ui.text)
@@ -107,7 +107,7 @@ async def test_user_gets_a_new_password_and_is_then_deleted(stage: Stage) -> Non
         assert stage.users.users == {}
 
 
-async def test_delete_user_command_with_a_name_works_on_any_screen(stage: Stage) -> None:
+async def test_delete_user_command_works_outside_the_users_screen_if_given_a_name(stage: Stage) -> None:
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "delete-user ann")
         await ui.until(lambda: "8,192 iterations   → deleted" in ui.text)

@@ -67,7 +67,7 @@ def test_name_column_never_shrinks_in_a_wider_window(table: str) -> None:
     assert widths == sorted(widths)
 
 
-def test_epoch_column_yields_space_to_the_topic_name() -> None:
+def test_partition_table_shows_a_long_topic_name_in_full_at_100_columns() -> None:
     def shown(longest: int) -> dict[str, int]:
         placed = lay_out(partitions.columns(rates.OF_PARTITIONS.at(100), longest), 100 - GUTTER - SCROLLBAR)
         return {each.spec.key: each.width for each in placed}

@@ -35,7 +35,7 @@ async def test_the_filter_bar_is_hidden_until_opened_and_then_takes_one_line() -
         assert app.table.size.height == 9
 
 
-async def test_filter_bar_posts_every_edit_and_enter_keeps_the_filter() -> None:
+async def test_filter_bar_reports_each_keystroke_and_accepts_the_filter_on_enter() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open()
@@ -54,7 +54,7 @@ async def test_escape_discards_the_filter_bar_text() -> None:
         assert app.table.has_focus
 
 
-async def test_opening_the_filter_bar_with_text_posts_no_change() -> None:
+async def test_filter_bar_emits_no_change_event_for_its_initial_text() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("pay")
@@ -63,7 +63,7 @@ async def test_opening_the_filter_bar_with_text_posts_no_change() -> None:
         assert app.bar.text == "pays"
 
 
-async def test_filter_bar_note_is_right_aligned() -> None:
+async def test_match_count_in_the_filter_bar_is_right_aligned() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("pay")

@@ -68,7 +68,7 @@ async def test_the_status_line_is_redrawn_only_when_it_changes() -> None:
         assert shown_lines(status)[0].endswith("live")
 
 
-async def test_the_status_line_adapts_to_a_resize() -> None:
+async def test_status_line_shows_more_segments_after_the_terminal_is_widened() -> None:
     status = StatusLine(SEGMENTS)
     async with WidgetApp(status).run_test(size=(40, 4)) as pilot:
         await pilot.resize_terminal(80, 4)

@@ -42,7 +42,7 @@ def test_area_chart_draws_a_tiny_value_differently_from_zero() -> None:
     assert lines[3][4:] == "⣿" * 20 + "_" * 20 + "⣀" * 20
 
 
-def test_chart_event_marker_is_labelled_where_the_label_fits() -> None:
+def test_event_label_moves_to_whichever_side_of_its_chart_marker_has_room() -> None:
     data = steps(100, 100, 100)
     early = replace(data, happened=(ChartEvent(END - 50, "broker 2 left", Tone.BAD),))
     late = replace(data, happened=(ChartEvent(END - 5, "broker 2 left", Tone.BAD),))
@@ -77,13 +77,13 @@ def test_overlapping_chart_marker_labels_are_stacked() -> None:
     assert "broker 12 left⣿┊" in lines[1]
 
 
-def test_area_chart_distinguishes_complete_partial_zero_and_unknown_values_without_colour() -> None:
+def test_area_chart_uses_distinct_characters_for_exact_lower_bound_zero_and_unknown_values() -> None:
     for glyphs in Glyphs:
         baseline = drawn(steps(None, 100, LowerBound(100), 0, None, each=12), glyphs=glyphs)[3][4:]
         assert len(set(baseline[6::12])) == 5, baseline
 
 
-def test_area_chart_clips_and_labels_a_short_burst_but_not_a_lasting_one() -> None:
+def test_area_chart_clips_a_brief_spike_but_rescales_for_a_sustained_one() -> None:
     burst = drawn(steps(*[100] * 30, 5_000, *[100] * 29, each=1))
     assert burst[0].startswith("100 ")
     assert "▲5k" in burst[0]

@@ -125,7 +125,7 @@ async def test_a_resized_chart_is_redrawn_immediately(drawings: list[float]) -> 
         assert shown_lines(chart)[2] == "The chart needs at …"
 
 
-async def test_a_hidden_chart_is_drawn_when_it_is_shown(drawings: list[float]) -> None:
+async def test_hidden_chart_postpones_drawing_until_it_becomes_visible(drawings: list[float]) -> None:
     chart = Chart()
     chart.display = False
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:

@@ -107,7 +107,7 @@ def test_chart_series_are_distinguished_by_letter_and_colour() -> None:
     assert {ink for text, ink in chart.lines[2] if set(text) & set(BLOCKS)} == {1}
 
 
-def test_each_chart_curve_repeats_its_series_letter() -> None:
+def test_series_letter_is_repeated_along_each_chart_curve() -> None:
     series = tuple(ChartSeries(name, TIMES, (level,) * SECONDS) for name, level in (("x", 10.0), ("y", 20.0)))
     shown = lines(ChartData("Two", series, zone=UTC), 120)[2:-2]
     places = {letter: [line.index(letter) for line in shown if letter in line] for letter in "ab"}
@@ -148,7 +148,7 @@ def test_chart_legend_wraps_to_more_lines_and_reports_omitted_series() -> None:
     assert legend(50, 12) == ["msg/s  a topic-0 5  b topic-1 5  +4 more"]
 
 
-def test_live_chart_scrolls_by_whole_columns() -> None:
+def test_live_chart_scrolls_only_when_enough_time_has_passed_for_a_whole_column() -> None:
     def body(second: int) -> list[str]:
         end = AT + 300 + second
         return lines(one(start=end - 300, end=end))[2:]
@@ -185,7 +185,9 @@ def test_chart_draws_an_all_zero_series_along_the_zero_line() -> None:
 
 
 @pytest.mark.parametrize(("width", "height"), [(31, 20), (80, 7), (10, 1), (0, 0), (3, 2)])
-def test_a_chart_that_is_too_small_shows_a_message_that_fits(width: int, height: int) -> None:
+def test_chart_omits_the_plot_and_stays_within_bounds_if_the_space_is_too_small(
+    width: int, height: int
+) -> None:
     chart = render_chart(one(), width, height)
     assert len(chart.lines) <= height
     assert all(len(line) <= width for line in chart.text().splitlines())
@@ -209,7 +211,7 @@ def test_ascii_charts_contain_only_ascii() -> None:
     assert "a" in chart.text()
 
 
-def test_a_missing_chart_library_is_shown_as_a_message(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_chart_shows_an_error_message_if_plotext_cannot_be_imported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "plotext", None)
     plotting._import_plotext.cache_clear()
     shown = lines(one())
@@ -222,7 +224,7 @@ def test_chart_text_has_no_trailing_spaces() -> None:
     assert RenderedChart(9, 2, ((("a  ", 0), ("  ", 1)), ())).text() == "a\n\n"
 
 
-def test_chart_shades_lower_bounds_and_marks_them_in_the_legend() -> None:
+def test_chart_shades_values_that_are_only_lower_bounds_and_flags_them_in_the_legend() -> None:
     series = ChartSeries("orders", (0.0, 20.0, 40.0, 60.0), (100.0, 100.0, LowerBound(60), LowerBound(60)))
     text = render_chart(ChartData("Rate", (series,)), 60, 12).text()
     assert "orders ≥60" in text

@@ -25,7 +25,7 @@ print(Chart(ChartData("x", (ChartSeries("a", (1.0, 2.0), (1.0, 2.0)),))).export_
 """
 
 
-def test_plotting_library_is_loaded_on_first_use_and_without_its_documentation() -> None:
+def test_drawing_a_plot_imports_plotext_but_not_its_documentation_modules() -> None:
     printed, loaded = loaded_by(DRAW + REPORT)
     assert "┤" in printed
     assert "plotext" in loaded
@@ -43,7 +43,9 @@ def test_plot_curves_and_axes_have_their_own_colours() -> None:
     assert DOCUMENTATION not in sys.modules
 
 
-def test_a_plot_does_not_affect_the_next_plot(capsys: pytest.CaptureFixture[str]) -> None:
+def test_plot_renders_identically_after_a_different_plot_was_drawn(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     alone = plot([DIAGONAL], FRAME, 300, 90)
     plot([Curve([[(3.0, 1.0)]], "x", [(3.0, 1.0)])] * 300, FRAME, 40, 8)
     assert plot([DIAGONAL], FRAME, 300, 90) == alone

@@ -14,7 +14,7 @@ from ktui.widgets.text.cells import plain
         (1.0, "━━━━━━━━━━"), (1.3, "━━━━━━━━━━"), (None, "          "),
     ],
 )  # fmt: skip
-def test_percentage_bar_is_empty_or_full_only_at_exactly_zero_or_100_percent(
+def test_percentage_bar_never_rounds_a_partial_value_to_empty_or_full(
     share: float | None, drawn: str
 ) -> None:
     assert plain(share_bar(share, 10)) == drawn

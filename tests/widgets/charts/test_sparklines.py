@@ -45,11 +45,11 @@ def test_a_sparkline_distinguishes_gaps_zeros_and_missing_history() -> None:
         ((1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 7.0), "▂▃▄▅▆▇█"),
     ],
 )
-def test_sparkline_scale_runs_from_zero_to_its_highest_cell(values: Values, drawn: str) -> None:
+def test_sparkline_is_scaled_from_zero_to_its_highest_value(values: Values, drawn: str) -> None:
     assert render_sparkline(values, len(values)) == drawn
 
 
-def test_shared_sparkline_scale_makes_rows_comparable() -> None:
+def test_sparklines_with_a_shared_scale_are_drawn_relative_to_the_same_maximum() -> None:
     busy, calm = (9000.0, 4500.0), (9.0, 0.0)
     top = max(peak(busy, 2), peak(calm, 2))
     assert (render_sparkline(busy, 2, top=top), render_sparkline(calm, 2, top=top)) == ("█▅", "▂▁")
@@ -80,7 +80,7 @@ def test_aggregated_sparkline_scrolls_by_whole_cells_without_changing_older_cell
     assert {text[:-1] for newest, text in drawn.items() if newest in range(55, 60)} == {drawn[54][1:]}
 
 
-def test_aggregated_sparkline_cells_keep_their_width_while_there_are_few_samples() -> None:
+def test_sparkline_is_padded_rather_than_stretched_while_there_are_few_samples() -> None:
     shape = SparkShape(per_cell=5, newest=1)
     assert render_sparkline((4.0, 4.0), 4, shape=shape) == "   █"
     assert render_sparkline((0.0, 0.0, 0.0, 5.0), 4, shape=SparkShape(per_cell=2, newest=4)) == " ▁▁█"
@@ -88,7 +88,7 @@ def test_aggregated_sparkline_cells_keep_their_width_while_there_are_few_samples
 
 
 @pytest.mark.parametrize("width", [0, -1])
-def test_a_sparkline_without_width_is_empty(width: int) -> None:
+def test_sparkline_is_empty_if_its_width_is_zero_or_negative(width: int) -> None:
     assert render_sparkline((1.0, 2.0), width) == ""
 
 
@@ -103,7 +103,7 @@ def test_a_sparkline_always_has_the_requested_width(width: int, count: int, per_
     assert bool(drawn.strip()) == bool(count)
 
 
-async def test_rate_cells_align_in_table_columns() -> None:
+async def test_rates_and_sparklines_line_up_across_table_rows() -> None:
     columns = (
         ColumnSpec("name", "NAME", 6),
         rate_column("rate", "MSG/S", number_width=5, spark_width=4),
@@ -132,6 +132,6 @@ async def test_rate_cells_align_in_table_columns() -> None:
         assert shown_lines(table)[1] == "▌  a       8.1k   ▅█"
 
 
-def test_sparkline_shows_a_lower_bound_differently_even_in_a_cached_cell() -> None:
+def test_sparkline_draws_a_lower_bound_differently_from_an_equal_exact_value() -> None:
     assert render_sparkline((8.0, LowerBound(8), LowerBound(0), 0.0, None), 5) == "█⣿⣀▁·"
     assert rate_cell("8", (8.0, 8.0)) != rate_cell("8", (LowerBound(8), 8.0))

@@ -135,7 +135,7 @@ async def test_confirm_dialog_can_stay_open_to_show_the_progress_and_the_result(
         dialog.finish([line("too late")])
 
 
-async def test_confirm_dialog_still_returns_confirmed_when_closed_after_confirming() -> None:
+async def test_escape_after_confirming_closes_the_dialog_without_revoking_the_confirmation() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter", "escape")
@@ -169,7 +169,7 @@ async def test_confirm_dialog_for_a_refused_change_accepts_no_name_and_can_only_
         assert app.confirmed == []
 
 
-async def test_confirm_dialog_ignores_a_refusal_that_arrives_after_confirmation() -> None:
+async def test_confirm_dialog_cannot_switch_to_refused_once_the_user_has_confirmed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
@@ -191,7 +191,7 @@ async def test_confirm_dialog_cannot_be_confirmed_before_its_body_has_loaded() -
         assert app.results == [True]
 
 
-async def test_confirm_dialog_pages_through_a_long_body_while_the_name_is_typed() -> None:
+async def test_page_keys_scroll_the_confirm_dialog_without_taking_focus_from_the_name_input() -> None:
     app = DialogApp(ConfirmName("Delete", [line(f"topic-{n}") for n in range(60)], expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.pause()

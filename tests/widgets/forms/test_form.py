@@ -137,7 +137,7 @@ async def test_an_invalid_form_is_not_submitted_and_focuses_the_first_error() ->
         assert next(iter(app.form.query(FieldRow))).field.has_focus
 
 
-async def test_form_hides_the_source_of_a_default_once_the_value_is_edited() -> None:
+async def test_form_field_drops_its_broker_default_hint_once_the_value_is_edited() -> None:
     app = FormApp(fields=(FIELDS[0], replace(FIELDS[1], origin="the brokers' default")))
     async with app.run_test(size=SIZE) as pilot:
         assert remark(app, "partitions") == "the brokers' default"
@@ -145,7 +145,7 @@ async def test_form_hides_the_source_of_a_default_once_the_value_is_edited() -> 
         assert remark(app, "partitions") == ""
 
 
-async def test_form_shows_a_rejection_and_keeps_the_typed_values() -> None:
+async def test_form_shows_the_error_and_keeps_its_values_if_the_submission_is_rejected() -> None:
     refused = FormOutcome(
         ok=False, sentence="Replication factor 5 is larger than 3.", errors={"partitions": "no"}
     )
@@ -162,7 +162,7 @@ async def test_form_shows_a_rejection_and_keeps_the_typed_values() -> None:
         assert app.results == [{**app.sent[0], "partitions": "61"}]
 
 
-async def test_form_submission_can_add_fields_while_existing_fields_keep_their_values() -> None:
+async def test_form_keeps_entered_values_when_a_rejected_submission_asks_for_more_fields() -> None:
     kinds = FieldSpec("kind", "Kind", kind=FieldKind.CHOICE, value="a", choices=("a", "b"))
     needs_login = FormOutcome(
         ok=False, sentence="A login is wanted.", fields=(FieldSpec("user", "User"), kinds)
@@ -182,7 +182,7 @@ async def test_form_submission_can_add_fields_while_existing_fields_keep_their_v
         assert app.results == [app.sent[1]]
 
 
-async def test_form_shows_an_unexpected_error_and_stays_open() -> None:
+async def test_form_stays_open_and_shows_the_error_if_submitting_raises_an_exception() -> None:
     app = FormApp(OSError("connection lost"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "ctrl+s")
@@ -193,7 +193,7 @@ async def test_form_shows_an_unexpected_error_and_stays_open() -> None:
         assert len(app.results) == 1
 
 
-async def test_a_pending_form_is_submitted_once_and_can_be_closed() -> None:
+async def test_form_ignores_further_submits_while_waiting_for_a_response() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         app.answer.clear()
@@ -317,7 +317,7 @@ async def test_enter_in_a_password_field_submits_the_form() -> None:
         assert app.sent == [{"password": "x", "name": ""}]
 
 
-async def test_form_restores_the_focus_after_a_rejection() -> None:
+async def test_focus_returns_to_the_same_field_after_a_submission_is_rejected() -> None:
     app = FormApp(FormOutcome(ok=False, sentence="No broker is responding."))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press("n", "tab", "ctrl+s")
@@ -327,7 +327,7 @@ async def test_form_restores_the_focus_after_a_rejection() -> None:
         assert app.form.values()["partitions"] == "7"
 
 
-async def test_filling_a_form_sets_choices_and_prints_no_escape_sequence() -> None:
+async def test_prefilled_form_value_keeps_an_escape_character_but_displays_it_as_a_question_mark() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         given = {"name": "a\x1b[2Jb", "policy": "compact"}
@@ -337,7 +337,7 @@ async def test_filling_a_form_sets_choices_and_prints_no_escape_sequence() -> No
         assert shown_lines(app.form.query(FieldRow).first().field)[0] == "a?[2Jb"
 
 
-async def test_conditional_form_field_is_shown_only_for_its_choice() -> None:
+async def test_conditional_field_is_skipped_and_submitted_empty_unless_its_option_is_selected() -> None:
     which = FieldSpec("who", "User", value="all", kind=FieldKind.CHOICE, choices=("all", "one"))
     name = FieldSpec("name", "Name", required=True, when=("who", frozenset({"one"})))
     app = FormApp(fields=(which, name, FieldSpec("rate", "Rate")))
@@ -351,7 +351,7 @@ async def test_conditional_form_field_is_shown_only_for_its_choice() -> None:
 
 @pytest.mark.parametrize("key", ["ctrl+x", "ctrl+c"])
 @pytest.mark.parametrize(("kind", "copied"), [(FieldKind.SECRET, ""), (FieldKind.TEXT, "hunter2")])
-async def test_a_selected_password_never_reaches_the_clipboard(
+async def test_cut_and_copy_in_a_password_field_leave_the_clipboard_empty(
     key: str, kind: FieldKind, copied: str
 ) -> None:
     app = FormApp(fields=(FieldSpec("name", "Password", value="hunter2", kind=kind),))

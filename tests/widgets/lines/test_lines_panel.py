@@ -41,7 +41,7 @@ async def test_text_panel_truncates_long_lines_and_keeps_empty_lines() -> None:
         assert shown_lines(panel)[:3] == ["x" * 39 + "…", "", "end"]
 
 
-async def test_keys_scroll_a_focusable_panel() -> None:
+async def test_navigation_keys_scroll_a_focused_text_panel() -> None:
     panel = LinesPanel(numbered(100), focusable=True)
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         panel.focus()
@@ -77,7 +77,7 @@ async def test_text_panel_wraps_to_its_current_width() -> None:
         assert shown_lines(panel)[:3] == ["one two three four", "five six seven eight", "nine"]
 
 
-async def test_an_unfocusable_panel_does_not_take_the_focus() -> None:
+async def test_tab_does_not_focus_a_text_panel_by_default() -> None:
     panel = LinesPanel(numbered(3))
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         await pilot.press("tab")

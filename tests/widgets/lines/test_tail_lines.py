@@ -126,7 +126,7 @@ async def test_a_scrolled_tail_stays_in_place_while_lines_are_added_and_dropped(
         assert app.lines.newer == 0
 
 
-async def test_scrolled_tail_list_advances_to_newer_lines_only_if_none_were_dropped_in_between() -> None:
+async def test_cursor_in_a_paused_tail_list_cannot_move_past_a_gap_of_dropped_lines() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 10))
         await pilot.press("up")
@@ -139,7 +139,7 @@ async def test_scrolled_tail_list_advances_to_newer_lines_only_if_none_were_drop
         assert app.lines.cursor == 19
 
 
-async def test_tail_list_keys_move_the_cursor_and_enter_opens_the_line() -> None:
+async def test_navigation_keys_move_the_tail_list_cursor_and_enter_opens_the_selected_line() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("down")
@@ -155,7 +155,7 @@ async def test_tail_list_keys_move_the_cursor_and_enter_opens_the_line() -> None
         assert app.heard[-1].number == 0
 
 
-async def test_tail_list_update_can_set_the_cursor_or_restart_following() -> None:
+async def test_replacing_a_tail_lists_lines_can_either_place_the_cursor_or_resume_follow_mode() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("g")
@@ -199,7 +199,7 @@ async def test_tail_list_click_moves_the_cursor_and_a_double_click_opens_the_lin
         assert isinstance(app.heard[-1], TailLines.Opened)
 
 
-async def test_moving_up_in_an_empty_tail_list_keeps_following() -> None:
+async def test_empty_tail_list_stays_in_follow_mode_when_the_user_presses_up() -> None:
     async with tail() as (app, _):
         app.lines.action_move(-1)
         app.lines.show(Numbered(0, 100))

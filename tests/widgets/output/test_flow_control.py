@@ -48,7 +48,9 @@ def test_terminal_that_sends_no_acknowledgements_still_receives_screen_updates(t
         terminal.wait_for(f"{LAST} {LAST}", 60)
 
 
-def test_no_terminal_response_is_left_for_the_shell(tmp_path: Path) -> None:
+def test_exiting_on_a_slow_terminal_leaves_no_stray_escape_sequences_in_the_shells_input(
+    tmp_path: Path,
+) -> None:
     with counting(tmp_path / "notes") as terminal:
         terminal.wait_for("0", 30)
         terminal.wait_quiet(0.5)
@@ -70,7 +72,7 @@ def test_screen_updates_are_limited_in_size_while_the_connection_is_slow() -> No
     assert frame_limits == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
 
 
-def test_output_resumes_when_the_last_update_is_acknowledged_or_the_wait_is_abandoned() -> None:
+def test_screen_output_pauses_until_the_terminal_acknowledges_it_or_ktui_stops_waiting() -> None:
     tracker = FrameTracker(lambda: 0.0)
     tracker.register_frame(5_000)
     tracker.register_frame(10)

@@ -74,7 +74,7 @@ async def until(pilot: Pilot[None], condition: Callable[[], bool]) -> None:
             await pilot.pause()
 
 
-async def test_keys_follow_the_focus_change_made_by_the_previous_key() -> None:
+async def test_rapid_keystrokes_reach_the_input_that_an_earlier_keystroke_opened() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.put("a", "o", "a", "b", "o", "enter", "b")
@@ -109,7 +109,7 @@ async def test_keys_typed_while_a_dialog_opens_reach_it_in_order() -> None:
 
 
 @pytest.mark.thorough
-async def test_typed_letters_wait_for_a_dialog_that_was_not_opened_by_a_key() -> None:
+async def test_letters_typed_while_the_app_itself_opens_a_dialog_reach_that_dialog() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.action_ask()

@@ -75,7 +75,7 @@ def test_applying_screen_diffs_gives_the_same_screen_as_unmodified_textual_outpu
         assert visible_cells(shown) == visible_cells(written)
 
 
-def test_screen_buffer_replaces_half_of_a_wide_character_with_a_space() -> None:
+def test_overwriting_half_of_a_wide_character_turns_the_other_half_into_a_space() -> None:
     row = CellRow(8)
     row.write(0, "日本語", PLAIN)
     row.write(1, "ab", PLAIN)
@@ -84,7 +84,7 @@ def test_screen_buffer_replaces_half_of_a_wide_character_with_a_space() -> None:
     assert row.characters[7] == " "
 
 
-def test_an_invalidated_screen_is_sent_again() -> None:
+def test_whole_screen_is_resent_after_the_screen_buffer_is_invalidated() -> None:
     copy = ScreenBuffer(SIZE, ColorSystem.TRUECOLOR)
     copy.apply_update(whole(random.Random(4)))
     first = copy.difference()

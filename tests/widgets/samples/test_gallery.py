@@ -7,7 +7,7 @@ from ktui.widgets.samples.gallery import Gallery
 
 @pytest.mark.thorough_except("ansi-dark")
 @pytest.mark.parametrize("theme", ["textual-light", "ansi-dark"])
-async def test_widget_gallery_shows_every_widget_in_every_theme(theme: str) -> None:
+async def test_widget_gallery_opens_its_pages_and_dialogs_in_a_light_and_a_dark_theme(theme: str) -> None:
     app = Gallery()
     app.theme = theme
     async with app.run_test(size=(80, 24)) as pilot:

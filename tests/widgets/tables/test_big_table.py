@@ -32,7 +32,7 @@ async def show(pilot: Pilot[None], model: Names | Numbers) -> CountingTable:
     return app.table
 
 
-async def test_table_header_and_rows_are_laid_out_by_column() -> None:
+async def test_table_right_aligns_numeric_values_under_their_column_heading() -> None:
     app = TableApp()
     async with app.run_test(size=(40, 6)) as pilot:
         table = await show(pilot, Names(["orders", "payments"], {"orders": 12}))
@@ -60,7 +60,7 @@ async def test_table_sort_arrow_appears_in_the_sorted_column() -> None:
         assert set(table.rendered) == {0}
 
 
-async def test_table_redraws_nothing_for_an_equal_model() -> None:
+async def test_table_redraws_nothing_when_updated_with_identical_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -91,7 +91,7 @@ async def test_table_redraws_nothing_for_a_change_in_the_truncated_part_of_a_cel
         assert app.table.rendered == []
 
 
-async def test_replacing_a_million_table_rows_redraws_only_the_changed_line() -> None:
+async def test_table_of_a_million_rows_redraws_one_line_if_one_visible_row_changes() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Numbers(1_000_000))
@@ -139,7 +139,9 @@ async def test_keys_move_the_table_cursor_and_keep_it_in_view(keys: list[str], i
 
 
 @pytest.mark.parametrize(("theme", "is_underlined"), [("textual-dark", False), ("ansi-dark", True)])
-async def test_selected_table_row_keeps_its_colours(theme: str, is_underlined: bool) -> None:
+async def test_selected_table_row_is_highlighted_without_changing_its_text_colours(
+    theme: str, is_underlined: bool
+) -> None:
     app = TableApp()
     app.theme = theme
     async with app.run_test(size=SIZE) as pilot:
@@ -184,7 +186,7 @@ async def test_row_inserted_above_the_table_viewport_does_not_shift_the_visible_
         assert table.cursor_key == "e0"
 
 
-async def test_table_scrolled_away_from_the_cursor_keeps_its_scroll_position() -> None:
+async def test_table_update_keeps_the_scroll_position_even_if_the_cursor_is_off_screen() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -207,7 +209,7 @@ async def test_table_scrolled_to_the_top_shows_newly_inserted_first_rows() -> No
         assert table.cursor_key == "a0"
 
 
-async def test_table_cursor_on_the_first_row_can_follow_the_newest_row() -> None:
+async def test_follow_top_option_keeps_the_cursor_on_the_first_row_until_the_user_moves_it() -> None:
     app = TableApp(CountingTable(COLUMNS, follow_top=True))
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -231,7 +233,7 @@ async def test_table_cursor_moves_to_the_nearest_row_when_its_row_is_removed() -
         assert shown_rows(table) == LETTERS[:3]
 
 
-async def test_table_viewport_is_not_left_empty_when_the_model_shrinks() -> None:
+async def test_table_scrolled_to_the_end_shows_the_last_remaining_rows_after_most_are_removed() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Numbers(1_000_000))
@@ -241,7 +243,7 @@ async def test_table_viewport_is_not_left_empty_when_the_model_shrinks() -> None
         assert shown_rows(table) == [f"topic-{index}" for index in range(100 - BODY, 100)]
 
 
-async def test_empty_table_shows_a_message_and_remembers_the_cursor_position() -> None:
+async def test_table_restores_the_cursor_when_rows_return_after_it_was_empty() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -273,7 +275,7 @@ async def test_table_events_carry_the_row_key_and_index() -> None:
         assert marked.key == "a1"
 
 
-async def test_table_posts_the_highlighted_event_once_per_row_key() -> None:
+async def test_table_emits_a_highlighted_event_only_when_the_selected_row_changes() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -299,7 +301,7 @@ async def test_mouse_click_selects_a_table_row_and_the_wheel_scrolls() -> None:
         assert table.visible_rows.start > 0
 
 
-async def test_table_draws_marks_and_status_symbols_before_the_row() -> None:
+async def test_table_draws_marks_and_status_symbols_in_the_left_margin() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = [
@@ -346,7 +348,7 @@ async def test_shorter_terminal_keeps_the_table_cursor_in_view() -> None:
         assert shown_rows(table)[-1] == LETTERS[40]
 
 
-async def test_a_hidden_table_shows_the_newest_rows_and_its_cursor_when_it_comes_back() -> None:
+async def test_selected_row_is_still_in_view_after_a_table_was_reordered_while_hidden() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -361,7 +363,7 @@ async def test_a_hidden_table_shows_the_newest_rows_and_its_cursor_when_it_comes
         assert "a5" in shown_rows(table)
 
 
-async def test_table_model_shown_before_mounting_is_displayed_immediately() -> None:
+async def test_table_displays_the_rows_and_cursor_that_were_set_before_it_was_mounted() -> None:
     table = CountingTable(COLUMNS)
     table.show(Names(LETTERS))
     table.sort = ("name", False)

@@ -26,22 +26,22 @@ def test_table_columns_shrink_before_any_is_dropped() -> None:
     assert widths(10 + 6 + 8 + 6 + 3) == {"name": 10, "state": 6, "rate": 8, "size": 6}
 
 
-def test_table_column_with_the_highest_drop_rank_is_dropped_first() -> None:
+def test_least_important_column_is_dropped_first_if_the_table_is_too_narrow() -> None:
     assert list(widths(32)) == ["name", "state", "rate"]
     assert list(widths(25)) == ["name", "state"]
 
 
-def test_optional_table_column_is_dropped_to_leave_spare_width_for_the_others() -> None:
+def test_optional_column_is_dropped_if_it_would_leave_too_little_room_for_the_name() -> None:
     columns = (NAME, ColumnSpec("note", "NOTE", 5, rank=1, leaves=6))
     assert widths(10 + GAP + 5 + 6, columns) == {"name": 16, "note": 5}
     assert widths(10 + GAP + 5 + 5, columns) == {"name": 21}
 
 
-def test_table_column_of_rank_zero_is_never_dropped() -> None:
+def test_essential_columns_are_kept_however_narrow_the_table_is() -> None:
     assert list(widths(3)) == ["name", "state"]
 
 
-def test_the_last_of_equally_ranked_columns_is_dropped_first() -> None:
+def test_rightmost_of_equally_important_columns_is_dropped_first() -> None:
     columns = (NAME, ColumnSpec("a", "A", 10, rank=1), ColumnSpec("b", "B", 10, rank=1))
     assert list(widths(25, columns)) == ["name", "a"]
 

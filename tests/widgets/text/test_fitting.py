@@ -36,17 +36,17 @@ def test_text_truncation_measures_width_in_terminal_cells(text: str, width: int,
 
 @pytest.mark.parametrize("width", range(8))
 @pytest.mark.parametrize("text", ["", "a", "orders", "日本語", "e\u0301a", "ab日"])
-def test_text_fitting_returns_exactly_the_requested_width(text: str, width: int) -> None:
+def test_plain_text_is_padded_or_truncated_to_exactly_the_requested_width(text: str, width: int) -> None:
     assert text_width(fit(text, width)) == width
     assert text_width(fit(text, width, Align.RIGHT)) == width
 
 
-def test_text_fitting_aligns_left_or_right() -> None:
+def test_padded_text_can_be_aligned_left_or_right() -> None:
     assert fit("ab", 4) == "ab  "
     assert fit("ab", 4, Align.RIGHT) == "  ab"
 
 
-def test_text_prefix_never_splits_a_wide_character() -> None:
+def test_cutting_text_to_a_width_never_splits_a_wide_character() -> None:
     assert head("日本", 3) == "日"
 
 
@@ -58,7 +58,7 @@ def test_line_truncation_keeps_styles_and_ends_with_an_ellipsis() -> None:
 
 
 @pytest.mark.parametrize("width", range(20))
-def test_line_fitting_returns_exactly_the_requested_width(width: int) -> None:
+def test_styled_line_is_padded_or_truncated_to_exactly_the_requested_width(width: int) -> None:
     whole = line("up ", TextRun("missing", Tone.BAD), "", TextRun("日本", Tone.CHANGED))
     assert cell_width(fit_line(whole, width)) == width
     assert cell_width(fit_line(whole, width, Align.RIGHT)) == width
@@ -78,7 +78,7 @@ def test_text_wrapping_breaks_at_spaces_and_keeps_styles() -> None:
     )
 
 
-def test_wrapping_a_name_without_spaces_loses_nothing() -> None:
+def test_long_name_without_spaces_is_wrapped_at_the_line_width_without_losing_characters() -> None:
     name = "n" * 249
     parts = wrap_line(line(name), 70)
     assert [len(plain(part)) for part in parts] == [70, 70, 70, 39]

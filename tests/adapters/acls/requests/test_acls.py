@@ -44,7 +44,7 @@ async def test_describe_acls_decodes_codes_to_names(version: int) -> None:
     assert (sent.resource_type_filter, sent.operation, sent.permission_type) == (1, 1, 1)
 
 
-async def test_describe_acls_distinguishes_no_authorizer_from_denied() -> None:
+async def test_describe_acls_raises_different_errors_for_a_missing_authorizer_and_a_denied_request() -> None:
     with pytest.raises(RequestError, match="no authorizer is configured") as caught:
         await describe_acls(scripted(DESCRIBE, 3, {"error_code": 54, "error_message": "No Authorizer."}))
     assert has_no_authorizer(caught.value)
@@ -80,7 +80,7 @@ async def test_delete_acls_sends_exact_filters_and_counts_matches() -> None:
     )  # fmt: skip
 
 
-async def test_an_unknown_acl_operation_is_never_sent() -> None:
+async def test_deleting_an_acl_with_an_unknown_operation_fails_before_a_request_is_sent() -> None:
     link = scripted(DELETE, 3)
     with pytest.raises(ConfigError, match="operation 77"):
         await delete_acls(link, [AclEntry("User:a", "Topic", "t", "literal", "operation 77", "Allow")])
@@ -100,7 +100,7 @@ async def test_describe_scram_users_returns_mechanisms_and_iterations() -> None:
         await describe_scram_users(scripted(SCRAM, 0, {"error_code": 31}))
 
 
-async def test_a_scram_user_error_is_not_treated_as_a_missing_user() -> None:
+async def test_describe_scram_users_raises_per_user_errors_except_for_user_not_found() -> None:
     results = [{"user": "ann", "error_code": -1, "error_message": "Error processing describe user"}]
     with pytest.raises(RequestError, match="Error processing describe user"):
         await describe_scram_users(scripted(SCRAM, 0, {"results": results}), ("ann",))

@@ -26,6 +26,6 @@ async def test_alter_quota_sets_and_removes_values(version: int) -> None:
     ]
 
 
-async def test_describe_quotas_on_an_old_broker_names_the_required_release() -> None:
+async def test_describe_quotas_reports_that_kafka_2_6_is_required_if_the_broker_is_older() -> None:
     with pytest.raises(NotSupportedError, match=r"requires Kafka 2\.6 or later"):
         await describe_quotas(scripted(SCRAM, 0, {}))

@@ -59,7 +59,7 @@ def test_dlq_send_back_reports_a_rejected_record_and_sends_the_others(
 
 
 @both_modes
-def test_dlq_send_back_creates_no_duplicates_when_a_partition_refuses_writes(
+def test_dlq_send_back_resumes_without_duplicates_after_a_not_enough_replicas_error(
     stage: Stage, plain: bool
 ) -> None:
     reject(stage, b"v1", ErrorCode.NOT_ENOUGH_REPLICAS)
@@ -75,7 +75,9 @@ def test_dlq_send_back_creates_no_duplicates_when_a_partition_refuses_writes(
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_outcome_is_unknown_only_for_the_unacknowledged_partition(stage: Stage) -> None:
+def test_dlq_send_back_reports_an_unknown_outcome_only_for_records_whose_write_timed_out(
+    stage: Stage,
+) -> None:
     reject(stage, b"v1", ErrorCode.REQUEST_TIMED_OUT)
     with pytest.raises(UnknownOutcomeError, match=r"Sent 1 of 6 .* \(1 record\)"):
         stage.send(without_transactions=True)
@@ -84,14 +86,16 @@ def test_dlq_send_back_outcome_is_unknown_only_for_the_unacknowledged_partition(
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_tries_the_next_dead_letter_alone_if_the_first_is_rejected(stage: Stage) -> None:
+def test_dlq_send_back_uses_the_second_record_as_its_trial_if_the_broker_rejects_the_first(
+    stage: Stage,
+) -> None:
     reject(stage, b"v0", ErrorCode.INVALID_RECORD)
     progress: list[str] = []
     stage.apply(stage.plan(wait_s=5), lambda report: progress.append(report.sentence))
     assert "Waiting 5s" in progress[progress.index("Sent back 1 of 6.") + 1]
 
 
-def test_dlq_send_back_plan_validates_preserved_timestamps(stage: Stage) -> None:
+def test_dlq_send_back_skips_records_whose_preserved_timestamp_is_too_old_for_the_topic(stage: Stage) -> None:
     configure(stage, {"message.timestamp.before.max.ms": "1000"})
     stage.patch.setattr(time, "time_ns", lambda: (NOW_MS + 1_002) * 1_000_000)
     reason = "the timestamp is too old for orders (message.timestamp.before.max.ms=1000)"
@@ -103,7 +107,7 @@ def test_dlq_send_back_plan_validates_preserved_timestamps(stage: Stage) -> None
 
 
 @pytest.mark.parametrize("is_limit_readable", [True, False])
-def test_dlq_send_back_sends_a_dead_letter_that_fits_only_when_compressed(
+def test_dlq_send_back_compresses_a_record_that_would_otherwise_exceed_max_message_bytes(
     stage: Stage, is_limit_readable: bool
 ) -> None:
     stage.fake_cluster.max_bytes = 20_000
@@ -124,7 +128,9 @@ def test_dlq_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage:
     assert outcome.sentence.endswith("1 other dead letter could not be sent.")
 
 
-def test_dlq_send_back_warns_of_duplicates_when_it_suggests_disabling_transactions(stage: Stage) -> None:
+def test_dlq_send_back_suggests_disabling_transactions_if_the_coordinator_is_unavailable(
+    stage: Stage,
+) -> None:
     stage.fake_cluster.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
     with pytest.raises(RequestError, match=r"Try again .* --no-transactions\. .* may send records twice"):
         stage.send()

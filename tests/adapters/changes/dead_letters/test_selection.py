@@ -87,7 +87,7 @@ def sent_partitions(stage: Stage) -> dict[bytes, int]:
 @pytest.mark.parametrize(
     "inherited", [spring("orders", prefix="kafka_"), spring("orders"), spring("orders")[4:5]]
 )
-def test_dlq_send_back_does_not_choose_the_target_topic_from_an_inherited_header(
+def test_dlq_send_back_requires_an_explicit_target_if_the_headers_name_several_source_topics(
     stage: Stage, inherited: Headers
 ) -> None:
     stage.fake_cluster.put(("orders", 0), b"k", b"the order")
@@ -98,7 +98,7 @@ def test_dlq_send_back_does_not_choose_the_target_topic_from_an_inherited_header
     assert (stage.seen, len(stage.fake_cluster.read("payments"))) == ([b"the order"], 1)
 
 
-def test_dead_letter_with_two_source_topics_is_sent_back_to_the_one_that_holds_the_original_record(
+def test_dlq_send_back_picks_the_topic_with_the_original_record_if_headers_name_two_topics(
     stage: Stage,
 ) -> None:
     stage.fake_cluster.put(("orders", 0), b"k", b"v")
@@ -107,7 +107,7 @@ def test_dead_letter_with_two_source_topics_is_sent_back_to_the_one_that_holds_t
     assert stage.seen == [b"v", b"v"]
 
 
-def test_dlq_send_back_to_a_chosen_topic_uses_the_partition_in_the_headers_for_that_topic(
+def test_dlq_send_back_takes_the_partition_from_the_headers_that_name_the_chosen_topic(
     stage: Stage,
 ) -> None:
     for number, key in enumerate(KEYS[:8]):
@@ -117,7 +117,7 @@ def test_dlq_send_back_to_a_chosen_topic_uses_the_partition_in_the_headers_for_t
 
 
 @pytest.mark.parametrize("to", [None, "orders"])
-def test_dlq_send_back_checks_the_masks_of_every_source_topic_in_the_headers(
+def test_dlq_send_back_is_refused_if_any_source_topic_has_a_mask_that_the_target_lacks(
     stage: Stage, to: str | None
 ) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
@@ -127,7 +127,7 @@ def test_dlq_send_back_checks_the_masks_of_every_source_topic_in_the_headers(
         stage.plan(to=to)
 
 
-def test_dlq_send_back_needs_confirmation_if_the_only_header_points_to_a_spring_retry_topic(
+def test_dlq_send_back_is_refused_if_springs_source_header_points_to_a_different_record(
     stage: Stage,
 ) -> None:
     """Spring does not add a second source header there, so an inherited one looks like its own."""
@@ -143,7 +143,7 @@ def test_dlq_send_back_needs_confirmation_if_the_only_header_points_to_a_spring_
 
 
 @pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_"])
-def test_dead_letter_that_passed_through_retry_topics_is_sent_back_although_its_original_expired(
+def test_dead_letter_that_passed_through_retry_topics_is_sent_back_to_the_main_topic(
     stage: Stage, prefix: str
 ) -> None:
     topics = ("orders", "orders-retry", "orders-retry-1000")
@@ -155,7 +155,7 @@ def test_dead_letter_that_passed_through_retry_topics_is_sent_back_although_its_
 
 
 @pytest.mark.parametrize("second", ["payments-retry", "orders-retrying", "orders-retry-billing"])
-def test_dlq_send_back_does_not_mistake_other_topics_for_retry_topics_of_the_source(
+def test_source_topic_is_ambiguous_if_a_second_header_only_resembles_its_retry_topic(
     stage: Stage, second: str
 ) -> None:
     stage.fake_cluster.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring(second)))
@@ -187,7 +187,9 @@ def test_dlq_send_back_is_refused_if_copying_the_original_record_would_expose_ma
         stage.plan(to=to)
 
 
-def test_dlq_send_back_to_an_internal_looking_topic_requires_an_explicit_target_topic(stage: Stage) -> None:
+def test_dlq_send_back_writes_to_the_schemas_topic_only_if_the_user_names_it_as_the_target(
+    stage: Stage,
+) -> None:
     stage.fake_cluster.make("_schemas")
     stage.fake_cluster.put((DLQ, 0), b"k", b"v", spring("_schemas"))
     with pytest.raises(RequestError, match="_schemas looks like an internal topic"):
@@ -195,7 +197,7 @@ def test_dlq_send_back_to_an_internal_looking_topic_requires_an_explicit_target_
     assert stage.send(to="_schemas").is_done
 
 
-def test_dlq_send_back_target_topic_without_describe_permission_does_not_block_other_topics(
+def test_dlq_send_back_still_writes_to_other_topics_if_describe_is_denied_on_one_topic(
     stage: Stage,
 ) -> None:
     admin = stage.fake_cluster.admin
@@ -214,7 +216,7 @@ def test_dlq_send_back_target_topic_without_describe_permission_does_not_block_o
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_target_topic_without_write_permission_does_not_block_other_topics(
+def test_dlq_send_back_still_writes_to_other_topics_if_write_is_denied_on_one_topic(
     stage: Stage,
 ) -> None:
     stage.fake_cluster.admin.granted[SubjectKind.TOPIC, "payments"] = frozenset({AclOperation.DESCRIBE})
@@ -226,7 +228,7 @@ def test_dlq_send_back_target_topic_without_write_permission_does_not_block_othe
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_shortens_an_overlong_topic_name(stage: Stage) -> None:
+def test_dlq_send_back_plan_stays_short_if_a_header_holds_a_huge_topic_name(stage: Stage) -> None:
     fail(stage, 1)
     stage.fake_cluster.put((DLQ, 0), b"k", b"v", spring("x" * 40_000))
     assert len(plan_text(stage)) < 2_000
@@ -254,7 +256,7 @@ def test_dlq_send_back_plan_and_audit_mention_the_topic_that_payloads_are_copied
     assert intent["parameters"]["payloads_from"] == {"payments": 1}
 
 
-def test_dlq_send_back_refuses_a_dead_letter_without_a_payload_that_names_several_source_topics(
+def test_dlq_send_back_is_refused_if_a_record_has_no_payload_and_several_source_topics(
     stage: Stage,
 ) -> None:
     stage.fake_cluster.put(("payments", 0), b"k", b"confidential")
@@ -263,7 +265,9 @@ def test_dlq_send_back_refuses_a_dead_letter_without_a_payload_that_names_severa
         stage.plan(to="orders")
 
 
-def test_dlq_send_back_plan_reports_differences_and_the_dead_letter_is_sent_unchanged(stage: Stage) -> None:
+def test_dlq_send_back_plan_counts_the_dead_letters_that_differ_from_their_original_records(
+    stage: Stage,
+) -> None:
     order = b'{"id":7}'
     for offset, (value, kind) in enumerate(((order, b"Order"), (b'"eyJpZCI6N30="', b"[B"), (order, b"[B"))):
         stage.fake_cluster.put(("orders", 0), b"k", order, [("__TypeId__", b"Order")])
@@ -277,7 +281,9 @@ def test_dlq_send_back_plan_reports_differences_and_the_dead_letter_is_sent_unch
     assert stage.fake_cluster.read("orders")[-1].value == b'"eyJpZCI6N30="'
 
 
-def test_dlq_send_back_plan_does_not_fail_on_an_unreadable_original_record(stage: Stage) -> None:
+def test_dlq_send_back_plan_counts_the_dead_letters_whose_original_records_are_unreadable(
+    stage: Stage,
+) -> None:
     fail(stage, 6)
     stage.fake_cluster.admin.put(
         "orders", ((1,), (2,)), topic_id=stage.fake_cluster.admin.topics["orders"].id
@@ -287,7 +293,7 @@ def test_dlq_send_back_plan_does_not_fail_on_an_unreadable_original_record(stage
 
 
 @pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_", "x-"])
-def test_dlq_send_back_keep_timestamp_option_uses_the_timestamp_in_springs_header(
+def test_dlq_send_back_can_restore_the_original_timestamp_from_a_spring_header(
     stage: Stage, prefix: str
 ) -> None:
     earlier, name = NOW_MS - 5 * 3_600_000, f"{prefix}original-timestamp"
@@ -297,7 +303,7 @@ def test_dlq_send_back_keep_timestamp_option_uses_the_timestamp_in_springs_heade
     assert [record.timestamp for record in stage.fake_cluster.read("orders")] == [earlier]
 
 
-def test_dlq_send_back_takes_the_timestamp_from_the_original_record_if_no_header_has_it(
+def test_dlq_send_back_copies_the_original_records_timestamp_if_there_is_no_timestamp_header(
     stage: Stage,
 ) -> None:
     stage.fake_cluster.put(("orders", 0), b"k", b"v")
@@ -331,7 +337,7 @@ def test_dead_letters_are_repartitioned_by_key_if_the_target_topic_has_gained_pa
     assert sent_partitions(stage) == {key: crc32(key) % 12 for key in KEYS}
 
 
-def test_dlq_send_back_plan_reports_a_guessed_partitioner_when_a_few_keys_rule_out_murmur2(
+def test_dlq_send_back_guesses_the_crc32_partitioner_from_a_few_keys_in_the_target_topic(
     stage: Stage,
 ) -> None:
     keys = [b"tenant-%d" % number for number in range(12)]
@@ -343,7 +349,9 @@ def test_dlq_send_back_plan_reports_a_guessed_partitioner_when_a_few_keys_rule_o
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
 
 
-def test_dlq_send_back_uses_a_partitioner_that_contradicts_the_samples_only_on_request(stage: Stage) -> None:
+def test_dlq_send_back_skips_new_keys_if_the_partitioner_is_neither_recognized_nor_specified(
+    stage: Stage,
+) -> None:
     fill(stage, 12, KEYS, lambda key: KEYS.index(key) % 12)
     for key in (KEYS[7], b"new"):
         stage.fake_cluster.put((DLQ, 0), key, b"again")
@@ -366,7 +374,7 @@ def test_resumed_dlq_send_back_keeps_the_partitioner_of_the_records_already_sent
 # What was sent before
 
 
-def test_dead_letters_already_sent_to_another_topic_can_be_resent_to_their_source_only_once(
+def test_resend_option_returns_dead_letters_to_their_source_after_a_send_to_another_topic(
     stage: Stage,
 ) -> None:
     fail(stage, 6)
@@ -392,7 +400,7 @@ def test_selected_dead_letter_can_be_resent_to_the_same_topic(stage: Stage) -> N
     assert stage.seen == [b"v0", b"v1", b"v1"]
 
 
-def test_format_1_dlq_send_back_journal_still_prevents_duplicates(stage: Stage) -> None:
+def test_dlq_send_back_skips_records_marked_as_sent_in_a_version_1_journal(stage: Stage) -> None:
     fail(stage, 6)
     admin = stage.fake_cluster.admin
     path = journal_path(stage.folder, admin.cluster_id, DLQ, admin.topics[DLQ].id)
@@ -412,7 +420,7 @@ def test_format_1_dlq_send_back_journal_still_prevents_duplicates(stage: Stage) 
 # Causes
 
 
-def test_dlq_send_back_selects_dead_letters_by_root_cause_id_or_wrapper_exception_id(stage: Stage) -> None:
+def test_dlq_send_back_can_filter_by_either_the_root_cause_or_the_outer_exception(stage: Stage) -> None:
     for number, root in enumerate(("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid: negative")):
         headers = dict(connect_headers("orders", 0, number, "X", "no customer c42"))
         headers["__connect.errors.exception.stacktrace"] = f"X: no\n\tat a\nCaused by: {root}\n".encode()

@@ -50,7 +50,7 @@ def test_repeated_dlq_send_back_skips_dead_letters_that_were_already_sent(stage:
 
 
 @pytest.mark.parametrize("readable", [(), ("audit",)])
-def test_dlq_send_back_does_not_treat_an_unreadable_group_as_absent(stage, readable):
+def test_dlq_send_back_plan_warns_if_consumer_groups_of_the_target_could_not_be_checked(stage, readable):
     admin = stage.fake_cluster.admin
     offsets = {name: {("orders", 0): 0} for name in ("billing", *readable)}
     InMemoryGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
@@ -73,7 +73,9 @@ def test_overlapping_dlq_send_back_plans_send_each_dead_letter_once(stage: Stage
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_plan_warns_of_a_compacted_target_and_mentions_a_retry_topic(stage: Stage) -> None:
+def test_dlq_send_back_plan_warns_that_newer_records_are_replaced_if_the_target_is_compacted(
+    stage: Stage,
+) -> None:
     InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"cleanup.policy": "compact"}})
     stage.fake_cluster.admin.link.answer(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
     operator = stage.operator
@@ -153,14 +155,16 @@ def test_dlq_send_back_sends_the_original_record_if_the_dead_letter_lacks_its_ke
     )
 
 
-def test_dlq_send_back_plan_warns_when_the_headers_of_the_application_are_lost(stage: Stage) -> None:
+def test_dlq_send_back_plan_warns_if_the_original_headers_cannot_be_recovered(stage: Stage) -> None:
     stage.fake_cluster.put((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
     assert "1 dead letter will be sent without the application's headers" in " ".join(stage.plan().warnings)
     stage.fake_cluster.put(("orders", 1), b"key", b"value")
     assert "headers" not in " ".join(stage.plan().warnings)
 
 
-def test_dlq_send_back_reports_an_original_deleted_after_planning_as_unsendable(stage: Stage) -> None:
+def test_dead_letter_without_a_payload_is_not_sent_if_the_original_is_deleted_after_planning(
+    stage: Stage,
+) -> None:
     stage.fake_cluster.put((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
     stage.fake_cluster.put(("orders", 1), b"key", b"value")
     plan = stage.plan(only=(0, 6))
@@ -188,7 +192,7 @@ def test_dlq_send_back_respects_the_rate_limit(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("has_effect", [True, False])
-def test_lost_dlq_send_back_commit_response_is_resolved_by_reading_the_target_topic(
+def test_dlq_send_back_resumes_without_gaps_or_duplicates_after_a_lost_commit_response(
     stage: Stage, *, has_effect: bool
 ) -> None:
     stage.become_unreachable(ApiKey.END_TXN, has_effect=has_effect)
@@ -197,14 +201,18 @@ def test_lost_dlq_send_back_commit_response_is_resolved_by_reading_the_target_to
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_plan_warns_of_duplicates_if_the_last_batch_cannot_be_verified(stage: Stage) -> None:
+def test_resumed_dlq_send_back_warns_of_duplicates_if_the_last_commit_cannot_be_verified(
+    stage: Stage,
+) -> None:
     stage.become_unreachable(ApiKey.END_TXN, has_effect=True)
     stage.fake_cluster.logs["orders", 0][0].data = stage.fake_cluster.logs[DLQ, 0][0].data
     assert "The outcome of that batch is unknown, so it may be duplicated." in " ".join(stage.plan().warnings)
     assert stage.send().sentence.startswith("Sent 6 dead letters")
 
 
-def test_dlq_send_back_without_transactions_duplicates_only_the_last_batch(stage: Stage) -> None:
+def test_resuming_a_non_transactional_dlq_send_back_duplicates_only_the_interrupted_batch(
+    stage: Stage,
+) -> None:
     stage.fake_cluster.allows_transactions = False
     assert "After an interruption, the last batch (up to 2 records) may be duplicated." in " ".join(
         stage.plan().warnings
@@ -215,14 +223,14 @@ def test_dlq_send_back_without_transactions_duplicates_only_the_last_batch(stage
     assert stage.seen == sorted([*ALL[:2], *ALL])
 
 
-def test_dlq_send_back_plan_does_not_promise_exactly_once_without_read_on_the_target(stage: Stage) -> None:
+def test_dlq_send_back_plan_warns_of_duplicates_if_read_on_the_target_topic_is_denied(stage: Stage) -> None:
     stage.fake_cluster.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
     plan = stage.plan()
     assert "each record once" not in " ".join(plan.facts)
     assert "the last batch cannot be checked and may be duplicated." in " ".join(plan.warnings)
 
 
-def test_batch_that_is_refused_is_aborted_and_sent_by_the_next_dlq_send_back(stage: Stage) -> None:
+def test_dlq_send_back_aborts_a_rejected_batch_and_resends_it_on_the_next_run(stage: Stage) -> None:
     def refuse(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 2 of 6.":
             stage.fake_cluster.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
@@ -257,7 +265,7 @@ def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) ->
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
-def test_dlq_send_back_skips_only_the_failure_cause_whose_first_record_fails_again(
+def test_dlq_send_back_skips_records_with_the_same_error_if_the_first_returns_to_the_dlq(
     stage: Stage,
 ) -> None:
     for number in (6, 7):
@@ -281,13 +289,15 @@ def open_transaction(stage: Stage) -> Stored:
     return stored
 
 
-def test_dlq_send_back_does_not_report_records_behind_an_open_transaction_as_absent(stage: Stage) -> None:
+def test_dlq_send_back_plan_fails_if_an_open_transaction_holds_back_all_dead_letters(stage: Stage) -> None:
     stage.fake_cluster.logs[DLQ, 0][0].state = "open"
     with pytest.raises(NoResponseError, match="an open transaction holds back 6 offsets"):
         stage.plan()
 
 
-def test_dlq_send_back_that_ends_at_an_open_transaction_is_incomplete(stage: Stage) -> None:
+def test_dlq_send_back_is_incomplete_if_an_open_transaction_holds_back_some_dead_letters(
+    stage: Stage,
+) -> None:
     stage.fake_cluster.logs[DLQ, 0][4].state = "open"
     outcome = stage.send(without_transactions=True)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, ALL[:4])
@@ -298,7 +308,7 @@ def test_dlq_send_back_that_ends_at_an_open_transaction_is_incomplete(stage: Sta
     ("lasts_s", "reason"),
     [(600, "Cannot tell if the first record failed again: an open transaction"), (6, "failed again, so")],
 )
-def test_dlq_send_back_stops_if_an_open_transaction_could_hide_a_repeated_failure(
+def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_hides_new_dead_letters(
     stage: Stage, lasts_s: int, reason: str
 ) -> None:
     def fail_again(progress: ChangeProgress) -> None:
@@ -319,7 +329,7 @@ def test_dlq_send_back_stops_if_an_open_transaction_could_hide_a_repeated_failur
         (0, "failed again, so"),
     ],
 )
-def test_dlq_send_back_stops_if_an_unreadable_partition_could_hide_a_repeated_failure(
+def test_dlq_send_back_stops_after_one_record_if_an_unreadable_partition_hides_new_dead_letters(
     stage: Stage, returns_to: int, reason: str
 ) -> None:
     fake_cluster = stage.fake_cluster
@@ -337,7 +347,7 @@ def test_dlq_send_back_stops_if_an_unreadable_partition_could_hide_a_repeated_fa
     assert reason in outcome.sentence
 
 
-def test_dlq_send_back_stops_if_a_corrupt_batch_could_hide_a_repeated_failure(stage: Stage) -> None:
+def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_hides_new_dead_letters(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 6.":
             stage.fake_cluster.fail(0)
@@ -386,7 +396,7 @@ def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains
         stage.plan()
 
 
-def test_dlq_send_back_applies_topic_protection_to_the_target_topics_in_headers(stage: Stage) -> None:
+def test_dlq_send_back_is_refused_if_the_headers_name_a_protected_or_internal_topic(stage: Stage) -> None:
     stage.target = ConnectionConfig(protected_topics=("orders",))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
     stage.target = ConnectionConfig()
@@ -405,7 +415,7 @@ def test_dlq_send_back_journal_ignores_a_truncated_line_but_rejects_a_corrupt_li
         stage.plan()
 
 
-def test_concurrent_dlq_send_back_is_refused(stage: Stage) -> None:
+def test_dlq_send_back_is_refused_while_another_process_sends_from_the_same_dlq(stage: Stage) -> None:
     stage.send(first=1)
     with (
         Journal.lock(stage.journal),
@@ -421,7 +431,7 @@ def test_concurrent_dlq_send_back_is_refused(stage: Stage) -> None:
      ({"only": (0, 6)}, "no matching dead letter at 0:6"),
      ({"to": "nowhere"}, "Topic nowhere does not exist"), ({"topic": "nowhere"}, "Topic nowhere does not exist")],
 )  # fmt: skip
-def test_dlq_send_back_refuses_an_unknown_failure_cause_offset_or_topic(
+def test_dlq_send_back_fails_if_the_given_topic_or_offset_or_cause_id_does_not_exist(
     stage: Stage, given: dict[str, Any], said: str
 ) -> None:
     with pytest.raises(RequestError, match=said) as caught:
@@ -439,7 +449,7 @@ def test_invalid_dlq_send_back_options_are_rejected(given: dict[str, Any]) -> No
         operation_for(change).check(change)
 
 
-def test_planning_a_dlq_send_back_does_not_fence_another_dlq_send_back(stage: Stage) -> None:
+def test_planning_a_dlq_send_back_does_not_bump_the_producer_epoch(stage: Stage) -> None:
     """Like Redpanda, the fake raises the epoch for every InitProducerId, even with an invalid timeout."""
     assert "may be duplicated" not in " ".join(stage.plan().warnings)
     assert stage.fake_cluster.epoch == 0

@@ -40,21 +40,21 @@ def partitions(
 
 @pytest.mark.parametrize("hashed", [java, crc32])
 @pytest.mark.parametrize("written_with", [3, 8], ids=["before it grew", "since it grew"])
-def test_key_hash_chooses_the_dlq_send_back_partition_after_the_topic_has_grown(
+def test_dlq_send_back_rehashes_keys_with_the_detected_partitioner_after_partitions_are_added(
     hashed: Callable[[bytes], int], written_with: int
 ) -> None:
     grown = target(8, lambda key: hashed(key) % written_with)
     assert partitions(grown, lambda key: hashed(key) % 3) == [hashed(key) % 8 for key in KEYS]
 
 
-def test_dlq_send_back_keeps_partitions_that_the_application_chose_itself() -> None:
+def test_dlq_send_back_keeps_the_original_partition_if_the_topic_uses_custom_partitioning() -> None:
     for seed in range(30):
         chance = random.Random(seed)
         own = target(8, lambda key, chance=chance: chance.randrange(8))
         assert set(partitions(own, lambda key: 2)) == {2}
 
 
-def test_dlq_send_back_partitions_by_key_or_round_robin_if_the_original_record_is_missing() -> None:
+def test_dlq_send_back_partitions_by_key_if_the_original_partition_does_not_exist() -> None:
     small = target(2, lambda key: 0)
     assert {small.partition_for(key, 5, 0) for key in KEYS} == {0}
     unseen = [b"new-" + key for key in KEYS]
@@ -63,25 +63,25 @@ def test_dlq_send_back_partitions_by_key_or_round_robin_if_the_original_record_i
     assert [small.partition_for(None, None, turn) for turn in range(3)] == [0, 1, 0]
 
 
-def test_dlq_send_back_does_not_mistake_mixed_partitioners_for_topic_growth() -> None:
+def test_dlq_send_back_keeps_the_original_partition_if_producers_use_different_partitioners() -> None:
     mixed = target(12, lambda key: (java if key in KEYS[:10] else crc32)(key) % 12)
     assert partitions(mixed, lambda key: crc32(key) % 12) == [crc32(key) % 12 for key in KEYS]
 
 
-def test_dlq_send_back_does_not_infer_added_partitions_from_a_single_dead_letter() -> None:
+def test_single_dead_letter_keeps_its_partition_even_if_its_key_hashes_to_another() -> None:
     steady = target(12, lambda key: java(key) % 12)
     for came_from in range(12):
         for key in KEYS:
             assert partitions(steady, lambda _, came_from=came_from: came_from, [key]) == [came_from]
 
 
-def test_single_dead_letter_is_repartitioned_if_the_samples_show_growth() -> None:
+def test_single_dead_letter_is_repartitioned_if_existing_keys_show_that_partitions_were_added() -> None:
     grown = target(8, lambda key: java(key) % 3)
     for key in KEYS:
         assert partitions(grown, lambda key: java(key) % 3, [key]) == [java(key) % 8]
 
 
-def test_dlq_send_back_detects_topic_growth_from_one_partition() -> None:
+def test_dlq_send_back_rehashes_keys_if_a_single_partition_topic_has_gained_partitions() -> None:
     grown = target(6, lambda key: crc32(key) % 6)
     assert partitions(grown, lambda key: 0) == [crc32(key) % 6 for key in KEYS]
     assert set(partitions(target(6, lambda key: 0), lambda key: 0)) == {0}

@@ -25,7 +25,7 @@ RESET, TIMEOUT = "share.auto.offset.reset", "consumer.session.timeout.ms"
         ("biling", "share", RESET, "does not exist"),
     ],
 )
-async def test_plan_warns_about_a_group_config_that_has_no_effect(
+async def test_group_config_plan_warns_if_the_config_would_have_no_effect_on_the_group(
     admin: FakeAdmin, operator_of: Make, group: str, kind: str, key: str, expected: str | None
 ) -> None:
     with_groups(admin).types["billing"] = kind
@@ -39,7 +39,7 @@ async def test_an_unknown_group_config_is_refused(admin: FakeAdmin, operator_of:
         await operator_of().plan(AlterConfig(ConfigOwner.group("billing"), {"retention.ms": "1"}))
 
 
-async def test_group_config_change_on_an_old_cluster_names_the_required_version(
+async def test_group_config_change_reports_that_kafka_4_0_is_required_if_the_cluster_is_older(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)

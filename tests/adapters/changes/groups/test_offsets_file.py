@@ -18,7 +18,9 @@ def test_offsets_csv_has_a_group_column_only_for_multiple_groups() -> None:
 
 
 @pytest.mark.parametrize("groups", [("billing",), ("a,b", 'quoted "c"', "d;e"), ("report", "report ", " x")])
-def test_offsets_csv_round_trips(tmp_path: Path, groups: tuple[str, ...]) -> None:
+def test_offsets_csv_round_trips_group_names_with_commas_quotes_and_spaces(
+    tmp_path: Path, groups: tuple[str, ...]
+) -> None:
     file = tmp_path / "offsets.csv"
     offsets = {
         group: {key: at + number for key, at in OFFSETS.items()} for number, group in enumerate(groups)
@@ -27,7 +29,7 @@ def test_offsets_csv_round_trips(tmp_path: Path, groups: tuple[str, ...]) -> Non
     assert read_offsets(file, groups) == offsets
 
 
-def test_offsets_file_import_ignores_other_groups_with_a_notice(tmp_path: Path) -> None:
+def test_offsets_import_prints_a_notice_when_it_skips_rows_of_unselected_groups(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("billing,orders,0,5\nother,orders,0,6\n")
     notes: list[str] = []

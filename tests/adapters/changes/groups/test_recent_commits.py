@@ -23,6 +23,6 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_commit_age_counts_only_recent_commits_by_non_members(case: str) -> None:
+def test_empty_group_counts_as_in_use_only_if_a_non_member_committed_recently(case: str) -> None:
     fields, expected = CASES[case]
     assert commit_age(GroupLog("job", read_at=NOW, **fields), ["orders"]) == expected

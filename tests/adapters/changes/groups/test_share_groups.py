@@ -42,7 +42,9 @@ async def moves_of(operator_of: Make, change: ResetOffsets) -> list[tuple[int | 
 
 
 @pytest.mark.usefixtures("groups")
-async def test_share_partition_without_lag_is_treated_as_at_the_log_end(operator_of: Make) -> None:
+async def test_share_group_reset_takes_the_log_end_as_the_current_offset_if_the_lag_is_zero(
+    operator_of: Make,
+) -> None:
     assert await moves_of(operator_of, TO_EARLIEST) == [(10, 0), (4, 0)]
     assert await moves_of(operator_of, ResetOffsets("billing", ResetTarget.SHIFT, -2)) == [(10, 8), (4, 2)]
 
@@ -57,7 +59,7 @@ async def test_share_partition_without_lag_is_treated_as_at_the_log_end(operator
     ],
     ids=["time", "time after the last record", "file beyond the end", "file with one partition"],
 )
-async def test_share_group_reset_by_time_or_from_a_file_sets_start_offsets_within_the_log(
+async def test_share_group_reset_by_time_or_from_a_file_caps_the_new_offsets_at_the_log_end(
     groups: InMemoryGroups, operator_of: Make, change: ResetOffsets, offsets: Mapping[tuple[str, int], int]
 ) -> None:
     operator = operator_of()
@@ -69,13 +71,13 @@ async def test_share_group_reset_by_time_or_from_a_file_sets_start_offsets_withi
 
 
 @pytest.mark.usefixtures("groups")
-async def test_share_group_deletion_lists_the_offsets_that_restore_its_position(operator_of: Make) -> None:
+async def test_plan_to_delete_share_group_offsets_records_the_current_offsets(operator_of: Make) -> None:
     planned = (await operator_of().plan(DeleteGroupOffsets("billing", ("orders",)))).change
     assert isinstance(planned, DeleteGroupOffsets)
     assert planned.offsets == ((*FIRST, 10), (*SECOND, 4))
 
 
-async def test_share_group_reset_includes_a_partition_already_at_the_target_if_it_has_later_acks(
+async def test_share_group_reset_to_the_current_offset_is_planned_if_later_records_were_acknowledged(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.share_lags[FIRST] = 3
@@ -93,7 +95,7 @@ async def test_skipping_a_record_in_a_share_group_is_refused_if_the_next_record_
 
 
 @pytest.mark.parametrize("is_replaced", [False, True], ids=["deleted", "now a consumer group"])
-async def test_nothing_is_sent_if_the_share_group_is_gone_after_the_plan(
+async def test_share_group_reset_fails_if_the_group_was_deleted_or_changed_type_after_planning(
     groups: InMemoryGroups, operator_of: Make, *, is_replaced: bool
 ) -> None:
     operator = operator_of()
@@ -104,7 +106,7 @@ async def test_nothing_is_sent_if_the_share_group_is_gone_after_the_plan(
     assert (caught.value.code, groups.admin.link.changes) == (ErrorCode.GROUP_ID_NOT_FOUND, [])
 
 
-async def test_member_that_joins_just_before_the_request_fails_the_share_group_reset(
+async def test_share_group_reset_fails_if_a_member_joins_just_before_the_request(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.errors[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = [ErrorCode.NON_EMPTY_GROUP]
@@ -113,7 +115,7 @@ async def test_member_that_joins_just_before_the_request_fails_the_share_group_r
         await operator.apply(await operator.plan(TO_EARLIEST), typed="yes")
 
 
-async def test_share_group_reset_with_a_lost_response_is_done_only_if_it_took_effect(
+async def test_share_group_reset_succeeds_after_a_lost_response_only_if_the_offsets_changed(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.breaks[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = ConnectionLostError("closed")
@@ -125,7 +127,7 @@ async def test_share_group_reset_with_a_lost_response_is_done_only_if_it_took_ef
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
-async def test_share_group_reset_on_kafka_4_0_names_the_required_version(
+async def test_share_group_reset_reports_that_kafka_4_1_is_required_if_the_cluster_is_older(
     groups: InMemoryGroups, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     offered = await groups.admin.link.versions()

@@ -82,7 +82,7 @@ async def test_create_acls_adds_only_the_acls_that_do_not_exist(stage: Stage) ->
         ({"kind": "Group"}, "Write has no effect on a Group"),
     ],
 )
-async def test_plan_warns_about_an_acl_that_matches_nothing(
+async def test_plan_warns_if_a_mistake_in_a_new_acl_would_keep_it_from_matching(
     stage: Stage, fields: dict[str, str], warning: str
 ) -> None:
     plan = await stage.plan(CreateAcls((replace(WRITE, permission="Deny", **fields),)))
@@ -117,7 +117,7 @@ async def test_plan_warns_that_the_first_acl_on_a_resource_locks_others_out(stag
         (AclEntry("User:a", "Cluster", "kafka-cluster", "literal", "Alter", "Allow"), "--cluster"),
     ],
 )
-async def test_undo_command_recreates_the_acl_on_the_same_resource(
+async def test_acl_deletion_plan_shows_an_undo_command_that_recreates_the_same_acl(
     stage: Stage, rule: AclEntry, options: str
 ) -> None:
     stage.groups.rules = [rule]
@@ -130,7 +130,9 @@ async def test_undo_command_recreates_the_acl_on_the_same_resource(
 
 
 @pytest.mark.parametrize("verb", ["allow", "deny"])
-async def test_every_principal_gets_an_acl_for_every_host(stage: Stage, verb: str) -> None:
+async def test_acl_create_expands_several_principals_and_hosts_into_one_acl_per_pair(
+    stage: Stage, verb: str
+) -> None:
     principals, hosts = ("User:ann", "User:CN=bob,O=shop"), ("10.0.0.1", "10.0.0.2")
     whom = [f"--{verb}-principal {one}" for one in principals] + [f"--{verb}-host {one}" for one in hosts]
     entries = acls_from_options(f"{' '.join(whom)} {whom[0]} --operation Read --topic orders")
@@ -145,7 +147,7 @@ async def test_every_principal_gets_an_acl_for_every_host(stage: Stage, verb: st
         assert undone == tuple(entry for entry in entries if entry.principal == principal)
 
 
-def test_generated_acl_commands_cover_exactly_the_given_acls_across_principals_and_hosts() -> None:
+def test_commands_generated_for_a_set_of_acls_parse_back_into_the_same_acls() -> None:
     entries = [READ, WRITE, replace(READ, principal="User:bob"), replace(READ, host="10.0.0.1")]
     named = [entry for words in acl_command_args(entries) for entry in acls_from_options(shlex.join(words))]
     assert sorted(named) == sorted(entries)
@@ -213,7 +215,7 @@ def test_invalid_acl_option_combinations_are_rejected(options: str, why: str) ->
         acls_from_options(f"--allow-principal User:app {options}")
 
 
-def test_each_resource_and_operation_pair_becomes_one_acl() -> None:
+def test_several_resource_and_operation_options_expand_into_one_acl_per_pair() -> None:
     words = "--deny-principal User:b --operation read --operation DESCRIBE --topic a --topic b --group g"
     text = " ".join(
         entry.text.removeprefix("Deny User:b ")
@@ -227,7 +229,9 @@ def test_each_resource_and_operation_pair_becomes_one_acl() -> None:
     assert text == " ".join(of_each)
 
 
-async def test_deleting_a_client_role_tolerates_a_shared_acl_that_is_already_gone(stage: Stage) -> None:
+async def test_acl_delete_with_the_consumer_option_succeeds_if_the_describe_acl_is_already_gone(
+    stage: Stage,
+) -> None:
     """Removing the producer role leaves a consumer without Describe, which Read implies."""
     words = "--allow-principal User:alice --consumer --topic orders --group billing"
     stage.groups.rules = [READ, replace(READ, kind="Group", name="billing")]
@@ -239,7 +243,7 @@ async def test_deleting_a_client_role_tolerates_a_shared_acl_that_is_already_gon
     assert stage.groups.rules == []
 
 
-async def test_acls_that_differ_only_by_operation_share_one_command(stage: Stage) -> None:
+async def test_plan_shows_a_single_undo_command_for_acls_that_differ_only_by_operation(stage: Stage) -> None:
     stage.groups.rules = entries = [
         replace(READ, operation=word) for word in ("Read", "Write", "Create", "Delete")
     ]
@@ -275,7 +279,7 @@ async def test_plan_warns_about_the_first_acl_on_a_prefix_unless_a_shorter_prefi
     assert (await stage.plan(CreateAcls((prefix,)))).warnings == ()
 
 
-async def test_delete_acls_removes_the_acl_and_warns_that_none_remain(stage: Stage) -> None:
+async def test_deleting_the_last_acl_of_a_topic_warns_that_no_acls_will_remain(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     assert plan.confirmation.expected == "User:alice"
     assert "No ACLs will remain on Topic orders" in plan.warnings[0]
@@ -294,7 +298,7 @@ async def test_deleting_acls_of_several_principals_requires_a_confirmation_phras
     assert "Deleting a Deny ACL restores any access that another ACL allows." in plan.warnings
 
 
-async def test_acl_deleted_after_planning_fails_the_deletion(stage: Stage) -> None:
+async def test_acl_deletion_fails_if_someone_else_deleted_the_acl_after_planning(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     stage.groups.rules = []
     with pytest.raises(RequestError, match="This ACL does not exist"):
@@ -323,7 +327,7 @@ async def test_acl_change_reports_a_missing_permission_or_authorizer(
 
 
 @EACH
-async def test_applied_acl_change_is_done_despite_a_lost_response(
+async def test_acl_change_succeeds_after_a_lost_response_if_the_cluster_applied_the_change(
     stage: Stage, change: Change, api: ApiKey
 ) -> None:
     stage.groups.breaks[api] = ConnectionLostError("it broke")
@@ -332,7 +336,7 @@ async def test_applied_acl_change_is_done_despite_a_lost_response(
 
 
 @EACH
-async def test_unconfirmed_acl_change_is_unknown_after_a_lost_response(
+async def test_acl_change_has_an_unknown_outcome_if_the_response_is_lost_and_the_acls_are_unchanged(
     stage: Stage, change: Change, api: ApiKey
 ) -> None:
     stage.groups.breaks[api] = ConnectionLostError("it broke")

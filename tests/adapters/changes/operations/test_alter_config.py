@@ -28,7 +28,7 @@ from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_order
         (ConfigOwner.broker(1), "unclean.leader.election.enable", "false"),
     ],
 )
-async def test_config_change_that_deletes_no_records_has_no_warning(
+async def test_plan_has_no_warning_for_longer_retention_or_for_disabling_unclean_elections(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, value: str
 ) -> None:
     with_orders(admin)
@@ -59,7 +59,7 @@ async def test_retention_warning_states_the_new_limit_with_its_unit(
     assert limit in warning
 
 
-async def test_default_config_change_lists_the_protected_topics_that_it_affects(
+async def test_plan_to_lower_cluster_wide_retention_warns_that_protected_topics_are_affected(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     InMemoryCluster(admin)
@@ -81,7 +81,7 @@ async def test_retention_change_on_a_compact_only_topic_has_no_warning(
     assert len((await operator_of().plan(both)).warnings) == 2
 
 
-async def test_cluster_wide_defaults_are_distinct_from_per_broker_values(
+async def test_cluster_wide_config_plan_shows_the_cluster_default_instead_of_a_brokers_override(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     """Broker 1 overrides two configs, only one of which has a cluster-wide default."""
@@ -100,7 +100,9 @@ async def test_cluster_wide_defaults_are_distinct_from_per_broker_values(
     assert fake_cluster.brokers[""] == {key: "2", other: "4"}
 
 
-async def test_refused_cluster_wide_change_names_all_brokers(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_error_for_a_rejected_cluster_wide_config_says_that_no_broker_was_changed(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
     InMemoryCluster(admin)
     with pytest.raises(RequestError, match="all brokers were not changed"):
         await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"node.id": "2"}))
@@ -129,7 +131,7 @@ async def test_config_undo_command_is_unknown_if_the_current_configs_are_unreada
     ("key", "value"),
     [("retention.ms", "01000"), ("cleanup.policy", "compact, delete"), ("preallocate", "TRUE")],
 )
-async def test_config_value_is_verified_regardless_of_its_formatting(
+async def test_config_change_is_confirmed_if_the_broker_reports_the_value_in_normalized_form(
     admin: FakeAdmin, operator_of: Make, key: str, value: str
 ) -> None:
     with_orders(admin)
@@ -141,7 +143,7 @@ async def test_config_value_is_verified_regardless_of_its_formatting(
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
-async def test_config_change_with_a_lost_response_is_unknown_if_the_old_value_was_unreadable(
+async def test_config_change_outcome_is_unknown_after_a_lost_response_if_the_old_value_was_unreadable(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     """The first reads fail, the change is lost, and then the broker reports its unchanged value."""
@@ -162,7 +164,7 @@ async def test_config_change_with_a_lost_response_is_unknown_if_the_old_value_wa
 
 
 @pytest.mark.parametrize(("before", "is_known"), [({}, True), ({"sasl.password": "old"}, False)])
-async def test_secret_config_change_with_a_lost_response_is_confirmed_only_if_it_was_unset_before(
+async def test_password_config_change_is_confirmed_after_a_lost_response_only_if_no_password_was_set(
     admin: FakeAdmin, operator_of: Make, before: dict[str, str], is_known: bool
 ) -> None:
     InMemoryCluster(admin, brokers={"1": before})
@@ -195,7 +197,7 @@ async def test_plan_to_delete_a_retention_override_shows_the_inherited_value(
 
 
 @pytest.mark.parametrize(("value", "verbs"), [("1", set()), ("2", {"equals"}), ("3", {"exceeds"})])
-async def test_a_new_or_inherited_min_isr_is_compared_with_the_replication_factor(
+async def test_plan_warns_if_the_resulting_min_isr_equals_or_exceeds_the_replication_factor(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch, value: str, verbs: set[str]
 ) -> None:
     key, orders = "min.insync.replicas", ConfigOwner.topic("orders")

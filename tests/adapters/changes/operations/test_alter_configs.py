@@ -32,7 +32,7 @@ def retentions(cluster: InMemoryCluster) -> list[str | None]:
     return [cluster.topics.get(name, {}).get("retention.ms") for name in NAMES]
 
 
-async def test_bulk_config_change_sends_one_request_and_has_an_undo_per_topic(
+async def test_bulk_config_change_updates_all_topics_in_one_request(
     admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -58,7 +58,7 @@ async def test_bulk_config_change_sends_one_request_and_has_an_undo_per_topic(
     assert retentions(cluster) == ["86400000"] * 3
 
 
-async def test_bulk_config_change_is_incomplete_if_one_topic_is_refused(
+async def test_bulk_config_change_is_incomplete_if_alter_configs_is_denied_on_one_topic(
     operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -72,7 +72,7 @@ async def test_bulk_config_change_is_incomplete_if_one_topic_is_refused(
     assert retentions(cluster) == ["86400000", "1000", "86400000"]
 
 
-async def test_bulk_config_change_fails_if_all_topics_are_refused(
+async def test_bulk_config_change_fails_if_alter_configs_is_denied_on_every_topic(
     operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -84,7 +84,7 @@ async def test_bulk_config_change_fails_if_all_topics_are_refused(
         await operator_of().apply(plan, typed="yes")
 
 
-async def test_each_topic_is_verified_after_a_lost_response(
+async def test_bulk_config_change_reports_how_many_topics_changed_after_a_lost_response(
     admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
@@ -100,7 +100,7 @@ async def test_each_topic_is_verified_after_a_lost_response(
     assert (outcome.is_done, len(outcome.notes)) == (True, 1)
 
 
-async def test_unconfirmed_bulk_config_change_is_not_reported_as_unchanged(
+async def test_bulk_config_change_is_reported_as_unconfirmed_if_brokers_still_show_the_old_values(
     admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     admin.takes_effect = False
@@ -114,7 +114,9 @@ async def test_unconfirmed_bulk_config_change_is_not_reported_as_unchanged(
     assert "Changed" not in str(caught.value)
 
 
-async def test_timed_out_config_validation_is_an_error(operator_of: Make, cluster: InMemoryCluster) -> None:
+async def test_bulk_config_validation_fails_if_the_broker_returns_request_timed_out(
+    operator_of: Make, cluster: InMemoryCluster
+) -> None:
     cluster.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
     with pytest.raises(RequestError, match="orders was not changed: the request timed out on the cluster"):
         await operator_of().validate(build_config_change(OWNERS, DAY))
@@ -130,11 +132,13 @@ async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
     assert retentions(cluster) == ["1000", "1000", None]
 
 
-def test_bulk_config_change_for_one_resource_becomes_a_single_alter_config() -> None:
+def test_config_change_for_only_one_topic_is_not_built_as_a_bulk_change() -> None:
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
-async def test_invalid_bulk_config_changes_are_rejected(operator_of: Make, cluster: InMemoryCluster) -> None:
+async def test_bulk_config_change_is_rejected_unless_it_sets_the_same_values_on_2_to_50_topics(
+    operator_of: Make, cluster: InMemoryCluster
+) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)
     for wrong in (
         (orders,),

@@ -40,7 +40,7 @@ async def test_partition_rebalance_skips_protected_topics_and_moves_the_others()
     assert sorted(cluster.replica_counts()) == [2, 3, 3, 4]
 
 
-async def test_partition_rebalance_checks_topic_protection_for_each_moved_topic() -> None:
+async def test_partition_rebalance_is_refused_if_its_topics_became_protected_after_planning() -> None:
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks())
     with pytest.raises(GuardError, match="is protected"):
@@ -55,7 +55,7 @@ async def test_partition_rebalance_checks_topic_protection_for_each_moved_topic(
         (ConnectionConfig(environment="production"), GuardName.LOCKED),
     ],
 )
-async def test_resumed_partition_rebalance_applies_the_restrictions_of_the_current_profile(
+async def test_resuming_a_partition_rebalance_is_refused_if_the_profile_now_forbids_the_change(
     target: ConnectionConfig, guard: GuardName
 ) -> None:
     cluster = UnevenCluster()
@@ -70,7 +70,7 @@ async def test_resumed_partition_rebalance_applies_the_restrictions_of_the_curre
     assert (refused.value.guard, cluster.started, cluster.audit()[-1]["phase"]) == (guard, [], "refused")
 
 
-async def test_partition_that_moved_since_planning_stops_the_partition_rebalance() -> None:
+async def test_partition_rebalance_is_refused_if_a_partition_was_reassigned_after_planning() -> None:
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks())
     assert isinstance(plan.change, BalanceDisks)
@@ -80,7 +80,7 @@ async def test_partition_that_moved_since_planning_stops_the_partition_rebalance
     assert (cluster.started, cluster.journal()) == ([], None)
 
 
-async def test_partition_rebalance_stops_if_another_batched_reassignment_was_saved_after_planning() -> None:
+async def test_partition_rebalance_is_refused_if_another_rebalance_started_after_planning() -> None:
     cluster = UnevenCluster()
     plan, other = [await cluster.executor().plan(BalanceDisks()) for _ in range(2)]
     assert isinstance(other.change, BalanceDisks)
@@ -100,7 +100,7 @@ async def test_rebalance_plan_without_reassignments_cannot_be_applied() -> None:
     assert cluster.audit() == []
 
 
-async def test_rebalance_of_many_topics_checks_permissions_in_one_request_and_keeps_its_output_short(
+async def test_rebalance_plan_checks_the_permissions_on_2000_topics_in_one_request(
     admin: FakeAdmin, operator_of: Callable[..., Any]
 ) -> None:
     def metadata(request: Any) -> Mapping[str, Any]:
@@ -121,7 +121,9 @@ async def test_rebalance_of_many_topics_checks_permissions_in_one_request_and_ke
     assert len(json.dumps(parameters)) < 1_000
 
 
-async def test_cancelling_a_rebalance_plan_stops_the_planner(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_planner_thread_stops_when_rebalance_planning_is_cancelled(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     has_begun, has_ended = threading.Event(), threading.Event()
 
     def plan_forever(_layout: object, _goal: object, progress: Callable[[float], None]) -> None:
@@ -151,7 +153,7 @@ async def test_cancelling_a_rebalance_plan_stops_the_planner(monkeypatch: pytest
     ],
     ids=["one receiver", "one sender", "in parallel"],
 )
-def test_busiest_broker_determines_the_rebalance_time_estimate(
+def test_rebalance_duration_is_estimated_from_the_broker_that_transfers_the_most_bytes(
     pairs: list[tuple[tuple[int], tuple[int]]], seconds: int
 ) -> None:
     moves = [Move(("orders", index), before, after, 1_000) for index, (before, after) in enumerate(pairs)]

@@ -60,7 +60,7 @@ async def test_clear_throttle_warns_that_a_down_broker_may_still_be_throttled(
     assert outcome.notes == (down,)
 
 
-async def test_denied_clear_throttle_names_the_required_permissions(
+async def test_clear_throttle_names_the_required_permissions_if_describe_configs_is_denied(
     operator: ChangeExecutor, cluster: InMemoryCluster, admin: FakeAdmin
 ) -> None:
     def refuse(request: object) -> Mapping[str, object]:

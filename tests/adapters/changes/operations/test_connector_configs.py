@@ -67,7 +67,9 @@ def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator
     assert "hunter" not in repr(seen) + (audit.read_text() if audit.exists() else "")
 
 
-async def test_editing_one_connector_config_preserves_the_secrets(stub: StubWorker, make: Make) -> None:
+async def test_connector_edit_keeps_the_stored_secrets_for_values_that_are_still_masked(
+    stub: StubWorker, make: Make
+) -> None:
     sets = {"topics": Secret("new"), "pin": Secret("***"), "url": Secret("http://***@s3/")}
     assert await make(partial(EditConnector, sets=sets)) == "to-s3 was changed and is running."
     config = {"connector.class": KIND, "topics": "new", "pin": "hunter1", "url": "http://me:hunter4@s3/"}
@@ -103,7 +105,7 @@ async def test_secrets_quoted_in_a_worker_error_are_redacted(
             await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_concurrent_connector_edit_is_not_overwritten(
+async def test_connector_edit_is_refused_if_someone_else_changed_the_config_after_planning(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
@@ -114,7 +116,7 @@ async def test_concurrent_connector_edit_is_not_overwritten(
     assert stub.changes == []
 
 
-async def test_connector_edit_that_never_arrived_has_an_unknown_outcome(
+async def test_connector_edit_has_an_unknown_outcome_if_the_worker_neither_responds_nor_applies_it(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     """The connector keeps running with its old configuration."""
@@ -125,7 +127,7 @@ async def test_connector_edit_that_never_arrived_has_an_unknown_outcome(
         await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_create_connector_reports_a_failed_connector_even_if_the_response_was_lost(
+async def test_connector_creation_with_a_lost_response_still_reports_that_the_new_connector_failed(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
@@ -145,7 +147,7 @@ async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, m
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
-async def test_create_connector_succeeds_only_with_a_new_name_and_no_redacted_values(
+async def test_connector_creation_is_refused_if_the_name_is_taken_or_a_value_is_still_masked(
     stub: StubWorker, make: Make
 ) -> None:
     with pytest.raises(RequestError, match="Connector to-s3 already exists at"):
@@ -160,7 +162,7 @@ async def test_create_connector_succeeds_only_with_a_new_name_and_no_redacted_va
     }
 
 
-async def test_connector_source_offsets_are_compared_regardless_of_field_order(
+async def test_source_connector_offset_change_is_confirmed_if_the_worker_reorders_the_json_fields(
     stub: StubWorker, operator: ChangeExecutor, tmp_path: Path
 ) -> None:
     """Connect workers return the fields of a partition in arbitrary order."""
@@ -180,7 +182,7 @@ async def test_connector_source_offsets_are_compared_regardless_of_field_order(
         await operator.plan(change)
 
 
-async def test_connector_offset_reset_mentions_externally_stored_offsets(
+async def test_connector_offset_reset_passes_on_the_workers_warning_about_externally_stored_offsets(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED", kind="source")
@@ -196,7 +198,9 @@ async def test_connector_offset_reset_mentions_externally_stored_offsets(
     )
 
 
-async def test_connector_offsets_can_be_changed_only_while_stopped(stub: StubWorker, make: Make) -> None:
+async def test_connector_offsets_can_be_changed_only_while_the_connector_is_stopped(
+    stub: StubWorker, make: Make
+) -> None:
     wanted = tuple(parse_offsets(["orders:0=7"]))
     with pytest.raises(RequestError, match=r"the connector is running\. Stop it first"):
         await make(partial(SetConnectorOffsets, offsets=wanted))
@@ -211,7 +215,7 @@ async def test_connector_offsets_can_be_changed_only_while_stopped(stub: StubWor
     assert stub.offsets == []
 
 
-async def test_undo_command_resets_the_offsets_of_a_connector_that_had_none_before(
+async def test_undo_command_is_reset_offsets_when_offsets_are_first_set_on_a_connector(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED")

@@ -49,7 +49,9 @@ def make(stub: StubWorker, tmp_path: Path) -> Make:
     return change
 
 
-async def test_connector_restart_affects_only_failed_instances(stub: StubWorker, make: Make) -> None:
+async def test_connector_restart_asks_the_worker_to_restart_only_what_has_failed(
+    stub: StubWorker, make: Make
+) -> None:
     outcome = await make(RestartConnector)
     assert outcome == ChangeOutcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
@@ -57,7 +59,7 @@ async def test_connector_restart_affects_only_failed_instances(stub: StubWorker,
         await make(RestartConnector)
 
 
-async def test_connector_that_fails_again_after_a_restart_is_reported_with_its_cause(
+async def test_connector_restart_reports_the_error_if_the_connector_fails_again(
     stub: StubWorker, make: Make
 ) -> None:
     stub.takes_effect = False
@@ -76,20 +78,24 @@ async def test_connector_tasks_are_restarted_individually_before_kafka_3(
     assert stub.changes[1:] == ["POST /connectors/to-s3/tasks/1/restart"]
 
 
-async def test_partial_connector_restart_has_an_unknown_outcome(stub: StubWorker, make: Make) -> None:
+async def test_connector_restart_has_an_unknown_outcome_if_a_task_restart_returns_http_500(
+    stub: StubWorker, make: Make
+) -> None:
     stub.restarts_alone = True
     stub.refuses["POST /connectors/to-s3/tasks"] = (500, {"message": "no"})
     with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was restarted"):
         await make(RestartConnector)
 
 
-async def test_connector_without_tasks_is_resumed(stub: StubWorker, make: Make) -> None:
+async def test_resuming_a_paused_connector_succeeds_even_if_it_has_no_tasks(
+    stub: StubWorker, make: Make
+) -> None:
     """An example is a source connector whose tables do not exist yet."""
     stub.put("to-s3", state="PAUSED")
     assert await make(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
 
 
-async def test_connector_resume_reports_tasks_that_had_failed_before_the_pause(
+async def test_resuming_a_connector_notes_that_failed_tasks_still_need_a_restart(
     stub: StubWorker, make: Make
 ) -> None:
     stub.put("to-s3", "PAUSED", "FAILED", state="PAUSED")
@@ -105,7 +111,7 @@ async def test_connector_resume_reports_tasks_that_had_failed_before_the_pause(
     )
 
 
-async def test_connector_change_is_done_once_the_worker_reports_it(stub: StubWorker, make: Make) -> None:
+async def test_connector_can_be_paused_resumed_stopped_and_deleted(stub: StubWorker, make: Make) -> None:
     for kind, words in (
         (PauseConnector, "paused"),
         (ResumeConnector, "resumed"),
@@ -117,7 +123,7 @@ async def test_connector_change_is_done_once_the_worker_reports_it(stub: StubWor
 
 
 @pytest.mark.parametrize("kind", [PauseConnector, StopConnector, DeleteConnector])
-async def test_accepted_connector_change_without_effect_is_incomplete(
+async def test_connector_change_is_incomplete_if_the_worker_accepts_it_but_the_state_stays_the_same(
     stub: StubWorker, make: Make, kind: type[ConnectorChange]
 ) -> None:
     stub.takes_effect = False
@@ -125,7 +131,7 @@ async def test_accepted_connector_change_without_effect_is_incomplete(
 
 
 @pytest.mark.parametrize("kind", KINDS)
-async def test_nothing_is_sent_to_a_connect_worker_of_another_cluster(
+async def test_connector_change_is_refused_if_the_worker_belongs_to_another_kafka_cluster(
     stub: StubWorker, make: Make, kind: type[ConnectorChange]
 ) -> None:
     stub.refuses["GET /"] = (200, {"kafka_cluster_id": "other"})
@@ -134,7 +140,9 @@ async def test_nothing_is_sent_to_a_connect_worker_of_another_cluster(
     assert stub.changes == []
 
 
-async def test_connector_change_is_refused_during_a_rebalance(stub: StubWorker, make: Make) -> None:
+async def test_pausing_a_connector_fails_with_advice_to_retry_while_the_workers_rebalance(
+    stub: StubWorker, make: Make
+) -> None:
     stub.refuses["PUT"] = (409, {"message": "rebalance"})
     with pytest.raises(RequestError, match="rebalancing; try again"):
         await make(PauseConnector)

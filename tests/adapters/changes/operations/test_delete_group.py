@@ -14,7 +14,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
 
 
-async def test_delete_group_is_refused_for_offsets_on_a_protected_topic(
+async def test_group_deletion_is_refused_if_the_group_has_offsets_on_a_protected_topic(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     groups = with_groups(admin)
@@ -26,7 +26,7 @@ async def test_delete_group_is_refused_for_offsets_on_a_protected_topic(
     assert "billing" in groups.offsets
 
 
-async def test_delete_group_is_refused_if_the_group_gained_a_topic_after_planning(
+async def test_group_deletion_is_refused_if_the_group_committed_on_a_new_topic_after_planning(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     groups = with_groups(admin)
@@ -40,7 +40,7 @@ async def test_delete_group_is_refused_if_the_group_gained_a_topic_after_plannin
     assert "billing" in groups.offsets
 
 
-async def test_delete_group_plan_warns_that_offsets_on_unauthorized_topics_are_deleted_too(
+async def test_group_deletion_plan_says_that_offsets_on_topics_hidden_by_acls_are_deleted_too(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     groups, operator = with_groups(admin), operator_of()

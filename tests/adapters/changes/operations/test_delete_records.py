@@ -33,7 +33,7 @@ async def test_delete_records_plan_lists_the_groups_that_lose_unread_records(
     assert re.findall(r"(\w+) \(up to (\d+)", " ".join(plan.warnings)) == losses
 
 
-async def test_delete_records_plan_reports_affected_groups_as_unknown_if_they_cannot_be_listed(
+async def test_delete_records_plan_warns_that_affected_groups_are_unknown_if_list_groups_fails(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)
@@ -42,7 +42,7 @@ async def test_delete_records_plan_reports_affected_groups_as_unknown_if_they_ca
     assert "Cannot determine which groups" in plan.warnings[-1]
 
 
-async def test_delete_records_plan_reports_a_coordinator_that_moves_during_the_group_search(
+async def test_delete_records_plan_warns_of_unchecked_groups_after_a_not_coordinator_error(
     admin, operator_of
 ):
     groups = with_groups(admin)
@@ -71,7 +71,7 @@ async def test_record_deletion_by_time_is_refused_if_the_log_was_truncated_after
     assert not cluster.cut
 
 
-async def test_record_deletion_by_time_does_not_claim_that_no_older_records_remain(
+async def test_plan_to_delete_records_by_time_warns_that_out_of_order_older_records_may_remain(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)

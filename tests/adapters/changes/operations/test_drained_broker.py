@@ -26,7 +26,7 @@ def cluster(admin: FakeAdmin) -> InMemoryCluster:
     return InMemoryCluster(admin, hidden={"secret": 3})
 
 
-async def test_broker_drain_reports_hidden_replicas_in_the_plan_and_the_outcome(
+async def test_broker_drain_is_incomplete_if_replicas_of_topics_hidden_by_acls_remain(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
@@ -37,7 +37,7 @@ async def test_broker_drain_reports_hidden_replicas_in_the_plan_and_the_outcome(
     assert outcome.notes == (REMAIN,)
 
 
-async def test_broker_drain_with_only_hidden_replicas_is_an_authorization_error(
+async def test_broker_drain_fails_as_unauthorized_if_acls_hide_all_topics_left_on_the_broker(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     operator, nothing = operator_of(), Reassign({}, drained=2)
@@ -48,7 +48,7 @@ async def test_broker_drain_with_only_hidden_replicas_is_an_authorization_error(
         await operator.plan(nothing)
 
 
-async def test_broker_drain_warns_if_the_broker_cannot_be_checked(
+async def test_broker_drain_warns_that_a_down_broker_cannot_be_checked_for_topics_hidden_by_acls(
     cluster: InMemoryCluster, admin: FakeAdmin, operator_of: Make
 ) -> None:
     """A drained broker is often down and cannot be inspected. That is a warning, not a failure."""
@@ -66,7 +66,7 @@ async def test_broker_drain_warns_if_the_broker_cannot_be_checked(
     assert plan.warnings[0] == outcome.notes[0]
 
 
-async def test_broker_drain_reports_finished_reassignments_if_its_final_check_fails(
+async def test_broker_drain_is_incomplete_if_the_final_check_for_leftover_replicas_fails(
     cluster: InMemoryCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def silence() -> ClusterInfo:
@@ -79,7 +79,7 @@ async def test_broker_drain_reports_finished_reassignments_if_its_final_check_fa
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
 
 
-async def test_broker_drain_is_done_if_the_broker_has_no_hidden_replicas(
+async def test_broker_drain_succeeds_if_only_replicas_of_deleted_topics_remain_on_the_broker(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     cluster.hidden, cluster.gone = {}, {"deleted": 2}

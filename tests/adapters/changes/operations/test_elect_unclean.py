@@ -30,7 +30,7 @@ THREE = OfflinePartition(0, 5, (Candidate(3, 10), Candidate(1, 15), Candidate(2,
     ("in_sync", "last_leader", "winner"),
     [((DOWN,), None, 3), ((1, 2), None, 1), ((), 2, 2), ((DOWN,), 2, 3), ((), DOWN, 3)],
 )
-def test_unclean_election_predicts_the_new_leader_in_the_order_that_the_controller_uses(
+def test_unclean_election_plan_predicts_the_replica_that_the_controller_would_elect(
     in_sync: tuple[int, ...], last_leader: int | None, winner: int
 ) -> None:
     candidate = replace(THREE, in_sync=in_sync, last_leader=last_leader).winner
@@ -54,7 +54,7 @@ def test_unclean_election_predicts_the_new_leader_in_the_order_that_the_controll
         (None, 40, {"ahead": 25}, None),
     ],
 )
-def test_unclean_election_data_loss_is_a_lower_bound_or_unknown(
+def test_unclean_election_loss_is_estimated_from_the_last_seen_end_offset_or_from_commits(
     end: int | None, observed: int | None, commits: dict[str, int], lost: int | None
 ) -> None:
     forecast = ElectionForecast(THREE, Candidate(3, end), observed, commits)
@@ -66,7 +66,7 @@ def test_unclean_election_data_loss_is_a_lower_bound_or_unknown(
     ("end", "observed", "commits", "lost"),
     [(40, 40, {}, 0), (40, None, {}, 0), (0, 40, {}, 40), (0, None, {"ahead": 25}, 25), (None, 40, {}, None)],
 )
-def test_unclean_election_of_an_in_sync_replica_is_lossless_only_if_its_log_is_long_enough(
+def test_unclean_election_plan_predicts_data_loss_if_an_in_sync_replica_has_lost_its_log(
     end: int | None, observed: int | None, commits: dict[str, int], lost: int | None
 ) -> None:
     forecast = ElectionForecast(THREE, Candidate(DOWN, end), observed, commits)
@@ -91,7 +91,7 @@ def test_unclean_election_plan_says_when_its_loss_estimate_relies_on_a_committed
     assert plan_text.total_loss([forecast]).startswith("If the committed offsets are valid, the loss is")
 
 
-async def test_unclean_election_is_not_planned_while_the_in_sync_broker_is_shutting_down(
+async def test_unclean_election_is_refused_if_an_in_sync_broker_is_still_listed_as_running(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)
@@ -100,7 +100,7 @@ async def test_unclean_election_is_not_planned_while_the_in_sync_broker_is_shutt
         await operator_of().plan(SEEN)
 
 
-def test_unclean_election_plan_warns_of_a_longer_replica_and_of_commits_past_the_new_log_end() -> None:
+def test_unclean_election_plan_warns_if_another_replica_has_a_longer_log_than_the_new_leader() -> None:
     partition = replace(THREE, candidates=tuple(replace(one, last_epoch=4) for one in THREE.candidates))
     forecast = ElectionForecast(partition, partition.winner, None, {"ahead": 25, "caught-up": 10})
     text = " ".join(plan_text.plan_warnings("orders", [forecast], knows_all_groups=True))
@@ -121,7 +121,7 @@ def test_unclean_election_plan_warns_of_a_longer_replica_and_of_commits_past_the
         ((150, 1), (150, 1), False, False),
     ],
 )
-def test_unclean_election_ranks_replica_logs_by_epoch_before_length(
+def test_unclean_election_plan_recommends_a_replica_with_a_newer_epoch_over_a_longer_one(
     first: tuple[int, int | None],
     second: tuple[int, int | None],
     advises_a_stop: bool,
@@ -140,7 +140,7 @@ def test_unclean_election_ranks_replica_logs_by_epoch_before_length(
     ("in_sync", "is_elr", "needs_both"),
     [((1, 2), True, True), ((2,), True, True), ((1,), True, False), ((1, 2), False, False)],
 )
-def test_crash_recovery_advice_says_that_eligible_leader_replicas_and_the_last_leader_must_return(
+def test_offline_partition_advice_is_to_restart_the_eligible_leader_replicas_and_the_last_leader(
     in_sync: tuple[int, ...], is_elr: bool, needs_both: bool
 ) -> None:
     advice = plan_text.recovery_advice([replace(THREE, in_sync=in_sync, last_leader=1, is_elr=is_elr)])
@@ -165,7 +165,7 @@ async def test_unclean_election_outcome_reports_the_data_loss(
 @pytest.mark.parametrize(
     "observed", [LastEndOffsets(SECOND_ID, {0: (40, 0)}), LastEndOffsets(FIRST_ID, {0: (40, -3)})]
 )
-async def test_unclean_election_loss_is_unknown_if_the_last_seen_end_offset_is_from_an_earlier_log(
+async def test_unclean_election_plan_ignores_an_end_offset_seen_under_another_topic_id_or_old_epoch(
     admin: FakeAdmin, operator_of: Executors, observed: LastEndOffsets
 ) -> None:
     with_offline_orders(admin)
@@ -173,7 +173,7 @@ async def test_unclean_election_loss_is_unknown_if_the_last_seen_end_offset_is_f
     assert "loss: unknown" in plan.facts[2]
 
 
-async def test_unreadable_replica_still_wins_an_unclean_election_with_unknown_data_loss(
+async def test_unclean_election_loss_is_unknown_if_the_new_leaders_end_offset_cannot_be_read(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)
@@ -206,7 +206,7 @@ async def test_replica_in_a_failed_log_directory_is_not_an_unclean_election_cand
     ],
     ids=["winner-stops", "in-sync-broker-returns", "winner-is-unreadable", "has-a-leader", "log-is-wiped"],
 )
-async def test_unclean_election_is_not_sent_once_its_plan_is_outdated(
+async def test_unclean_election_is_refused_if_the_state_of_the_replicas_changed_after_planning(
     admin: FakeAdmin,
     operator_of: Executors,
     paths: ChangePaths,
@@ -224,7 +224,7 @@ async def test_unclean_election_is_not_sent_once_its_plan_is_outdated(
 @pytest.mark.parametrize(
     ("end", "loss"), [(40, "No committed records are lost."), (0, "The loss is at least 40 offsets.")]
 )
-async def test_broker_that_returns_during_an_unclean_election_is_reported(
+async def test_unclean_election_reports_the_actual_leader_if_the_down_broker_returns_and_is_elected(
     admin: FakeAdmin, operator_of: Executors, end: int, loss: str
 ) -> None:
     cluster = with_offline_orders(admin)
@@ -239,7 +239,7 @@ async def test_broker_that_returns_during_an_unclean_election_is_reported(
     assert "not 2 as planned" in outcome.notes[0]
 
 
-async def test_unclean_election_ignores_a_dead_leader_in_stale_metadata(
+async def test_unclean_election_error_points_to_the_controller_if_metadata_still_lists_a_dead_leader(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)
@@ -248,7 +248,7 @@ async def test_unclean_election_ignores_a_dead_leader_in_stale_metadata(
         await operator_of().plan(ElectUnclean("orders", (1,)))
 
 
-async def test_unclean_election_reports_an_unresponsive_leader_without_failing() -> None:
+async def test_unclean_election_reports_nothing_to_do_if_the_current_leader_is_merely_unresponsive() -> None:
     client = AsyncMock()
     client.on_broker.side_effect = NoResponseError("no response")
     with pytest.raises(NothingToDoError, match="broker 2 is not responding"):

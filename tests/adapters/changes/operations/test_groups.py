@@ -62,7 +62,7 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         (ResetTarget.SHIFT, 3, (6, 7)),
     ],
 )
-async def test_each_offset_reset_option_resolves_to_the_expected_offsets(
+async def test_offset_reset_moves_a_group_to_the_start_end_offset_time_or_shift_within_the_log(
     stage: Stage, aim: ResetTarget, value: int, after: tuple[int, int]
 ) -> None:
     plan = await stage.plan(ResetOffsets("billing", aim, value))
@@ -90,7 +90,7 @@ async def test_offset_reset_to_a_future_time_gets_a_warning(stage: Stage) -> Non
     assert plan.warnings[0].endswith(" UTC. That time is in the future.")
 
 
-async def test_offset_reset_can_select_partitions_and_topics_without_offsets(stage: Stage) -> None:
+async def test_offset_reset_can_include_a_topic_on_which_the_group_has_never_committed(stage: Stage) -> None:
     plan = await stage.plan(
         ResetOffsets("billing", ResetTarget.LATEST, only=(("orders", (1,)), ("others", None)))
     )
@@ -102,7 +102,7 @@ async def test_offset_reset_can_select_partitions_and_topics_without_offsets(sta
     assert "others 0   none → 10   new lag 0" in plan.facts
 
 
-async def test_offset_reset_plan_previews_the_next_record(
+async def test_offset_reset_plan_shows_the_timestamp_and_key_of_the_next_record_to_be_consumed(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def first(stream: RecordStream, count: int, *, max_reads: int) -> list[Record]:
@@ -126,7 +126,9 @@ async def test_offset_reset_plan_previews_the_next_record(
     assert "--skip-record --topic orders:0 --execute" in plan.command
 
 
-async def test_skip_record_requires_a_partition_with_a_next_record(stage: Stage) -> None:
+async def test_skipping_a_record_is_refused_if_the_group_is_at_the_log_end_or_has_no_offset(
+    stage: Stage,
+) -> None:
     with pytest.raises(ConfigError, match="Specify the partition"):
         await stage.plan(ResetOffsets("billing", ResetTarget.SKIP))
     stage.offsets["orders", 0] = 10
@@ -197,7 +199,7 @@ async def test_group_change_is_refused_if_members_join_after_planning(stage: Sta
 
 
 @EACH
-async def test_group_change_is_refused_for_an_unknown_group(stage: Stage, change: Change) -> None:
+async def test_group_change_is_refused_if_the_group_does_not_exist(stage: Stage, change: Change) -> None:
     del stage.groups.offsets["billing"]
     refusal = await stage.refused(change)
     assert refusal.startswith("Group billing does not exist, or you are not authorized to describe it.")
@@ -227,7 +229,7 @@ API = {
 
 
 @EACH
-async def test_group_change_finds_a_coordinator_again_after_it_moves(
+async def test_group_change_succeeds_on_retry_after_the_coordinator_moves(
     stage: Stage, change: Change, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     stage.groups.errors[API[type(change)]] = [16, 14]
@@ -236,7 +238,7 @@ async def test_group_change_finds_a_coordinator_again_after_it_moves(
 
 @EACH
 @pytest.mark.parametrize("codes", [[15, 25], [16, 25]])
-async def test_group_change_that_the_coordinator_may_have_appended_is_not_reported_as_refused(
+async def test_group_change_has_an_unknown_outcome_if_the_coordinator_moves_and_the_retry_is_rejected(
     stage: Stage, change: Change, codes: list[int]
 ) -> None:
     stage.groups.errors[API[type(change)]] = list(codes)
@@ -254,7 +256,7 @@ async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cann
 
 
 @EACH
-async def test_group_change_rejected_after_a_coordinator_load_retry_is_reported_as_not_applied(
+async def test_group_is_reported_as_unchanged_if_the_coordinator_was_loading_and_rejects_the_retry(
     stage: Stage, change: Change
 ) -> None:
     stage.groups.errors[API[type(change)]] = [14, 25]
@@ -263,7 +265,7 @@ async def test_group_change_rejected_after_a_coordinator_load_retry_is_reported_
 
 @EACH
 @pytest.mark.parametrize("code", [30, 25, 68, 86])
-async def test_coordinator_error_leaves_the_offsets_unchanged(
+async def test_group_is_reported_as_unchanged_if_the_coordinator_rejects_the_request(
     stage: Stage, change: Change, code: int
 ) -> None:
     stage.groups.errors[API[type(change)]] = [code] * 9
@@ -275,7 +277,9 @@ async def test_coordinator_error_leaves_the_offsets_unchanged(
 
 
 @EACH
-async def test_applied_group_change_is_done_despite_a_lost_response(stage: Stage, change: Change) -> None:
+async def test_group_change_succeeds_after_a_lost_response_if_the_coordinator_applied_the_change(
+    stage: Stage, change: Change
+) -> None:
     stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
     outcome = await stage.do(change)
     assert outcome.state is OutcomeState.DONE
@@ -283,7 +287,7 @@ async def test_applied_group_change_is_done_despite_a_lost_response(stage: Stage
 
 
 @EACH
-async def test_unconfirmed_group_change_is_unknown_after_a_lost_response(
+async def test_group_change_has_an_unknown_outcome_if_the_response_is_lost_and_the_group_is_unchanged(
     stage: Stage, change: Change
 ) -> None:
     stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
@@ -292,7 +296,9 @@ async def test_unconfirmed_group_change_is_unknown_after_a_lost_response(
         await stage.do(change)
 
 
-async def test_delete_offsets_and_delete_group_take_effect(stage: Stage) -> None:
+async def test_offset_deletion_removes_one_topics_offsets_and_group_deletion_removes_the_rest(
+    stage: Stage,
+) -> None:
     stage.offsets["others", 0] = 1
     outcome = await stage.do(DeleteGroupOffsets("billing", ("others",)))
     assert outcome.sentence == "Deleted 1 offset from group billing."
@@ -301,7 +307,9 @@ async def test_delete_offsets_and_delete_group_take_effect(stage: Stage) -> None
     assert stage.groups.offsets == {}
 
 
-async def test_active_group_can_delete_offsets_of_a_topic_that_no_member_consumes(stage: Stage) -> None:
+async def test_offsets_of_an_active_group_can_be_deleted_for_a_topic_that_no_member_consumes(
+    stage: Stage,
+) -> None:
     stage.offsets["others", 0] = 1
     stage.groups.members["billing"] = [MEMBER]
     assert (await stage.do(DeleteGroupOffsets("billing", ("others",)))).is_done
@@ -316,14 +324,18 @@ def test_parse_topic_selection_accepts_a_topic_with_optional_partitions() -> Non
             parse_topic_selection(bad)
 
 
-async def test_invalid_group_changes_are_rejected(stage: Stage) -> None:
+async def test_group_change_is_rejected_for_an_empty_name_a_negative_offset_or_an_empty_topic_list(
+    stage: Stage,
+) -> None:
     nowhere, negative = ResetOffsets("", ResetTarget.LATEST), ResetOffsets("g", ResetTarget.OFFSET, -1)
     for bad in (nowhere, negative, DeleteGroupOffsets("g", ())):
         with pytest.raises(ConfigError):
             await stage.plan(bad)
 
 
-async def test_delete_group_plan_explains_the_effect_on_new_consumers(stage: Stage) -> None:
+async def test_group_deletion_plan_says_that_new_consumers_will_follow_auto_offset_reset(
+    stage: Stage,
+) -> None:
     plan = await stage.plan(DeleteGroup("billing"))
     assert plan.undo.endswith(
         "New consumers in this group will start from the position set by auto.offset.reset."
@@ -348,7 +360,7 @@ async def test_delete_topic_plan_names_the_consuming_groups(stage: Stage) -> Non
     assert plan.warnings[0].endswith("unread records: billing (lag 13).")
 
 
-def test_delete_topic_plan_lists_stopped_groups_by_lag_and_unknown_lag_is_not_zero() -> None:
+def test_topic_deletion_warning_lists_stopped_groups_with_the_highest_lag_first() -> None:
     lags = {"a": 1, "b": 2, "c": 0, "d": None, "e": 3, "f": 9_000}
     behind, unknown = consumer_warnings([ReadingGroup(name, 0, lag) for name, lag in lags.items()])
     assert ": f (lag 9,000), e (lag 3), b (lag 2)" in behind
@@ -356,7 +368,7 @@ def test_delete_topic_plan_lists_stopped_groups_by_lag_and_unknown_lag_is_not_ze
 
 
 @pytest.mark.parametrize("code", [0, ErrorCode.NOT_COORDINATOR, ErrorCode.GROUP_AUTHORIZATION_FAILED])
-async def test_delete_topic_plan_reports_an_unreadable_group_beside_the_known_groups(
+async def test_topic_deletion_plan_warns_of_unchecked_groups_if_one_offset_fetch_fails(
     stage: Stage, code: int
 ) -> None:
     stage.admin.brokers = {1: "one:9092"}
@@ -377,19 +389,23 @@ async def test_delete_topic_plan_warns_if_a_broker_coordinates_too_many_groups_t
     assert (f"broker 1 coordinates {count}" in warnings) == (count > 50)
 
 
-async def test_delete_topic_plan_shows_unknown_size_instead_of_zero_for_a_topic_with_records(stage):
+async def test_topic_deletion_plan_shows_an_unknown_size_if_a_non_empty_topic_reports_zero_bytes(stage):
     stage.admin.size = 0
     impact = (await stage.plan(DeleteTopic("orders"))).impact
     assert (impact.offsets, impact.size_bytes) == (20, None)
 
 
-async def test_topic_consumers_are_unknown_if_groups_cannot_be_listed(stage: Stage) -> None:
+async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_groups_cannot_be_listed(
+    stage: Stage,
+) -> None:
     del stage.admin.link.responses[ApiKey.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].startswith("Cannot determine which groups are consuming this topic")
 
 
-async def test_topic_consumers_are_unknown_while_an_offsets_partition_is_offline(stage: Stage) -> None:
+async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_a_coordinator_is_offline(
+    stage: Stage,
+) -> None:
     orders = stage.admin.topics["orders"]
     offline = (replace(orders.partitions[0], leader=-1),)
     stage.admin.topics["__consumer_offsets"] = replace(orders, name="__consumer_offsets", partitions=offline)
@@ -401,7 +417,7 @@ async def test_topic_consumers_are_unknown_while_an_offsets_partition_is_offline
     assert plan.warnings[0] == "This topic is being consumed by billing (1 member, lag 13)."
 
 
-async def test_consumer_lag_counts_only_retained_records(stage: Stage) -> None:
+async def test_consumer_lag_excludes_records_before_the_log_start_offset(stage: Stage) -> None:
     """The group is at offsets 3 and 4, and the first 5 records of each partition are deleted."""
     InMemoryCluster(stage.admin, first=5)
     topic = stage.admin.topics["orders"]
@@ -420,7 +436,9 @@ async def test_bulk_deletion_warnings_name_the_topic_they_apply_to(stage: Stage)
     assert any(warning.startswith("auto.create.topics.enable is true, so") for warning in plan.warnings)
 
 
-async def test_offsets_on_unauthorized_topics_are_not_treated_as_absent(stage: Stage) -> None:
+async def test_group_changes_name_the_missing_describe_permission_if_acls_hide_the_groups_topics(
+    stage: Stage,
+) -> None:
     stage.offsets.clear()
     stage.offsets["secret", 0] = 9
     stage.groups.hidden = {"secret", "__consumer_offsets"}

@@ -43,7 +43,7 @@ from tests.adapters.changes.in_memory_groups import READ, with_groups
     ],
     ids=lambda value: type(value).__name__ if isinstance(value, Change) else "",
 )
-async def test_change_that_is_already_in_effect_exits_successfully(
+async def test_exit_code_is_zero_if_the_requested_change_is_already_in_effect(
     admin: FakeAdmin, operator_of: Make, change: Change, state: str
 ) -> None:
     with_groups(admin)
@@ -59,7 +59,7 @@ async def test_change_that_is_already_in_effect_exits_successfully(
     [DeleteAcls((READ,)), DeleteGroupOffsets("billing", ("others",)), AddPartitions("orders", 1)],
     ids=lambda change: type(change).__name__,
 )
-async def test_impossible_change_or_missing_resource_exits_with_the_refused_code(
+async def test_exit_code_signals_refusal_for_deleting_a_missing_resource_or_reducing_partitions(
     admin: FakeAdmin, operator_of: Make, change: Change
 ) -> None:
     with_groups(admin).rules = []

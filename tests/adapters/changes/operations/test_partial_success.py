@@ -45,7 +45,7 @@ async def run(operator_of: Make, change: Change) -> ChangeOutcome:
         (None, "the policy says no"),
     ],
 )
-async def test_partial_topic_deletion_is_incomplete_rather_than_queued(
+async def test_bulk_topic_deletion_is_incomplete_if_one_of_the_topics_cannot_be_deleted(
     admin: FakeAdmin, operator_of: Make, error: AdapterError | None, note: str
 ) -> None:
     with_orders(admin)
@@ -110,7 +110,7 @@ async def test_delete_records_reports_a_partition_with_an_unreachable_leader_as_
         await operator.apply(later, typed="orders")
 
 
-async def test_delete_records_is_unknown_for_a_partition_whose_response_was_lost(
+async def test_record_deletion_has_an_unknown_outcome_only_for_the_partition_with_a_lost_response(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_orders(admin)

@@ -78,7 +78,7 @@ async def test_produce_is_refused_for_a_missing_or_recreated_topic(state: Produc
     assert state.writer.stored == []
 
 
-async def test_produce_writes_the_records_before_an_invalid_record(state: Producing) -> None:
+async def test_produce_stops_at_an_invalid_record_after_writing_the_earlier_records(state: Producing) -> None:
     records = [*numbered(2), NewRecord(b"v", partition=2, number=3), NewRecord(b"v", number=4)]
     change, outcome = await state.write(Given(*records))
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -91,7 +91,9 @@ async def test_produce_writes_the_records_before_an_invalid_record(state: Produc
     assert state.results() == [("incomplete", outcome.sentence)]
 
 
-async def test_max_record_size_applies_before_compression(state: Producing) -> None:
+async def test_produce_rejects_a_record_whose_uncompressed_size_exceeds_max_record_size(
+    state: Producing,
+) -> None:
     state.writer.largest_batch = None
     change = Produce("orders", Given(NewRecord(b"v" * 2_000, number=1)), largest_record=1_000)
     with pytest.raises(RequestError, match=r"2,070 bytes is too large: .* \(--max-record-size\)"):
@@ -99,7 +101,9 @@ async def test_max_record_size_applies_before_compression(state: Producing) -> N
     assert state.writer.stored == []
 
 
-async def test_produce_may_compress_a_record_to_fit_if_no_size_limit_is_known(state: Producing) -> None:
+async def test_produce_sends_a_large_compressible_record_if_the_topics_size_limit_is_unknown(
+    state: Producing,
+) -> None:
     state.writer.largest_batch = None
     _, outcome = await state.write(Given(NewRecord(b"v" * (2 << 20))))
     assert outcome.is_done

@@ -56,7 +56,7 @@ def change_from_command(plan: ChangePlan) -> Change:
     return change
 
 
-async def test_set_quota_is_planned_applied_and_audited_per_key(
+async def test_setting_quotas_applies_the_new_rates_and_audits_the_old_and_new_values(
     operator: ChangeExecutor, quotas: InMemoryQuotas, paths: ChangePaths
 ) -> None:
     requested: Limits = {PRODUCER: 20e6, CONSUMER: 5e6}
@@ -104,7 +104,7 @@ async def test_quota_plan_explains_which_clients_are_affected(
     assert change_from_command(plan) == SetQuota(entity, {PRODUCER: 1e6})
 
 
-async def test_quota_plan_warns_about_more_specific_quotas_lower_rates_and_mistyped_names(
+async def test_plan_for_a_default_quota_warns_that_a_more_specific_quota_takes_precedence(
     operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))
@@ -121,7 +121,7 @@ async def test_quota_plan_warns_about_more_specific_quotas_lower_rates_and_misty
     assert default.warnings[0].endswith("For the default quota, use --client-defaults.")
 
 
-async def test_plan_names_the_quota_that_applies_after_a_deletion(
+async def test_quota_deletion_plan_names_the_default_quota_that_will_apply_instead(
     operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     assert (await operator.plan(DeleteQuota(OF_ALICE))).warnings == ("No other quota will apply.",)
@@ -191,7 +191,7 @@ async def test_denied_quota_change_names_the_required_permission(
         await operator.apply(plan, typed="yes")
 
 
-async def test_quota_change_is_verified_after_a_lost_response(
+async def test_quota_change_succeeds_after_a_lost_response_only_if_the_new_value_is_read_back(
     operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
 ) -> None:
     admin.link.breaks = {ApiKey.ALTER_CLIENT_QUOTAS}
@@ -215,7 +215,7 @@ async def test_quota_change_is_refused_if_the_quotas_changed_after_planning(
     assert quotas.quotas[ALICE] == {PRODUCER: 7e6}
 
 
-async def test_empty_alter_quotas_response_is_treated_as_lost(
+async def test_quota_change_has_an_unknown_outcome_if_the_response_has_no_entries(
     operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
 ) -> None:
     admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
@@ -224,7 +224,7 @@ async def test_empty_alter_quotas_response_is_treated_as_lost(
         await operator.apply(plan, typed="yes")
 
 
-async def test_undo_command_restores_the_maximum_quota_value(
+async def test_quota_undo_command_preserves_a_previous_rate_of_long_max_value(
     operator: ChangeExecutor, quotas: InMemoryQuotas
 ) -> None:
     quotas.quotas[ALICE] = {PRODUCER: float(2**63 - 1)}
@@ -236,7 +236,7 @@ async def test_undo_command_restores_the_maximum_quota_value(
     )
 
 
-async def test_quota_change_on_an_old_broker_names_the_required_version(
+async def test_quota_change_reports_that_kafka_2_6_is_required_if_the_broker_is_older(
     operator: ChangeExecutor, admin: FakeAdmin
 ) -> None:
     del admin.link.responses[ApiKey.DESCRIBE_CLIENT_QUOTAS]

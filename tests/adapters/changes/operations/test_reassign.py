@@ -57,7 +57,7 @@ async def start_reassignments(
     return tasks
 
 
-async def test_two_simultaneous_reassignments_leave_no_throttle(
+async def test_all_throttles_are_removed_after_two_concurrent_reassignments_finish(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
@@ -73,7 +73,7 @@ async def test_two_simultaneous_reassignments_leave_no_throttle(
     assert throttled(cluster) == set()
 
 
-async def test_replica_added_after_planning_is_not_removed(
+async def test_reassignment_is_refused_if_the_partition_gained_a_replica_after_planning(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 1)}, waits=False))
@@ -87,7 +87,7 @@ def throttled(cluster: SlowCluster) -> set[str]:
     return {broker for broker, values in cluster.brokers.items() if values}
 
 
-async def test_finished_reassignment_keeps_the_throttle_of_a_running_reassignment(
+async def test_throttle_stays_set_when_one_reassignment_finishes_while_another_is_running(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
@@ -101,7 +101,7 @@ async def test_finished_reassignment_keeps_the_throttle_of_a_running_reassignmen
     assert throttled(cluster) == set()
 
 
-async def test_reassignment_wait_survives_a_brief_controller_outage(
+async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controller_outage(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     answers = admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
@@ -130,7 +130,7 @@ async def test_reassignment_wait_survives_a_brief_controller_outage(
     assert throttled(cluster) == {"1", "2", "3"}
 
 
-async def test_unknown_outcome_of_an_unthrottled_reassignment_mentions_no_throttle(
+async def test_controller_outage_error_omits_throttle_advice_if_the_reassignment_is_unthrottled(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def silent(_request: Any) -> Any:
@@ -143,7 +143,7 @@ async def test_unknown_outcome_of_an_unthrottled_reassignment_mentions_no_thrott
         await task
 
 
-async def test_reassignment_plan_explains_the_effect_on_existing_throttles(
+async def test_reassignment_plan_warns_that_the_new_throttle_replaces_an_existing_throttle(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
@@ -181,7 +181,7 @@ async def test_reassignment_plan_warns_if_running_reassignments_cannot_be_listed
     assert warning.startswith("Could not list the running reassignments")
 
 
-async def test_throttle_is_kept_if_other_reassignments_cannot_be_ruled_out(
+async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_cannot_be_listed(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
@@ -201,7 +201,7 @@ async def test_throttle_is_kept_if_other_reassignments_cannot_be_ruled_out(
 
 
 @pytest.mark.parametrize(("throttle", "is_told"), [(20, True), (20_000_000, False)])
-async def test_reassignment_plan_warns_about_a_throttle_that_probably_lacks_a_unit(
+async def test_reassignment_plan_suggests_20m_if_the_throttle_is_only_20_bytes_per_second(
     operator: ChangeExecutor, cluster: SlowCluster, throttle: int, is_told: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
@@ -214,7 +214,7 @@ async def test_reassignment_plan_warns_about_a_throttle_that_probably_lacks_a_un
     ("refused", "sentence"),
     [({OTHERS}, "Cancelled the reassignment of 2 partitions."), ({ORDERS, OTHERS}, "1 part")],
 )
-async def test_partly_refused_reassignment_cancellation_reports_cancelled_and_refused_partitions(
+async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_some_partitions(
     operator: ChangeExecutor,
     cluster: SlowCluster,
     paths: ChangePaths,
@@ -234,7 +234,7 @@ async def test_partly_refused_reassignment_cancellation_reports_cancelled_and_re
     ("arrives", "sentence"),
     [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
 )
-async def test_completed_reassignment_is_not_reported_as_cancelled(
+async def test_cancellation_with_a_lost_response_detects_that_the_reassignment_had_already_completed(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
 ) -> None:
     """The response to the cancellation is lost, and afterwards no reassignment is running."""
@@ -264,7 +264,7 @@ async def test_reassignment_cancellation_skips_partitions_that_are_not_being_rea
     assert (await operator.apply(plan, typed="yes")).sentence == "Cancelled the reassignment of 1 partition."
 
 
-async def test_fully_refused_reassignment_cancellation_is_an_error(
+async def test_cancelling_reassignments_fails_if_the_controller_refuses_every_partition(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
@@ -284,7 +284,7 @@ async def test_reassignment_cancellation_plan_mentions_a_throttle_only_if_one_is
     assert [warning.startswith("Broker 1 is throttled.") for warning in warnings] == [True] * count
 
 
-async def test_reassignment_without_effect_is_reported_as_cancelled_or_never_started(
+async def test_reassignment_is_incomplete_if_it_ends_with_the_replicas_unchanged(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}))
@@ -323,7 +323,7 @@ async def test_reassignment_outcome_is_unknown_if_assignments_are_unreadable(
     assert throttled(cluster) == set()
 
 
-async def test_interrupted_reassignment_mentions_its_throttle_and_rollback_file(
+async def test_message_after_an_interrupted_reassignment_mentions_the_throttle_and_rollback_file(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     reports: list[ChangeProgress] = []
@@ -340,7 +340,7 @@ async def test_interrupted_reassignment_mentions_its_throttle_and_rollback_file(
     assert "The throttle stays in place until" in reports[-1].sentence
 
 
-async def test_reassignment_plan_warns_that_a_running_reassignment_shares_the_new_rate(
+async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_running_reassignments(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     first = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))
@@ -351,7 +351,7 @@ async def test_reassignment_plan_warns_that_a_running_reassignment_shares_the_ne
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
 
 
-async def test_reassignment_that_leaves_its_throttle_set_reports_the_previous_rate(
+async def test_reassignment_reports_the_previous_throttle_rate_if_ktui_does_not_wait_for_completion(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.brokers = {"2": {LEADER_RATE: "777"}}

@@ -42,7 +42,9 @@ def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
     return RegisterSchema(SubjectRegistry(stub.url, 0.3), subject, "order.avsc", json.dumps(NEW), "AVRO")
 
 
-async def test_schema_is_registered_as_the_next_version(stub: StubRegistry, operator: ChangeExecutor) -> None:
+async def test_registering_a_schema_under_an_existing_subject_reports_the_new_version_number(
+    stub: StubRegistry, operator: ChangeExecutor
+) -> None:
     plan = await operator.plan(change(stub))
     assert plan.facts == ("orders-value   follows version 1 (BACKWARD)",)
     stub.responses[LOOK_UP] = {"version": 2}

@@ -116,7 +116,7 @@ async def test_soft_deleted_schema_version_can_later_be_deleted_permanently(
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
-async def test_referenced_schema_cannot_be_deleted(
+async def test_subject_deletion_is_refused_if_another_schema_references_the_subject(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.add("cart-value", '"Order"', "AVRO", ("Order", "orders-value", 2))
@@ -160,7 +160,7 @@ async def test_permanent_subject_deletion_continues_after_a_lost_soft_delete_res
     assert server.versions == []
 
 
-async def test_permanent_subject_deletion_is_refused_if_references_are_unknown(
+async def test_permanent_subject_deletion_is_refused_if_the_lookup_of_referencing_schemas_fails(
     registry: SubjectRegistry, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def is_silent(version: SubjectVersion) -> tuple[SubjectVersion, ...]:
@@ -174,7 +174,7 @@ async def test_permanent_subject_deletion_is_refused_if_references_are_unknown(
 
 
 @pytest.mark.parametrize("subject", ["payments-value", "payments-Order", ":.eu:payments-shop.order"])
-async def test_the_subjects_of_a_protected_topic_are_protected(
+async def test_subject_deletion_is_refused_if_the_subject_belongs_to_a_protected_topic(
     server: StatefulRegistry, registry: SubjectRegistry, tmp_path: Path, subject: str
 ) -> None:
     server.add(subject, '"int"')
@@ -185,7 +185,7 @@ async def test_the_subjects_of_a_protected_topic_are_protected(
 
 
 @EVERY
-async def test_subject_compatibility_level_is_set(
+async def test_setting_a_subjects_compatibility_level_overrides_the_global_level(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = SetCompatibility(registry, "orders-value", "FULL")
@@ -232,7 +232,7 @@ async def test_removing_a_compatibility_level_preserves_other_subject_configs(
     assert server.beside["orders-value"] == {"normalize": True, "alias": "orders"}
 
 
-async def test_concurrent_compatibility_change_is_not_overwritten(
+async def test_compatibility_change_is_refused_if_someone_else_changed_the_level_after_planning(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "NONE"))
@@ -245,7 +245,7 @@ async def test_concurrent_compatibility_change_is_not_overwritten(
 @pytest.mark.parametrize(
     "release", [CONFLUENT_7, Release("Confluent 7.4", looks_up_without_metadata=True)], ids=lambda r: r.name
 )
-async def test_schema_registration_is_confirmed_despite_inherited_metadata(
+async def test_schema_registration_is_confirmed_if_the_new_version_inherits_metadata_from_the_last(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.versions[-1].schema["metadata"] = {"properties": {"owner": "shop"}}
@@ -267,7 +267,7 @@ async def test_compatibility_level_cannot_be_removed_before_confluent_7(
         await operator.apply(plan, typed="yes")
 
 
-async def test_global_compatibility_change_names_the_protected_topics(
+async def test_global_compatibility_plan_warns_that_subjects_of_protected_topics_are_affected(
     registry: SubjectRegistry, tmp_path: Path
 ) -> None:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
@@ -276,7 +276,7 @@ async def test_global_compatibility_change_names_the_protected_topics(
     assert warning.startswith("This also applies to subjects of protected topics (pay*, audit)")
 
 
-async def test_global_compatibility_level_can_be_set_but_not_to_default(
+async def test_global_compatibility_level_accepts_the_value_none_but_rejects_the_value_default(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, None, "NONE"))

@@ -50,7 +50,7 @@ def fake(admin: FakeAdmin, paths: ChangePaths) -> Cluster:
 
 
 @pytest.mark.parametrize("logger", [REQUESTS, "kafka.log", "root"])
-async def test_own_and_inherited_log_levels_are_restored_when_due(
+async def test_previous_log_level_is_restored_when_a_temporary_level_expires(
     fake: Cluster, paths: ChangePaths, logger: str
 ) -> None:
     before = dict(fake.loggers.levels)
@@ -61,7 +61,7 @@ async def test_own_and_inherited_log_levels_are_restored_when_due(
     assert phases(paths) == [("intent", None), ("result", "done")] * 2
 
 
-async def test_temporary_log_level_is_restored_on_exit_even_if_the_production_cluster_is_locked_again(
+async def test_previous_log_level_is_restored_on_exit_even_if_production_changes_are_locked(
     fake: Cluster,
 ) -> None:
     await fake.set(FOR_AN_HOUR)
@@ -73,7 +73,7 @@ async def test_temporary_log_level_is_restored_on_exit_even_if_the_production_cl
 
 
 @pytest.mark.parametrize("environment", ["production", None])
-async def test_log_level_plan_says_that_the_restore_ignores_the_production_lock(
+async def test_plan_says_that_a_temporary_log_level_is_reverted_even_if_production_changes_are_locked(
     fake: Cluster, paths: ChangePaths, environment: str | None
 ) -> None:
     executor = ChangeExecutor(fake.admin, ConnectionConfig(environment=environment), paths=paths)
@@ -81,7 +81,9 @@ async def test_log_level_plan_says_that_the_restore_ignores_the_production_lock(
     assert ("even if changes are locked again" in plan.facts[-1]) == (environment is not None)
 
 
-async def test_log_level_that_someone_else_has_set_is_left_alone(fake: Cluster) -> None:
+async def test_temporary_log_level_is_not_reverted_if_someone_else_has_since_changed_the_level(
+    fake: Cluster,
+) -> None:
     await fake.set(FOR_AN_HOUR)
     fake.loggers.levels[REQUESTS] = "ERROR"
     await fake.timers.finish()
@@ -89,7 +91,7 @@ async def test_log_level_that_someone_else_has_set_is_left_alone(fake: Cluster) 
     assert (await fake.reports.get())[0].startswith(f"Left {REQUESTS} on broker 1 at ERROR")
 
 
-async def test_log_level_restore_does_not_change_another_cluster_at_the_same_address(fake: Cluster) -> None:
+async def test_temporary_log_level_is_not_reverted_if_the_cluster_id_has_changed(fake: Cluster) -> None:
     await fake.set(FOR_AN_HOUR)
     fake.admin.cluster_id = "cluster-b"
     await fake.timers.finish()
@@ -97,7 +99,7 @@ async def test_log_level_restore_does_not_change_another_cluster_at_the_same_add
     assert (await fake.reports.get())[1]
 
 
-async def test_failed_log_level_restore_shows_the_command_and_is_retried(
+async def test_reverting_a_temporary_log_level_is_retried_after_a_failure(
     fake: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(timers_module, "RETRY_INTERVAL_S", 0.01)
@@ -116,7 +118,9 @@ async def test_failed_log_level_restore_shows_the_command_and_is_retried(
     await fake.timers.finish()
 
 
-async def test_log_level_is_restored_if_its_response_was_lost(fake: Cluster) -> None:
+async def test_temporary_log_level_is_reverted_even_if_setting_it_had_an_unknown_outcome(
+    fake: Cluster,
+) -> None:
     plan = await fake.executor.plan(FOR_AN_HOUR)
     fake.admin.link.breaks = {ALTER, ApiKey.DESCRIBE_CONFIGS}
     with pytest.raises(AdapterError, match="unknown"):
@@ -126,7 +130,7 @@ async def test_log_level_is_restored_if_its_response_was_lost(fake: Cluster) -> 
     assert fake.loggers.levels[REQUESTS] == "WARN"
 
 
-async def test_log_level_restore_timer_survives_a_refused_change_but_not_a_permanent_change(
+async def test_making_a_temporary_log_level_permanent_cancels_the_scheduled_revert(
     fake: Cluster,
 ) -> None:
     await fake.set(FOR_AN_HOUR)
@@ -140,7 +144,9 @@ async def test_log_level_restore_timer_survives_a_refused_change_but_not_a_perma
     assert fake.loggers.levels[REQUESTS] == "DEBUG"
 
 
-async def test_log_level_that_cannot_be_set_or_restored_is_refused(fake: Cluster) -> None:
+async def test_log_level_change_is_refused_for_an_unknown_or_disabled_logger_or_a_down_broker(
+    fake: Cluster,
+) -> None:
     fake.loggers.levels["silent"] = "OFF"
     for change, error, text in (
         (SetLogLevel(1, "log", "DEBUG"), RequestError, "Did you mean kafka.log"),

@@ -70,7 +70,7 @@ async def test_transaction_abort_marker_uses_the_epochs_that_the_leader_reported
 
 
 @pytest.mark.parametrize("reason", NOT_HANGING)
-async def test_transaction_abort_checks_that_the_transaction_is_hanging_at_planning_and_before_sending(
+async def test_transaction_abort_is_refused_unless_the_transaction_is_confirmed_to_be_hanging(
     fake: InMemoryTransactions, operator_of: Make, paths: ChangePaths, reason: str
 ) -> None:
     executor = operator_of()
@@ -84,7 +84,7 @@ async def test_transaction_abort_checks_that_the_transaction_is_hanging_at_plann
     assert [phase for phase, _ in phases(paths)] == ["refused"]
 
 
-async def test_new_coordinator_epoch_since_the_plan_stops_the_transaction_abort(
+async def test_transaction_abort_is_refused_if_the_coordinator_epoch_changed_after_planning(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     executor = operator_of()
@@ -94,7 +94,7 @@ async def test_new_coordinator_epoch_since_the_plan_stops_the_transaction_abort(
         await executor.apply(plan, typed="orders")
 
 
-async def test_abort_outcome_names_the_next_transaction_that_blocks_the_partition(
+async def test_transaction_abort_reports_if_a_later_open_transaction_still_blocks_the_partition(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.open["orders", 0, 9] = 25
@@ -111,7 +111,7 @@ async def test_abort_outcome_names_the_next_transaction_that_blocks_the_partitio
         (ErrorCode.NOT_LEADER_OR_FOLLOWER, UnknownOutcomeError),
     ],
 )
-async def test_failed_transaction_abort_marker_is_never_sent_again(
+async def test_transaction_abort_is_not_retried_after_write_txn_markers_fails(
     fake: InMemoryTransactions, operator_of: Make, code: int, error: type[Exception]
 ) -> None:
     fake.errors[ApiKey.WRITE_TXN_MARKERS] = (code, None)
@@ -121,7 +121,7 @@ async def test_failed_transaction_abort_marker_is_never_sent_again(
     assert len(fake.admin.link.changes) == 1
 
 
-async def test_alter_on_cluster_permits_a_transaction_abort_on_a_recent_broker(
+async def test_transaction_abort_is_allowed_with_alter_on_cluster_instead_of_cluster_action(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     assert "Cannot check your permissions" in (await operator_of().plan(ABORT)).warnings[-1]
@@ -132,14 +132,14 @@ async def test_alter_on_cluster_permits_a_transaction_abort_on_a_recent_broker(
     assert (await operator_of().plan(ABORT)).refusals == ()
 
 
-async def test_producer_fencing_respects_the_protected_topics_of_the_transaction(
+async def test_producer_fencing_is_refused_if_the_transaction_writes_to_a_protected_topic(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     plan = await operator_of(ConnectionConfig(protected_topics=("ord*",))).plan(FENCE)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
 
 
-async def test_transaction_plans_warn_of_skipped_transaction_markers(
+async def test_fence_plan_warns_of_a_leaderless_partition_and_abort_plan_of_a_committed_transaction(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
@@ -150,7 +150,7 @@ async def test_transaction_plans_warn_of_skipped_transaction_markers(
 
 
 @pytest.mark.parametrize("is_allowed", [True, False])
-async def test_fencing_plan_checks_the_permission_without_a_request_that_can_fence_the_producer(
+async def test_checking_write_permission_on_a_transactional_id_does_not_fence_the_producer(
     fake: InMemoryTransactions, is_allowed: bool
 ) -> None:
     """Like Redpanda, the fake accepts InitProducerId with a timeout of 0."""
@@ -161,7 +161,7 @@ async def test_fencing_plan_checks_the_permission_without_a_request_that_can_fen
     assert (granted, fake.states["payer"].state) == ({AclOperation.WRITE} if is_allowed else set(), "Ongoing")
 
 
-async def test_producer_fencing_never_creates_a_transactional_id(
+async def test_producer_fencing_is_refused_if_the_transactional_id_is_unknown_or_invalid(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     with pytest.raises(RequestError, match="no such transactional ID exists"):
@@ -181,7 +181,7 @@ async def test_producer_fencing_never_creates_a_transactional_id(
         (CoordinatorState(8, "PrepareCommit", (("orders", 1),)), "already completing"),
     ],
 )
-async def test_producer_fencing_stops_if_the_transaction_has_changed_since_the_plan(
+async def test_producer_fencing_is_refused_if_the_transaction_changed_after_planning(
     fake: InMemoryTransactions, operator_of: Make, current: CoordinatorState, reason: str
 ) -> None:
     executor = operator_of()
@@ -227,7 +227,7 @@ def fail_first_fence(fake: InMemoryTransactions, code: ErrorCode, *states: Coord
 @pytest.mark.parametrize(
     ("last", "requests"), [(ABORTED, 2), (RESTARTED, 1), (CoordinatorState(8, "Empty", epoch=4), 1)]
 )
-async def test_producer_fencing_is_repeated_only_if_the_application_has_not_restarted(
+async def test_fencing_is_retried_after_a_concurrent_transactions_error_unless_the_producer_restarted(
     fake: InMemoryTransactions, operator_of: Make, last: CoordinatorState, requests: int
 ) -> None:
     fail_first_fence(fake, ErrorCode.CONCURRENT_TRANSACTIONS, ABORTING, last)
@@ -252,7 +252,7 @@ async def test_producer_fencing_is_repeated_only_if_the_application_has_not_rest
         ),
     ],
 )
-async def test_fencing_outcome_is_unknown_if_the_producer_could_have_caused_the_new_state_itself(
+async def test_fencing_outcome_is_unknown_after_an_error_if_the_producer_may_have_aborted_on_its_own(
     fake: InMemoryTransactions, operator_of: Make, code: ErrorCode, states: list[CoordinatorState]
 ) -> None:
     fail_first_fence(fake, code, *states)

@@ -60,7 +60,7 @@ async def test_new_scram_user_is_created_with_scram_sha_512(
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
 
 
-async def test_new_scram_password_applies_to_the_existing_mechanisms(
+async def test_scram_password_change_keeps_the_users_mechanism_and_iteration_count(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(ANN)
@@ -87,7 +87,7 @@ async def test_plan_warns_that_the_old_password_still_works_with_another_mechani
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, OLD), "SCRAM-SHA-512": (5000, NEW)}
 
 
-async def test_plan_warns_if_ktui_is_authenticated_as_the_user(
+async def test_plan_warns_if_the_scram_user_being_changed_is_the_one_that_ktui_logs_in_as(
     users: InMemoryUsers, admin: FakeAdmin
 ) -> None:
     operator = ChangeExecutor(admin, ConnectionConfig(), principal="User:ann")
@@ -122,7 +122,7 @@ async def test_each_scram_mechanism_is_sent_in_a_separate_request(
     assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
 
 
-async def test_set_scram_user_is_incomplete_if_one_mechanism_is_refused(
+async def test_scram_user_creation_is_incomplete_if_the_broker_rejects_one_of_two_mechanisms(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     users.refused = "SCRAM-SHA-512"
@@ -133,7 +133,7 @@ async def test_set_scram_user_is_incomplete_if_one_mechanism_is_refused(
         await plan_and_apply(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
-async def test_delete_scram_user_removes_one_mechanism_or_all(
+async def test_scram_user_deletion_removes_all_credentials_unless_a_mechanism_is_specified(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     await plan_and_apply(operator, replace(ANN, mechanisms=BOTH))
@@ -178,7 +178,7 @@ async def test_scram_user_change_is_refused_if_credentials_changed_after_plannin
 @pytest.mark.parametrize(
     "change", [BOB, replace(ANN, iterations=4096), DeleteUser("ann")], ids=["new", "iterations", "delete"]
 )
-async def test_scram_user_change_is_verified_after_a_lost_response(
+async def test_scram_user_change_succeeds_after_a_lost_response_if_the_change_can_be_read_back(
     users: InMemoryUsers, operator: ChangeExecutor, change: Change
 ) -> None:
     users.admin.link.breaks = {ALTER}
@@ -186,7 +186,7 @@ async def test_scram_user_change_is_verified_after_a_lost_response(
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
-async def test_scram_password_replacement_is_unknown_after_a_lost_response(
+async def test_scram_password_change_has_an_unknown_outcome_after_a_lost_response(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     """The described credentials look the same with either password."""
@@ -197,7 +197,7 @@ async def test_scram_password_replacement_is_unknown_after_a_lost_response(
         await plan_and_apply(operator, ANN)
 
 
-async def test_refused_mechanism_is_reported_alongside_a_lost_response(
+async def test_password_change_reports_both_errors_if_one_response_is_lost_and_one_request_is_rejected(
     users: InMemoryUsers, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The user has two mechanisms."""
@@ -217,7 +217,7 @@ async def test_refused_mechanism_is_reported_alongside_a_lost_response(
         await plan_and_apply(operator, ANN)
 
 
-async def test_user_name_is_prefixed_and_quoted_in_the_suggested_acl_command(
+async def test_scram_user_plan_warns_if_the_name_already_has_the_user_prefix(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings
@@ -227,7 +227,9 @@ async def test_user_name_is_prefixed_and_quoted_in_the_suggested_acl_command(
     assert "--allow-principal 'User:User:bob b' …" in warnings[1]
 
 
-async def test_broker_without_the_scram_api_names_the_required_version(operator: ChangeExecutor) -> None:
+async def test_scram_user_change_names_the_required_kafka_version_if_the_broker_lacks_the_api(
+    operator: ChangeExecutor,
+) -> None:
     with pytest.raises(
         NotSupportedError,
         match=r"managing SCRAM users requires Kafka 2\.7 or later \(3\.5 or later with KRaft\)",

@@ -185,7 +185,7 @@ EVERY = pytest.mark.parametrize("name", CASES)
 
 @pytest.mark.thorough_cases("reassign?with*", "set-user?by*", *PAUSING)
 @EVERY
-def test_change_outcome_is_accurate_with_one_fault_at_each_step(trials: Trials) -> None:
+def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_fails(trials: Trials) -> None:
     wrong = []
     for at, kind in product(range(1, trials.run_without_faults() + 1), Fault):
         ended = trials.one({at: kind})
@@ -196,7 +196,7 @@ def test_change_outcome_is_accurate_with_one_fault_at_each_step(trials: Trials) 
 
 @pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
 @EVERY
-def test_change_outcome_is_accurate_with_many_random_faults(trials: Trials) -> None:
+def test_reported_outcome_matches_the_cluster_state_if_random_steps_of_a_change_fail(trials: Trials) -> None:
     steps, chance = trials.run_without_faults(), random.Random(trials.name)
     wrong = []
     for _ in range(30):
@@ -226,7 +226,7 @@ async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[Cha
 
 
 @EVERY
-def test_change_plan_discloses_information_that_could_not_be_read(
+def test_plan_says_that_information_is_missing_if_a_read_fails_during_planning(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     whole, steps = run_virtual(planned(name, tmp_path, {}), monkeypatch)

@@ -34,7 +34,7 @@ def prepare_orders(admin: FakeAdmin, release: str | None, min_isr: int | None) -
         ("3.6", 3, (3, 2, 1), None),
     ],
 )
-async def test_lower_replication_factor_gets_a_min_isr_warning_without_a_refusal(
+async def test_plan_to_lower_the_replication_factor_warns_if_min_isr_would_be_at_risk(
     admin: FakeAdmin,
     operator_of: Callable[..., ChangeExecutor],
     release: str | None,
@@ -49,7 +49,7 @@ async def test_lower_replication_factor_gets_a_min_isr_warning_without_a_refusal
     assert not plan.refusals
 
 
-async def test_lowering_the_replication_factor_needs_an_override_if_it_stops_all_writes(
+async def test_lowering_the_replication_factor_below_min_isr_needs_an_override_on_kafka_3_6(
     admin: FakeAdmin, operator_of: Callable[..., ChangeExecutor]
 ) -> None:
     prepare_orders(admin, "3.6", 2)

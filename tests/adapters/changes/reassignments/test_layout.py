@@ -45,7 +45,7 @@ def test_reassignment_planner_sizes_a_partition_by_its_largest_in_sync_replica()
     assert "1 topic that you are not authorized to describe" in layout.notes[0]
 
 
-def test_planner_uses_the_target_replicas_and_pending_bytes_of_a_running_reassignment() -> None:
+def test_planner_treats_a_partition_being_reassigned_as_already_on_its_target_brokers() -> None:
     snapshot = kraft([topic("t", [partition(0, (1, 4, 3), (1, 3))])], brokers=tuple(map(broker, range(1, 6))))
     running = {("t", 0): Reassignment(adding=(4,), removing=(3,), replicas=(1, 4, 3))}
     reports = {id_: LogDirs(DISK, {"t": {0: size}}) for id_, size in {1: 50, 3: 50, 4: 20}.items()}
@@ -59,7 +59,7 @@ def test_planner_uses_the_target_replicas_and_pending_bytes_of_a_running_reassig
     assert ReassignmentRequest(from_broker=1).plan_moves(snapshot, running) == {("t", 0): (2, 4)}
 
 
-async def test_reassignment_planner_counts_a_future_replica_in_both_log_directories(
+async def test_broker_disk_usage_counts_both_copies_of_a_replica_moving_between_log_directories(
     cluster: InMemoryCluster,
 ) -> None:
     def directory(path: str, **replica: Any) -> Mapping[str, Any]:
@@ -76,7 +76,7 @@ async def test_reassignment_planner_counts_a_future_replica_in_both_log_director
     assert (layout.partitions[0].size, layout.partitions[0].state) == (50, PartitionState.CHANGING_DIRECTORY)
 
 
-async def test_reassignment_planner_treats_an_unresponsive_broker_as_unknown(
+async def test_planner_reports_the_disk_usage_of_an_unresponsive_broker_as_unknown(
     cluster: InMemoryCluster,
 ) -> None:
     cluster.admin.dead = {2}
@@ -85,7 +85,7 @@ async def test_reassignment_planner_treats_an_unresponsive_broker_as_unknown(
     assert layout.notes[0].startswith("Cannot read the sizes on broker 2: ")
 
 
-async def test_broker_drain_is_planned_by_replica_count_without_describe_on_the_cluster(
+async def test_broker_drain_is_planned_without_partition_sizes_if_describe_on_cluster_is_denied(
     cluster: InMemoryCluster,
 ) -> None:
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
@@ -96,7 +96,9 @@ async def test_broker_drain_is_planned_by_replica_count_without_describe_on_the_
     assert "Cannot read the sizes on brokers 1, 2 and 3: this requires Describe on Cluster." in plan.notes
 
 
-async def test_reassignment_request_plans_only_the_selected_partitions(cluster: InMemoryCluster) -> None:
+async def test_replication_factor_change_is_planned_only_for_the_selected_partitions(
+    cluster: InMemoryCluster,
+) -> None:
     plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(cluster.admin, ORDERS, 5)
     # Broker 1 leads the other partition too, so the new replica takes over this one.
     assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (3, 1, 2))]
@@ -104,7 +106,7 @@ async def test_reassignment_request_plans_only_the_selected_partitions(cluster: 
         await ReassignmentRequest(("nobody",), factor=3).plan(cluster.admin, ORDERS, 5)
 
 
-async def test_reassignment_plan_reports_the_request_that_got_no_response(cluster: InMemoryCluster) -> None:
+async def test_reassignment_planning_error_names_the_request_that_timed_out(cluster: InMemoryCluster) -> None:
     def time_out(_: Any) -> Mapping[str, Any]:
         raise NoResponseError("no response within 5 s")
 

@@ -34,7 +34,9 @@ def throttle_for(cluster: InMemoryCluster) -> ReassignmentThrottle:
     return ReassignmentThrottle(cluster.admin, NOW, MOVES, 1.0)
 
 
-async def test_throttle_configs_are_set_and_then_fully_removed(cluster: InMemoryCluster) -> None:
+async def test_removing_a_throttle_deletes_all_the_topic_and_broker_configs_that_it_set(
+    cluster: InMemoryCluster,
+) -> None:
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     assert cluster.topics["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
@@ -53,7 +55,7 @@ async def test_throttle_configs_are_set_and_then_fully_removed(cluster: InMemory
         (",1:2", "1:2,0:1,0:2", "1:2"),
     ],
 )
-async def test_existing_throttled_replica_entries_are_preserved(
+async def test_existing_throttled_replicas_are_kept_when_a_throttle_is_set_and_removed(
     cluster: InMemoryCluster, before: str, during: str, after: str
 ) -> None:
     cluster.topics["orders"] = {LEADER_REPLICAS: before}
@@ -64,7 +66,7 @@ async def test_existing_throttled_replica_entries_are_preserved(
     assert cluster.topics["orders"] == {LEADER_REPLICAS: after}
 
 
-async def test_previous_throttle_rate_is_restored(cluster: InMemoryCluster) -> None:
+async def test_removing_a_throttle_restores_the_brokers_previous_rate(cluster: InMemoryCluster) -> None:
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
@@ -73,7 +75,7 @@ async def test_previous_throttle_rate_is_restored(cluster: InMemoryCluster) -> N
     assert cluster.brokers == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
 
 
-async def test_previous_throttle_with_an_unknown_rate_is_reported_as_removed(
+async def test_removing_a_throttle_leaves_the_broker_unthrottled_if_its_previous_rate_was_unreadable(
     cluster: InMemoryCluster,
 ) -> None:
     cluster.brokers, cluster.sensitive_configs = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
@@ -84,7 +86,7 @@ async def test_previous_throttle_with_an_unknown_rate_is_reported_as_removed(
     assert cluster.brokers["1"] == {}
 
 
-async def test_reassignment_removes_the_throttle_of_the_reassignment_that_it_replaced(
+async def test_throttle_cleanup_also_removes_the_throttle_of_a_superseded_reassignment(
     cluster: InMemoryCluster,
 ) -> None:
     cluster.moving = {ORDERS: ((3,), (1,))}
@@ -120,7 +122,7 @@ async def test_concurrent_reassignments_leave_no_throttle_whichever_ends_first(
     assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
 
 
-async def test_previous_throttle_rate_is_restored_if_other_reassignments_start_later(
+async def test_previous_throttle_rate_is_restored_even_if_another_reassignment_ran_in_the_meantime(
     cluster: InMemoryCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(move_throttle, "CONCURRENT_START_S", 0.0)
@@ -134,7 +136,7 @@ async def test_previous_throttle_rate_is_restored_if_other_reassignments_start_l
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
-async def test_throttle_that_cannot_be_removed_is_reported(
+async def test_clear_throttle_option_is_suggested_if_a_broker_refuses_the_throttle_removal(
     cluster: InMemoryCluster, admin: FakeAdmin
 ) -> None:
     throttle = throttle_for(cluster)
@@ -154,7 +156,7 @@ async def test_throttle_that_cannot_be_removed_is_reported(
     assert "--clear-throttle" in note
 
 
-async def test_rate_of_an_existing_throttle_on_all_replicas_is_restored_after_a_reassignment(
+async def test_rate_of_an_existing_wildcard_throttle_is_restored_after_a_reassignment(
     cluster: InMemoryCluster,
 ) -> None:
     cluster.moving, cluster.brokers = {ORDERS: ((3,), (1,))}, {"1": {LEADER_RATE: "777"}}

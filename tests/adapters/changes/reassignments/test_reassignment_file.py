@@ -28,7 +28,7 @@ def test_file_from_kafka_reassign_partitions_is_parsed(tmp_path: Path) -> None:
     assert moves == {("orders", 0): (1, 2), ("orders", 1): (2,)}
 
 
-def test_log_dirs_in_a_rollback_file_are_ignored_with_a_notice(
+def test_log_dirs_in_a_reassignment_file_are_ignored_with_a_notice(
     tmp_path: Path,
 ) -> None:
     messages: list[str] = []

@@ -37,9 +37,9 @@ def test_remove_throttled_replica_entries_keeps_the_other_entries(now: str | Non
 @pytest.mark.parametrize(
     ("value", "is_so"), [(",0:1", True), ("0:1,,0:2", True), ("0:1,0:2", False), ("*", False), ("", False)]
 )
-def test_throttled_replicas_list_with_an_empty_entry_is_damaged(value: str, is_so: bool) -> None:
+def test_empty_entry_in_a_throttled_replicas_list_is_detected(value: str, is_so: bool) -> None:
     assert has_empty_entry(value) is is_so
 
 
-def test_throttled_replica_entries_of_a_replaced_reassignment_are_not_kept() -> None:
+def test_throttled_replica_entries_are_dropped_for_partitions_whose_reassignment_is_superseded() -> None:
     assert entries_to_keep("0:1,10:1", "orders", {("orders", 0), ("others", 10)}) == {"10:1"}

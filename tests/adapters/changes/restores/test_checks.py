@@ -61,7 +61,7 @@ OLD = {"timestamp": CREATED_MS - 5_000}
         (HEX, "", "max.message.bytes=5150 compression.type=snappy", []),
     ],
 )
-async def test_restore_conflict_is_detected_and_the_suggested_remedy_resolves_it(
+async def test_restore_suggests_a_working_fix_for_each_topic_config_that_would_lose_records(
     tmp_path: Path, record: dict[str, Any], source: str, target: str, expected: list[bool]
 ) -> None:
     records, now_ms = [stored(0, **record), stored(1)], CREATED_MS + 1_000
@@ -73,7 +73,7 @@ async def test_restore_conflict_is_detected_and_the_suggested_remedy_resolves_it
     assert check_target(backup, remedied, now_ms, allows_compaction=False) == []
 
 
-async def test_restore_check_flags_retention_bytes_for_records_that_fit_only_when_compressed(
+async def test_restore_is_refused_if_the_uncompressed_records_would_exceed_retention_bytes(
     tmp_path: Path,
 ) -> None:
     configs, trailer = {"retention.bytes": "1000"}, {"source_bytes": [100], "source_compression": "zstd"}
@@ -96,7 +96,9 @@ async def test_restore_into_a_compacted_topic_requires_explicitly_allowing_compa
 
 
 @pytest.mark.parametrize("setting", ["retention.ms=4000", "retention.bytes=4000"])
-async def test_allowing_expiry_turns_the_restore_refusal_into_a_warning(tmp_path: Path, setting: str) -> None:
+async def test_allow_expiry_option_permits_restoring_records_that_retention_would_delete(
+    tmp_path: Path, setting: str
+) -> None:
     path = write_backup(tmp_path / "file", [stored(0, timestamp=1, **LARGE)], configs=parse(setting))
     change = RestoreTopic(path).with_backup(await verify_backup(path))
     (refusal,) = await find_conflicts(change, parse(setting))
@@ -108,7 +110,9 @@ async def test_allowing_expiry_turns_the_restore_refusal_into_a_warning(tmp_path
     assert (warning.is_blocking, warning.text) == (False, refusal.text)
 
 
-async def test_compression_codec_suggested_for_a_restore_fits_every_record(tmp_path: Path) -> None:
+async def test_restore_suggests_a_codec_that_compresses_the_records_below_max_message_bytes(
+    tmp_path: Path,
+) -> None:
     trailer = {"source_bytes": [100], "source_compression": "snappy"}
     backup = await verify_backup(write_backup(tmp_path / "file", [stored(0, **HEX)], trailer))
     for limit, codec in (("4000", "gzip"), ("6000", "snappy")):

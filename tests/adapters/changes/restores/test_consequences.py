@@ -26,7 +26,9 @@ async def test_restore_warns_about_offsets_only_if_they_will_differ_from_the_bac
     assert "state directories" in list(offset_warnings(backup, "app-counts-changelog", [target_end]))[-1]
 
 
-async def test_restore_lists_each_skipped_group_with_the_consequence(tmp_path: Path) -> None:
+async def test_restore_plan_warns_where_groups_will_resume_if_their_offsets_are_not_restored(
+    tmp_path: Path,
+) -> None:
     groups = {name: {"0": 1} for name in ("restored", "at-end", "absent")}
     path = write_backup(tmp_path / "file", [stored(0)], groups=groups)
     change = RestoreTopic(path, groups=("restored",)).with_backup(await verify_backup(path))

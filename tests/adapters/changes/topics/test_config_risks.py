@@ -40,7 +40,7 @@ TIERED = "remote.storage.enable"
         (BROKER, "listener.name.client.scram-sha-256.sasl.jaas.config", "a", "b", "a"),
     ],
 )
-async def test_risky_topic_config_value_and_config_deletion_get_a_warning(
+async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_deleted(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, old: str, risky: str, harmless: str
 ) -> None:
     with_orders(admin)
@@ -57,7 +57,7 @@ async def test_risky_topic_config_value_and_config_deletion_get_a_warning(
 
 @pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
 @pytest.mark.parametrize(("is_terminal", "answer"), [(True, "n"), (True, None), (True, "Y"), (False, None)])
-async def test_deleting_remote_records_prompts_for_confirmation_only_in_a_terminal(
+async def test_disabling_tiered_storage_on_a_topic_asks_for_confirmation_only_in_a_terminal(
     admin: FakeAdmin,
     operator_of: Make,
     monkeypatch: pytest.MonkeyPatch,
@@ -108,7 +108,7 @@ async def test_broker_retention_bytes_change_warns_about_remote_log_metadata_onl
     ("key", "old", "new", "deletes"),
     [("retention.ms", "5", "6", True), ("retention.ms", "5", "4", False), (TIERED, "false", "true", True)],
 )
-async def test_config_undo_says_whether_it_can_delete_records(
+async def test_config_plan_warns_if_undoing_the_change_could_delete_records(
     admin: FakeAdmin, operator_of: Make, topics: list[str], key: str, old: str, new: str, deletes: bool
 ) -> None:
     with_orders(admin)

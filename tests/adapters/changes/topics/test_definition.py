@@ -26,7 +26,7 @@ def test_topic_definition_with_a_byte_order_mark_is_loaded(tmp_path: Path) -> No
     ("text", "why"),
     [("[]", "not a saved topic definition"), (SAVED[:-1], "line 1"), ("[" * 100_000, "deeply")],
 )
-def test_corrupt_topic_definition_fails_to_load_and_is_skipped_in_a_search(
+def test_corrupt_file_is_skipped_when_looking_for_the_newest_saved_topic_definition(
     tmp_path: Path, text: str, why: str
 ) -> None:
     (tmp_path / "orders.json").write_text(SAVED)
@@ -37,7 +37,7 @@ def test_corrupt_topic_definition_fails_to_load_and_is_skipped_in_a_search(
     assert newest_definition(tmp_path, None, "a") == ORDERS
 
 
-def test_older_topic_definition_is_not_substituted_for_a_corrupt_newer_file(tmp_path: Path) -> None:
+def test_loading_a_named_topics_definition_fails_if_its_newest_saved_file_is_corrupt(tmp_path: Path) -> None:
     older = tmp_path / "orders-20260101T000000000000Z-no-id.json"
     older.write_text(SAVED)
     os.utime(older, (0, 0))
@@ -47,7 +47,7 @@ def test_older_topic_definition_is_not_substituted_for_a_corrupt_newer_file(tmp_
     assert newest_definition(tmp_path, "order", "a") is None
 
 
-def test_a_deletion_without_a_backup_does_not_hide_an_earlier_backup(tmp_path: Path) -> None:
+def test_newest_backup_of_a_topic_is_found_even_if_the_latest_deletion_made_no_backup(tmp_path: Path) -> None:
     backups = [tmp_path / "oldest.gz", tmp_path / "newest.gz", tmp_path / "removed.gz"]
     for age, backup in enumerate([*map(str, backups), None]):
         (file := tmp_path / f"{age}.json").write_text(json.dumps(json.loads(SAVED) | {"backup": backup}))

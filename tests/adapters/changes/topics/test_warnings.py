@@ -14,7 +14,7 @@ def min_isr_warnings(factor: int, min_isr: int, *, is_strict: bool) -> list[str]
     return [message for message in warnings if message.startswith("min.insync.replicas")]
 
 
-def test_min_isr_above_the_replication_factor_blocks_writes_only_before_kafka_3_7() -> None:
+def test_single_replica_topic_with_min_isr_2_gets_a_warning_only_before_kafka_3_7() -> None:
     assert min_isr_warnings(1, 2, is_strict=True) == [
         "min.insync.replicas (2) exceeds the replication factor (1): acks=all writes would always fail."
     ]
@@ -69,7 +69,7 @@ def test_creating_an_ordinary_topic_gives_no_warning(configs: dict[str, str]) ->
 
 
 @pytest.mark.parametrize(("brokers", "warns"), [(3, True), (9, False)])
-def test_create_topic_warning_for_many_partitions_is_based_on_the_count_per_broker(
+def test_topic_creation_warns_about_9000_partitions_on_three_brokers_but_not_on_nine(
     brokers: int, warns: bool
 ) -> None:
     warnings = create_warnings(CreateTopic("a", 9_000), DEFAULTS, range(brokers))
@@ -86,7 +86,7 @@ def test_create_topic_warns_that_writes_will_fail_if_the_topic_starts_below_min_
     assert ("may be too high" in unsure, same) == (True, writes)
 
 
-def test_create_topic_write_warning_is_based_on_the_worst_partition_of_the_assignment() -> None:
+def test_topic_creation_warns_if_any_manually_assigned_partition_would_start_below_min_isr() -> None:
     spec = CreateTopic("a", configs=NEEDS_ALL, assignment=((1, 2, 4), (1, 2, 3)))
     assert "only 2 replicas in sync" in create_warnings(spec, DEFAULTS, (1, 2, 4), fenced=(3,))[-1]
 
@@ -97,6 +97,6 @@ def test_replication_factor_above_the_broker_count_gets_only_the_too_high_warnin
 
 
 @pytest.mark.parametrize("spec", [CreateTopic("a", 1, 3), CreateTopic("a", assignment=((1, 2, 3),))])
-def test_create_topic_reports_a_cordoned_broker_that_the_topic_needs(spec: CreateTopic) -> None:
+def test_topic_creation_warns_if_a_replica_would_have_to_go_on_a_cordoned_broker(spec: CreateTopic) -> None:
     (warning,) = create_warnings(spec, DEFAULTS, (1, 2, 3), cordoned=(3,))
     assert "broker 3 is cordoned" in warning

@@ -57,7 +57,7 @@ def test_header_name_preserves_bytes_that_are_not_utf8() -> None:
     ]
 
 
-def test_batch_size_limit_applies_to_every_record_but_the_first() -> None:
+def test_batch_accepts_an_oversized_first_record_but_no_further_records() -> None:
     builder = BatchBuilder(100)
     assert [builder.append(None, b"v" * 200), builder.append(None, b""), builder.count] == [True, False, 1]
 
@@ -70,7 +70,9 @@ NOISE = random.Random(1).randbytes(50_000)
     [(b"v" * 200_000, 1), (NOISE * 4, 4), (NOISE, 0)],
     ids=["gzip", "zstd where repeats are too far apart for gzip", "incompressible"],
 )
-def test_compression_uses_the_most_compatible_codec_that_fits(value: bytes, codec: int) -> None:
+def test_oversized_batch_is_compressed_with_gzip_or_with_zstd_if_gzip_is_not_enough(
+    value: bytes, codec: int
+) -> None:
     builder = batch_of(NewRecord(value))
     builder.compress(60_000)
     data = builder.build(ProducerId(7, 0), 0, is_transactional=True)

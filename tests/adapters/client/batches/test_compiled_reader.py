@@ -59,7 +59,7 @@ def random_record_set(chance: random.Random) -> bytes:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_records_survive_reuse_of_the_response_buffer(seed: int) -> None:
+def test_decoded_records_stay_intact_after_the_response_buffer_is_overwritten(seed: int) -> None:
     data = random_record_set(random.Random(seed))
     memory: Any = bytearray(data)
     found = read(memory)
@@ -147,7 +147,7 @@ def test_crc_check_detects_a_flipped_bit() -> None:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_malformed_batches_raise_only_adapter_errors(seed: int) -> None:
+def test_randomly_corrupted_batches_either_decode_or_raise_a_ktui_error(seed: int) -> None:
     chance = random.Random(1_000 + seed)
     refused = 0
     for _ in range(100):

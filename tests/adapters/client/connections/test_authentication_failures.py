@@ -55,7 +55,7 @@ async def test_manual_retry_tries_rejected_credentials_once() -> None:
         assert cluster.pool.login_wait_s == 0
 
 
-async def test_password_changed_while_connected_is_tried_only_three_times() -> None:
+async def test_old_password_is_tried_only_three_times_after_it_is_changed_on_the_brokers() -> None:
     cluster = Cluster("old", brokers=6)
     async with cluster.reached_by(login("old")):
         assert all(await cluster.want())
@@ -67,7 +67,7 @@ async def test_password_changed_while_connected_is_tried_only_three_times() -> N
         assert len(cluster.refused) == 3
 
 
-async def test_one_broker_rejecting_the_credentials_does_not_block_the_others() -> None:
+async def test_other_brokers_stay_reachable_if_one_broker_rejects_the_credentials() -> None:
     """The broker may have just restarted and not know the user yet."""
     cluster = Cluster("old", brokers=4)
     async with cluster.reached_by(login("old")):
@@ -108,7 +108,9 @@ async def test_password_corrected_in_its_file_is_picked_up_automatically(tmp_pat
         assert len(cluster.refused) == 3
 
 
-async def test_temporarily_invalid_properties_file_is_reloaded_later(tmp_path: Path) -> None:
+async def test_corrected_password_is_picked_up_even_if_the_properties_file_was_briefly_invalid(
+    tmp_path: Path,
+) -> None:
     file = tmp_path / "client.properties"
     file.write_text(PLAIN.replace("s3cret", "old"))
     cluster = Cluster("new", brokers=1)
@@ -122,7 +124,7 @@ async def test_temporarily_invalid_properties_file_is_reloaded_later(tmp_path: P
         assert len(cluster.refused) == 1
 
 
-async def test_unanswered_authentication_counts_as_a_possible_rejection() -> None:
+async def test_authentication_is_attempted_only_three_times_if_the_broker_never_answers() -> None:
     """Some directory services delay the response to a wrong password."""
     requests: list[ReceivedRequest] = []
     node = Stub(responses={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: requests.append(each)})
@@ -136,7 +138,7 @@ async def test_unanswered_authentication_counts_as_a_possible_rejection() -> Non
     assert len(requests) == 3
 
 
-async def test_controller_pool_shares_the_authentication_failure_count() -> None:
+async def test_password_that_a_broker_just_rejected_is_not_also_tried_on_the_controllers() -> None:
     cluster = Cluster("new", brokers=2)
     async with cluster.reached_by(login("old")):
         assert not any(await cluster.want())
@@ -147,7 +149,7 @@ async def test_controller_pool_shares_the_authentication_failure_count() -> None
         assert len(cluster.refused) == 1
 
 
-async def test_rejections_by_controllers_do_not_block_broker_connections() -> None:
+async def test_brokers_stay_reachable_if_the_controllers_reject_the_credentials() -> None:
     cluster = Cluster("old", brokers=6)
     cluster.unaware = {3, 4, 5}
     async with cluster.reached_by(login("old")):
@@ -163,7 +165,7 @@ async def test_rejections_by_controllers_do_not_block_broker_connections() -> No
         assert all(await cluster.want())
 
 
-async def test_controller_is_reachable_again_after_hung_authentications() -> None:
+async def test_controller_login_succeeds_even_after_four_earlier_attempts_timed_out() -> None:
     cluster = Cluster("old", brokers=2)
     broker, controller = cluster.nodes
     answer = controller.responses[AUTHENTICATE]
@@ -195,7 +197,7 @@ async def test_broker_that_hangs_in_authentication_does_not_delay_the_others(
         first.cancel()
 
 
-async def test_slow_authentication_responses_stay_within_three_attempts(
+async def test_only_three_logins_are_attempted_across_all_brokers_if_none_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
@@ -210,7 +212,9 @@ async def test_slow_authentication_responses_stay_within_three_attempts(
     assert len(requests) == 3
 
 
-async def test_concurrent_authentications_are_limited_while_brokers_reject() -> None:
+async def test_concurrent_logins_stop_after_three_rejections_even_if_one_broker_accepts_the_password() -> (
+    None
+):
     cluster = Cluster("old", brokers=12)
     cluster.unaware = set(range(1, 12))
     async with cluster.reached_by(login("old")):
@@ -219,7 +223,7 @@ async def test_concurrent_authentications_are_limited_while_brokers_reject() -> 
         assert len(cluster.refused) <= 3
 
 
-async def test_old_secret_is_not_sent_while_a_slow_reload_is_in_progress() -> None:
+async def test_rejected_password_is_not_resent_while_the_new_password_is_still_being_loaded() -> None:
     """The program that supplies the secret may prompt a person."""
     reported = threading.Event()
 

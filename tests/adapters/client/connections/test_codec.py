@@ -34,7 +34,7 @@ async def test_negotiate_version_picks_the_highest_common_version(
     assert version == agreed
 
 
-async def test_negotiate_version_reports_both_ranges() -> None:
+async def test_version_negotiation_error_shows_the_brokers_and_ktuis_version_ranges() -> None:
     with pytest.raises(NotSupportedError, match="supports versions 7 to 9, but ktui requires 0 to 2"):
         await negotiate_version(link(7, 9), ApiKey.DESCRIBE_CLUSTER)
     with pytest.raises(NotSupportedError):
@@ -98,7 +98,7 @@ def test_valid_responses_decode_and_truncated_responses_are_rejected(
 
 
 @pytest.mark.parametrize("api", [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.DESCRIBE_ACLS])
-def test_response_decoder_does_not_read_a_null_array_followed_by_data_as_empty(api: ApiKey) -> None:
+def test_response_is_rejected_if_bytes_are_left_over_after_an_unexpected_null_array(api: ApiKey) -> None:
     """The first API has a hand-written decoder, and kio reads the second."""
     codec = get_codec(api, 2 if api is ApiKey.DESCRIBE_ACLS else 0)
     with_null_array = bytes(9)
@@ -143,7 +143,7 @@ def test_unknown_error_code_is_decoded_as_a_number(code: int) -> None:
     assert error_code_name(answer.responses[0].error_code) == f"ERROR_{code}"
 
 
-def test_response_length_check_rejects_data_too_short_for_the_message_class() -> None:
+def test_length_check_rejects_a_response_that_is_one_byte_shorter_than_its_schema_requires() -> None:
     from kio.schema.delete_topics.v1.response import DeleteTopicsResponse
 
     check_lengths(DeleteTopicsResponse, bytes(8))
@@ -152,7 +152,7 @@ def test_response_length_check_rejects_data_too_short_for_the_message_class() ->
         check_lengths(DeleteTopicsResponse, bytes(7))
 
 
-def test_kio_is_imported_lazily() -> None:
+def test_importing_a_request_module_does_not_import_the_kio_library() -> None:
     code = "import sys, ktui.adapters.client.requests.describe_quorum; print('kio' in sys.modules)"
     path = os.environ | {"PYTHONPATH": str(Path(ktui.__file__).parents[1])}
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True, env=path)

@@ -85,13 +85,15 @@ async def test_connection_to_an_unresolvable_host_fails_at_the_name_resolution_s
     assert (error.step, error.reason.split(" (")[0]) == (ConnectStep.NAME, "does not resolve")
 
 
-async def test_unresponsive_dns_server_fails_at_the_timeout(silent_name_server: list[str]) -> None:
+async def test_connection_fails_with_a_dns_timeout_if_the_dns_server_does_not_respond(
+    silent_name_server: list[str],
+) -> None:
     error = await failure(Address("a.silent", 9092), timeout_s=0.2)
     assert error.step is ConnectStep.NAME
     assert error.reason == "does not resolve (no response within 0.2 s from the DNS server)"
 
 
-async def test_hung_dns_lookup_uses_one_thread_per_name_and_blocks_no_other(
+async def test_hung_dns_lookup_does_not_block_connections_to_other_hosts(
     silent_name_server: list[str],
 ) -> None:
     stub, connector = Stub(), ConnectionOpener(PLAINTEXT)
@@ -123,7 +125,9 @@ async def test_next_resolved_address_is_tried_if_the_first_does_not_respond(
         ready.abort()
 
 
-async def test_each_address_is_tried_once_when_all_refuse(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_each_resolved_address_is_tried_once_if_all_refuse_the_connection(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     tried: list[object] = []
 
     async def connect(family: socket.AddressFamily, sockaddr: object) -> None:
@@ -163,7 +167,7 @@ def test_hung_dns_lookup_does_not_delay_process_exit() -> None:
     assert (run.returncode, run.stderr) == (0, "")
 
 
-async def test_closed_port_fails_with_connection_refused() -> None:
+async def test_connecting_to_a_closed_port_fails_with_connection_refused() -> None:
     error = await failure(parse_addresses(closed_port(), "closed")[0])
     assert (error.step, error.reason) == (ConnectStep.CONNECT, "connection refused")
 
@@ -173,7 +177,7 @@ async def test_closed_port_fails_with_connection_refused() -> None:
     [(errno.ECONNREFUSED, "connection refused"), (errno.EHOSTUNREACH, "no route to host")],
 )
 @pytest.mark.parametrize("by_ipv6", [errno.EADDRNOTAVAIL, errno.ENETUNREACH, errno.ECONNREFUSED])
-async def test_ipv4_error_is_reported_when_ipv6_is_unavailable(
+async def test_ipv4_error_is_reported_if_both_the_ipv6_and_the_ipv4_connection_fail(
     by_ipv6: int, by_ipv4: int, reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     codes = {socket.AF_INET6: by_ipv6, socket.AF_INET: by_ipv4}
@@ -188,7 +192,7 @@ async def test_ipv4_error_is_reported_when_ipv6_is_unavailable(
     assert (error.step, error.reason) == (ConnectStep.CONNECT, reason)
 
 
-async def test_connection_timeout_is_reported_at_the_connect_step() -> None:
+async def test_tcp_connect_timeout_is_reported_as_no_response_within_the_timeout() -> None:
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))
         server.listen(0)
@@ -241,21 +245,21 @@ async def test_error_for_a_port_that_closes_the_connection_lists_the_likely_caus
     assert "not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
 
 
-async def test_connection_to_a_silent_port_times_out_at_the_protocol_step() -> None:
+async def test_connecting_times_out_if_the_server_never_answers_api_versions() -> None:
     stub = Stub(is_hung=True)
     async with running(stub):
         error = await failure(stub.address, timeout_s=1)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "no response within 1 s")
 
 
-async def test_connection_fails_at_the_protocol_step_on_an_api_versions_error() -> None:
+async def test_connecting_fails_with_the_error_code_if_api_versions_returns_an_error() -> None:
     stub = Stub(responses={18: versions_body({}, error=35)})
     async with running(stub):
         error = await failure(stub.address)
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "ApiVersions failed with error 35")
 
 
-async def test_open_connection_reports_versions_and_exchanges_requests() -> None:
+async def test_new_connection_knows_the_brokers_api_versions_and_returns_its_responses() -> None:
     def echo(request: ReceivedRequest) -> bytes:
         return b"\0" + request.tail
 
@@ -290,7 +294,9 @@ async def test_error_suggests_missing_authentication_if_the_broker_closes_before
 
 
 @pytest.mark.parametrize("size", [MAX_RESPONSE_BYTES + 1, 0x7FFFFFFF, -5, 0])
-async def test_invalid_frame_size_is_rejected_without_allocating(size: int) -> None:
+async def test_response_with_an_invalid_size_prefix_is_rejected_without_allocating_a_large_buffer(
+    size: int,
+) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(4)
         body = versions_body({METADATA: (0, 13)})
@@ -327,7 +333,7 @@ async def test_mismatched_correlation_id_closes_the_connection() -> None:
         assert not connection.is_open
 
 
-def test_aiokafka_log_records_are_suppressed(caplog: pytest.LogCaptureFixture) -> None:
+def test_log_messages_from_aiokafka_are_suppressed(caplog: pytest.LogCaptureFixture) -> None:
     with caplog.at_level(logging.DEBUG):
         for name in ("aiokafka", "aiokafka.conn"):
             logger = logging.getLogger(name)
@@ -336,7 +342,7 @@ def test_aiokafka_log_records_are_suppressed(caplog: pytest.LogCaptureFixture) -
     assert caplog.records == []
 
 
-async def test_connection_close_by_a_known_broker_does_not_suggest_wrong_settings() -> None:
+async def test_disconnect_error_has_no_tls_or_sasl_hint_if_the_broker_has_responded_before() -> None:
     """The broker is shutting down or restarting, and the connection settings were correct."""
     stub = Stub(responses={METADATA: b"\0answer"})
     async with running(stub):

@@ -63,7 +63,7 @@ async def test_sasl_session_with_a_lifetime_is_scheduled_for_renewal() -> None:
     assert connection.renew_at is not None
 
 
-async def test_wrong_password_reports_the_broker_message() -> None:
+async def test_error_for_a_wrong_password_shows_the_brokers_message() -> None:
     message = "Authentication failed: Invalid username or password"
     assert await refusal(stub(verdict(58, message))) == message
 
@@ -76,7 +76,7 @@ async def test_wrong_password_reports_the_broker_message() -> None:
         ("x", ["Schlüssel", "SchlÃ¼ssel"]),
     ],
 )
-async def test_non_ascii_password_is_also_tried_as_java_decodes_it(
+async def test_rejected_non_ascii_password_is_retried_with_javas_latin_1_decoding(
     known: str, tried: list[str], tmp_path: Path
 ) -> None:
     file = tmp_path / "client.properties"
@@ -99,7 +99,9 @@ async def test_non_ascii_password_is_also_tried_as_java_decodes_it(
     assert sent == [*tried, known if known != "x" else "Schlüssel"]
 
 
-async def test_concurrent_connections_find_the_password_encoding_with_one_rejection(tmp_path: Path) -> None:
+async def test_concurrent_connections_try_the_wrong_password_encoding_only_once_in_total(
+    tmp_path: Path,
+) -> None:
     file = tmp_path / "client.properties"
     file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
     refused: list[bytes] = []
@@ -118,7 +120,7 @@ async def test_concurrent_connections_find_the_password_encoding_with_one_reject
     assert len(refused) == 1
 
 
-async def test_control_characters_in_a_rejection_message_are_escaped() -> None:
+async def test_control_characters_in_a_brokers_sasl_error_are_replaced_with_question_marks() -> None:
     assert await refusal(stub(verdict(58, "no\x1b[2J"))) == "no?[2J"
 
 
@@ -129,7 +131,7 @@ async def test_authentication_error_mentions_trailing_whitespace_in_the_password
             await opener.open(node.address, timeout_s=5)
 
 
-async def test_sasl_rejection_without_a_message_gets_a_default_reason() -> None:
+async def test_sasl_rejection_without_a_message_is_reported_as_authentication_failed() -> None:
     assert await refusal(stub(verdict(58))) == "authentication failed"
 
 
@@ -140,24 +142,26 @@ async def test_disabled_mechanism_error_lists_the_enabled_mechanisms() -> None:
     )
 
 
-async def test_sasl_on_a_listener_without_sasl_names_security_protocol() -> None:
+async def test_error_points_to_security_protocol_if_the_listener_does_not_use_sasl() -> None:
     expected = "this listener does not use SASL, but security.protocol is SASL_PLAINTEXT"
     assert await refusal(stub(verdict(), handshake=offers(error=34))) == expected
 
 
-async def test_sasl_on_a_node_without_the_sasl_apis_names_security_protocol() -> None:
+async def test_error_points_to_security_protocol_if_the_node_lacks_the_sasl_apis() -> None:
     node = stub(verdict())
     node.versions = {3: (0, 13)}
     assert await refusal(node) == "this node does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
-async def test_connection_closed_during_authentication_fails_at_the_sasl_step() -> None:
+async def test_error_says_that_the_connection_was_closed_during_authentication() -> None:
     node = stub(verdict())
     node.closes_at = AUTHENTICATE
     assert await refusal(node) == "the connection was closed during authentication"
 
 
-async def test_close_right_after_authentication_is_a_lost_connection(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_disconnect_right_after_authentication_is_reported_as_a_lost_connection(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def log_in(transport: AIOKafkaConnection) -> None:
         transport.close()
 
@@ -205,7 +209,7 @@ async def test_oauth_token_is_fetched_once_and_sent_with_extensions(
     assert node.received[-1].tail.endswith(b"n,,\x01auth=Bearer t1\x01logicalCluster=lkc-1\x01\x01")
 
 
-async def test_token_that_arrives_after_a_timeout_serves_the_next_connection(
+async def test_oauth_token_that_arrives_after_a_connect_timeout_is_used_for_the_next_connection(
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
@@ -254,7 +258,7 @@ async def test_rejected_oauth_token_is_reported_with_the_broker_status(
         ((200, b"{}"), "the response has no access_token"),
     ],
 )
-async def test_bad_token_endpoint_response_is_explained(
+async def test_error_says_why_the_token_endpoints_response_contains_no_usable_token(
     endpoint: type[TokenEndpoint], answer: tuple[int, bytes], reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
@@ -270,7 +274,7 @@ async def test_token_file_with_a_byte_order_mark_and_crlf_is_accepted(tmp_path: 
     assert b"auth=Bearer t1\x01" in node.received[-1].tail
 
 
-async def test_missing_token_file_is_explained() -> None:
+async def test_error_names_the_oauth_token_file_if_it_does_not_exist() -> None:
     reason = await refusal(stub(verdict()), oauth("file:///no/such/file"))
     assert (
         reason

@@ -45,7 +45,7 @@ async def test_tls_connects_to_a_server_with_a_trusted_certificate() -> None:
         await connection.wait_closed()
 
 
-async def test_server_certificate_can_be_trusted_without_its_ca() -> None:
+async def test_tls_connects_if_the_truststore_holds_the_server_certificate_instead_of_its_ca() -> None:
     stub = Stub(tls=server())
     async with running(stub):
         trust = f"ssl.truststore.location={CERTIFICATES / 'server.pem'}\n"
@@ -80,7 +80,7 @@ async def test_hostname_with_a_trailing_dot_matches_the_certificate(monkeypatch:
 
 
 @pytest.mark.parametrize("file", ["client.pem", "client-encrypted.pem"])
-async def test_plain_or_encrypted_client_certificate_is_accepted(file: str) -> None:
+async def test_mtls_connects_with_an_encrypted_or_unencrypted_private_key(file: str) -> None:
     stub = Stub(tls=server(wants_client=True))
     identity = f"ssl.keystore.location={CERTIFICATES / file}\nssl.key.password=secret\n"
     async with running(stub):
@@ -116,13 +116,13 @@ async def test_missing_client_certificate_error_names_the_keystore_setting() -> 
     assert "(ssl.keystore.location)" in error.reason
 
 
-async def test_tls_to_a_plaintext_port_names_security_protocol() -> None:
+async def test_error_points_to_security_protocol_if_tls_is_used_on_a_plaintext_port() -> None:
     async with tcp_server(lambda reader, writer: writer.write(b"\0\0\0\2no")) as address:
         error = await failure(address, TRUST)
     assert error.reason == "the port does not use TLS, but security.protocol is SSL"
 
 
-async def test_close_during_the_tls_handshake_suggests_a_plaintext_port() -> None:
+async def test_error_suggests_a_plaintext_port_if_the_server_disconnects_during_the_tls_handshake() -> None:
     async with tcp_server(lambda reader, writer: None) as address:
         error = await failure(address, TRUST)
     assert error.reason == "the connection was closed during the handshake; perhaps the port does not use TLS"
@@ -136,7 +136,7 @@ async def test_tls_handshake_with_a_silent_port_times_out() -> None:
     assert stub.received == []
 
 
-async def test_plaintext_to_a_tls_port_mentions_tls() -> None:
+async def test_error_mentions_tls_if_plaintext_is_used_on_a_tls_port() -> None:
     stub = Stub(tls=server())
     async with running(stub):
         with pytest.raises(ConnectError) as caught:
@@ -174,7 +174,7 @@ def test_unusable_keystore_or_truststore_is_a_config_error(properties: str, reas
     assert str(caught.value).startswith("client.properties: ")
 
 
-async def test_cancelling_just_after_the_handshake_frees_the_descriptor(
+async def test_next_connection_succeeds_after_an_attempt_is_cancelled_at_the_end_of_its_tls_handshake(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A socket that is closed under its transport makes every later connection with that descriptor fail."""

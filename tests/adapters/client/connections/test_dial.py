@@ -5,7 +5,7 @@ import socket
 from ktui.adapters.client.connections.dial import DialProgress, dial
 
 
-async def test_dialed_socket_has_tcp_keepalive_enabled() -> None:
+async def test_new_connection_has_tcp_keepalive_enabled() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         sock = await dial([(socket.AF_INET, server.getsockname())], DialProgress())
         with sock:

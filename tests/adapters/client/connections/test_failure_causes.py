@@ -57,13 +57,13 @@ async def failure(address: Address, security: Security = PLAINTEXT) -> ConnectEr
     return caught.value
 
 
-async def test_unreachable_proxy_leaves_the_broker_state_unknown() -> None:
+async def test_broker_state_is_unknown_if_the_socks_proxy_is_unreachable() -> None:
     via = SocksProxy("the proxy", unused_address(), None)
     error = await failure(unused_address(), replace(PLAINTEXT, via=via))
     assert (error.is_refused, error.kind.is_authentication, is_node_responding(error)) == (False, False, None)
 
 
-async def test_refusal_reported_by_the_proxy_is_attributed_to_the_broker() -> None:
+async def test_broker_counts_as_down_if_the_socks_proxy_reports_connection_refused() -> None:
     async def refuse(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(3)
         writer.write(b"\x05\x00")
@@ -76,7 +76,7 @@ async def test_refusal_reported_by_the_proxy_is_attributed_to_the_broker() -> No
 
 
 @pytest.mark.parametrize(("port", "is_refused"), [("{port}", True), ("22", False)])
-async def test_tunnel_command_error_counts_as_a_broker_refusal_only_if_it_names_the_broker_port(
+async def test_tunnels_connection_refused_error_is_attributed_to_the_broker_only_if_the_port_matches(
     port: str, is_refused: bool
 ) -> None:
     script = f"raise SystemExit('connect to {{host}} port {port}: Connection refused')"
@@ -84,7 +84,7 @@ async def test_tunnel_command_error_counts_as_a_broker_refusal_only_if_it_names_
     assert (await failure(unused_address(), replace(PLAINTEXT, via=via))).is_refused is is_refused
 
 
-async def test_tunnel_advice_depends_on_the_failure_kind_rather_than_the_error_text() -> None:
+async def test_unreachable_proxy_and_missing_or_failing_tunnel_command_each_get_their_own_advice() -> None:
     tunnels = [
         SocksProxy("the proxy", unused_address(), None),
         CommandTunnel("/nonexistent/relay {host} {port}"),
@@ -96,7 +96,7 @@ async def test_tunnel_advice_depends_on_the_failure_kind_rather_than_the_error_t
         assert is_node_responding(error) is None
 
 
-async def test_connection_closed_by_a_broker_connection_limit_is_retried() -> None:
+async def test_connection_is_retried_if_the_broker_closes_it_immediately() -> None:
     stub = LimitedStub()
     stub.rejections = 2
     async with running(stub):
@@ -105,7 +105,7 @@ async def test_connection_closed_by_a_broker_connection_limit_is_retried() -> No
 
 
 @pytest.mark.parametrize("protocol", [SecurityProtocol.PLAINTEXT, SecurityProtocol.SSL])
-async def test_persistent_broker_connection_limit_is_reported_after_three_attempts(
+async def test_error_mentions_max_connections_per_ip_after_three_immediate_disconnects(
     protocol: SecurityProtocol,
 ) -> None:
     stub = LimitedStub()
@@ -124,7 +124,9 @@ async def test_a_connection_closed_during_authentication_is_not_retried() -> Non
     assert (stub.connections, stub.keys()) == (1, [SASL_HANDSHAKE])
 
 
-async def test_only_changes_of_node_connection_state_are_logged(caplog: pytest.LogCaptureFixture) -> None:
+async def test_connection_attempts_are_logged_only_when_a_node_goes_down_or_comes_back(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
     caplog.set_level(logging.INFO, "ktui.adapters.client.connections.attempt")
     stub, network, opener = Stub(), NetworkMeter(), ConnectionOpener(PLAINTEXT)
 

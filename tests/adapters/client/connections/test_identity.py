@@ -73,7 +73,9 @@ async def send(link: Link) -> bytes:
 
 
 @pytest.mark.parametrize("lane", Lane)
-async def test_advertised_address_of_another_cluster_gets_only_the_cluster_id_request(lane: Lane) -> None:
+async def test_only_a_metadata_request_is_sent_if_an_advertised_address_leads_to_another_cluster(
+    lane: Lane,
+) -> None:
     other = broker("B")
     async with pool_of(broker("A"), advertised=other) as pool:
         with pytest.raises(ClusterMismatchError) as raised:
@@ -83,7 +85,7 @@ async def test_advertised_address_of_another_cluster_gets_only_the_cluster_id_re
     assert other.received[-1].tail.endswith(encode_metadata(4, []))
 
 
-async def test_cluster_id_request_is_sent_without_waiting_for_the_versions() -> None:
+async def test_cluster_id_is_requested_without_waiting_for_the_api_versions_response() -> None:
     stub = broker("A")
     stub.is_hung = True
     async with pool_of(stub) as pool:
@@ -96,7 +98,7 @@ async def test_cluster_id_request_is_sent_without_waiting_for_the_versions() -> 
 
 
 @pytest.mark.parametrize(("versions", "negotiated"), [((0, 2), 2), ((5, 13), 13)], ids=["older", "newer"])
-async def test_a_broker_without_the_common_metadata_version_is_verified_on_a_second_connection(
+async def test_cluster_id_is_checked_on_a_second_connection_if_the_broker_lacks_metadata_v4(
     versions: tuple[int, int], negotiated: int
 ) -> None:
     def reject_version_4(asked: ReceivedRequest) -> bytes | None:
@@ -111,7 +113,7 @@ async def test_a_broker_without_the_common_metadata_version_is_verified_on_a_sec
     assert sent == [(1, 4), (2, negotiated), (3, negotiated)]
 
 
-async def test_connections_of_the_producer_and_of_sibling_pools_are_checked_for_the_cluster_id() -> None:
+async def test_producer_and_tail_connections_are_refused_if_the_broker_belongs_to_another_cluster() -> None:
     async with pool_of(broker("A"), advertised=broker("B")) as pool:
         with pytest.raises(ClusterMismatchError):
             await pool.open(1, timeout_s=PATIENCE_S)
@@ -127,7 +129,7 @@ async def test_request_for_any_broker_skips_brokers_of_another_cluster() -> None
     assert other.keys().count(CREATE_TOPICS) == 0
 
 
-async def test_reconnection_to_another_cluster_is_refused_until_the_expected_cluster_id_returns() -> None:
+async def test_reconnecting_is_refused_for_as_long_as_the_address_reports_another_cluster_id() -> None:
     stub = broker("A")
     async with pool_of(stub) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S, is_urgent=True)
@@ -145,7 +147,7 @@ async def test_reconnection_to_another_cluster_is_refused_until_the_expected_clu
         assert await send(link) == b"created"
 
 
-async def test_concurrent_first_connections_agree_on_one_cluster() -> None:
+async def test_only_one_of_two_simultaneous_connections_to_different_clusters_is_accepted() -> None:
     stubs = broker("A"), broker("B")
     async with pool_of(*stubs) as pool:
         sending = (send(pool.link(stub.address, Lane.ADMIN, timeout_s=PATIENCE_S)) for stub in stubs)
@@ -154,7 +156,7 @@ async def test_concurrent_first_connections_agree_on_one_cluster() -> None:
     assert sum(stub.keys().count(CREATE_TOPICS) for stub in stubs) == 1
 
 
-async def test_expected_cluster_id_applies_to_the_first_connection() -> None:
+async def test_bootstrap_server_is_skipped_if_its_cluster_id_differs_from_the_configured_id() -> None:
     other, ours = broker("B"), broker("A")
     async with pool_of(other, ours, expected="A") as pool:
         await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
@@ -162,12 +164,14 @@ async def test_expected_cluster_id_applies_to_the_first_connection() -> None:
 
 
 @pytest.mark.parametrize(("first", "second"), [(None, None), ("A", None), ("A", ""), (None, "A")])
-async def test_broker_without_a_cluster_id_keeps_working(first: str | None, second: str | None) -> None:
+async def test_requests_are_sent_to_a_broker_that_reports_no_cluster_id(
+    first: str | None, second: str | None
+) -> None:
     async with pool_of(broker(first), advertised=broker(second)) as pool:
         assert await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
-async def test_disconnect_during_the_cluster_id_check_is_a_connect_error_and_sends_no_change() -> None:
+async def test_change_is_not_sent_if_the_broker_disconnects_during_the_cluster_id_check() -> None:
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(broker("A"), advertised=closing) as pool:
@@ -176,7 +180,9 @@ async def test_disconnect_during_the_cluster_id_check_is_a_connect_error_and_sen
     assert closing.keys() == [METADATA]
 
 
-async def test_connection_to_a_listener_that_requires_authentication_fails_at_the_sasl_step() -> None:
+async def test_error_suggests_authentication_if_the_bootstrap_server_drops_the_first_metadata_request() -> (
+    None
+):
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(closing) as pool:
@@ -186,7 +192,7 @@ async def test_connection_to_a_listener_that_requires_authentication_fails_at_th
             await send(pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S))
 
 
-async def test_a_controller_of_another_cluster_is_not_read() -> None:
+async def test_connection_to_a_controller_of_another_cluster_is_refused() -> None:
     other = controller("B")
     async with running(other), pool_of(broker("A")) as pool:
         await pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S).versions()

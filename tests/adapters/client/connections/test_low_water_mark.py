@@ -44,7 +44,7 @@ class Reception:
             await closed
 
 
-async def test_response_in_small_packets_causes_few_wake_ups() -> None:
+async def test_large_response_sent_in_small_packets_is_received_in_few_socket_reads() -> None:
     reception = Reception()
     async with reception.connected() as theirs:
 
@@ -62,7 +62,7 @@ async def test_response_in_small_packets_causes_few_wake_ups() -> None:
     assert reception.pieces < 100
 
 
-async def test_close_in_the_middle_of_a_response_is_detected() -> None:
+async def test_disconnect_in_the_middle_of_a_large_response_is_reported_as_eof() -> None:
     reception = Reception()
     async with reception.connected() as theirs:
         theirs.sendall(FRAME[:100_000])

@@ -62,7 +62,7 @@ async def test_requests_by_address_and_by_broker_id_share_a_connection() -> None
         assert pool.known() == {1: stub.address}
 
 
-async def test_request_to_an_unknown_broker_fails_with_an_unknown_address() -> None:
+async def test_request_to_an_unknown_broker_id_fails_saying_that_the_address_is_unknown() -> None:
     async with pool_of() as pool:
         with pytest.raises(ConnectError, match="broker 7: name: its address is unknown"):
             await ask(pool.link(7, Lane.READ, timeout_s=5))
@@ -70,7 +70,7 @@ async def test_request_to_an_unknown_broker_fails_with_an_unknown_address() -> N
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
 
 
-async def test_unsupported_request_is_not_sent() -> None:
+async def test_request_is_not_sent_if_the_broker_does_not_support_its_api_or_version() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
@@ -93,7 +93,7 @@ async def test_hung_quorum_request_does_not_block_a_metadata_request_to_the_same
         slow.cancel()
 
 
-async def test_request_timeout_closes_only_its_own_connection() -> None:
+async def test_quorum_request_timeout_leaves_the_metadata_connection_open() -> None:
     stub = responding_stub()
     stub.responses[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
@@ -108,7 +108,7 @@ async def test_request_timeout_closes_only_its_own_connection() -> None:
         assert stub.connections == 3
 
 
-async def test_late_response_is_not_matched_to_the_next_request() -> None:
+async def test_next_request_uses_a_new_connection_after_an_unanswered_request_is_cancelled() -> None:
     stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
@@ -122,7 +122,7 @@ async def test_late_response_is_not_matched_to_the_next_request() -> None:
         assert [request.connection for request in stub.received if request.api_key == METADATA] == [1, 2]
 
 
-async def test_timeout_waiting_for_a_busy_connection_does_not_abort_the_running_request() -> None:
+async def test_running_request_continues_if_a_request_queued_behind_it_times_out() -> None:
     stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S)))
@@ -153,7 +153,7 @@ async def test_request_after_a_cancelled_request_does_not_get_the_stale_response
         assert await reader == b"fresh"
 
 
-async def test_request_does_not_wait_for_the_response_to_a_cancelled_request_to_finish_downloading() -> None:
+async def test_next_request_succeeds_promptly_after_a_large_download_is_cancelled() -> None:
     stub = Stub(responses={METADATA: bytes(500_000)}, sends_bytes=1_000)
     async with pool_of(stub) as pool, asyncio.timeout(PATIENCE_S):
         link = pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S)
@@ -164,7 +164,7 @@ async def test_request_does_not_wait_for_the_response_to_a_cancelled_request_to_
         assert await ask(link) == b"fresh"
 
 
-async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(monkeypatch):
+async def test_next_request_does_not_time_out_if_the_response_to_a_cancelled_request_stalls(monkeypatch):
     def cancel_and_respond(request):
         first.cancel()
         stub.responses[METADATA] = b"fresh"
@@ -184,7 +184,7 @@ async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(mon
         assert await first == b"fresh"
 
 
-async def test_unanswered_bulk_request_is_not_sent_again() -> None:
+async def test_expensive_request_is_not_resent_while_the_broker_has_not_answered_the_first() -> None:
     """Each request occupies one of the broker's request handlers until it completes or fails."""
     stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
@@ -207,7 +207,9 @@ async def test_unanswered_bulk_request_is_not_sent_again() -> None:
 
 
 @pytest.mark.parametrize("lane", [Lane.READ, Lane.BULK, Lane.FORWARD])
-async def test_a_closed_connection_is_opened_again(lane: Lane) -> None:
+async def test_pool_reconnects_for_the_next_request_after_the_broker_closes_the_connection(
+    lane: Lane,
+) -> None:
     """This happens when a SASL session expires or the broker closes an idle connection."""
     stub = responding_stub()
     async with pool_of(stub) as pool:
@@ -230,7 +232,7 @@ async def test_read_is_retried_once_if_the_connection_closes() -> None:
 
 
 @pytest.mark.parametrize("lane", [Lane.ADMIN, Lane.PRODUCE])
-async def test_changes_are_never_sent_twice(lane: Lane) -> None:
+async def test_change_request_is_not_retried_if_the_connection_closes_before_the_response(lane: Lane) -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, lane, timeout_s=5)
@@ -273,7 +275,7 @@ async def test_re_registered_broker_is_tried_without_backoff() -> None:
         assert await ask(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
 
 
-async def test_closing_the_pool_closes_a_connection_that_is_not_yet_assigned() -> None:
+async def test_closing_the_pool_also_closes_a_dedicated_connection_that_it_opened() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
@@ -294,7 +296,7 @@ async def test_connection_pool_follows_a_broker_to_its_new_address() -> None:
         assert link.address == new.address
 
 
-async def test_a_broker_that_is_no_longer_registered_is_still_reached() -> None:
+async def test_unregistered_broker_is_still_reachable_at_its_last_known_address() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
@@ -303,7 +305,7 @@ async def test_a_broker_that_is_no_longer_registered_is_still_reached() -> None:
         assert pool.known() == {}
 
 
-async def test_unresolvable_advertised_address_names_the_broker() -> None:
+async def test_error_names_the_broker_whose_advertised_address_does_not_resolve() -> None:
     bootstrap = responding_stub()
     async with pool_of(bootstrap) as pool:
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
@@ -318,7 +320,7 @@ async def test_unresolvable_advertised_address_names_the_broker() -> None:
 
 
 @pytest.mark.parametrize("brokers", [1, 2])
-async def test_connection_advice_suggests_mapping_to_the_bootstrap_address_only_for_a_single_broker(
+async def test_advice_maps_an_unreachable_address_to_the_bootstrap_server_only_on_a_one_broker_cluster(
     brokers: int,
 ) -> None:
     bootstrap, gone = responding_stub(), responding_stub()
@@ -333,7 +335,7 @@ async def test_connection_advice_suggests_mapping_to_the_bootstrap_address_only_
     assert f'set addresses = {{ "{gone.address}" = "{reachable}" }} in a profile' in with_advice(caught.value)
 
 
-async def test_unreachable_advertised_address_names_the_broker() -> None:
+async def test_error_names_the_broker_whose_advertised_address_refuses_connections() -> None:
     bootstrap, gone = responding_stub(), responding_stub()
     await gone.start()
     await gone.stop()
@@ -374,14 +376,14 @@ async def test_connection_pool_closes_idle_connections() -> None:
         assert stub.connections == 2
 
 
-async def test_connection_pool_does_not_close_a_connection_in_use_as_idle() -> None:
+async def test_idle_timeout_does_not_close_a_connection_that_is_waiting_for_a_response() -> None:
     stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub, idle_s=0.02) as pool:
         with pytest.raises(ConnectionLostError, match="no response within"):
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
 
 
-async def test_nothing_is_sent_on_a_connection_that_a_fetch_quota_has_muted() -> None:
+async def test_next_fetch_fails_without_being_sent_while_a_quota_throttles_the_connection() -> None:
     throttled = (60_000).to_bytes(4)
     stub = Stub(
         responses={ApiKey.FETCH: throttled, METADATA: b"yes"}, versions={**VERSIONS, ApiKey.FETCH: (4, 12)}
@@ -408,7 +410,7 @@ async def test_pool_counts_requests_and_bytes_separately_for_each_request_catego
         assert pool.traffic()[Lane.READ].requests == 0
 
 
-async def test_closing_the_pool_does_not_wait_for_a_hung_peer_and_fails_waiting_requests() -> None:
+async def test_closing_the_pool_promptly_fails_the_requests_waiting_for_hung_brokers() -> None:
     silent = Stub(responses={METADATA: lambda request: None})
     hung = Stub(is_hung=True)
     async with pool_of(silent, hung) as pool:
@@ -428,7 +430,7 @@ async def test_closing_the_pool_does_not_wait_for_a_hung_peer_and_fails_waiting_
             await ask(pool.link(silent.address, Lane.READ, timeout_s=5))
 
 
-async def test_cancellation_at_any_point_leaves_no_connection_open() -> None:
+async def test_pool_stays_usable_after_a_request_is_cancelled_at_any_point() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         for steps in range(60):
@@ -441,7 +443,7 @@ async def test_cancellation_at_any_point_leaves_no_connection_open() -> None:
         assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
 
 
-async def test_certificate_of_a_removed_broker_is_dropped() -> None:
+async def test_pool_forgets_the_certificate_expiry_of_a_broker_that_left_the_cluster() -> None:
     bootstrap, old, new = (Address(f"broker{number}", 9092) for number in range(3))
     pool = BrokerPool([bootstrap])
     pool.learn({1: old, 2: new})

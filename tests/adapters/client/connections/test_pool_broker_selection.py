@@ -50,7 +50,7 @@ def learn(pool: BrokerPool, stubs: Sequence[Stub]) -> None:
     pool.learn({number: stub.address for number, stub in enumerate(stubs)})
 
 
-async def test_bootstrap_connection_stays_with_the_broker_that_responds() -> None:
+async def test_requests_for_any_broker_keep_going_to_the_first_broker_that_responded() -> None:
     stubs = brokers(5)
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -74,7 +74,7 @@ async def test_broker_marked_to_be_avoided_is_used_only_if_no_other_is_reachable
         assert await send_request(link) == 0
 
 
-async def test_dead_broker_is_replaced_without_an_error() -> None:
+async def test_request_fails_over_to_another_broker_when_the_current_broker_stops() -> None:
     stubs = brokers(3)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -86,7 +86,7 @@ async def test_dead_broker_is_replaced_without_an_error() -> None:
         assert link.address == stubs[second].address
 
 
-async def test_version_is_renegotiated_after_failover_to_an_older_broker() -> None:
+async def test_api_versions_are_renegotiated_after_failover_to_an_older_broker() -> None:
     new, old = brokers(2)
     old.versions = {METADATA: (0, 4)}
     async with running(new, old), pool_of(new.address) as pool:
@@ -99,7 +99,7 @@ async def test_version_is_renegotiated_after_failover_to_an_older_broker() -> No
         assert (await link.versions())[METADATA] == (0, 4)
 
 
-async def test_hung_broker_costs_one_timeout_and_is_then_avoided() -> None:
+async def test_next_request_goes_to_another_broker_after_a_timeout_on_a_hung_broker() -> None:
     stubs = brokers(3)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -111,7 +111,7 @@ async def test_hung_broker_costs_one_timeout_and_is_then_avoided() -> None:
         assert await send_request(link) != first
 
 
-async def test_hung_bootstrap_addresses_do_not_use_up_the_timeout() -> None:
+async def test_healthy_bootstrap_server_is_reached_without_waiting_for_hung_servers_to_time_out() -> None:
     stubs = brokers(3)
     stubs[0].is_hung = stubs[1].is_hung = True
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
@@ -135,7 +135,7 @@ async def test_pool_falls_back_to_bootstrap_addresses_if_all_brokers_are_gone() 
         assert await send_request(link) == 0
 
 
-async def test_new_bootstrap_addresses_apply_to_existing_pool_clients() -> None:
+async def test_existing_client_uses_bootstrap_addresses_that_are_added_later() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of() as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -145,7 +145,7 @@ async def test_new_bootstrap_addresses_apply_to_existing_pool_clients() -> None:
         assert await send_request(link) == 0
 
 
-async def test_bootstrap_failure_lists_each_address_and_failed_step_in_one_line() -> None:
+async def test_bootstrap_error_gives_the_reason_for_each_failed_address_on_one_line() -> None:
     gone, hung = brokers(2)
     hung.is_hung = True
     await gone.start()
@@ -165,14 +165,14 @@ async def test_bootstrap_failure_lists_each_address_and_failed_step_in_one_line(
         ]
 
 
-async def test_single_bootstrap_address_reports_its_own_error() -> None:
+async def test_bootstrap_error_is_just_the_address_and_the_reason_if_there_is_only_one_address() -> None:
     async with pool_of(UNRESOLVABLE) as pool:
         with pytest.raises(ConnectError) as caught:
             await send_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
         assert str(caught.value) == "nobody.invalid:9092: name: does not resolve"
 
 
-async def test_bootstrap_failure_does_not_list_all_of_many_addresses() -> None:
+async def test_bootstrap_error_lists_four_failed_addresses_and_counts_the_rest() -> None:
     addresses = [Address(f"n{number}.invalid", 9092) for number in range(9)]
     async with pool_of(*addresses) as pool:
         with pytest.raises(AllAddressesFailedError, match=r"; and 5 more$") as caught:
@@ -216,7 +216,7 @@ async def test_concurrent_callers_share_one_broker_connection() -> None:
         assert stubs[0].connections == 1
 
 
-async def test_bootstrap_connection_reports_the_versions_of_the_responding_broker() -> None:
+async def test_bootstrap_connection_reports_the_api_versions_of_the_connected_broker() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         assert METADATA in await pool.bootstrap_link(Lane.READ, timeout_s=5).versions()

@@ -28,14 +28,14 @@ async def broken() -> str:
     raise KeyError("broken")
 
 
-async def test_hung_connection_attempt_is_overtaken_and_cancelled() -> None:
+async def test_hung_connection_attempt_is_cancelled_when_a_later_attempt_succeeds() -> None:
     started = time.monotonic()
     assert await first_success([never, good], OSError, stagger_s=0.05, discard=pytest.fail) == "good"
     assert time.monotonic() - started > 0.04
     assert len(asyncio.all_tasks()) == 1
 
 
-async def test_failed_connection_attempt_starts_the_next_attempt_at_once() -> None:
+async def test_next_connection_attempt_starts_immediately_when_the_previous_attempt_fails() -> None:
     async with asyncio.timeout(PATIENCE_S):
         assert await first_success([bad, good], OSError, stagger_s=60, discard=pytest.fail) == "good"
 

@@ -37,7 +37,7 @@ def test_response_header_is_parsed_in_every_header_version(
     assert request.parse_response_header(header + b"\1the body") == (7, len(header))
 
 
-def test_decode_versions_returns_a_range_per_api() -> None:
+def test_api_versions_response_is_decoded_into_a_version_range_per_api() -> None:
     assert decode_versions(versions_body({3: (0, 13), 18: (0, 4)})) == {
         3: VersionRange(0, 13),
         18: VersionRange(0, 4),

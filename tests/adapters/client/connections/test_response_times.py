@@ -11,12 +11,12 @@ from tests.adapters.client.connections.pool_helpers import ask, pool_of, respond
 LATE_S = 0.05
 
 
-def test_response_timestamp_is_the_midpoint_of_the_round_trip_with_half_of_it_as_the_error_margin() -> None:
+def test_response_is_timestamped_at_the_midpoint_of_its_round_trip() -> None:
     timing = Timing(10.0, 10.5)
     assert (timing.at, timing.margin_s) == (10.25, 0.25)
 
 
-def test_timed_context_manager_ignores_an_earlier_request() -> None:
+def test_new_request_timer_does_not_inherit_the_send_time_of_an_earlier_request() -> None:
     record_timing(1.0, 2.0)
     with timed() as timing:
         pass
@@ -24,7 +24,9 @@ def test_timed_context_manager_ignores_an_earlier_request() -> None:
 
 
 @pytest.mark.parametrize("lane", [Lane.OFFSETS, Lane.BULK])
-async def test_request_timing_excludes_connecting_and_a_busy_event_loop(lane: Lane) -> None:
+async def test_measured_round_trip_excludes_the_time_to_connect_and_to_process_the_response(
+    lane: Lane,
+) -> None:
     async with pool_of(responding_stub()) as pool:
         link = pool.link(pool.choice._bootstrap()[0].address, lane, timeout_s=20)
         with timed() as timing:

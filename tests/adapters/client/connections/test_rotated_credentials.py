@@ -44,7 +44,7 @@ class Client:
 
 
 @pytest.mark.parametrize("is_requested", [False, True])
-async def test_a_truststore_is_reloaded_after_a_pause_or_on_request(
+async def test_corrected_truststore_is_picked_up_after_the_reload_interval_or_a_manual_retry(
     tmp_path: Path, is_requested: bool
 ) -> None:
     truststore, node = tmp_path / "ca.pem", Stub(tls=server())
@@ -84,7 +84,7 @@ async def test_token_rejected_three_times_is_not_sent_again_until_the_token_file
     ("has_sasl", "is_broker", "fetches"),
     [(False, False, 1), (False, True, 1), (True, False, 1), (True, True, 2)],
 )
-async def test_only_a_brokers_rejection_discards_a_token(
+async def test_oauth_token_is_refetched_after_a_rejection_by_a_broker_but_not_by_a_controller(
     has_sasl: bool, is_broker: bool, fetches: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
@@ -101,7 +101,7 @@ async def test_only_a_brokers_rejection_discards_a_token(
     assert len(issuer.received) == fetches
 
 
-async def test_unresponsive_kdc_is_not_reported_as_an_unresponsive_broker(
+async def test_timeout_waiting_for_the_kdc_is_reported_as_a_kerberos_failure(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     is_over, node = threading.Event(), stub(verdict(), handshake=offers("GSSAPI"))

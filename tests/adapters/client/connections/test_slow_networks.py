@@ -28,7 +28,7 @@ async def read(pool: BrokerPool, lane: Lane = Lane.READ, timeout_s: float = SHOR
     return await ask(pool.link(1, lane, timeout_s=timeout_s))
 
 
-async def test_requests_with_short_deadlines_wait_for_one_slow_authentication() -> None:
+async def test_requests_succeed_even_if_authentication_takes_longer_than_their_timeout() -> None:
     link = SlowLink(login_s=3 * SHORT_S)
     async with behind(link, with_sasl(), security=login("s3cret")) as pool:
         async with network_timeout(2 * SHORT_S):
@@ -36,7 +36,7 @@ async def test_requests_with_short_deadlines_wait_for_one_slow_authentication() 
         assert (link.counts()["SaslHandshake"], pool.silence_s(1)) == (1, 0)
 
 
-async def test_authentication_started_by_a_cancelled_caller_serves_the_next_caller() -> None:
+async def test_next_request_reuses_the_connection_if_the_first_is_cancelled_during_authentication() -> None:
     stub = with_sasl()
     async with behind(SlowLink(login_s=0.2), stub, security=login("s3cret")) as pool:
         first = asyncio.create_task(read(pool, timeout_s=PATIENCE_S))
@@ -46,7 +46,7 @@ async def test_authentication_started_by_a_cancelled_caller_serves_the_next_call
         assert stub.connections == 1
 
 
-async def test_slow_handshake_continues_after_a_timeout_and_serves_the_next_request() -> None:
+async def test_next_request_reuses_the_connection_if_the_first_times_out_during_a_slow_handshake() -> None:
     link = SlowLink(rtt_s=SHORT_S)
     async with behind(link, responding_stub()) as pool:
         with pytest.raises(ConnectError) as caught:
@@ -73,7 +73,9 @@ async def test_request_does_not_time_out_while_its_response_is_still_arriving(si
         assert len(response) == size
 
 
-async def test_trickling_response_fails_at_the_overall_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_request_eventually_times_out_if_its_response_arrives_too_slowly(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(timeouts, "_MAX_STRETCH", 2)
     monkeypatch.setattr(timeouts, "_MAX_TRANSFER_S", 0.1)
     async with behind(SlowLink(mbit=1), responding_stub(bytes(3_000_000))) as pool:
@@ -81,7 +83,7 @@ async def test_trickling_response_fails_at_the_overall_timeout(monkeypatch: pyte
             await read(pool)
 
 
-async def test_broker_unresponsive_time_grows_with_each_timeout_and_resets_on_a_response() -> None:
+async def test_time_that_a_broker_has_been_silent_grows_with_each_timeout_and_resets_on_a_response() -> None:
     link = SlowLink()
     async with behind(link, responding_stub()) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -99,7 +101,7 @@ async def test_broker_unresponsive_time_grows_with_each_timeout_and_resets_on_a_
         assert pool.silence_s(1) == 0
 
 
-async def test_stall_of_the_ktui_process_does_not_time_out_a_request() -> None:
+async def test_request_does_not_time_out_if_ktui_itself_stalls_for_longer_than_the_timeout() -> None:
     def after_a_pause(_: ReceivedRequest) -> bytes:
         time.sleep(SHORT_S + 0.7)
         return b"yes"
@@ -108,7 +110,7 @@ async def test_stall_of_the_ktui_process_does_not_time_out_a_request() -> None:
         assert await read(pool) == b"yes"
 
 
-async def test_next_sasl_session_is_opened_while_the_old_session_still_serves_requests() -> None:
+async def test_expiring_sasl_session_keeps_serving_requests_while_its_replacement_authenticates() -> None:
     stub = with_sasl(lifetime_ms=1_500)
     async with behind(SlowLink(0.01, login_s=0.3), stub, security=login("s3cret")) as pool:
         async with asyncio.timeout(PATIENCE_S):
@@ -118,7 +120,7 @@ async def test_next_sasl_session_is_opened_while_the_old_session_still_serves_re
         assert 1 in order[order.index(2) :]
 
 
-async def test_expected_latency_of_a_distant_broker_triggers_no_parallel_connection_attempt() -> None:
+async def test_second_broker_is_not_tried_while_a_distant_broker_connects_at_its_usual_speed() -> None:
     link = SlowLink(rtt_s=0.1)
     async with behind(link, with_sasl(), with_sasl(), security=login("s3cret")) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -126,7 +128,7 @@ async def test_expected_latency_of_a_distant_broker_triggers_no_parallel_connect
         assert link.counts()["TCP"] == 2
 
 
-async def test_connection_sharing_uses_one_connection_for_all_request_categories_and_derived_pools() -> None:
+async def test_all_kinds_of_requests_use_one_tcp_connection_if_connection_sharing_is_on() -> None:
     link = SlowLink(rtt_s=0.1)
     async with behind(link, responding_stub()) as pool:
         pool.shares_connections = True
@@ -175,9 +177,7 @@ async def test_concurrent_reads_to_a_distant_broker_are_pipelined_in_one_round_t
         assert (link.round_trips(), link.counts()) == (4, {"TCP": 1, "ApiVersions": 1, "Metadata": 6})
 
 
-async def test_only_one_request_that_needs_zookeeper_hangs_on_a_distant_broker_and_reads_still_succeed() -> (
-    None
-):
+async def test_zookeeper_backed_requests_are_not_pipelined_behind_a_hung_one_on_a_shared_connection() -> None:
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.DESCRIBE_CONFIGS: (1, 4)}
     async with behind(SlowLink(rtt_s=0.1), stub) as pool:
@@ -209,9 +209,7 @@ async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_sha
         blocked.cancel()
 
 
-async def test_connection_of_a_cancelled_request_that_needs_zookeeper_stays_open_for_its_late_response() -> (
-    None
-):
+async def test_connection_stays_open_for_the_response_after_a_zookeeper_backed_request_is_cancelled() -> None:
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
     network = SlowLink(rtt_s=0.1)
@@ -229,7 +227,7 @@ async def test_connection_of_a_cancelled_request_that_needs_zookeeper_stays_open
         assert [connection.is_open for _, connection in pool.guard._pending.values()] == [True]
 
 
-async def test_changes_are_never_pipelined() -> None:
+async def test_admin_requests_are_sent_one_at_a_time_on_a_shared_connection() -> None:
     link = SlowLink(rtt_s=0.02)
     async with behind(link, responding_stub()) as pool:
         pool.shares_connections = True

@@ -29,7 +29,7 @@ async def connect(
     await cluster.pool.link(node.address, lane, timeout_s=timeout_s).versions()
 
 
-async def test_connections_to_one_hung_broker_do_not_take_every_authentication_slot() -> None:
+async def test_login_to_a_healthy_broker_succeeds_while_many_logins_wait_for_a_hung_broker() -> None:
     cluster = Cluster("old", brokers=2)
     hung, healthy = cluster.nodes
     del hung.responses[AUTHENTICATE]
@@ -43,7 +43,9 @@ async def test_connections_to_one_hung_broker_do_not_take_every_authentication_s
 
 
 @pytest.mark.parametrize(("brokers", "lanes", "most"), [(1, len(Lane), 1), (24, 1, 9)])
-async def test_queued_logins_do_not_time_out_one_after_another(brokers: int, lanes: int, most: int) -> None:
+async def test_logins_queued_behind_hung_logins_fail_without_each_being_attempted(
+    brokers: int, lanes: int, most: int
+) -> None:
     cluster = Cluster("old", brokers=1 + brokers)
     healthy, *hung = cluster.nodes
     for node in hung:
@@ -57,7 +59,7 @@ async def test_queued_logins_do_not_time_out_one_after_another(brokers: int, lan
         await connect(cluster, healthy, Lane.BULK)
 
 
-async def test_hung_login_does_not_allow_extra_concurrent_attempts_with_a_revoked_password() -> None:
+async def test_revoked_password_is_tried_at_most_three_times_even_while_another_login_hangs() -> None:
     cluster = Cluster("old", brokers=12)
     hung, *healthy = cluster.nodes
     del hung.responses[AUTHENTICATE]
@@ -71,7 +73,7 @@ async def test_hung_login_does_not_allow_extra_concurrent_attempts_with_a_revoke
         waiting.cancel()
 
 
-async def test_slow_authentication_rejection_is_not_reported_as_a_timeout() -> None:
+async def test_wrong_password_is_reported_even_if_the_rejection_takes_longer_than_the_timeout() -> None:
     stub = with_sasl()
     stub.responses[AUTHENTICATE] = verdict(58, "wrong password")
     async with behind(SlowLink(login_s=2 * SHORT_S), stub, security=login("old")) as pool:
@@ -80,7 +82,7 @@ async def test_slow_authentication_rejection_is_not_reported_as_a_timeout() -> N
     assert [type(error) for error in errors] == [AuthenticationError] * 2
 
 
-async def test_a_hung_login_leaves_time_to_try_another_broker() -> None:
+async def test_request_fails_over_to_another_broker_if_authentication_hangs_on_the_first() -> None:
     cluster = Cluster("old", brokers=2)
     async with cluster.reached_by(login("old")):
         link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=1.0)
@@ -103,7 +105,7 @@ async def test_broker_that_hangs_only_in_authentication_is_not_counted_as_unresp
             assert bool(cluster.pool.silence_s(node.address)) is node.is_hung
 
 
-async def test_polling_connection_authenticates_before_queued_connections_for_bulk_reads(
+async def test_connection_for_metadata_polling_logs_in_ahead_of_connections_for_bulk_reads(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", PATIENCE_S)

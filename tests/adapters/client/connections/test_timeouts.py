@@ -13,7 +13,7 @@ class Response:
     """A result that supports weak references."""
 
 
-async def test_a_response_is_freed_without_a_garbage_collection() -> None:
+async def test_request_timeout_holds_no_reference_to_the_response_after_the_request_completes() -> None:
     async def request() -> Response:
         async with sliding_timeout(lambda: asyncio.get_running_loop().time() + 60):
             return Response()

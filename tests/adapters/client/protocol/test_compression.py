@@ -38,7 +38,7 @@ def random_data(chance: random.Random, size: int) -> bytes:
 
 
 @pytest.mark.parametrize("codec", COMPRESS)
-def test_decompressed_size_bound_is_never_below_the_actual_size(codec: int) -> None:
+def test_estimated_decompressed_size_is_never_below_the_actual_size(codec: int) -> None:
     chance = random.Random(codec)
     for size in SIZES * 2:
         data = random_data(chance, size)
@@ -53,7 +53,7 @@ def test_decompressed_size_bound_is_never_below_the_actual_size(codec: int) -> N
 
 
 @pytest.mark.parametrize("codec", COMPRESS)
-def test_decompression_of_corrupt_data_stays_within_the_size_bound(codec: int) -> None:
+def test_corrupt_data_never_decompresses_to_more_than_its_estimated_size(codec: int) -> None:
     chance = random.Random(100 + codec)
     for _ in range(300):
         packed = bytearray(COMPRESS[codec](random_data(chance, chance.choice(SIZES[:5]))))
@@ -68,7 +68,7 @@ def test_decompression_of_corrupt_data_stays_within_the_size_bound(codec: int) -
 
 
 @pytest.mark.parametrize("codec", COMPRESS)
-def test_decompression_bomb_is_rejected_within_the_memory_limit(
+def test_decompression_bomb_is_rejected_without_allocating_its_full_size(
     codec: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)

@@ -13,7 +13,9 @@ from ktui.adapters.client.requests.config_values import ConfigResourceType
 
 @pytest.mark.parametrize("version", [0, 1])
 @pytest.mark.parametrize("kind", ConfigResourceType)
-def test_only_log_levels_can_be_changed_without_zookeeper(kind: ConfigResourceType, version: int) -> None:
+def test_every_config_change_except_a_log_level_change_is_classified_as_needing_zookeeper(
+    kind: ConfigResourceType, version: int
+) -> None:
     api = ApiKey.INCREMENTAL_ALTER_CONFIGS
     codec = get_codec(api, version)
     body = codec.encode(

@@ -43,7 +43,7 @@ async def test_api_versions_returns_ranges_and_features(version: int) -> None:
     assert link.sent[0].read().client_software_name == "kafka-ktui"
 
 
-async def test_finalized_features_are_ignored_without_an_epoch() -> None:
+async def test_finalized_features_are_ignored_if_api_versions_has_no_features_epoch() -> None:
     features = [{"name": "metadata.version", "min_version_level": 30, "max_version_level": 30}]
     response = await api_versions(scripted(18, 3, {"api_keys": KEYS, "finalized_features": features}))
     assert (response.finalized_features, response.finalized_epoch) == ({}, None)
@@ -80,7 +80,9 @@ async def test_describe_cluster_before_v2_does_not_report_fenced_brokers(version
 
 
 @pytest.mark.parametrize("version", [1, 2])
-async def test_controller_cluster_id_is_none_if_denied_or_unsupported(version: int) -> None:
+async def test_controllers_cluster_id_is_unknown_if_describe_cluster_is_denied_or_unsupported(
+    version: int,
+) -> None:
     response = {"cluster_id": "c", "brokers": [], "endpoint_type": 2}
     assert await read_controller_cluster_id(scripted(60, version, response)) == "c"
     refused = response | {"cluster_id": "", "error_code": 31}
@@ -142,7 +144,7 @@ async def test_describe_quorum_returns_the_leader_voters_and_observers(version: 
 
 
 @pytest.mark.parametrize("version", [0, 2])
-async def test_describe_quorum_on_a_follower_names_the_leader(version: int) -> None:
+async def test_describe_quorum_sent_to_a_follower_raises_an_error_with_the_leader_id(version: int) -> None:
     with pytest.raises(NotQuorumLeaderError) as caught:
         await describe_quorum(scripted(55, version, quorum_response(version, error_code=6, leader_id=102)))
     assert (caught.value.leader_id, caught.value.leader_epoch, caught.value.is_retriable) == (102, 9, True)
@@ -156,7 +158,7 @@ async def test_describe_quorum_without_a_leader_raises_not_quorum_leader() -> No
         await describe_quorum(scripted(55, 1, {"error_code": 41}))
 
 
-async def test_describe_quorum_errors_name_the_permission_or_the_cause() -> None:
+async def test_describe_quorum_raises_distinct_errors_for_denied_timed_out_and_empty_responses() -> None:
     with pytest.raises(AuthorizationError, match="needs Describe on Cluster"):
         await describe_quorum(
             scripted(55, 2, {"error_code": 31, "error_message": "Cluster authorization failed."})
@@ -167,7 +169,7 @@ async def test_describe_quorum_errors_name_the_permission_or_the_cause() -> None
         await describe_quorum(scripted(55, 1, {}))
 
 
-async def test_quorum_replicas_have_their_directory_id_and_last_fetch() -> None:
+async def test_describe_quorum_returns_each_replicas_directory_id_and_time_since_its_last_fetch() -> None:
     answer = quorum_response(2)
     (observer,) = answer["topics"][0]["partitions"][0]["observers"]
     observer["replica_directory_id"] = UUID(int=255)

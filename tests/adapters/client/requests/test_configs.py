@@ -44,7 +44,7 @@ async def test_topic_configs_are_described_in_batches_with_per_topic_errors() ->
     assert link.sent[0].read().resources[0].configuration_keys == ("min.insync.replicas",)
 
 
-async def test_all_configs_of_a_topic_include_documentation_and_flags() -> None:
+async def test_described_topic_configs_include_documentation_and_the_sensitive_and_read_only_flags() -> None:
     documented = MIN_ISR | {"documentation": "How many."}
     link = scripted(32, 3, {"results": [topic_result("a", documented, PASSWORD)]})
     configs = await describe_topic_configs_all(link, "a", include_documentation=True)
@@ -65,7 +65,7 @@ async def test_config_types_are_unknown_before_kafka_2_6() -> None:
     )
 
 
-async def test_unrecognized_config_source_and_type_are_unknown() -> None:
+async def test_unrecognized_config_source_and_type_codes_are_decoded_as_unknown() -> None:
     configs = await describe_topic_configs_all(
         scripted(32, 4, {"results": [topic_result("a", MIN_ISR | {"config_source": 99, "config_type": 99})]}),
         "a",
@@ -74,14 +74,14 @@ async def test_unrecognized_config_source_and_type_are_unknown() -> None:
     assert (value.source, value.type) == (ConfigSource.UNKNOWN, None)
 
 
-async def test_describe_configs_raises_when_a_single_topic_is_refused() -> None:
+async def test_describing_one_topics_configs_raises_an_authorization_error_if_access_is_denied() -> None:
     with pytest.raises(AuthorizationError):
         await describe_topic_configs_all(scripted(32, 4, {"results": [topic_result("a", error=29)]}), "a")
     with pytest.raises(ProtocolError):
         await describe_topic_configs_all(scripted(32, 4, {"results": []}), "a")
 
 
-async def test_describe_broker_configs_sends_the_broker_resource_and_raises_errors() -> None:
+async def test_describing_broker_configs_requests_the_given_keys_for_the_given_broker() -> None:
     link = scripted(32, 4, {"results": [{"resource_type": 4, "resource_name": "7", "configs": [PASSWORD]}]})
     assert set(await describe_broker_configs(link, 7, keys=["p"])) == {"p"}
     resource = link.sent[0].read().resources[0]

@@ -111,7 +111,7 @@ def test_fetch_response_written_by_kio_is_decoded(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", [4, 11, 12, 16])
-def test_corrupted_fetch_response_is_rejected_or_stays_in_bounds(version: int) -> None:
+def test_corrupted_fetch_response_never_yields_record_positions_outside_the_response(version: int) -> None:
     chance = random.Random(version)
     for _ in range(300):
         data = bytearray(fetch_response(version, parts(chance, version)))
@@ -127,7 +127,7 @@ def test_corrupted_fetch_response_is_rejected_or_stays_in_bounds(version: int) -
         assert all(0 <= part.start <= part.end <= len(data) for part in fetched.parts)
 
 
-def test_fetch_version_depends_on_the_broker_range_and_the_topic_id() -> None:
+def test_fetch_uses_the_highest_common_version_but_at_most_v12_if_the_topic_id_is_unknown() -> None:
     assert version_for(VersionRange(0, 11), has_topic_id=True) == 11
     assert version_for(VersionRange(4, 18), has_topic_id=True) == 16
     assert version_for(VersionRange(4, 18), has_topic_id=False) == 12

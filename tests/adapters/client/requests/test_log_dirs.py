@@ -50,7 +50,7 @@ async def test_describe_log_dirs_returns_replica_sizes_by_topic_and_partition(ve
     assert link.sent[0].read().topics is None
 
 
-async def test_volume_sizes_are_reported_from_version_4() -> None:
+async def test_describe_log_dirs_returns_total_and_usable_bytes_from_v4_on() -> None:
     volumes = directory("/a", {}, total_bytes=100, usable_bytes=40)
     (usage,) = (await describe_log_dirs(scripted(35, 4, {"results": [volumes]}))).directories
     assert (usage.total_bytes, usage.usable_bytes, usage.is_cordoned) == (100, 40, False)
@@ -67,12 +67,14 @@ async def test_volume_sizes_are_reported_from_version_4() -> None:
 @pytest.mark.parametrize(
     ("version", "answer"), [(2, {"results": []}), (3, {"error_code": 31}), (5, {"error_code": 31})]
 )
-async def test_denied_describe_log_dirs_names_the_permission(version: int, answer: dict[str, Any]) -> None:
+async def test_describe_log_dirs_error_names_the_required_permission_if_the_request_is_denied(
+    version: int, answer: dict[str, Any]
+) -> None:
     with pytest.raises(AuthorizationError, match="needs Describe on Cluster"):
         await describe_log_dirs(scripted(35, version, answer))
 
 
-def test_replica_with_tagged_fields_is_decoded() -> None:
+def test_log_dirs_decoder_skips_unknown_tagged_fields_in_a_replica_entry() -> None:
     data = response(35, 2, {"results": [directory("/a", {"t": [replica(0, 10), replica(1, 20)]})]})
     plain = (10).to_bytes(8, "big") + bytes(8) + b"\0" + b"\0"
     assert plain in data

@@ -93,14 +93,14 @@ async def test_fetch_snapshot_returns_the_bytes_at_the_requested_position(versio
     assert (partition.snapshot_id.end_offset, partition.snapshot_id.epoch) == (500, 4)
 
 
-async def test_metadata_log_fetch_from_a_former_leader_names_the_new_leader() -> None:
+async def test_metadata_log_fetch_from_a_former_leader_raises_an_error_with_the_new_leader() -> None:
     moved = {"error_code": 74, "current_leader": {"leader_id": 102, "leader_epoch": 9}}
     with pytest.raises(LeaderMovedError) as raised:
         await fetched(scripted(ApiKey.FETCH, 17, log_response(**moved)))
     assert raised.value.leader == Leader(102, 9, {})
 
 
-async def test_metadata_log_fetch_rejects_old_controllers_and_truncated_responses() -> None:
+async def test_metadata_log_fetch_fails_on_an_unsupported_fetch_version_or_a_truncated_response() -> None:
     with pytest.raises(NotSupportedError, match="Fetch"):
         await fetched(scripted(ApiKey.FETCH, 12, log_response()))
     link = scripted(ApiKey.FETCH, 17, log_response())

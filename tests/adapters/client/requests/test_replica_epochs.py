@@ -30,7 +30,7 @@ async def search(logs: Sequence[dict[int, int]], *, error: int = 0, log_start: i
         return await replica_epochs.last_batch_epochs(Mock(), "orders", ends, HIGHEST)
 
 
-async def test_last_leader_epoch_with_records_is_found() -> None:
+async def test_epoch_search_returns_the_highest_leader_epoch_in_which_a_replica_has_records() -> None:
     random = Random(0)
     logs = [{random.randint(0, HIGHEST): random.randrange(3) for _ in range(4)} for _ in range(200)]
     logs += [{0: 1}, {HIGHEST: 1}]
@@ -38,7 +38,7 @@ async def test_last_leader_epoch_with_records_is_found() -> None:
     assert await search(logs) == dict(enumerate(expected))
 
 
-async def test_leader_epoch_of_an_unreadable_or_expired_log_is_unknown() -> None:
+async def test_replicas_last_leader_epoch_is_unknown_if_reads_fail_or_all_records_have_expired() -> None:
     assert await search([{3: 10}], error=ErrorCode.TOPIC_AUTHORIZATION_FAILED) == {}
     assert await search([{3: 10}], error=ErrorCode.OFFSET_OUT_OF_RANGE) == {}
     assert await search([{3: 10}], log_start=10) == {}

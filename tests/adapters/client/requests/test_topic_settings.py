@@ -74,7 +74,7 @@ async def test_topic_settings_are_decoded_as_kio_decodes_them(version: int) -> N
             assert results.settings[one.resource_name] == expected
 
 
-async def test_per_topic_errors_are_returned_with_their_reason() -> None:
+async def test_reading_topic_configs_returns_a_separate_error_for_each_forbidden_or_missing_topic() -> None:
     results = await fetch_topic_settings(
         scripted(32, 4, {"results": [topic_result("secret", error=29), topic_result("gone", error=3)]}),
         ["secret"],
@@ -85,7 +85,7 @@ async def test_per_topic_errors_are_returned_with_their_reason() -> None:
     assert isinstance(results.refusals["gone"], RequestError)
 
 
-async def test_topic_settings_are_not_supported_without_describe_configs() -> None:
+async def test_reading_topic_configs_fails_if_the_broker_does_not_support_describe_configs() -> None:
     with pytest.raises(NotSupportedError):
         await fetch_topic_settings(scripted(3, 1), ["a"], TOPIC_NAMES)
 
@@ -99,7 +99,7 @@ def test_truncated_describe_configs_response_is_a_protocol_error(version: int) -
     assert decode_response(version, data + b"\0") == decode_response(version, data)
 
 
-def test_configs_of_identically_configured_topics_are_cheap_to_decode() -> None:
+def test_decoding_500_identical_topic_configs_takes_few_function_calls_per_topic() -> None:
     topics = [topic_result(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
     data = response(32, LATEST, {"results": topics})
     assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_PER_TOPIC * len(topics)

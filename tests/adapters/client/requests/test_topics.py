@@ -78,7 +78,7 @@ async def test_default_partition_count_is_not_supported_before_create_topics_v4(
     assert (results["a"].code, results["a"].partitions) == (0, None)
 
 
-async def test_topics_are_deleted_by_id_and_by_name() -> None:
+async def test_delete_topics_identifies_each_topic_by_id_if_known_and_by_name_otherwise() -> None:
     other = uuid.UUID(int=6)
     results = [
         {"name": "b", "error_code": 73, "error_message": "Topic deletion is disabled."},
@@ -97,7 +97,7 @@ async def test_topics_are_deleted_by_id_and_by_name() -> None:
     assert sent == [(None, ID), ("b", None), (None, other)]
 
 
-async def test_topics_are_deleted_by_name_only_on_old_brokers() -> None:
+async def test_delete_topics_before_v6_accepts_topic_names_but_not_topic_ids() -> None:
     link = scripted(20, 4, {"responses": [{"name": "a"}]})
     (result,) = (await delete_topics(link, [TopicToDelete("a")], timeout_s=1)).values()
     assert (result.code, result.message) == (0, None)
@@ -106,7 +106,7 @@ async def test_topics_are_deleted_by_name_only_on_old_brokers() -> None:
         await delete_topics(scripted(20, 5), [TopicToDelete("a", ID.bytes)], timeout_s=1)
 
 
-async def test_delete_response_for_other_topics_is_a_protocol_error() -> None:
+async def test_delete_topics_raises_a_protocol_error_if_the_response_names_a_different_topic() -> None:
     with pytest.raises(ProtocolError):
         await delete_topics(
             scripted(20, 6, {"responses": [{"name": "b"}]}), [TopicToDelete("a")], timeout_s=1
@@ -141,7 +141,7 @@ async def test_eligible_leader_replicas_are_read_across_pages() -> None:
     assert [topic.name for topic in second.topics] == ["t"]
 
 
-async def test_several_topics_are_described_across_pages() -> None:
+async def test_describe_topic_partitions_merges_paginated_responses_for_several_topics() -> None:
     def page(name: str, index: int, **more: object) -> dict[str, object]:
         part = {"partition_index": index, "eligible_leader_replicas": (2,), "last_known_elr": (3,)}
         return {

@@ -45,7 +45,7 @@ async def test_describe_producers_returns_producers_or_an_error_per_partition() 
     assert "Read on topic orders" in str(refused)
 
 
-async def test_transactions_are_listed_by_producer_id_and_described() -> None:
+async def test_transaction_state_and_partitions_can_be_looked_up_by_producer_id() -> None:
     link = scripted(66, 1, {"transaction_states": [{"transactional_id": "billing", "producer_id": 7}]})
     assert await transactional_ids(link, {7}) == ("billing",)
     assert link.sent[0].read().producer_id_filters == (7,)
@@ -68,7 +68,7 @@ async def test_transactions_are_listed_by_producer_id_and_described() -> None:
     )
 
 
-async def test_a_producer_that_has_not_begun_a_transaction_has_no_start_time() -> None:
+async def test_transaction_start_time_of_minus_one_is_decoded_as_not_started() -> None:
     empty = {"transactional_id": "billing", "transaction_state": "Empty", "transaction_start_time": AT}
     link = scripted(65, 0, {"transaction_states": [empty]})
     start_time = struct.pack(">q", round(AT.timestamp() * 1000))
@@ -77,7 +77,7 @@ async def test_a_producer_that_has_not_begun_a_transaction_has_no_start_time() -
     assert (found.state, found.started_at) == ("Empty", None)
 
 
-async def test_errors_of_a_transaction_coordinator_are_raised() -> None:
+async def test_transaction_lookup_fails_if_the_coordinator_is_loading_or_denies_access() -> None:
     loading = scripted(66, 1, {"error_code": 14})
     with pytest.raises(RequestError, match="the transaction coordinator is still loading"):
         await find_transactions([loading], {7})

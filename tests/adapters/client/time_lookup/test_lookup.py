@@ -98,12 +98,14 @@ async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: LogCluster
     assert false_misses
 
 
-async def test_deleted_segment_hides_no_records_from_a_lookup_by_time(cluster: LogCluster) -> None:
+async def test_lookup_by_time_finds_the_remaining_records_after_a_segment_is_deleted(
+    cluster: LogCluster,
+) -> None:
     purged(cluster)
     assert await find(new_lookup(cluster), 50) == (2, 300)
 
 
-async def test_negative_time_is_not_sent_to_list_offsets_as_a_special_timestamp(cluster: LogCluster) -> None:
+async def test_lookup_by_a_negative_time_returns_the_first_record(cluster: LogCluster) -> None:
     purged(cluster)
     assert await find(new_lookup(cluster), -1) == (2, 300)
 
@@ -124,7 +126,7 @@ async def test_time_lookup_finds_the_record_after_an_emptied_batch_without_scann
 @pytest.mark.parametrize(
     ("version", "evidence", "fetches"), [("2.8", NoRecord.SCANNED, 1), ("3.9", NoRecord.MAX_TIMESTAMP, 0)]
 )
-async def test_time_lookup_checks_an_idle_log_cheaply_and_only_once(
+async def test_repeated_time_lookups_past_the_last_record_send_at_most_one_fetch(
     version: str, evidence: NoRecord, fetches: int
 ) -> None:
     cluster = cluster_of(version)
@@ -144,7 +146,7 @@ async def test_repeated_time_lookups_in_an_idle_partition_send_one_list_offsets_
     assert cluster.lookups == [MAX_TIMESTAMP]
 
 
-async def test_time_lookup_in_a_deleted_segment_is_inconclusive_if_fetching_is_disabled(
+async def test_lookup_of_a_time_before_the_log_start_is_inconclusive_if_fetching_is_disabled(
     cluster: LogCluster,
 ) -> None:
     purged(cluster)
@@ -155,9 +157,7 @@ async def test_time_lookup_in_a_deleted_segment_is_inconclusive_if_fetching_is_d
     assert not cluster.fetches
 
 
-async def test_exact_time_lookup_past_the_last_record_needs_read_permission_but_an_inexact_one_does_not() -> (
-    None
-):
+async def test_time_lookup_past_the_last_record_needs_read_permission_only_for_an_exact_result() -> None:
     cluster = cluster_of("2.8")
     cluster.create("orders")[0].append_at(100, 200)
     cluster.denied.add("orders")
@@ -167,7 +167,7 @@ async def test_exact_time_lookup_past_the_last_record_needs_read_permission_but_
     assert "Read on topic orders" in str(result)
 
 
-async def test_inexact_time_lookup_limits_the_partitions_that_it_reads(
+async def test_approximate_time_lookup_scans_only_a_limited_number_of_partitions(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(lookup_module, "MAX_OPTIONAL_SCANS", 2)
@@ -192,7 +192,7 @@ async def test_time_lookup_in_a_large_log_gives_up_if_a_deleted_record_had_a_fut
     assert len(cluster.fetches) == MAX_READS
 
 
-async def test_time_lookup_does_not_treat_records_without_timestamps_as_older(cluster: LogCluster) -> None:
+async def test_time_lookup_returns_an_error_if_the_records_have_no_timestamps(cluster: LogCluster) -> None:
     cluster.create("orders")[0].append_at(-1, -1)
     assert isinstance(await find(new_lookup(cluster), 900), UntimedRecordsError)
 
@@ -203,7 +203,7 @@ async def test_time_lookup_finds_no_record_in_an_empty_log(cluster: LogCluster) 
     assert not cluster.fetches
 
 
-async def test_time_lookup_does_not_fetch_an_idle_tiered_log() -> None:
+async def test_time_lookup_past_the_last_record_fetches_nothing_from_tiered_storage() -> None:
     cluster = cluster_of("3.9")
     (log,) = cluster.create("orders")
     log.append_at(100, 200)
@@ -225,7 +225,7 @@ async def test_time_lookup_fails_only_the_partitions_of_a_failed_leader(cluster:
 @pytest.mark.parametrize(
     ("deleted_ms", "local"), [(600, []), (600, [50]), (600, [900]), (90, []), (90, [900])]
 )
-async def test_partly_deleted_remote_segment_hides_no_records_from_a_lookup_by_time(
+async def test_lookup_by_time_finds_the_remaining_records_if_a_remote_segment_is_partly_deleted(
     deleted_ms: int, local: list[int]
 ) -> None:
     cluster = cluster_of("3.9")
@@ -243,7 +243,9 @@ async def test_partly_deleted_remote_segment_hides_no_records_from_a_lookup_by_t
     assert (None if isinstance(results[KEY], NoRecord) else results[KEY]) == expected
 
 
-async def test_time_lookup_scan_follows_a_log_start_that_moves(cluster: LogCluster) -> None:
+async def test_time_lookup_continues_from_the_new_log_start_if_records_are_deleted_during_the_scan(
+    cluster: LogCluster,
+) -> None:
     log = purged(cluster)
     log.append_at(500)
     fetch = cluster.respond
@@ -256,7 +258,9 @@ async def test_time_lookup_scan_follows_a_log_start_that_moves(cluster: LogClust
     assert await find(new_lookup(cluster), 50) == (4, 500)
 
 
-async def test_throttled_time_lookup_scan_can_be_retried(cluster: LogCluster) -> None:
+async def test_time_lookup_returns_a_throttling_error_if_the_broker_throttles_its_fetches(
+    cluster: LogCluster,
+) -> None:
     purged(cluster)
     cluster.throttle(60)
     assert isinstance(await find(new_lookup(cluster), 50), ThrottledError)

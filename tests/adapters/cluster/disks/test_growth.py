@@ -23,7 +23,7 @@ def full_in(free_at: Callable[[float], float], seconds: float, every_s: float = 
     return forecast.full_in_s
 
 
-def test_steady_growth_predicts_when_the_disk_is_full() -> None:
+def test_time_until_the_disk_is_full_is_extrapolated_from_steady_growth() -> None:
     assert full_in(lambda at: 500 - 50 * at / HOUR, HOUR) == 9 * HOUR
 
 

@@ -55,20 +55,20 @@ def test_replica_that_does_not_grow_for_ten_minutes_is_reported_as_stuck() -> No
     assert moves.advance(60, grows=1) == []
 
 
-def test_reassignment_to_a_silent_broker_is_not_reported_as_stuck() -> None:
+def test_reassignment_is_not_reported_as_stuck_if_the_target_broker_stops_reporting_sizes() -> None:
     moves = Moves()
     moves.advance(60)
     assert moves.advance(STALLED_AFTER_S + MAX_REPORT_AGE_S + 120, silent=4) == []
 
 
-def test_finished_reassignment_is_not_stuck() -> None:
+def test_stuck_reassignment_problem_clears_when_the_reassignment_finishes() -> None:
     moves = Moves()
     assert moves.advance(STALLED_AFTER_S + 120)
     moves.reducer.apply([MovingChanged(stamp(moves.at), {})])
     assert moves.advance(0) == []
 
 
-def test_log_dirs_without_replica_sizes_do_not_indicate_a_stuck_reassignment() -> None:
+def test_reassignment_is_not_reported_as_stuck_if_replica_sizes_are_unknown() -> None:
     moves = Moves()
     for _ in range(15):
         moves.at += 60

@@ -22,7 +22,7 @@ def check(snapshot: ClusterSnapshot, *ignore: str) -> ProblemsSnapshot:
     return detector.check(snapshot, now=NOW)
 
 
-def test_lagging_topics_are_reported_as_one_problem_of_their_broker() -> None:
+def test_broker_that_is_out_of_sync_for_several_topics_is_reported_as_one_problem() -> None:
     problems = check(cluster(*LAGGING, topic("healthy", 35)))
 
     assert counted(problems) == ["amber broker-catching-up:1"]
@@ -40,7 +40,7 @@ def test_lagging_broker_is_critical_only_if_it_causes_a_topic_to_reject_writes()
     assert problems.by_key["broker-catching-up:3"].effect.topic == "strict"
 
 
-def test_broker_catch_up_problem_covers_all_of_many_under_replicated_topics() -> None:
+def test_impact_of_a_lagging_broker_counts_the_partitions_of_all_80_affected_topics() -> None:
     problems = check(cluster(*(with_isr(f"app-{number}", (2, 3)) for number in range(80))))
 
     assert counted(problems) == ["amber broker-catching-up:1"]
@@ -57,7 +57,7 @@ def test_single_under_replicated_topic_is_reported_as_a_topic_problem_that_names
 @pytest.mark.parametrize(
     ("lasted_s", "expected"), [(5, "under-replicated:app-0"), (60, "broker-catching-up:1")]
 )
-def test_long_broker_catch_up_stays_one_problem_until_its_last_topic_is_in_sync(
+def test_broker_that_lags_for_a_minute_is_reported_until_its_last_topic_is_in_sync(
     lasted_s: int, expected: str
 ) -> None:
     detector = ProblemDetector()
@@ -81,7 +81,7 @@ def test_reassignment_is_not_reported_as_a_broker_catching_up() -> None:
     assert counted(check(cluster(*moving))) == []
 
 
-def test_a_silent_broker_does_not_hide_topics_that_reject_writes() -> None:
+def test_topics_under_min_isr_are_reported_individually_if_the_lagging_broker_is_unresponsive() -> None:
     brokers = (replace(broker(1), silent_since=NOW - 9), broker(2), broker(3))
     rejecting = [with_isr(name, (2, 3), min_isr=3) for name in ("a", "b")]
 
@@ -92,9 +92,9 @@ def test_a_silent_broker_does_not_hide_topics_that_reject_writes() -> None:
 
 
 @pytest.mark.parametrize("pattern", ["under-replicated", "under-replicated:app-*"])
-def test_ignored_topics_raise_no_broker_problem(pattern: str) -> None:
+def test_lagging_broker_is_not_reported_if_its_under_replicated_topics_are_ignored(pattern: str) -> None:
     assert counted(check(cluster(*LAGGING), pattern)) == []
 
 
-def test_ignoring_the_broker_catch_up_problem_reports_each_topic_again() -> None:
+def test_under_replicated_topics_are_listed_individually_if_the_broker_problem_is_ignored() -> None:
     assert len(counted(check(cluster(*LAGGING), "broker-catching-up"))) == 5

@@ -44,7 +44,7 @@ def detect(of: ClusterSnapshot):
     return ProblemDetector().check(of, now=100.0)
 
 
-def test_missing_broker_is_one_problem_with_its_total_impact():
+def test_missing_broker_is_reported_as_one_problem_that_counts_all_affected_partitions():
     seen = snapshot(
         topic("orders", 6, isr=(1, 2)),
         topic("clicks", 9, isr=(1, 2), min_isr=1),
@@ -67,7 +67,7 @@ def test_missing_broker_is_one_problem_with_its_total_impact():
     )
 
 
-def test_missing_broker_names_the_blocked_topic_only_if_there_is_exactly_one():
+def test_missing_broker_problem_names_a_topic_only_if_exactly_one_topic_rejects_writes():
     refusing = topic("bills", 3, isr=(1,), min_isr=2)
     assert detect(snapshot(refusing, missing=[3])).worst.effect.topic == "bills"
     assert detect(snapshot(refusing, topic("cash", isr=(1,)), missing=[3])).worst.effect.topic is None
@@ -78,7 +78,7 @@ def test_missing_broker_that_blocks_no_clients_is_a_warning():
     assert detect(snapshot(topic("orders", isr=(1, 2)), missing=[3])).worst.severity is Severity.AMBER
 
 
-def test_problems_without_a_broker_cause_are_reported_per_topic():
+def test_unhealthy_partitions_are_reported_per_topic_if_all_brokers_are_up():
     seen = snapshot(
         topic("orders", 3, isr=(1, 3), min_isr=3), topic("late", isr=(1, 2), min_isr=1), only_replica_on(2)
     )
@@ -92,7 +92,7 @@ def test_problems_without_a_broker_cause_are_reported_per_topic():
     ]
 
 
-def test_unhealthy_topics_beyond_the_limit_are_reported_as_one_problem():
+def test_unhealthy_topics_after_the_first_fifty_are_grouped_into_one_problem():
     seen = snapshot(*(topic(f"topic-{number:03}", 2, isr=(1, 2), min_isr=1) for number in range(70)))
     cause, *problems = detect(seen).problems
     assert (cause.key, len(problems)) == ("broker-catching-up:3", 51)
@@ -121,7 +121,7 @@ def test_reassigning_partition_under_min_isr_is_critical():
     assert (worst.key, worst.effect.refuse_writes) == ("under-min-isr:orders", 2)
 
 
-def test_full_filling_and_failed_disks_get_the_right_severity():
+def test_filling_disk_is_a_warning_and_a_full_or_failed_disk_is_critical():
     brokers = {
         1: (LogDirUsage("/a", None, 100, 20), LogDirUsage("/e", None, 100, 60, full_in_s=7_200.0)),
         2: (LogDirUsage("/b", None, 100, 10), LogDirUsage("/c", None, 100, 3)),
@@ -137,7 +137,7 @@ def test_full_filling_and_failed_disks_get_the_right_severity():
     }
 
 
-def test_failed_log_directory_explains_the_problems_of_its_replicas():
+def test_failed_log_directory_is_reported_as_the_cause_of_its_unhealthy_partitions():
     lost = {3: (LogDirUsage("/a", None, 100, 60), LogDirUsage("/d", "KafkaStorageException", None, None))}
     seen = snapshot(only_replica_on(3), topic("orders", 2, isr=(1, 2)), topic("late", isr=(1, 3)))
     view = detect(replace(seen, sizes=DiskSizes(1, {}, lost)))
@@ -159,7 +159,7 @@ def test_cluster_without_brokers_is_unreachable():
     ]
 
 
-def test_min_isr_is_unknown_only_where_the_unreadable_config_matters():
+def test_unreadable_min_isr_is_reported_as_unknown_unless_all_isrs_are_full_on_kafka_3_7():
     silence = ReadFailure(MIN_ISR, "topics", "not permitted", since=42.0)
     whole, short = (
         replace(snapshot(topic("orders", isr=isr, min_isr=None)), faults=(silence,))
@@ -189,7 +189,7 @@ def test_disk_of_an_unregistered_broker_is_ignored():
     assert detect(replace(snapshot(topic("well")), sizes=sizes)).problems == ()
 
 
-def test_missing_brokers_are_attributed_to_the_unreachable_cluster():
+def test_unreachable_cluster_counts_as_one_problem_instead_of_one_per_missing_broker():
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = replace(snapshot(topic("orders", 3), missing=[1, 2, 3]), faults=(silence,), sources=("poll",))
     view = detect(seen)

@@ -54,7 +54,7 @@ def detect(of: ClusterSnapshot) -> ProblemsSnapshot:
 
 
 @pytest.mark.parametrize("answers", [True, False])
-def test_unreachable_cluster_also_reports_no_active_controller_only_if_a_controller_node_responds(
+def test_lack_of_a_quorum_leader_is_reported_during_a_total_outage_only_if_a_controller_responds(
     answers: bool,
 ) -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
@@ -84,7 +84,7 @@ def test_lost_quorum_majority_is_one_critical_problem_dated_from_the_second_vote
     ]
 
 
-def test_slow_election_with_all_voters_up_suggests_waiting():
+def test_advice_is_to_wait_if_the_quorum_has_no_leader_but_all_voters_respond():
     (problem,) = detect(
         leaderless(*(controller_probe(each, answers=True) for each in (101, 102, 103)))
     ).problems
@@ -117,7 +117,7 @@ def test_controller_known_to_be_absent_is_not_listed_as_unknown():
 
 
 @pytest.mark.parametrize(("voters", "may_fail"), [((101, 102, 103), 0), ((101, 102, 103, 104, 105), 1)])
-def test_silent_voter_is_a_warning_with_the_remaining_fault_tolerance(voters: Sequence[int], may_fail: int):
+def test_warning_about_a_down_voter_says_how_many_more_voters_may_fail(voters: Sequence[int], may_fail: int):
     probes = (controller_probe(101, answers=True), controller_probe(102, 910.0))
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, voters=voters))
     (problem,) = detect(seen).problems
@@ -141,21 +141,21 @@ def test_a_lost_majority_is_reported_before_the_leader_resigns(responds: bool, m
     assert [problem.effect.may_fail for problem in detect(seen).problems] == [may_fail, may_fail]
 
 
-def test_responsive_but_lagging_voter_suggests_a_check_rather_than_a_start():
+def test_advice_is_to_investigate_if_a_voter_responds_but_lags():
     probes = (controller_probe(101, answers=True), controller_probe(102, answers=True))
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102))
     (problem,) = detect(seen).problems
     assert (problem.key, problem.next) == ("controller-missing:102", SuggestedAction.LOOK)
 
 
-def test_healthy_quorum_overrides_earlier_failed_probes():
+def test_failed_connections_to_controllers_are_ignored_if_the_quorum_is_healthy():
     seen = snapshot(
         controller_probe(101), controller_probe(102), controller=Controller(101, 7, "quorum"), quorum=led()
     )
     assert detect(seen).is_healthy
 
 
-def test_a_node_that_is_broker_and_controller_is_one_problem():
+def test_outage_of_a_combined_broker_and_controller_is_reported_as_one_problem():
     brokers = tuple(
         replace(broker(each), state=BrokerState.MISSING if each == 2 else BrokerState.UP)
         for each in (1, 2, 3)
@@ -190,7 +190,7 @@ def test_outage_start_is_unknown_if_zookeeper_never_responded():
     assert (worst.kind, worst.is_at_least) == (ProblemKind.ZOOKEEPER_UNREACHABLE, True)
 
 
-def test_zookeeper_without_brokers_means_an_unreachable_cluster():
+def test_cluster_is_reported_as_unreachable_if_zookeeper_lists_no_brokers():
     seen = leaderless(mode=Mode.ZOOKEEPER, brokers=(), sources=("zookeeper",))
     view = detect(seen)
     assert [problem.kind for problem in view.counted_problems] == [ProblemKind.CLUSTER_UNREACHABLE]

@@ -60,20 +60,20 @@ def test_outage_of_a_flapping_broker_stays_critical_if_it_blocks_writes() -> Non
     [(3, (FENCED, DOWN, FENCED), 90), (6, (STOPPING, DOWN), 90), (6, (UNANSWERED,), 90), (6, (DOWN,), 250)],
     ids=["three-restarts", "announced-shutdowns", "own-network", "far-apart"],
 )
-def test_restarts_and_lost_connections_are_not_broker_flapping(
+def test_broker_is_not_flapping_if_its_outages_are_few_planned_unconfirmed_or_far_apart(
     count: int, states: tuple[ClusterSnapshot, ...], period_s: float
 ) -> None:
     assert counted(after_cycles(count, *states, period_s=period_s).check(HEALTHY, now=NOW + 10)) == []
 
 
-def test_broker_outage_after_hours_without_a_check_is_not_reported_as_flapping() -> None:
+def test_new_outage_is_reported_as_a_missing_broker_two_hours_after_the_flapping_ended() -> None:
     detector = after_cycles(4, DOWN)
     detector.check(HEALTHY, now=NOW + 10)
 
     assert counted(detector.check(DOWN, now=NOW + 7_200)) == ["amber broker-missing:2"]
 
 
-def test_flapping_broker_problem_includes_the_impact_of_its_catch_up() -> None:
+def test_flapping_broker_problem_counts_the_partitions_that_are_still_out_of_sync() -> None:
     detector = after_cycles(4, DOWN)
     catching_up = cluster(with_isr("a", (1, 3)), with_isr("b", (1, 3)))
 
@@ -87,7 +87,7 @@ def test_flapping_broker_problem_includes_the_impact_of_its_catch_up() -> None:
 
 
 @pytest.mark.parametrize(("has_no_controller", "stale_s"), [(False, 1), (True, 20)])
-def test_briefly_stale_metadata_does_not_count_as_an_extra_cycle_of_broker_flapping(
+def test_broker_outage_counts_once_if_stale_metadata_briefly_shows_the_broker_as_up(
     has_no_controller: bool, stale_s: float
 ) -> None:
     detector = after_cycles(3, DOWN)
@@ -97,7 +97,7 @@ def test_briefly_stale_metadata_does_not_count_as_an_extra_cycle_of_broker_flapp
     assert counted(detector.check(HEALTHY, now=NOW + 40)) == []
 
 
-def test_flapping_does_not_hide_a_voter_with_a_new_disk() -> None:
+def test_node_that_flaps_and_has_a_new_disk_is_also_reported_as_a_missing_voter() -> None:
     voters = [replica(3, OLD_DISK, age_s=90), replica(101), replica(102)]
     led = replace(quorum(), voters=tuple(voters), observers=(replica(1), replica(2), replica(3, NEW_DISK)))
     detector = after_cycles(4, cluster(with_isr("orders", (1, 2)), states={3: BrokerState.MISSING}))

@@ -24,7 +24,7 @@ def test_healthy_cluster_has_no_informational_notices() -> None:
     assert notes(small()) == ()
 
 
-def test_single_replica_topic_is_informational_only_in_a_multi_broker_cluster() -> None:
+def test_single_replica_topic_gets_a_notice_unless_the_cluster_has_only_one_broker() -> None:
     alone = topic("audit", [partition(0, (2,))])
     (note,) = notes(kraft([alone, topic("orders")]))
     assert (note.key, problem_title(note), note.next) == (
@@ -62,7 +62,7 @@ def test_down_broker_without_replicas_is_merely_informational(state: BrokerState
     assert notes(kraft([topic("a")], brokers=brokers, faults=(hidden,))) == (), "it may hold what is not seen"
 
 
-def test_empty_down_broker_needs_no_unregistering_in_zookeeper_mode() -> None:
+def test_advice_in_zookeeper_mode_is_to_start_a_down_broker_that_has_no_replicas() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     (note,) = notes(zookeeper([topic("a")], brokers=brokers))
     assert (note.about.broker, note.next) == (4, SuggestedAction.START)
@@ -95,7 +95,7 @@ def test_preferred_leader_election_is_suggested_only_if_all_brokers_are_up() -> 
         ("3.3-IV3", ("3.3-3.4", "3.3-3.4"), False),
     ],
 )
-def test_unfinalized_upgrade_is_informational(
+def test_unfinalized_upgrade_gets_a_notice_once_all_brokers_run_the_newer_release(
     finalized: str, releases: tuple[str | None, ...], is_noted: bool
 ) -> None:
     brokers = tuple(broker(number, version=release) for number, release in enumerate(releases, 1))

@@ -113,7 +113,7 @@ def test_recreated_cluster_or_duplicate_broker_process_is_not_reported_as_a_repl
     assert counted(following(ORDERS).check(duplicated, now=NOW)) == []
 
 
-def test_a_voter_with_a_new_disk_must_be_removed_by_its_old_directory_id() -> None:
+def test_advice_for_a_voter_with_a_new_disk_is_to_remove_the_voter_and_add_it_again() -> None:
     snapshot = replaced_voter()
 
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
@@ -138,7 +138,7 @@ def test_a_voter_with_a_new_disk_must_be_removed_by_its_old_directory_id() -> No
     ],
     ids=["dedicated", "combined", "only a broker", "stopped", "spare"],
 )
-def test_quorum_with_two_voters_gets_advice_to_add_a_running_non_voting_controller(
+def test_advice_is_to_add_a_spare_controller_if_the_quorum_has_only_two_voters(
     voters: tuple[int, ...], observer: QuorumReplica, steps: list[str]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))
@@ -167,7 +167,7 @@ def test_non_voting_controller_is_only_a_notice_if_the_quorum_has_at_least_three
     assert not found.counted_problems
 
 
-def test_a_voter_that_was_added_again_is_healthy_while_its_old_disk_is_listed() -> None:
+def test_re_added_voter_is_healthy_even_if_its_old_directory_id_is_listed_as_an_observer() -> None:
     snapshot = cluster(ORDERS, voters=[replica(103, NEW_DISK)], replicas=[replica(103, OLD_DISK, age_s=90)])
 
     assert counted(ProblemDetector().check(snapshot, now=NOW)) == []
@@ -181,7 +181,7 @@ def test_safe_to_stop_check_reports_a_voter_with_a_new_disk_as_replaced_rather_t
     assert "caught up" not in describe_stop_reason(reason)
 
 
-def test_a_replaced_voter_does_not_count_towards_an_election() -> None:
+def test_voter_with_a_replaced_disk_does_not_count_towards_the_quorum_majority() -> None:
     probes = (
         ControllerProbe(101, "c:1", True),
         ControllerProbe(102, "c:2", False),

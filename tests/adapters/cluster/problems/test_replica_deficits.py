@@ -32,7 +32,7 @@ def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     return calls
 
 
-def test_replica_shortage_is_not_recounted_for_unchanged_topics(counted: list[int]) -> None:
+def test_under_replicated_partitions_are_recounted_only_where_topics_changed(counted: list[int]) -> None:
     seen, watch = without_broker_2(large(1_000, 2)), ProblemDetector()
     watch.check(seen, now=NOW)
     before = Counter(counted)
@@ -60,7 +60,9 @@ def test_replica_checks_are_not_rerun_if_only_the_quorum_changes(
     assert len(judged) == 2
 
 
-def test_failed_replica_shortage_count_is_not_cached(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_replicas_are_counted_in_full_after_an_earlier_count_failed_midway(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Neither is a count that another thread has only started."""
     topics, original = without_broker_2(large(1_000, 2)).topics, replica_deficits.count_chunk_deficits
     left = iter(range(len(topics.chunks) - 1))

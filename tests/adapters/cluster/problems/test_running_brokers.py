@@ -31,7 +31,7 @@ CUT_OFF = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW - 5),)
     ],
     ids=["unregistered", "unregistered-and-dead", "starting", "just-stopped"],
 )
-def test_the_advice_for_a_missing_broker_depends_on_its_metadata_fetches(
+def test_advice_is_to_start_a_missing_broker_only_if_it_has_stopped_fetching_metadata(
     is_unregistered: bool, missing_s: float, fetch_age_s: float, step: str
 ) -> None:
     missing = broker(3, BrokerState.MISSING, since=NOW - missing_s, is_unregistered=is_unregistered)
@@ -68,7 +68,7 @@ def test_broker_cut_off_from_the_quorum_is_critical_and_is_not_counted_as_up() -
     assert (count_brokers_up(snapshot), health_exit_code(snapshot)) == (2, 1)
 
 
-def test_fenced_broker_that_is_cut_off_from_the_quorum_is_one_problem_with_that_cause() -> None:
+def test_advice_is_to_check_quorum_access_if_a_fenced_broker_cannot_reach_the_quorum() -> None:
     snapshot = cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=CUT_OFF)
 
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems

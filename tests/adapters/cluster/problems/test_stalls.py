@@ -20,7 +20,7 @@ def with_broker_1_silent(*topics: Topic) -> stalls.Stalls:
     return stalls.Stalls.from_snapshot(replace(kraft(topics), brokers=brokers))
 
 
-def test_stalled_partition_counts_for_an_unresponsive_broker_match_the_partition_rows() -> None:
+def test_writable_partitions_count_as_stalled_if_an_unresponsive_broker_is_in_the_isr() -> None:
     chance, topics, expected = random.Random(1), [], {}
     for name, min_isr in (("a", 1), ("b", 2), ("c", 2)):
         assignments = [chance.sample(range(1, 9), chance.randint(2, 5)) for _ in range(200)]

@@ -21,18 +21,18 @@ def cluster(*, leader: int) -> ClusterSnapshot:
     return replace(made, brokers=(broker(1), broker(2), gone))
 
 
-def test_leaderless_partitions_are_reported_as_broker_issues() -> None:
+def test_leaderless_partition_of_a_group_is_blamed_on_its_down_broker() -> None:
     keys = {("orders", 0), ("orders", 1), ("orders", 7), ("none", 0)}
     assert list(leaderless_issues(cluster(leader=-1), keys)) == [BrokerIssue(3, GONE, NOW - 9, ("orders", 1))]
     assert list(leaderless_issues(cluster(leader=3), keys)) == []
 
 
-def test_a_leaderless_offsets_partition_is_a_coordinator_issue() -> None:
+def test_coordinator_is_reported_as_down_if_its_offsets_partition_has_no_leader() -> None:
     found = coordinator_issue(cluster(leader=-1), "billing", ())
     assert found == BrokerIssue(3, GONE, NOW - 9, (OFFSETS, 0))
 
 
-def test_an_unresponsive_coordinator_is_a_coordinator_issue() -> None:
+def test_broker_timeout_is_reported_for_a_group_only_if_that_broker_is_its_coordinator() -> None:
     fault = ReadFailure("list of groups", "broker 3", "no response within 5 s", NOW)
     assert coordinator_issue(cluster(leader=3), "billing", (fault,)) == BrokerIssue(3, fault.reason, NOW - 9)
     assert coordinator_issue(cluster(leader=3), "billing", ()) is None

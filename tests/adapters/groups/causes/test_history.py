@@ -31,7 +31,7 @@ def test_polled_commits_are_appended_to_the_commits_from_the_offsets_log() -> No
     assert part.moves == [OffsetMove(1.0, 3), OffsetMove(3.0, 4), OffsetMove(11.0, 6)]
 
 
-def test_group_history_stays_bounded_for_a_day_and_still_gives_the_write_rate() -> None:
+def test_old_commits_and_end_offsets_are_discarded_during_a_day_of_polling() -> None:
     part = GroupPartitionHistory(0.0)
     for at in range(0, 86_400, 2):
         part.take_end(OffsetMove(float(at), 100 * min(at, 80_000)))
@@ -42,7 +42,7 @@ def test_group_history_stays_bounded_for_a_day_and_still_gives_the_write_rate() 
     assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 0
 
 
-def test_a_recreated_topic_gets_a_new_write_rate() -> None:
+def test_produce_rate_ignores_earlier_end_offsets_after_the_topic_is_recreated() -> None:
     part = GroupPartitionHistory(0.0)
     part.take_end(OffsetMove(10.0, 5_000_000))
     part.take_past_ends([OffsetMove(5.0, 4_000_000)])
@@ -52,7 +52,7 @@ def test_a_recreated_topic_gets_a_new_write_rate() -> None:
     assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 50
 
 
-def test_infrequent_group_commits_are_kept_beyond_the_history_window() -> None:
+def test_last_20_commits_of_a_group_are_kept_however_old_they_are() -> None:
     part = GroupPartitionHistory(0.0)
     for number in range(100):
         part.take_committed(600.0 * number, number)

@@ -61,12 +61,12 @@ async def test_purging_consumed_records_is_not_diagnosed_as_record_loss(monkeypa
     assert causes == {"no-members", "records-lost"}
 
 
-async def test_coordinator_change_makes_the_group_inspection_inconclusive() -> None:
+async def test_lag_diagnosis_is_inconclusive_if_the_coordinator_changes_during_the_poll() -> None:
     facts = await poll_group(Resigning(["g"]))
     assert (diagnose_lag(facts), is_inconclusive(facts)) == ((), True)
 
 
-async def test_group_commit_between_distant_polls_takes_its_time_from_the_offsets_log(
+async def test_commit_time_is_read_from_the_offsets_topic_after_a_long_gap_between_polls(
     monkeypatch: Any,
 ) -> None:
     log = [(1_000_000, COMMITTED)]

@@ -55,7 +55,7 @@ def stub_retention(monkeypatch: pytest.MonkeyPatch, *result: RetentionLimits | E
     return left
 
 
-async def test_group_inspector_requests_unreadable_retention_configs_again(
+async def test_retention_configs_are_requested_again_later_after_a_timeout(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
     left = stub_retention(
@@ -92,7 +92,7 @@ def snapshot() -> ClusterSnapshot:
     return snapshot_of({1: Address("127.0.0.1", 1)})
 
 
-async def test_group_inspector_refreshes_its_diagnosis_of_a_transaction_that_stays_open(
+async def test_open_transaction_is_rechecked_for_hanging_on_a_later_poll(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
     statuses = [TransactionStatus.HANGING, TransactionStatus.LIVE]

@@ -47,7 +47,7 @@ def only(facts: GroupFacts) -> Finding:
 # One record
 
 
-def test_consumer_that_cannot_pass_a_record_is_stuck() -> None:
+def test_consumer_is_diagnosed_as_stuck_on_the_record_at_which_its_commits_stopped() -> None:
     stuck = part(1, end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60, b"poison"))
     read_up = part(0, end=20, moves=commits(1, 1, 20, NOW - 47), owner=stuck.owner)
     behind_it = part(2, end=20, committed=0, unread=unread(0, 60), owner=stuck.owner)
@@ -63,7 +63,7 @@ def test_consumer_retrying_a_record_is_diagnosed_as_stuck_while_other_partitions
     assert (only(group(other, stuck)).partition, only(group(other, stuck)).offset) == (1, 7)
 
 
-def test_silent_consumer_is_stuck_only_after_its_session_timeout() -> None:
+def test_consumer_that_stops_committing_is_diagnosed_as_stuck_only_after_its_session_timeout() -> None:
     reader = member(session_s=None)
     silent = part(end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60), owner=reader)
     assert diagnose_lag(group(silent)) == ()
@@ -71,14 +71,14 @@ def test_silent_consumer_is_stuck_only_after_its_session_timeout() -> None:
     assert only(replace(group(silent), now=NOW + 8)).cause is LagCause.STUCK_RECORD
 
 
-def test_group_diagnosis_picks_the_partition_with_the_oldest_unread_record_as_stuck() -> None:
+def test_diagnosis_of_a_stuck_consumer_names_the_partition_with_the_oldest_unread_record() -> None:
     last_read = part(0, end=30, moves=commits(1, 1, 20, NOW - 60), unread=unread(20, 40))
     stuck = part(1, end=9, moves=commits(1, 1, 8, NOW - 80), unread=unread(8, 50), owner=last_read.owner)
     found = only(group(last_read, stuck))
     assert (found.partition, found.offset) == (1, 8)
 
 
-def test_consumer_can_be_stuck_on_its_first_record() -> None:
+def test_consumer_that_never_committed_is_diagnosed_as_stuck_on_its_first_record() -> None:
     new = part(end=20, unread=unread(0, 60, b"poison"), begins_at=0)
     found = only(group(new))
     assert (found.cause, found.offset, found.key) == (LagCause.STUCK_RECORD, 0, b"poison")
@@ -89,7 +89,7 @@ def test_consumer_can_be_stuck_on_its_first_record() -> None:
     assert diagnose_lag(group(part(end=20))) == ()
 
 
-def test_new_group_is_not_stuck_within_its_only_observed_commit_interval() -> None:
+def test_group_with_two_commits_is_not_stuck_while_its_pause_is_shorter_than_their_interval() -> None:
     """One observed interval gives the group time. An unknown interval is reported."""
     twice = commits(240, 1, 240, NOW - 70)
     new = part(end=400, moves=twice, unread=unread(240, 200))
@@ -120,7 +120,7 @@ def test_consumer_is_not_stuck_on_a_newly_arrived_record() -> None:
 # Transactions
 
 
-def test_group_blocked_by_an_open_transaction_is_diagnosed() -> None:
+def test_lag_is_blamed_on_an_open_transaction_if_the_group_waits_at_the_last_stable_offset() -> None:
     held_by = OpenTransaction(2001, 6, NOW - 40, "billing-tx", 60.0)
     found = only(group(part(2, committed=6, end=10, stable=6, transaction=held_by)))
     assert (found.cause, found.partition, found.offset) == (LagCause.OPEN_TRANSACTION, 2, 6)
@@ -148,7 +148,7 @@ def rosters(*names: Sequence[str], every_s: float = 5.0) -> tuple[Roster, ...]:
     )
 
 
-def test_flapping_group_members_are_diagnosed() -> None:
+def test_member_that_rejoins_three_times_is_diagnosed_as_flapping() -> None:
     seen = rosters(["a1", "b1"], ["b1"], ["a2", "b1"], ["b1"], ["a3", "b1"], ["b1"], ["a4", "b1"])
     found = only(group(part(end=5, committed=5), rosters=seen))
     assert (found.cause, found.evidence) == (LagCause.MEMBERS_COME_AND_GO, MemberChurnEvidence("a", 3, 30.0))
@@ -165,7 +165,7 @@ def test_rolling_deployment_of_consumers_is_not_diagnosed_as_flapping() -> None:
     assert diagnose_lag(group(part(end=5, committed=5), rosters=seen)) == ()
 
 
-def test_long_group_rebalance_is_diagnosed() -> None:
+def test_rebalance_is_reported_as_a_cause_of_lag_after_20_seconds_but_not_after_3() -> None:
     facts = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 20)
     assert only(facts).cause is LagCause.REBALANCING
     young = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 3)
@@ -173,7 +173,7 @@ def test_long_group_rebalance_is_diagnosed() -> None:
     assert is_inconclusive(young)
 
 
-def test_a_lagging_group_without_members_is_diagnosed() -> None:
+def test_empty_group_is_diagnosed_as_having_no_members_only_if_it_has_lag() -> None:
     left = part(end=9, moves=commits(1, 1, 5, NOW - 100), unread=unread(5, 60), owner=None)
     seen = (Roster(NOW - 200, {"a": "a"}), Roster(NOW - 99, {}))
     found = only(group(left, rosters=seen))
@@ -181,7 +181,7 @@ def test_a_lagging_group_without_members_is_diagnosed() -> None:
     assert diagnose_lag(group(part(end=5, committed=5, owner=None))) == ()
 
 
-def test_topic_that_the_group_no_longer_consumes_is_diagnosed() -> None:
+def test_lag_on_a_topic_is_blamed_on_missing_members_if_no_member_is_assigned_to_it() -> None:
     read = part(0, end=20, committed=20)
     old = [
         replace(part(n, end=50, committed=10, unread=unread(10, 900), owner=None), topic="old")
@@ -200,7 +200,7 @@ def test_a_manually_assigned_consumer_is_active_while_it_commits() -> None:
     assert (found.cause, found.since) == (LagCause.NO_MEMBERS, NOW - 60)
 
 
-def test_record_that_crashes_each_consumer_is_identified() -> None:
+def test_diagnosis_of_crash_looping_consumers_names_the_offset_of_the_poison_record() -> None:
     seen = rosters(["a1"], ["a2"], ["a3"], ["a4"], ["a5"])
     poison = part(1, end=50, moves=commits(1, 1, 7, NOW - 60), unread=unread(7, 70, b"poison"))
     found = only(group(part(0, end=5, committed=5), poison, rosters=seen))
@@ -213,7 +213,7 @@ def test_group_diagnosis_is_inconclusive_for_a_member_that_rejoined_once() -> No
     assert is_inconclusive(facts)
 
 
-def test_consumer_that_left_twice_gets_time_to_rejoin_before_its_group_counts_as_empty() -> None:
+def test_diagnosis_waits_before_reporting_no_members_if_the_consumer_has_rejoined_before() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], []))
     assert diagnose_lag(facts) == ()
@@ -254,7 +254,9 @@ def test_member_count_advised_for_a_slow_share_group_can_exceed_its_partition_co
 
 
 @pytest.mark.parametrize(("lag", "causes"), [(0, []), (40, [LagCause.RECORDS_LOST])])
-def test_a_share_group_loses_deleted_records_only_if_it_has_lag(lag: int, causes: list[LagCause]) -> None:
+def test_deleted_records_are_reported_as_lost_for_a_share_group_only_if_it_has_lag(
+    lag: int, causes: list[LagCause]
+) -> None:
     facts = group(part(committed=0, start=40, end=40, reported_lag=lag), is_share_group=True)
     assert [found.cause for found in diagnose_lag(facts)] == causes
 
@@ -268,14 +270,14 @@ def test_missing_source_topic_is_diagnosed_at_once_as_the_only_cause_of_lag() ->
     assert not is_inconclusive(facts)
 
 
-def test_too_few_consumers_are_diagnosed_with_the_needed_count() -> None:
+def test_diagnosis_of_too_few_consumers_says_how_many_are_needed() -> None:
     found = only(group(*(slow(index, "a", 10, 4) for index in range(6))))
     assert found.cause is LagCause.TOO_FEW_MEMBERS
     assert isinstance(found.evidence, ThroughputEvidence)
     assert (found.evidence.members, found.evidence.partitions, found.evidence.needed) == (1, 6, 3)
 
 
-def test_backlog_on_partitions_not_yet_consumed_counts_toward_too_few_consumers() -> None:
+def test_too_few_consumers_are_diagnosed_if_assigned_partitions_have_a_backlog_but_no_commit() -> None:
     read = slow(0, "a", 10, 4)
     waits = [
         part(n, ends=written(10), unread=unread(100, 300), begins_at=100, owner=read.owner) for n in (1, 2)
@@ -292,7 +294,7 @@ def test_lag_on_one_partition_does_not_mean_too_few_consumers() -> None:
     assert LagCause.TOO_FEW_MEMBERS not in {one.cause for one in diagnose_lag(group(late, read))}
 
 
-def test_a_hot_partition_is_diagnosed_with_its_key() -> None:
+def test_diagnosis_of_a_hot_partition_names_the_most_frequent_key() -> None:
     hot = part(
         1, ends=written(90), moves=commits(1, 9), owner=member("b"), busy_key=HotKey(b"customer-1", 0.8)
     )
@@ -302,7 +304,7 @@ def test_a_hot_partition_is_diagnosed_with_its_key() -> None:
 
 
 @pytest.mark.parametrize("every_s", [0.1, 5, 30])
-def test_a_group_that_keeps_up_has_no_findings(every_s: float) -> None:
+def test_diagnosis_finds_no_problem_if_the_group_keeps_up(every_s: float) -> None:
     """Its lag is what is produced between two commits and while that is consumed."""
     moves = tuple(
         OffsetMove(at, max(0, offset - 100)) for at, offset in commits(every_s, 50, until=NOW - every_s / 2)
@@ -310,12 +312,12 @@ def test_a_group_that_keeps_up_has_no_findings(every_s: float) -> None:
     assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
 
 
-def test_a_group_that_is_catching_up_has_no_findings() -> None:
+def test_diagnosis_finds_no_problem_if_the_group_is_catching_up() -> None:
     moves = tuple(OffsetMove(NOW - 30 + step, 200 * step) for step in range(30))
     assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
 
 
-def test_group_that_is_consuming_a_burst_has_no_findings() -> None:
+def test_diagnosis_finds_no_problem_while_the_group_works_through_a_burst() -> None:
     ends = (
         OffsetMove(NOW - 320, 0),
         OffsetMove(NOW - 21, 0),
@@ -335,7 +337,7 @@ def test_group_diagnosis_is_inconclusive_after_one_unanswered_broker_request() -
     assert is_inconclusive(facts)
 
 
-def test_lost_and_soon_to_expire_records_are_diagnosed() -> None:
+def test_diagnosis_reports_unread_records_that_retention_has_deleted_or_will_soon_delete() -> None:
     lost = only(group(part(start=40, end=90, committed=10)))
     assert (lost.cause, lost.offset, lost.evidence) == (LagCause.RECORDS_LOST, 10, LostRecordsEvidence(30))
     soon = part(end=90, moves=commits(1, 0.01), unread=unread(3, 550), retention_s=600)
@@ -353,7 +355,7 @@ def test_lost_and_soon_to_expire_records_are_diagnosed() -> None:
         (105, 0.9, 2, False),
     ],
 )
-def test_records_near_the_retention_size_limit_get_a_warning(
+def test_diagnosis_warns_if_retention_bytes_is_about_to_delete_unread_records(
     committed: int, fullness: float | None, age_s: float, is_warned: bool
 ) -> None:
     moves = commits(1, 1, 5, NOW - 1)
@@ -370,12 +372,12 @@ def test_records_near_the_retention_size_limit_get_a_warning(
     )
 
 
-def test_a_commit_beyond_the_log_end_is_diagnosed() -> None:
+def test_diagnosis_reports_a_committed_offset_beyond_the_log_end() -> None:
     found = only(group(part(end=5, committed=50)))
     assert (found.cause, found.partition, found.offset) == (LagCause.BEYOND_END, 0, 50)
 
 
-def test_broker_issue_is_diagnosed_as_a_cause_of_group_lag() -> None:
+def test_unreachable_broker_is_diagnosed_as_a_cause_of_group_lag() -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, (TOPIC, 4))
     found = only(group(part(4), troubles=(trouble,)))
     assert (found.cause, found.topic, found.partition, found.since) == (
@@ -399,7 +401,7 @@ def test_local_clock_skew_does_not_make_a_healthy_group_stuck(ahead_s: float) ->
     assert diagnose_lag(replace(group(alone, commits_without_members=True), now=NOW + ahead_s)) == ()
 
 
-def test_a_group_seen_without_commits_for_longer_than_usual_is_stuck() -> None:
+def test_group_is_diagnosed_as_stuck_only_after_being_watched_for_over_a_commit_interval() -> None:
     stands = part(ends=written(100), moves=commits(5, 100, until=NOW - 90), unread=unread(30_000, 90))
     diagnoses = [diagnose_lag(group(replace(stands, watched_s=watched_s))) for watched_s in (0.0, 7.0, 8.0)]
     assert [[str(one.cause) for one in found] for found in diagnoses] == [[], [], ["stuck-record"]]

@@ -10,7 +10,7 @@ from tests.adapters.groups.causes.fact_builders import NOW, commits, group, memb
 
 
 @pytest.mark.parametrize(("watched_s", "told"), [(600, {LagCause.STUCK_RECORD}), (1, set())])
-def test_stuck_consumer_is_not_diagnosed_as_slow_from_its_earlier_rate(
+def test_consumer_that_was_slow_and_then_stopped_is_no_longer_diagnosed_as_slow(
     watched_s: int, told: set[LagCause]
 ) -> None:
     owner, parts = member("reader", 0, 1, 2), []

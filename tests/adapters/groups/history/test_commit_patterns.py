@@ -38,26 +38,26 @@ def test_repeated_commits_of_the_same_offset_are_not_progress() -> None:
     assert pattern_of((10, 1), (310, 2), (315, 2), (320, 2)) == CommitPattern(2, 310.0, 300.0)
 
 
-def test_commit_pattern_ignores_a_pause_with_possibly_missing_commits() -> None:
+def test_commit_interval_is_estimated_only_from_the_complete_part_of_the_offsets_log() -> None:
     assert pattern_of((10, 1), (100, 2), (105, 3), (111, 4), whole_from=50) == CommitPattern(4, 111.0, 6.0)
     assert pattern_of((10, 1), whole_from=50) == CommitPattern(1, 10.0, None)
 
 
-def test_single_short_commit_pause_gives_no_commit_interval() -> None:
+def test_commit_interval_is_unknown_after_only_one_short_gap_between_commits() -> None:
     """The first commit in the log may repeat an earlier one."""
     assert pattern_of((10, 1), (15, 1), (20, 2)) == CommitPattern(2, 20.0, None)
 
 
-def test_long_commit_pause_is_capped_because_the_topic_may_have_been_idle() -> None:
+def test_estimated_commit_interval_is_capped_at_five_minutes() -> None:
     assert pattern_of((10, 1), (9_000, 2)) == CommitPattern(2, 9_000.0, 300.0)
 
 
-def test_deleted_offset_or_unreadable_log_gives_no_commit_pattern() -> None:
+def test_commit_timing_is_unknown_if_the_offset_was_deleted_or_the_offsets_topic_is_unreadable() -> None:
     assert pattern_of((10, 1), (20, -1)) is None
     assert commit_patterns_by_partition(GroupLog("g", reason="needs Read on topic __consumer_offsets")) == {}
 
 
-async def test_a_denied_offsets_log_is_not_retried_for_other_groups(
+async def test_offsets_topic_is_not_read_for_further_groups_after_one_read_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Brokers log every denied request."""
@@ -81,7 +81,7 @@ def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) ->
     return GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
 
 
-def test_offsets_log_of_a_stalled_group_is_read_once_and_again_at_high_lag() -> None:
+def test_commit_history_is_read_when_a_group_stalls_and_once_more_when_its_lag_gets_high() -> None:
     turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
 
     def next_to_read(one: GroupDetail) -> str | None:
@@ -96,7 +96,9 @@ def test_offsets_log_of_a_stalled_group_is_read_once_and_again_at_high_lag() -> 
     assert next_to_read(stands) == "g"
 
 
-async def test_unreadable_offsets_log_is_retried_later(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_failed_read_of_the_offsets_topic_is_retried_after_a_delay(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """All groups stall when the broker is down, and one that commits rarely would be called stuck."""
     now = NOW
     monkeypatch.setattr(habits_module.time, "monotonic", lambda: now)

@@ -22,7 +22,7 @@ KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
         struct.pack(">hqib3sqb", 4, 42, 6, 4, b"abc", 99, 0),
     ],
 )
-def test_commit_offset_and_time_are_read_in_every_version(value: bytes) -> None:
+def test_offset_and_timestamp_are_decoded_from_every_version_of_the_commit_record(value: bytes) -> None:
     assert read_commit(KEY, value) == (42, 99)
     with pytest.raises(ProtocolError):
         read_commit(KEY, value[:12])

@@ -45,7 +45,7 @@ def test_group_history_lists_only_the_events_after_the_requested_start_time() ->
     assert [members_at(GENERATIONS, at) for at in (5, 45, 90)] == [None, 2, 0]
 
 
-def test_static_restarts_and_protocol_changes_get_their_own_group_history_events() -> None:
+def test_group_history_distinguishes_static_member_restarts_and_protocol_changes_from_rebalances() -> None:
     again = replace(ONE, id="m-one-again")
     generations = (
         *GENERATIONS[:2],

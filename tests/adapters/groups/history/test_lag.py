@@ -77,7 +77,7 @@ async def history(
 
 
 @pytest.mark.parametrize("partitions", [100, 1_000, 10_000])
-async def test_history_lookups_are_bounded_for_large_groups(
+async def test_lag_history_of_a_large_group_needs_a_bounded_number_of_offset_lookups(
     monkeypatch: pytest.MonkeyPatch, partitions: int
 ) -> None:
     result, requested = await history(monkeypatch, partitions, snapshot_of({}).topics)
@@ -122,7 +122,7 @@ async def test_lag_present_at_the_oldest_known_commit_is_marked_as_having_begun_
     assert behind.was_so_before
 
 
-async def test_historical_group_lag_is_unknown_without_describe_on_the_topic(
+async def test_historical_lag_is_unknown_if_describing_the_topic_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     result, _ = await history(monkeypatch, 1)

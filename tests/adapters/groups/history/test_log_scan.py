@@ -55,14 +55,14 @@ def test_commit_history_counts_as_complete_only_after_the_last_gap_in_the_offset
     assert result == {("t", 0): (Commit(30, 5), Commit(70, 8), Commit(80, 9))}
 
 
-def test_compacted_batch_marks_the_offsets_log_history_as_incomplete() -> None:
+def test_commit_history_counts_as_complete_only_after_the_last_compacted_batch() -> None:
     left = batch([commit(2, 4)], base=0, last=3)
     scan, result = read(left, batch([commit(4, 5)]), end=5)
     assert scan.whole_offset == 4
     assert result == {("t", 0): (Commit(20, 4), Commit(40, 5))}
 
 
-def test_fully_compacted_offsets_log_gives_the_current_commit() -> None:
+def test_latest_commit_is_found_in_a_fully_compacted_offsets_log() -> None:
     """Nothing was written for days: the newest batch has gaps, and nothing is missing since."""
     scan, result = read(batch([commit(4, 5)], base=0, last=4), end=5)
     assert (scan.whole_offset, scan.whole_from) == (5, 40)

@@ -62,7 +62,7 @@ async def verdict(
     return "\n".join(history_lines(history, 100))
 
 
-async def test_group_history_reports_a_group_that_commits_everything_written_as_keeping_up(
+async def test_group_history_says_kept_up_if_commits_closely_follow_the_log_end(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert (await verdict(monkeypatch, [*READ, 1])).startswith("Kept up throughout, lag 1 ")
@@ -87,7 +87,7 @@ async def test_group_history_is_inconclusive_with_only_seconds_of_data(
     ],
     ids=["just got stuck", "future timestamps", "no leader", "beyond the end", "records lost"],
 )
-async def test_group_history_does_not_report_a_healthy_group_without_evidence(
+async def test_group_history_explains_why_the_current_status_is_unknown(
     monkeypatch: pytest.MonkeyPatch,
     records: Sequence[int] | None,
     commits: Sequence[tuple[int, int]],
@@ -100,7 +100,7 @@ async def test_group_history_does_not_report_a_healthy_group_without_evidence(
     assert reason in text
 
 
-async def test_group_history_does_not_report_an_empty_group_as_keeping_up(
+async def test_group_history_says_no_members_for_an_empty_group_even_with_little_lag(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert (await verdict(monkeypatch, [*READ, 1], has_members=False)).startswith("No members, lag 1 ")

@@ -33,7 +33,7 @@ def row(name: str, **changes: Any) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("version", range(5))
-async def test_find_coordinator_returns_the_broker_or_raises(version: int) -> None:
+async def test_find_coordinator_returns_the_broker_id_unless_the_request_is_denied(version: int) -> None:
     def answering(code: int) -> Link:
         coordinator = {"node_id": 7, "host": "h", "port": 1, "error_code": code, "error_message": None}
         answer = {"coordinators": [{"key": "g", **coordinator}]} if version >= 4 else coordinator
@@ -55,7 +55,7 @@ async def test_list_groups_is_decoded_in_every_version(version: int) -> None:
     assert listing[0].type is (GroupType.SHARE if version >= 5 else GroupType.CLASSIC)
 
 
-async def test_an_unknown_group_type_is_listed_as_none() -> None:
+async def test_group_of_an_unrecognized_type_is_listed_without_a_type() -> None:
     (listing,) = await list_groups(scripted(LIST, 5, {"groups": [row("a", group_type="Dance")]}), 1)
     assert listing.type is None
 
@@ -84,13 +84,15 @@ async def test_authorized_operations_are_read_for_each_group_type(
     assert await group_operations(refused, kind, "a") is None
 
 
-async def test_a_loading_coordinator_raises_an_error() -> None:
+async def test_list_groups_fails_while_the_coordinator_is_loading() -> None:
     with pytest.raises(RequestError, match="still loading"):
         await list_groups(scripted(LIST, 5, {"error_code": 14}), 1)
 
 
 @pytest.mark.parametrize("version", range(6))
-def test_corrupt_list_groups_response_is_rejected_or_decoded_like_the_kio_library(version: int) -> None:
+def test_list_groups_decoder_agrees_with_the_kio_library_on_corrupt_responses_that_both_accept(
+    version: int,
+) -> None:
     rng = random.Random(version)
     data = response(LIST, version, {"groups": [row(f"group-{n}" * n) for n in range(6)]})
     for end in range(len(data)):
@@ -109,7 +111,7 @@ def test_corrupt_list_groups_response_is_rejected_or_decoded_like_the_kio_librar
         ]
 
 
-def test_classic_assignments_are_decoded_or_none_if_corrupt() -> None:
+def test_classic_assignment_decoder_does_not_raise_on_corrupt_data() -> None:
     data = assignment(("orders", (0, 2)), ("payments", ()))
     assert read_assignment(data) == {"orders": (0, 2), "payments": ()}
     assert read_assignment(b"") == {}
@@ -156,7 +158,7 @@ async def test_classic_group_members_are_described_in_every_version(version: int
     ("kind", "api", "version"),
     [(GroupType.CONSUMER, CONSUMER, 0), (GroupType.CONSUMER, CONSUMER, 1), (GroupType.SHARE, SHARE, 1)],
 )
-async def test_consumer_and_share_group_members_are_described(
+async def test_descriptions_of_consumer_and_share_groups_include_member_assignments(
     kind: GroupType, api: int, version: int
 ) -> None:
     parts = {"topic_partitions": [{"topic_name": "orders", "partitions": [1, 3]}]}
@@ -212,14 +214,16 @@ async def test_offsets_of_many_groups_are_fetched_in_one_request() -> None:
     assert [(group.group_id, group.topics) for group in sent.read().groups] == [("a", None), ("b", None)]
 
 
-def test_response_in_the_layout_of_another_version_is_not_decoded_as_an_empty_group_list() -> None:
+def test_list_groups_response_of_the_wrong_version_is_a_protocol_error() -> None:
     data = response(LIST, 2, {"groups": [{"group_id": "billing", "protocol_type": "consumer"}]})
     with pytest.raises(ProtocolError, match="left over"):
         run_steps_sync(decode_groups(data, 3, 1))
 
 
 @pytest.mark.parametrize("version", range(2, 10))
-def test_corrupt_offset_fetch_response_is_rejected_or_decoded_like_the_kio_library(version: int) -> None:
+def test_offset_fetch_decoder_agrees_with_the_kio_library_on_corrupt_responses_that_both_accept(
+    version: int,
+) -> None:
     rng = random.Random(version)
     topics = {"topics": [offsets(name, 5, -1, 7)["topics"][0] for name in ("orders", "payments")]}
     data = response(OFFSETS, version, {"groups": [{"group_id": "a", **topics}]} if version >= 8 else topics)
@@ -271,7 +275,9 @@ async def test_share_group_start_offsets_and_lag_are_fetched(
 
 
 @pytest.mark.parametrize(("code", "is_error"), [(15, True), (3, False), (29, False)])
-async def test_a_failed_share_coordinator_makes_the_offsets_unknown(code: int, is_error: bool) -> None:
+async def test_share_offset_fetch_returns_an_error_if_the_share_coordinator_is_unavailable(
+    code: int, is_error: bool
+) -> None:
     parts = [{"partition_index": 0, "start_offset": -1, "error_code": code}]
     groups = [{"group_id": "s", "topics": [{"topic_name": "t", "partitions": parts}]}]
     offsets = await fetch_share_offsets(scripted(SHARE_OFFSETS, 0, {"groups": groups}), ["s"])

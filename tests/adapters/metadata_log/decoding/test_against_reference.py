@@ -165,7 +165,7 @@ def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(
 
 
 @pytest.mark.parametrize("seed", seeds(4))
-def test_corrupt_metadata_log_batches_raise_only_corrupt_batch_errors(seed: int) -> None:
+def test_randomly_corrupted_metadata_log_yields_only_its_intact_batches(seed: int) -> None:
     rng, work = random.Random(seed), Workload(seed)
     whole = batch_of(work.registrations()) + batch_of(work.topic(20), 12) + batch_of(work.noise(), 33)
     for _ in range(300):

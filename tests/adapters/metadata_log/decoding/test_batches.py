@@ -32,7 +32,7 @@ def test_metadata_log_batch_header_fields_are_decoded() -> None:
     assert (batch.is_control, batch.count) == (False, 2)
 
 
-def test_quorum_election_is_decoded_as_a_metadata_log_control_batch() -> None:
+def test_leader_change_batch_is_recognized_as_a_control_batch() -> None:
     (batch,) = iter_log_batches(leader_change(101, 5, epoch=3))
     assert batch.is_control
 
@@ -44,7 +44,7 @@ def test_truncated_last_metadata_log_batch_is_omitted() -> None:
         assert [b.base_offset for b in iter_log_batches(batch_bytes(VALUES, 9) + whole[:size])] == [9]
 
 
-def test_metadata_log_checksum_mismatch_reports_the_current_and_next_positions() -> None:
+def test_checksum_error_gives_the_byte_positions_of_the_corrupt_batch_and_the_next_one() -> None:
     first, second = batch_bytes(VALUES), bytearray(batch_bytes(VALUES, 2))
     second[-3] ^= 1
     with pytest.raises(CorruptLogBatchError, match="batch 2: checksum mismatch") as caught:
@@ -52,7 +52,7 @@ def test_metadata_log_checksum_mismatch_reports_the_current_and_next_positions()
     assert (caught.value.position, caught.value.next_position) == (len(first), len(first) + len(second))
 
 
-def test_invalid_metadata_log_batch_length_is_corruption_without_a_next_position() -> None:
+def test_negative_batch_length_is_reported_as_corruption_that_cannot_be_skipped() -> None:
     with pytest.raises(CorruptLogBatchError, match="invalid batch") as caught:
         list(iter_log_batches(struct.pack(">qi", 0, -5) + bytes(100)))
     assert caught.value.next_position is None

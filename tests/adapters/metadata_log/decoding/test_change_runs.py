@@ -56,7 +56,7 @@ def test_many_metadata_log_partition_changes_are_bulk_decoded_in_order() -> None
 @pytest.mark.parametrize(
     "more", [{"replicas": [1, 2]}, {"adding": [3]}, {"recovery": 1}, {"isr": [1], "removing": []}]
 )
-def test_partition_change_to_more_than_leader_and_isr_is_excluded_from_bulk_decoding(
+def test_partition_change_is_decoded_individually_if_it_changes_replicas_or_recovery_state(
     more: dict[str, Any],
 ) -> None:
     before, after = [change(index, isr=[1]) for index in range(40)], [change(50, isr=[1])]
@@ -67,7 +67,7 @@ def test_partition_change_to_more_than_leader_and_isr_is_excluded_from_bulk_deco
     assert single.partition == 44
 
 
-def test_invalid_partition_index_is_malformed_in_bulk_metadata_log_decoding() -> None:
+def test_partition_change_with_an_out_of_range_index_is_marked_as_malformed() -> None:
     changes = decoded(*(change(index, isr=[1]) for index in (*range(40), MAX_TOPIC_PARTITIONS, -1)))
     assert [each.is_malformed for each in changes if isinstance(each, UnreadableRecord)] == [True, True]
     assert sum(len(each.topics) for each in changes if isinstance(each, PartitionChangeRun)) == 40

@@ -65,7 +65,7 @@ def test_partition_records_with_mixed_isr_sizes_are_bulk_decoded(version: int) -
     assert reported == wanted
 
 
-def test_one_irregular_metadata_record_does_not_break_bulk_decoding() -> None:
+def test_partition_records_around_one_reassigning_partition_are_still_bulk_decoded() -> None:
     """A record with an adding replica has the same length as one with another ISR member."""
     records = list(topic_of(1, [3] * 1_000, 2))
     records[500] = Record(3, {**records[500].fields, "isr": records[500].fields["isr"][:2], "adding": [9]}, 2)
@@ -77,7 +77,7 @@ def test_one_irregular_metadata_record_does_not_break_bulk_decoding() -> None:
     assert in_runs + len(alone) == 1_000
 
 
-def test_bulk_decoded_partition_records_keep_their_own_topic() -> None:
+def test_adjacent_partition_records_of_two_topics_are_decoded_with_the_right_topic_ids() -> None:
     """No topic record separates them."""
     added = [record for number in (1, 2) for record in topic_of(number, [3] * 90, 2) if record.type == 3]
     later = [record for record in added if record.fields["partition"] >= 30]

@@ -70,7 +70,7 @@ def test_traffic_history_matches_the_actual_record_counts_at_any_resolution(run:
             assert messages == sum(start <= at < end for log in logs for at in log)
 
 
-def test_traffic_history_needs_one_lookup_for_idle_partitions_and_periods(run: Run) -> None:
+def test_traffic_history_skips_offset_lookups_for_periods_without_records(run: Run) -> None:
     cluster = Cluster([], [START - 1], [NOW - 1])
     assert counts(run(cluster.read())) == [0] * 7 + [1]
     assert sorted(cluster.lookups) == [
@@ -80,7 +80,7 @@ def test_traffic_history_needs_one_lookup_for_idle_partitions_and_periods(run: R
     ]
 
 
-def test_traffic_history_lookups_are_kept_until_the_log_grows_or_is_replaced(run: Run) -> None:
+def test_traffic_history_is_cached_until_the_log_grows_or_is_replaced(run: Run) -> None:
     cluster = Cluster(steady()[:8])
     first = run(cluster.read())
     cluster.searches.clear()
@@ -95,7 +95,7 @@ def test_traffic_history_lookups_are_kept_until_the_log_grows_or_is_replaced(run
 
 
 @pytest.mark.parametrize("after_s", [0, 0.025])
-def test_traffic_history_is_unknown_for_records_removed_by_retention_before_or_during_a_query(
+def test_traffic_history_is_unknown_for_intervals_that_retention_has_deleted(
     run: Run, after_s: float
 ) -> None:
     cluster = Cluster(steady())
@@ -104,19 +104,19 @@ def test_traffic_history_is_unknown_for_records_removed_by_retention_before_or_d
     assert [step.doubts for step in series.steps] == [Doubt.DELETED] * 3 + [Doubt.NONE] * 5
 
 
-def test_future_timestamp_hides_only_the_traffic_history_that_follows_it(run: Run) -> None:
+def test_traffic_history_is_unknown_after_a_record_with_a_future_timestamp(run: Run) -> None:
     series = run(Cluster([*steady()[:5], NOW + 60 * STEP, *steady()[5:]]).read())
     assert counts(series) == [2, 2, 1] + [None] * 5
     assert [step.doubts for step in series.steps] == [Doubt.NONE] * 2 + [Doubt.FUTURE_TIMESTAMP] * 6
 
 
-def test_fast_producer_clock_marks_every_traffic_history_interval_as_doubtful(run: Run) -> None:
+def test_all_traffic_history_is_marked_unreliable_if_the_producer_clock_is_ahead(run: Run) -> None:
     series = run(Cluster([at + 3 * STEP for at in steady()]).read())
     assert {step.doubts for step in series.steps} == {Doubt.FUTURE_TIMESTAMP}
 
 
 @pytest.mark.parametrize(("timestamp", "expected"), [(1_000, None), (NOW, 0)])
-def test_traffic_history_does_not_treat_a_log_growing_with_old_timestamps_as_idle(
+def test_traffic_history_is_unknown_if_new_records_arrive_with_old_timestamps(
     run: Run, timestamp: int, expected: int | None
 ) -> None:
     log = [1_000]
@@ -126,7 +126,7 @@ def test_traffic_history_does_not_treat_a_log_growing_with_old_timestamps_as_idl
 @pytest.mark.parametrize(
     "configs", [{"remote.storage.enable": "TRUE"}, {"confluent.tier.enable": "true"}, None]
 )
-def test_traffic_history_searches_a_possibly_tiered_topic_only_on_request(
+def test_traffic_history_is_read_only_on_request_if_the_topic_may_use_tiered_storage(
     run: Run, configs: dict[str, str] | None
 ) -> None:
     cluster = Cluster(steady())
@@ -176,14 +176,14 @@ def test_traffic_history_queries_a_hung_broker_once_and_still_reads_the_others(r
     assert [broker for _, broker, _ in cluster.requests].count(2) == 1
 
 
-def test_traffic_history_follows_a_moved_leader(run: Run) -> None:
+def test_traffic_history_is_complete_if_the_leader_changes_during_the_query(run: Run) -> None:
     cluster = Cluster(steady())
     series = run(cluster.read_during(lambda: cluster.leaders.update(orders=[2]), 0.055))
     assert (counts(series), series.doubts, series.errors) == ([2] * 8, Doubt.NONE, ())
     assert {search.broker for search in cluster.searches} == {1, 2}
 
 
-def test_next_traffic_history_query_waits_for_a_cancelled_request(run: Run) -> None:
+def test_traffic_history_query_waits_for_the_in_flight_request_of_a_cancelled_query(run: Run) -> None:
     cluster = Cluster(steady())
     cluster.delays_s[1] = 1.0
 
@@ -196,6 +196,6 @@ def test_next_traffic_history_query_waits_for_a_cancelled_request(run: Run) -> N
     assert cluster.most_in_flight == 1
 
 
-def test_live_traffic_without_recent_timestamps_is_not_shown_as_idle_in_traffic_history(run: Run) -> None:
+def test_traffic_history_is_unknown_if_an_active_topic_has_only_old_timestamps(run: Run) -> None:
     assert counts(run(Cluster([1_000], []).read(active_topics={"orders"}))) == [None] * 8
     assert not run(Cluster([1_000], steady()).read(active_topics={"orders"})).doubts

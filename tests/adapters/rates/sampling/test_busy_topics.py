@@ -38,7 +38,7 @@ def test_all_topics_of_a_small_cluster_are_tracked_for_rates() -> None:
     assert names(hot.tracks.values()) == ["b", "c"]
 
 
-def test_only_visible_and_active_topics_of_a_large_cluster_are_tracked_for_rates() -> None:
+def test_only_on_screen_and_active_topics_are_tracked_for_rates_on_a_large_cluster() -> None:
     hot = BusyTopics(1e6)
     topics = TopicMap.of(LARGE)
     follow(hot, topics, ["large-0007", "not there"])
@@ -64,14 +64,14 @@ def test_rate_sampling_schedule_changes_only_when_leaders_change() -> None:
     assert hot.is_changed
 
 
-def test_rate_sampling_drops_a_recreated_topic_and_tracks_it_again() -> None:
+def test_rate_tracking_starts_over_when_a_topic_is_recreated() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a")]))
     assert follow(hot, TopicMap.of([topic("a", id_=b"2" * 16)])) == {"a"}
     assert "a" in hot.tracks
 
 
-def test_topics_over_the_sampling_budget_are_sampled_round_robin_unless_visible() -> None:
+def test_off_screen_topics_are_sampled_in_turns_if_the_bandwidth_budget_is_exceeded() -> None:
     cost = TopicRateTracker(LARGE[0]).cost_bytes
     hot = BusyTopics(10 * cost)
     follow(hot, TopicMap.of(LARGE), ["large-0000"])
@@ -87,7 +87,7 @@ def test_topics_over_the_sampling_budget_are_sampled_round_robin_unless_visible(
     assert hot.bytes_per_tick <= 10 * cost
 
 
-def test_all_topics_are_sampled_every_time_when_they_fit_the_budget() -> None:
+def test_every_poll_samples_all_topics_if_the_bandwidth_budget_allows() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a"), topic("b")]), ["a"])
     assert [names(tracks) for tracks in hot.build_schedule()] == [["a", "b"], []]

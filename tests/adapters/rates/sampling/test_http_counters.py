@@ -64,7 +64,7 @@ async def test_broker_counters_are_fetched_from_the_metrics_endpoint(place: str)
     assert counters.handler_idle == 0.97
 
 
-async def test_metrics_url_credentials_are_sent_but_never_shown(place: str) -> None:
+async def test_metrics_url_credentials_are_sent_but_left_out_of_error_messages(place: str) -> None:
     counters = await MetricsEndpoint(place.replace("//", "//me:hunter2@") + "/locked").fetch()
     assert counters.handler_idle == 0.97
     with pytest.raises(NoResponseError) as caught:
@@ -93,7 +93,9 @@ async def test_refused_metrics_connection_raises_a_no_response_error() -> None:
         await MetricsEndpoint("http://127.0.0.1:1/metrics").fetch()
 
 
-async def test_hung_metrics_endpoint_times_out_without_duplicate_requests(place: str) -> None:
+async def test_repeated_scrapes_of_a_hung_metrics_endpoint_time_out_without_piling_up_threads(
+    place: str,
+) -> None:
     counters = MetricsEndpoint(f"{place}/hangs")
     before = threading.active_count()
     for _ in range(3):
@@ -113,5 +115,7 @@ def test_invalid_metrics_urls_are_rejected(url: str) -> None:
         MetricsEndpoint(url)
 
 
-async def test_a_jolokia_url_gets_its_final_slash(place: str) -> None:
+async def test_broker_counters_are_fetched_from_a_jolokia_url_that_lacks_the_trailing_slash(
+    place: str,
+) -> None:
     assert (await MetricsEndpoint(f"{place}/agent/jolokia").fetch()).bytes_in == 7

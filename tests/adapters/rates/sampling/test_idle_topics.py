@@ -34,21 +34,21 @@ def classify_sample(
     return verdict[0]
 
 
-def test_idle_topic_sampling_cycles_through_all_topics_and_starts_again() -> None:
+def test_idle_topic_sampling_visits_each_topic_once_per_cycle() -> None:
     walk, seen = TopicCursor(), list[str]()
     while walk.rounds < 1:
         seen += [each.name for each in walk.next(TOPICS, {}, 3 * sample_cost_bytes(TOPICS.topic_at(0)))]
     assert seen == [f"t{n}" for n in range(10)]
 
 
-def test_idle_topic_sampling_omits_busy_topics_and_samples_large_topics_alone() -> None:
+def test_idle_topic_sampling_skips_topics_that_are_known_to_be_active() -> None:
     walk = TopicCursor()
     assert [each.name for each in walk.next(TOPICS, {"t0": 1, "t1": 1}, 1)] == ["t2"]
     assert TopicCursor().next(TopicMap(), {}, 1000) == []
     assert TopicCursor().next(TOPICS, dict.fromkeys((each.name for each in TOPICS), 1), 1e9) == []
 
 
-def test_topics_are_classified_as_idle_active_or_unknown() -> None:
+def test_topics_are_classified_as_idle_active_or_unknown_from_two_offset_samples() -> None:
     quiet = IdleTopics()
     first = classify_sample(quiet, {"still": [5, 6], "moves": [5, 6], "fails": [5, 6], "cut": [5, 6]}, 100.0)
     assert not first.moved
@@ -65,7 +65,7 @@ def test_topics_are_classified_as_idle_active_or_unknown() -> None:
     assert moved.track.moved_at == 110.0
 
 
-def test_idle_topic_check_needs_two_samples_after_a_failure() -> None:
+def test_topic_counts_as_idle_only_after_two_equal_offset_samples_follow_a_failed_one() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
     classify_sample(quiet, {"t": [5, None]}, 110.0)
@@ -73,7 +73,7 @@ def test_idle_topic_check_needs_two_samples_after_a_failure() -> None:
     assert classify_sample(quiet, {"t": [5, 900]}, 130.0).still == [("t", 120.0)]
 
 
-def test_leaderless_partitions_do_not_make_an_idle_topic_active() -> None:
+def test_leaderless_partition_is_ignored_when_classifying_a_topic_as_idle_or_active() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, None]}, 100.0, (1, -1))
     assert classify_sample(quiet, {"t": [5, None]}, 110.0, (1, -1)).still == [("t", 100.0)]
@@ -81,14 +81,14 @@ def test_leaderless_partitions_do_not_make_an_idle_topic_active() -> None:
     assert moved.track.rate() == 1
 
 
-def test_topic_dropped_from_idle_sampling_needs_a_new_baseline() -> None:
+def test_higher_offsets_do_not_mark_a_topic_active_if_its_previous_sample_was_discarded() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
     quiet.forget(["t"])
     assert classify_sample(quiet, {"t": [50, 60]}, 110.0) == ([], [], [])
 
 
-def test_idle_topic_check_confirms_identical_offsets_without_decoding_them() -> None:
+def test_confirming_that_a_topic_is_still_idle_advances_its_last_sample_time() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"a": [5, 6], "b": [7, 8]}, 100.0)
     assert quiet.confirm(["a", "b"], 110.0) == [("a", 100.0), ("b", 100.0)]

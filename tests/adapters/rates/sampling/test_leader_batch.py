@@ -11,7 +11,7 @@ LARGE = [topic("large", (1,) * 12_000), topic("two", (1, 2, -1, 2))]
 EXPECTED = {("large", index) for index in range(12_000)} | {("two", 0), ("two", 1), ("two", 3)}
 
 
-def test_offset_requests_are_bounded_and_split_by_leader() -> None:
+def test_list_offsets_requests_are_split_by_leader_and_by_the_partition_limit() -> None:
     by_leader = run_steps_sync(build_offset_requests(LARGE))
     requested = [request.entries for requests in by_leader.values() for request in requests]
     partitions = [(name, index) for entries in requested for name, indexes in entries for index in indexes]
@@ -24,7 +24,7 @@ def test_offset_requests_are_bounded_and_split_by_leader() -> None:
     assert [list(entries) for entries in (by_leader[2][0].entries,)] == [[("two", (1, 3))]]
 
 
-def test_offset_sampling_leader_batches_are_bounded_and_cover_all_partitions() -> None:
+def test_rate_sampling_covers_all_partitions_with_at_most_5000_per_request() -> None:
     shares = run_steps_sync(build_leader_batches(map(TopicRateTracker, LARGE)))
     sizes = [(share.leader, sum(len(i) for _, i in share.request.entries)) for share in shares]
     assert sorted(sizes) == [(1, 2001), (1, 5000), (1, 5000), (2, 2)]

@@ -75,7 +75,9 @@ async def measured(
             return await measure_rates(cluster.state.pool, cluster.leaders.snapshot(), SECONDS)
 
 
-async def test_message_and_byte_rates_are_measured(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_message_and_byte_rates_are_measured_from_offset_and_log_size_growth(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     began = time.monotonic()
     found = await measured(monkeypatch, Disks(), a=(300, 30_000))
     rate = found.topics["a"]
@@ -85,20 +87,24 @@ async def test_message_and_byte_rates_are_measured(monkeypatch: pytest.MonkeyPat
     assert found.topics["b"] == MeasuredRate(0.0, 0.0, RateMethod.LOG_GROWTH)
 
 
-async def test_rates_on_a_dead_broker_are_unknown_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_measured_rate_is_unknown_for_a_topic_on_a_dead_broker(monkeypatch: pytest.MonkeyPatch) -> None:
     found = await measured(monkeypatch, Disks())
     assert found.topics["lost"] == found.topics["none"] == MeasuredRate(None, None, None)
     assert ("throughput", "broker 3") in {(fault.what, fault.where) for fault in found.faults}
 
 
-async def test_retention_does_not_cause_a_negative_byte_rate(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_measured_byte_rate_is_unknown_if_retention_shrinks_the_log(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     began = time.monotonic()
     found = await measured(monkeypatch, Disks(), a=(300, -900))
     assert is_rate_of(300, found.topics["a"].messages_per_s, began)
     assert found.topics["a"].bytes_per_s is None
 
 
-async def test_a_truncated_log_has_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_measured_rates_are_unknown_if_the_end_offset_decreases(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     found = await measured(monkeypatch, Disks(), a=(-300, 0))
     assert found.topics["a"] == MeasuredRate(None, None, None)
 
@@ -134,7 +140,7 @@ async def measured_late(program: LateProgram) -> ThroughputMeasurement:
     return await measure_rates(cast(BrokerPool, program), snapshot, 10)
 
 
-async def test_rate_measurement_repeats_a_request_whose_response_was_processed_late(
+async def test_measured_rate_stays_accurate_if_ktui_processes_some_responses_late(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     found = await measured_late(LateProgram(monkeypatch, 2.4, 0.3, 0.02, 0.002))
@@ -142,7 +148,9 @@ async def test_rate_measurement_repeats_a_request_whose_response_was_processed_l
     assert found.faults == ()
 
 
-async def test_an_inaccurate_rate_reports_its_error_margin(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_rate_measurement_reports_an_error_margin_if_every_response_is_processed_late(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     found = await measured_late(LateProgram(monkeypatch, 0.8))
     (fault,) = found.faults
     assert (fault.where, fault.reason.split(" because ")[0]) == (

@@ -28,7 +28,7 @@ def poller_for(brokers: int = 1, voter: int = 101, **config: Any) -> tuple[Any, 
     return poller, readings
 
 
-async def test_slow_metrics_scrape_finishes_in_a_later_poll_and_delays_the_next_scrape(
+async def test_next_metrics_scrape_is_postponed_after_a_slow_scrape(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(broker_counters, "_POLL_WAIT_S", 0.05)
@@ -51,7 +51,7 @@ def test_broker_metrics_rates_stay_valid_until_the_next_scrape_is_overdue() -> N
 
 
 @pytest.mark.parametrize(("pool", "voter", "idle"), [("", 1, None), ("broker", 1, 0.97), ("", 101, 0.97)])
-async def test_idle_time_that_combines_both_request_handler_pools_is_reported_as_unknown(
+async def test_handler_idle_ratio_is_unknown_if_the_metric_mixes_broker_and_controller_pools(
     pool: str, voter: int, idle: float | None
 ) -> None:
     with slow_exporter(0, lambda: IDLE.format(pool)) as (url, _):

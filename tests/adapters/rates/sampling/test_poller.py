@@ -33,7 +33,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
-async def test_rate_sampling_sends_one_request_per_leader_per_tick() -> None:
+async def test_rate_sampling_sends_one_request_per_leader_per_poll() -> None:
     async with watched(topic("a", (1, 2, 3, 1)), topic("b", (1, 1)), topic("idle", (2,))) as cluster:
         await cluster.tick()
         await cluster.tick(a=5, b=7)
@@ -51,7 +51,7 @@ async def test_rate_sampling_sends_one_request_per_leader_per_tick() -> None:
         assert cluster.leaders.emitted == []
 
 
-async def test_dead_and_hung_brokers_cause_missing_rates_only_on_their_own_topics(
+async def test_rates_are_unknown_only_for_topics_with_a_dead_or_hung_leader(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.5)
@@ -119,7 +119,7 @@ async def test_rate_sampling_resumes_without_a_spike_after_a_leader_moves() -> N
         assert max(value or 0 for value in view.spark("a", 9)) < 2000
 
 
-async def test_rate_sampling_failure_of_a_broker_is_cleared_when_it_leads_no_partitions() -> None:
+async def test_rate_sampling_error_is_cleared_once_the_failed_broker_leads_no_partitions() -> None:
     async with watched(topic("a", (1, 2))) as cluster:
         await cluster.tick()
         await cluster.leaders.stubs[2].stop()
@@ -134,7 +134,7 @@ async def test_rate_sampling_failure_of_a_broker_is_cleared_when_it_leads_no_par
         assert view.per_s(CLUSTER)
 
 
-async def test_rate_sampling_reports_a_missing_permission_once_and_only_for_its_topic() -> None:
+async def test_rate_sampling_reports_a_missing_describe_permission_on_a_topic_only_once() -> None:
     async with watched(topic("a", (1,)), topic("secret", (1,))) as cluster:
         cluster.leaders.forbidden = {"secret"}
         for _ in range(3):
@@ -144,7 +144,7 @@ async def test_rate_sampling_reports_a_missing_permission_once_and_only_for_its_
         assert cluster.leaders.emitted.reasons("throughput") == ["secret: needs Describe on the topic"]
 
 
-async def test_rates_follow_deleted_topics_new_topics_and_added_partitions() -> None:
+async def test_rate_sampling_picks_up_new_topics_and_drops_deleted_topics() -> None:
     async with watched(topic("a", (1,)), topic("b", (1,))) as cluster:
         for _ in range(3):
             await cluster.tick(a=5, b=5)
@@ -157,7 +157,7 @@ async def test_rates_follow_deleted_topics_new_topics_and_added_partitions() -> 
         assert view.per_s(CLUSTER)
 
 
-async def test_only_active_and_visible_topics_are_sampled_every_tick() -> None:
+async def test_only_active_and_on_screen_topics_are_sampled_in_every_poll_on_a_large_cluster() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         cluster.state.watched = frozenset({"t00007"})
@@ -184,7 +184,7 @@ async def test_only_active_and_visible_topics_are_sampled_every_tick() -> None:
         }
 
 
-async def test_formerly_visible_idle_topic_gets_a_new_rate_baseline(
+async def test_earlier_traffic_is_not_counted_again_after_an_idle_topic_leaves_the_screen(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "CLEANUP_INTERVAL_S", 0.0)
@@ -230,7 +230,7 @@ async def test_unchanged_offset_responses_are_not_decoded(monkeypatch: pytest.Mo
 
 
 @pytest.mark.thorough
-async def test_idle_topic_requests_are_rebuilt_only_when_the_topic_sets_change(
+async def test_offset_requests_for_idle_topics_are_reused_until_a_topic_is_added_or_becomes_active(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     made = list[list[str]]()
@@ -267,7 +267,7 @@ async def test_idle_topic_requests_are_rebuilt_only_when_the_topic_sets_change(
         assert cluster.leaders.asked["zz", 0]
 
 
-async def test_idle_topics_of_a_silent_broker_have_unknown_rates() -> None:
+async def test_rate_of_an_idle_topic_becomes_unknown_when_its_leader_stops() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         for _ in range(3):
@@ -282,7 +282,7 @@ async def test_idle_topics_of_a_silent_broker_have_unknown_rates() -> None:
         assert view.per_s("t00000") == 0
 
 
-async def test_rate_sampling_stays_within_the_traffic_budget() -> None:
+async def test_rate_sampling_stays_within_its_bandwidth_budget_on_a_large_cluster() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics, budget=5_000) as cluster:
         for _ in range(12):
@@ -297,7 +297,7 @@ async def test_rate_sampling_stays_within_the_traffic_budget() -> None:
         assert 0 < moved < seconds * 5_000 * 1.3
 
 
-async def test_broker_rates_are_unknown_when_no_topic_is_visible() -> None:
+async def test_broker_rates_are_unknown_if_missing_permissions_may_hide_all_topics() -> None:
     async with watched() as cluster:
         assert (await cluster.tick()).per_s(1) == 0
         fault = ReadFailure(
@@ -313,7 +313,7 @@ async def test_broker_rates_are_unknown_when_no_topic_is_visible() -> None:
 
 
 @pytest.mark.thorough
-async def test_large_cluster_totals_are_known_once_all_topics_are_sampled() -> None:
+async def test_total_rates_of_a_large_cluster_are_unknown_until_all_topics_are_sampled() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     moved = dict.fromkeys((each.name for each in topics), 100)
     async with watched(*topics) as cluster:
@@ -329,7 +329,7 @@ async def test_large_cluster_totals_are_known_once_all_topics_are_sampled() -> N
         assert view.per_s(1)
 
 
-async def test_rate_sampling_tolerates_a_late_response_for_a_recreated_smaller_topic(
+async def test_rate_sampling_continues_if_a_topic_is_recreated_with_fewer_partitions_mid_request(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.05)
@@ -362,7 +362,7 @@ async def test_rate_sampling_requests_no_offsets_before_topics_are_loaded() -> N
         assert cluster.rates.view.revision == 0
 
 
-async def test_idle_topic_poll_clears_the_sampling_failure_of_its_leader(
+async def test_rate_sampling_error_is_cleared_when_the_broker_responds_to_a_poll_of_idle_topics(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(hot, "SMALL_CLUSTER_PARTITIONS", 0)
@@ -383,7 +383,7 @@ async def test_no_sampling_failure_is_reported_when_topics_load_before_brokers()
         assert cluster.leaders.emitted.reasons("throughput") == []
 
 
-async def test_idle_topic_polls_are_skipped_until_the_exceeded_traffic_budget_recovers() -> None:
+async def test_idle_topics_are_not_polled_while_the_bandwidth_budget_is_exceeded() -> None:
     async with watched(*(topic(f"t{n}", (1,)) for n in range(MANY)), budget=10_000) as cluster:
         await cluster.tick()
         before = cluster.leaders.requests[1]
@@ -396,7 +396,7 @@ async def test_idle_topic_polls_are_skipped_until_the_exceeded_traffic_budget_re
 
 
 @pytest.mark.parametrize("count", [3, 30])
-async def test_up_to_twenty_topics_have_a_partition_rate_history_before_they_are_visible(
+async def test_partition_rate_history_is_kept_for_up_to_twenty_off_screen_topics(
     count: int,
 ) -> None:
     async with watched(*(topic(f"t{number}", (1, 2)) for number in range(count))) as cluster:

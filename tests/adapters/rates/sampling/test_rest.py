@@ -35,7 +35,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
-async def test_rates_are_not_recomputed_while_idle_but_new_traffic_is_counted_in_full(
+async def test_rate_calculation_pauses_on_an_idle_cluster_until_new_records_arrive(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with watched(topic("a", (1, 2)), topic("b", (1, 3, -1))) as cluster:
@@ -78,7 +78,7 @@ async def test_rates_are_not_recomputed_while_idle_but_new_traffic_is_counted_in
         assert (view.per_s("a"), view.per_s("b")) == (0, None)
 
 
-async def test_unreachable_leaders_are_backed_off_without_building_requests(
+async def test_rate_sampling_backs_off_after_repeated_failures_to_reach_a_leader(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(offsets_channel, "BACKOFF_S", 3600.0)

@@ -53,7 +53,9 @@ def counted_keys(player: Player) -> list[str]:
     return [each.key for each in problems.counted_problems if each.about.group or each.about.connector]
 
 
-def test_replay_seek_restores_the_groups_connectors_and_problems_of_that_time(tmp_path: Path) -> None:
+def test_seeking_in_a_replay_restores_the_groups_connectors_and_problems_at_the_target_time(
+    tmp_path: Path,
+) -> None:
     rng, cluster, there = random.Random(3), RecordedCluster(tmp_path / "r"), dict[str, GroupDetail]()
     for second in range(130):
         name = f"group-{rng.randrange(12)}"
@@ -141,7 +143,7 @@ def test_connector_configs_are_not_recorded() -> None:
     assert b"planted" not in written
 
 
-def test_recording_encodes_only_changes_and_decodes_lazily(
+def test_unchanged_groups_are_written_to_a_recording_only_once(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     decoded: list[object] = []
@@ -175,7 +177,7 @@ def test_recorded_transaction_problem_keeps_its_offset_and_waiting_groups(kind: 
     assert played.problems == (problem,)
 
 
-def test_an_unknown_problem_kind_is_not_replayed_as_healthy() -> None:
+def test_replayed_health_is_unknown_if_the_recording_has_an_unrecognized_problem_kind() -> None:
     problems = ProblemsSnapshot((Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED),))
     blobs, state = Blobs(), DerivedState()
     written = DerivedStateWriter().encode_delta(ClusterState(problems=problems), blobs, 0.0)
@@ -185,7 +187,7 @@ def test_an_unknown_problem_kind_is_not_replayed_as_healthy() -> None:
     assert (played.problems, played.not_known, played.is_healthy) == ((), (UNREADABLE,), False)
 
 
-def test_a_first_release_recording_has_no_groups_connectors_or_problems() -> None:
+def test_recording_from_the_first_ktui_release_replays_without_groups_connectors_or_problems() -> None:
     player = Player(Recording(FIRST_RELEASE))
     player.seek(player.tape.ends_at)
     assert player.snapshot.brokers

@@ -25,7 +25,7 @@ def test_very_large_group_is_not_selected_for_recording() -> None:
     assert select_groups(view, ProblemsSnapshot()).groups == {"b"}
 
 
-def test_recorded_topic_consumers_are_incomplete_while_a_group_is_unread() -> None:
+def test_replayed_consumer_list_of_a_topic_is_incomplete_if_group_offsets_are_missing() -> None:
     view = groups(group("a", 0.0), replace(group("b", 0.0), parts=None))
     readers = recorded_topic_consumers("topic-1", view)
     assert (readers.names, readers.asked, readers.of, readers.is_complete) == ({"a"}, 1, 2, False)

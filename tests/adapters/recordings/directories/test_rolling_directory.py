@@ -55,7 +55,7 @@ def gaps(player: Player) -> list[str | None]:
     return [story.entry(0).detail for story in player.timeline() if story.entry(0).kind is EventKind.GAP]
 
 
-def test_recording_files_rotate_hourly_and_replay_spans_them(tmp_path: Path) -> None:
+def test_hourly_recording_files_replay_as_one_recording(tmp_path: Path) -> None:
     cluster = cluster_in(tmp_path, MIDNIGHT - 10)
     for has_failed in (False, True):
         cluster.second(connectors=connectors(has_failed=has_failed))
@@ -72,7 +72,7 @@ def test_recording_files_rotate_hourly_and_replay_spans_them(tmp_path: Path) -> 
     assert comparable(alone.shown.groups()) == comparable(dict(cluster.lived)[MIDNIGHT].groups)
 
 
-def test_recording_retention_keeps_two_weeks_and_leaves_other_files_alone(tmp_path: Path) -> None:
+def test_recording_files_are_deleted_after_two_weeks_by_default(tmp_path: Path) -> None:
     others = [
         tmp_path / name for name in ("incident.ktui", "20200101T000000Z.ktui.saved", "20209999T000000Z.ktui")
     ]
@@ -88,7 +88,7 @@ def test_recording_retention_keeps_two_weeks_and_leaves_other_files_alone(tmp_pa
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
-def test_clock_that_jumps_weeks_ahead_deletes_no_recordings_at_once(
+def test_recordings_do_not_expire_early_when_the_clock_jumps_weeks_ahead(
     tmp_path: Path, is_restarted: bool
 ) -> None:
     cluster = cluster_in(tmp_path)
@@ -106,7 +106,7 @@ def test_clock_that_jumps_weeks_ahead_deletes_no_recordings_at_once(
     assert not set(before) & set(names(tmp_path))
 
 
-def test_recording_directory_stays_within_its_size_limit_and_keeps_the_newest(tmp_path: Path) -> None:
+def test_oldest_recordings_are_deleted_to_keep_the_directory_within_its_size_limit(tmp_path: Path) -> None:
     limit = 100_000
     cluster, largest = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit)), 0
     for _ in range(250):
@@ -136,7 +136,7 @@ def test_truncated_newest_recording_file_is_replayed_up_to_the_cut(tmp_path: Pat
         assert comparable(player.shown.groups()) == comparable(dict(cluster.lived)[last].groups)
 
 
-def test_restarted_recorder_continues_and_the_missing_period_is_reported(tmp_path: Path) -> None:
+def test_replay_reports_the_gap_between_two_runs_of_the_recorder(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT + 600):
         cluster = cluster_in(tmp_path, now)
         record_ticks(cluster, 3)
@@ -146,7 +146,7 @@ def test_restarted_recorder_continues_and_the_missing_period_is_reported(tmp_pat
     assert gaps(player) == ["nothing was recorded between 2023-11-15T00:00:02Z and 2023-11-15T00:10:00Z"]
 
 
-def test_recordings_stay_in_order_when_the_clock_is_set_back_between_two_recorders(tmp_path: Path) -> None:
+def test_recordings_replay_in_order_if_the_clock_is_set_back_between_recorder_runs(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT - DAY_S):
         cluster = cluster_in(tmp_path, now)
         record_ticks(cluster, 3)
@@ -157,7 +157,7 @@ def test_recordings_stay_in_order_when_the_clock_is_set_back_between_two_recorde
 
 
 @pytest.mark.parametrize("harm", ["deleted", "overwritten"])
-def test_lost_recording_file_is_reported_and_the_others_are_replayed(tmp_path: Path, harm: str) -> None:
+def test_replay_reports_and_skips_a_deleted_or_overwritten_recording_file(tmp_path: Path, harm: str) -> None:
     cluster = cluster_in(tmp_path)
     record_ticks(cluster, 3, each_s=FILE_DURATION_S)
     cluster.close()
@@ -183,7 +183,7 @@ def test_recording_continues_when_the_directory_is_deleted(tmp_path: Path) -> No
     assert DirectoryTape(tmp_path / "prod").ends_at == MIDNIGHT + 5
 
 
-def test_a_full_disk_is_reported_and_recording_resumes(
+def test_recording_resumes_once_a_full_disk_has_space_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def refuse(*_: object) -> None:
@@ -212,7 +212,9 @@ def test_an_invalid_recording_directory_is_rejected(tmp_path: Path) -> None:
         open_directory_tape(tmp_path)
 
 
-def test_recording_directory_of_several_clusters_requires_a_cluster_name(tmp_path: Path) -> None:
+def test_opening_a_directory_with_recordings_of_several_clusters_fails_and_lists_the_clusters(
+    tmp_path: Path,
+) -> None:
     for number, name in enumerate(("prod", "staging")):
         cluster = cluster_in(cluster_directory(tmp_path, name))
         record_ticks(cluster, 2)
@@ -235,7 +237,7 @@ def test_long_cluster_names_get_valid_distinct_recording_directories(tmp_path: P
     assert (tmp_path / ("x" * 255)).is_dir()
 
 
-def test_recordings_are_found_in_the_configured_directory_or_the_one_a_recorder_announced(
+def test_recordings_are_found_in_the_configured_directory_or_where_the_recorder_last_wrote(
     tmp_path: Path,
 ) -> None:
     name = f"found-{tmp_path.name}"
@@ -248,7 +250,7 @@ def test_recordings_are_found_in_the_configured_directory_or_the_one_a_recorder_
     assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (folder, None)
 
 
-def test_unrelated_files_named_like_recordings_are_not_deleted_or_counted(tmp_path: Path) -> None:
+def test_recording_retention_ignores_unrelated_files_that_are_named_like_recordings(tmp_path: Path) -> None:
     text, folder, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
     text.write_text("mine" * 50_000)
     folder.mkdir()

@@ -75,7 +75,7 @@ def shown(schema: Any, value: object) -> object:
         (logical("string", "of-the-future"), "as it is", "as it is"),
     ],
 )  # fmt: skip
-def test_avro_time_uuid_and_duration_types_are_decoded_or_shown_raw(
+def test_avro_time_uuid_and_duration_values_are_formatted_if_valid_and_otherwise_shown_raw(
     schema: object, value: object, text: object
 ) -> None:
     assert shown(schema, value) == text
@@ -141,7 +141,7 @@ def test_avro_decoder_tolerates_a_default_that_does_not_match_its_field_type() -
     assert read(b"\x00") == '{"a":null}'
 
 
-def test_masks_hide_avro_fields_whether_they_fit_their_type_or_not() -> None:
+def test_masks_hide_avro_fields_even_if_their_logical_type_cannot_be_applied() -> None:
     fields = [
         {"name": "born", "type": logical("int", "date")},
         {"name": "paid", "type": logical("bytes", "decimal", precision=2, scale=5)},
@@ -156,7 +156,7 @@ def test_masks_hide_avro_fields_whether_they_fit_their_type_or_not() -> None:
     assert json.loads(masked.text) == {"born": "***", "paid": "***", "term": "***", "id": 7}
 
 
-def test_decoded_avro_float_has_the_digits_that_were_written() -> None:
+def test_avro_float_is_shown_with_the_fewest_digits_that_round_trip() -> None:
     """Floats are printed as in Java, so a filter for 20.49 matches."""
     fields = [
         {"name": "a", "type": "float"},

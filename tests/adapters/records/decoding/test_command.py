@@ -45,7 +45,7 @@ def profile(tmp_path: Path) -> Iterator[Profile]:
     command.shared_process(commands[0]).stop()
 
 
-async def test_one_decoder_command_process_serves_the_display_and_the_filters(profile: Profile) -> None:
+async def test_searches_and_the_record_display_share_one_decoder_command_process(profile: Profile) -> None:
     target = profile(REVERSE)
     records = [record(n, value=value) for n, value in enumerate([b"cba", b"?", None, b"\n" * 300_000])]
     for text in (".text = abc", "abc"):
@@ -77,7 +77,7 @@ async def test_masks_apply_to_decoder_command_output(profile: Profile) -> None:
         ("import os; input(); os.write(1, b'1\\n2\\n'); input()", "more than one line"),
     ],
 )
-async def test_a_decoder_command_failure_reports_its_reason(
+async def test_search_fails_with_the_reason_if_the_decoder_command_exits_hangs_or_prints_bad_output(
     profile: Profile, script: str, reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if "respond" in reason:
@@ -86,7 +86,7 @@ async def test_a_decoder_command_failure_reports_its_reason(
         await search(".id", [record(0)], TEXT_FORMATS, profile(script))
 
 
-async def test_decoder_command_stderr_is_not_quoted_for_a_masked_topic(profile: Profile) -> None:
+async def test_decoder_command_error_omits_stderr_if_the_topic_has_masked_fields(profile: Profile) -> None:
     decoder = create_decoder(profile("raise SystemExit('secret')", MaskRule("orders", ".text")))
     await decoder.prepare([record(0)])
     assert "status 1" in str(decoder.command_error)
@@ -104,7 +104,7 @@ for number, line in enumerate(sys.stdin):
 
 
 @pytest.mark.parametrize(("count", "log_at"), [(1, 0), (4, 0), (4, 2), (4, 3)])
-async def test_json_log_line_from_a_decoder_command_fails_the_batch_instead_of_shifting_values(
+async def test_records_are_shown_undecoded_if_the_decoder_command_prints_an_extra_json_line(
     profile: Profile, count: int, log_at: int
 ) -> None:
     decoder = create_decoder(profile(LOGGING.format(log_at=log_at)))
@@ -115,7 +115,7 @@ async def test_json_log_line_from_a_decoder_command_fails_the_batch_instead_of_s
     assert shown == [{"n": n} for n in range(count)]
 
 
-async def test_varying_decoder_command_output_is_accepted_without_waiting_for_the_timeout(
+async def test_nondeterministic_decoder_command_is_accepted_without_waiting_for_the_timeout(
     profile: Profile, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(command, "RESPONSE_TIMEOUT_S", 3600.0)
@@ -164,7 +164,9 @@ def test_stray_log_line_is_detected_even_when_decoder_command_outputs_are_identi
     assert all(output in (None, value.strip("xy")) for value, output in zip(values, outputs, strict=True))
 
 
-def test_early_log_line_does_not_shorten_the_wait_for_a_slow_decoder_command(profile: Profile) -> None:
+def test_stray_log_line_is_detected_if_the_decoder_command_prints_its_result_much_later(
+    profile: Profile,
+) -> None:
     body = "time.sleep(0.005); log(); time.sleep(0.1); print(text, flush=True)"
     script = READ_AHEAD + LOOP.format(lines="iter(lines.get, None)", body=body)
     outputs, failure = decode_batches(profile(script), "12")
@@ -172,20 +174,22 @@ def test_early_log_line_does_not_shorten_the_wait_for_a_slow_decoder_command(pro
     assert outputs == [None, None]
 
 
-def test_stray_log_line_is_detected_after_decoder_command_output_has_varied(profile: Profile) -> None:
+def test_stray_log_line_is_detected_even_if_the_decoder_command_is_nondeterministic(profile: Profile) -> None:
     body = "text == '2' and log(); time.sleep(0.03); print([int(text), number], flush=True)"
     outputs, failure = decode_batches(profile(LOOP.format(lines="sys.stdin", body=body)), "0", "1234")
     assert "more than one line" in str(failure)
     assert all(output is None or json.loads(output)[0] == n for n, output in enumerate(outputs, 1))
 
 
-def test_decoder_command_crash_keeps_the_values_decoded_before_it(profile: Profile) -> None:
+def test_values_already_decoded_are_kept_when_the_decoder_command_crashes(profile: Profile) -> None:
     script = LOOP.format(lines="sys.stdin", body="print(int(text), flush=True)")
     outputs, failure = decode_batches(profile(script), "12x3")
     assert outputs == ["1", "2", None, None]
     assert "status 1 (ValueError" in str(failure)
 
 
-def test_decoder_command_output_is_discarded_if_it_crashes_after_a_stray_log_line(profile: Profile) -> None:
+def test_all_output_is_discarded_if_the_decoder_command_crashes_after_a_stray_log_line(
+    profile: Profile,
+) -> None:
     script = LOOP.format(lines="sys.stdin", body="number or log(); print(int(text), flush=True)")
     assert decode_batches(profile(script), "1x2")[0] == [None, None, None]

@@ -144,7 +144,9 @@ async def test_protobuf_with_imports_and_nested_messages_is_decoded(stub: StubRe
     assert (await reader.read(framed(5, b"\x02\x02"))).text == '{"order_id":"0","items":[]}'
 
 
-async def test_protobuf_is_decoded_when_the_registry_returns_only_text(stub: StubRegistry) -> None:
+async def test_protobuf_is_decoded_if_the_registry_returns_proto_source_instead_of_a_descriptor(
+    stub: StubRegistry,
+) -> None:
     references = [{"name": "shared/item.proto", "subject": "item", "version": 1}]
     stub.add(6, ORDER_TEXT, "PROTOBUF", references)
     item = 'syntax = "proto3"; package shared; message Item { string sku = 1; }'
@@ -184,7 +186,7 @@ async def test_payload_that_violates_its_schema_is_shown_raw_with_a_notice(stub:
         ("{}", "THRIFT", "schema 4: unsupported schema type THRIFT"),
     ],
 )
-async def test_unusable_schema_is_reported_in_the_decoding_notice(
+async def test_record_is_shown_raw_with_the_reason_if_its_schema_is_invalid(
     stub: StubRegistry, schema: object, kind: str, note: str
 ) -> None:
     stub.add(4, schema, kind)
@@ -208,20 +210,20 @@ async def test_unusable_schema_is_reported_in_the_decoding_notice(
         ),
     ],
 )
-async def test_invalid_registry_response_is_reported_in_the_decoding_notice(
+async def test_record_is_shown_raw_with_the_reason_if_the_registry_returns_an_error_or_bad_json(
     stub: StubRegistry, answer: object, note: str
 ) -> None:
     stub.responses["/schemas/ids/8"] = answer
     assert await Reader(stub).read(framed(8, b"{}")) == DecodedText("\0\0\0\0\x08{}", TextForm.TEXT, note)
 
 
-async def test_circular_schema_references_stop_at_the_limit(stub: StubRegistry) -> None:
+async def test_schema_lookup_gives_up_on_circular_references_after_100_references(stub: StubRegistry) -> None:
     again = {"schema": "{}", "references": [{"name": "a", "subject": "s", "version": 1}]}
     stub.responses.update({"/schemas/ids/8": again, "/subjects/s/versions/1": again})
     assert "more than 100" in (await Reader(stub).read(framed(8, b"{}"))).note
 
 
-async def test_unreachable_or_hung_registry_is_reported_in_the_decoding_notice(stub: StubRegistry) -> None:
+async def test_record_gets_a_no_response_notice_if_the_registry_is_down_or_hung(stub: StubRegistry) -> None:
     gone = StubRegistry()
     reader = Reader(gone)
     gone._server.server_close()
@@ -231,7 +233,9 @@ async def test_unreachable_or_hung_registry_is_reported_in_the_decoding_notice(s
     assert (await slow.read(framed(1, b"x"))).note.startswith("no response from the registry")
 
 
-async def test_a_schema_is_requested_once_until_its_cached_failure_expires(stub: StubRegistry) -> None:
+async def test_missing_schema_is_requested_again_only_after_the_cached_failure_expires(
+    stub: StubRegistry,
+) -> None:
     now = [0.0]
     changed = asyncio.Event()
     registry = SchemaRegistry(stub.url.replace("//", "//me:p%40ss@"), clock=lambda: now[0])
@@ -258,7 +262,7 @@ def test_invalid_registry_urls_are_rejected() -> None:
             SchemaRegistry(wrong)
 
 
-async def test_missing_registry_extra_is_reported_in_the_decoding_notice(
+async def test_avro_record_notice_names_the_extra_to_install_if_the_avro_library_is_missing(
     stub: StubRegistry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     stub.add(12, ORDER)
@@ -281,14 +285,14 @@ async def test_masks_apply_to_fields_of_schema_decoded_records(stub: StubRegistr
     assert (await reader.read(framed(99, b"c42"))).text == "***"
 
 
-def test_the_magic_byte_is_ignored_without_a_registry() -> None:
+def test_record_with_a_schema_id_prefix_is_shown_raw_if_no_registry_is_configured() -> None:
     assert Decoder().read(b"\0\0\0\0\x01x", "t", RecordPart.VALUE) == DecodedText(
         "\0\0\0\0\x01x", TextForm.TEXT
     )
     assert Decoder().read(None, "t", RecordPart.VALUE).form is TextForm.NULL
 
 
-def test_registry_libraries_are_imported_lazily() -> None:
+def test_core_decoder_modules_do_not_import_the_avro_or_protobuf_libraries() -> None:
     for name in ("decoder.py", "schemas.py", "plain.py"):
         text = Path(decoder_module.__file__).with_name(name).read_text()
         assert "import fastavro" not in text

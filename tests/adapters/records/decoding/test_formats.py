@@ -48,7 +48,7 @@ AUTO = Decoder(formats=AUTO_FORMATS)
         (bytes(cramjam.zstd.compress(b"hello")), "zstd text", "hello"),
     ],
 )
-def test_an_export_adds_the_decoded_value_and_keeps_the_bytes(
+def test_exported_record_has_both_the_decoded_value_and_the_original_bytes(
     data: bytes, name: str, content: object
 ) -> None:
     (line,) = record_line(record(0, value=data), AUTO).splitlines()
@@ -72,7 +72,9 @@ def test_record_mask_applies_under_every_decoding_format(form: DataFormat, path:
 
 
 @pytest.mark.parametrize("codec", ["gzip", "zstd"])
-def test_record_value_decompression_is_bounded(codec: str) -> None:
+def test_value_decompression_is_limited_to_1_mib_for_previews_and_16_mib_for_whole_records(
+    codec: str,
+) -> None:
     fits, too_large = (
         bytes(getattr(cramjam, codec).compress(b"x" * size)) for size in (16 << 20, (16 << 20) + 1)
     )
@@ -91,7 +93,7 @@ def test_corrupt_record_data_still_exports_as_json(form: DataFormat) -> None:
         assert json.loads(record_line(each, decoder))["size"] == each.size
 
 
-async def test_explicit_int64_key_format_overrides_an_apparent_schema_id_prefix() -> None:
+async def test_key_that_looks_like_a_schema_id_is_decoded_as_a_number_if_the_format_is_int64() -> None:
     schema = {"type": "record", "name": "Scan", "fields": [{"name": "body", "type": "string"}]}
     each = record(0, (987_654_321).to_bytes(8), framed(1, avro(schema, {"body": "x" * (2 << 20)})))
     with StubRegistry() as registry:
@@ -114,7 +116,7 @@ async def test_explicit_int64_key_format_overrides_an_apparent_schema_id_prefix(
         {"card": msgpack.packb({"number": "secret"})},
     ],
 )
-def test_messagepack_without_field_names_is_masked_whole(content: object, path: str) -> None:
+def test_whole_messagepack_value_is_masked_if_its_fields_have_no_names(content: object, path: str) -> None:
     decoder = Decoder(masks=Masks([MaskRule("t", path)]), formats=RecordFormats(value=DataFormat.MSGPACK))
     assert decoder.read(msgpack.packb(content), "t", RecordPart.VALUE).text == MASK
     named = msgpack.packb([{"tags": [1], "card": {"number": "secret"}}, {"card": None}])
@@ -127,7 +129,7 @@ def test_messagepack_without_field_names_is_masked_whole(content: object, path: 
     [(b"\xdc\x27\x10" * 500).ljust(20_000), gzip.compress(Random(1).randbytes(20_000).hex().encode())],
     ids=["nested array headers", "gzip"],
 )
-def test_decoding_a_small_value_takes_little_memory(data: bytes) -> None:
+def test_decoding_20_kb_of_gzip_or_nested_array_headers_uses_under_4_mib_of_memory(data: bytes) -> None:
     tracemalloc.start()
     try:
         AUTO.for_whole_records().read(data, "t", RecordPart.VALUE)

@@ -136,6 +136,6 @@ async def test_mirror_maker_records_are_decoded_and_searchable(topic, key, value
     assert offsets(await search(f".{name} = {expected}", [stored], AUTO_FORMATS, topic=topic)) == [5]
 
 
-async def test_an_application_topic_named_heartbeats_keeps_its_own_format():
+async def test_application_topic_named_heartbeats_is_not_decoded_as_mirror_maker_heartbeats():
     stored = record(b"node-1", gzip.compress(b'{"load": 3}'), "heartbeats")
     assert offsets(await search(".load = 3", [stored], AUTO_FORMATS, topic="heartbeats")) == [5]

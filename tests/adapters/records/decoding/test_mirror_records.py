@@ -49,7 +49,7 @@ OBSERVED = [
 
 
 @pytest.mark.parametrize(("decode", "encode", "key", "value", "expected"), OBSERVED)
-def test_real_mirror_maker_record_is_decoded_and_the_test_encoder_reproduces_it(
+def test_records_captured_from_mirror_maker_are_decoded_and_reencoded_to_the_same_bytes(
     decode, encode, key, value, expected
 ):
     assert decode(key, value) == expected

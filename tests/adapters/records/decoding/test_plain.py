@@ -30,11 +30,13 @@ from ktui.adapters.records.decoding.plain import decode_prefix, hex_lines, possi
         (b"\x1b]0;x\x07", DecodedText("\x1b]0;x\x07", TextForm.TEXT)),
     ],
 )  # fmt: skip
-def test_plain_record_decoding_picks_the_most_likely_format(data: bytes | None, reading: DecodedText) -> None:
+def test_format_of_a_schemaless_record_is_detected_from_its_bytes(
+    data: bytes | None, reading: DecodedText
+) -> None:
     assert read_plain(data) == reading
 
 
-def test_record_bytes_can_be_read_in_each_possible_format() -> None:
+def test_record_bytes_can_be_read_as_float_uuid_or_hex_if_they_fit_the_format() -> None:
     assert possible_forms(struct.pack(">d", 1.5))[-2:] == (TextForm.INT64, TextForm.FLOAT64)
     assert read_as(struct.pack(">d", 1.5), TextForm.FLOAT64).text == "1.5"
     assert read_as(struct.pack(">f", 1.5), TextForm.FLOAT32).text == "1.5"
@@ -51,7 +53,7 @@ def test_record_bytes_can_be_read_in_each_possible_format() -> None:
             read_as(b"abc", form)
 
 
-def test_decode_prefix_never_splits_a_character() -> None:
+def test_decoding_the_start_of_a_value_never_splits_a_utf8_character() -> None:
     for text in ("aé€😀" * 20, "😀" * 50):
         data = text.encode()
         for most in range(1, 60):
@@ -68,7 +70,7 @@ def test_hex_view_of_a_record_matches_hexdump() -> None:
     ]
 
 
-def test_indent_json_matches_python_and_preserves_literals() -> None:
+def test_json_is_indented_like_json_dumps_but_keeps_numbers_and_duplicate_keys_as_written() -> None:
     chance = random.Random(8)
     for _ in range(2_000):
         content = _content(chance, 0)

@@ -59,7 +59,7 @@ def pool_of(text: str) -> Any:
     return pool
 
 
-def test_parse_proto_supports_every_field_kind() -> None:
+def test_proto_parser_reads_the_label_type_and_number_of_every_kind_of_field() -> None:
     pool = pool_of(EVERYTHING)
     out = pool.FindMessageTypeByName("a.b.Out")
     proto = descriptor_pb2.DescriptorProto()
@@ -123,7 +123,7 @@ def test_field_presence_is_tracked_in_proto3_and_editions() -> None:
         ("//" * (1 << 20), "too long"),
     ],
 )
-def test_invalid_proto_text_is_rejected_without_output(
+def test_invalid_proto_text_raises_value_error_and_prints_nothing(
     text: str, said: str, capfd: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(ValueError, match=said):

@@ -90,7 +90,9 @@ def test_protobuf_json_output_matches_the_protobuf_library(order: Any, read: Any
     assert besides == whole
 
 
-def test_protobuf_decoder_shows_nan_fieldmask_and_unknown_any_values_as_json(order: Any, read: Any) -> None:
+def test_protobuf_with_nan_an_invalid_field_mask_or_an_unknown_any_type_is_shown_as_json(
+    order: Any, read: Any
+) -> None:
     one = order(id=7, mask={"paths": ["aB", "c"]})
     one.more["n"] = float("nan")
     one.more["l"] = [1, float("-inf"), {"x": float("inf")}]

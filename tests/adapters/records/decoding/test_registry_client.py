@@ -30,7 +30,9 @@ async def read(stub: StubRegistry, data: bytes) -> DecodedText:
 
 
 @pytest.mark.parametrize("generation", GENERATIONS, ids=lambda generation: generation.name)
-async def test_every_schema_type_is_decoded_with_every_registry_generation(generation: Generation) -> None:
+async def test_records_of_each_supported_schema_type_are_decoded_with_old_and_new_registries(
+    generation: Generation,
+) -> None:
     with StubRegistry(generation) as stub:
         for number, kind in enumerate(sorted(generation.kinds), 1):
             schema, payload = WRITTEN[kind]
@@ -40,7 +42,9 @@ async def test_every_schema_type_is_decoded_with_every_registry_generation(gener
 
 
 @pytest.mark.parametrize("generation", GENERATIONS, ids=lambda generation: generation.name)
-async def test_wrong_registry_url_path_is_not_reported_as_a_missing_schema(generation: Generation) -> None:
+async def test_schema_lookup_error_points_to_the_url_if_the_registry_path_is_wrong(
+    generation: Generation,
+) -> None:
     with StubRegistry(generation) as stub:
         assert (await read(stub, framed(1, b""))).note == "schema 1 is not in the registry"
         stub.generation = replace(generation, base="/elsewhere")
@@ -54,7 +58,7 @@ async def test_wrong_registry_url_path_is_not_reported_as_a_missing_schema(gener
 
 
 @pytest.mark.parametrize("is_strict", [False, True])
-async def test_a_schema_id_is_resolved_in_the_context_of_the_topic(is_strict: bool) -> None:
+async def test_schema_id_is_looked_up_under_the_subject_of_the_topic_first(is_strict: bool) -> None:
     with StubRegistry() as stub:
         stub.limits_to_subject = is_strict
         stub.add(5, '"int"')
@@ -66,7 +70,7 @@ async def test_a_schema_id_is_resolved_in_the_context_of_the_topic(is_strict: bo
             assert decoder.read_part(written, RecordPart.VALUE).text == text
 
 
-async def test_a_forbidden_subject_falls_back_to_lookup_by_id() -> None:
+async def test_schema_is_looked_up_by_id_alone_if_access_to_the_subject_is_denied() -> None:
     """The records may have been written with a schema of another subject."""
     with StubRegistry() as stub:
         stub.add(5, '"string"')
@@ -74,7 +78,7 @@ async def test_a_forbidden_subject_falls_back_to_lookup_by_id() -> None:
         assert (await read(stub, framed(5, b"\x04c2"))).text == '"c2"'
 
 
-async def test_failed_schema_context_lookup_does_not_fall_back_to_another_schema() -> None:
+async def test_record_stays_undecoded_if_the_schema_lookup_by_subject_returns_503() -> None:
     with StubRegistry() as stub:
         stub.add(5, '"int"')
         stub.responses["/schemas/ids/5?subject=orders-value"] = 503
@@ -99,7 +103,7 @@ async def test_registry_lookups_for_a_topic_stop_after_twenty_unknown_schema_ids
         assert decoder.read_part(written, RecordPart.VALUE).text == '"c2"'
 
 
-async def test_an_unresponsive_registry_is_queried_for_one_schema_at_a_time() -> None:
+async def test_schema_lookups_are_paused_after_the_registry_fails_to_respond() -> None:
     now = 0.0
     with StubRegistry() as stub:
         url = stub.url
@@ -129,7 +133,7 @@ async def test_records_are_decoded_after_a_referenced_subject_is_deleted() -> No
         assert (await read(stub, framed(1, b"\x02x"))).text == '{"first":{"sku":"x"}}'
 
 
-async def test_json_is_decoded_without_fetching_schema_references() -> None:
+async def test_json_schema_record_is_decoded_even_if_a_referenced_schema_is_missing() -> None:
     with StubRegistry() as stub:
         stub.add(1, {"$ref": "gone"}, "JSON", [{"name": "gone", "subject": "gone", "version": 1}])
         assert (await read(stub, framed(1, b'{"a":1}'))).text == '{"a":1}'
@@ -141,7 +145,7 @@ async def test_a_missing_schema_type_defaults_to_avro() -> None:
         assert (await read(stub, framed(1, b"\x02x"))).text == '"x"'
 
 
-def test_the_first_responding_registry_url_is_used() -> None:
+def test_registry_client_uses_the_second_url_if_the_first_is_down() -> None:
     with StubRegistry() as stub:
         with StubRegistry() as gone:
             listed = f"{gone.url.replace('//', '//me:secret@')}, {stub.url}"
@@ -153,7 +157,7 @@ def test_the_first_responding_registry_url_is_used() -> None:
             client.schema(2)
 
 
-def test_sent_registry_request_is_not_retried_on_the_next_server() -> None:
+def test_schema_registration_is_not_retried_on_another_server_if_the_response_is_lost() -> None:
     """The request may have taken effect. The next request goes to the other server."""
     with StubRegistry() as first, StubRegistry() as second:
         first.unanswered.add("POST /subjects/a/versions")
@@ -165,14 +169,16 @@ def test_sent_registry_request_is_not_retried_on_the_next_server() -> None:
         assert (first.received, second.received) == (["/subjects/a/versions"], ["/schemas/ids/1"])
 
 
-async def test_avro_schemas_with_comments_from_apicurio_are_accepted() -> None:
+async def test_avro_record_is_decoded_if_its_schema_contains_comments() -> None:
     with StubRegistry() as stub:
         stub.add(1, '{ // it\'s a text\n"type": /* plain */ "string", "doc": "http://shop"}')
         assert (await read(stub, framed(1, b"\x02x"))).text == '"x"'
 
 
 @pytest.mark.parametrize("name", [b"Line", b"Orders"], ids=["nested", "second"])
-async def test_protobuf_message_type_is_read_from_apicurio_serializer_output(name: bytes) -> None:
+async def test_apicurio_protobuf_record_keeps_its_message_name_prefix_when_edited_for_resending(
+    name: bytes,
+) -> None:
     text = 'syntax = "proto3"; message A { message Line { string shop = 1; } } message Orders { string shop = 1; }'
     before = framed(1, bytes([len(name) + 2, 0x0A, len(name)]) + name)
     with StubRegistry() as stub:

@@ -76,7 +76,7 @@ async def test_proto_imports_are_resolved_from_the_parent_directory(tmp_path: Pa
     assert (await read_again(SchemaFile("orders", path, "shop.Other"), b'{"a":"b"}')).text == '{"a":"b"}'
 
 
-async def test_protobuf_descriptor_set_is_usable_only_with_its_imports(tmp_path: Path) -> None:
+async def test_protobuf_descriptor_set_is_accepted_only_if_it_includes_its_imports(tmp_path: Path) -> None:
     item, order = parse_proto(ITEM_PROTO), parse_proto(ORDER_PROTO)
     item.name, order.name = "shared/item.proto", "shop/order.proto"
     file = tmp_path / "shop.desc"
@@ -91,7 +91,7 @@ async def test_protobuf_descriptor_set_is_usable_only_with_its_imports(tmp_path:
         read_schema(SchemaFile("orders", str(file)))
 
 
-async def test_a_json_schema_file_validates_produced_records(tmp_path: Path) -> None:
+async def test_records_to_produce_are_validated_against_a_json_schema_file(tmp_path: Path) -> None:
     file = tmp_path / "order.json"
     file.write_text('{"type": "object", "required": ["first"]}')
     assert (await read_again(SchemaFile("orders", str(file)))).form is TextForm.JSON_SCHEMA
@@ -137,7 +137,7 @@ def test_an_invalid_schema_file_is_reported_with_its_path_and_reason(
     assert complaint in str(raised.value)
 
 
-def test_conflicting_definitions_of_a_schema_type_are_rejected(tmp_path: Path) -> None:
+def test_avro_schema_is_rejected_if_two_sibling_files_define_a_type_differently(tmp_path: Path) -> None:
     (tmp_path / "order.avsc").write_text(json.dumps(ORDER))
     (tmp_path / "item-1.avsc").write_text(json.dumps(ITEM))
     (tmp_path / "item-2.avsc").write_text(json.dumps({**ITEM, "fields": []}))
@@ -147,7 +147,7 @@ def test_conflicting_definitions_of_a_schema_type_are_rejected(tmp_path: Path) -
         read_schema(SchemaFile("orders", str(tmp_path / "order.avsc")))
 
 
-async def test_decoding_continues_when_a_schema_file_is_missing(tmp_path: Path) -> None:
+async def test_record_is_shown_raw_with_a_notice_if_its_schema_file_is_missing(tmp_path: Path) -> None:
     path = tmp_path / "gone.avsc"
     decoder = Decoder(SchemaRegistry(None, files=[SchemaFile("orders", str(path))]))
     await decoder.prepare([Record("orders", 0, 0, 0, TimestampType.CREATE, None, b"x")])

@@ -42,7 +42,7 @@ async def read(
     return decoder.read(data, "t", RecordPart.VALUE, headers=headers)
 
 
-def test_the_schema_id_is_detected_in_the_header_or_the_prefix() -> None:
+def test_schema_id_is_read_from_a_valid_header_and_otherwise_from_the_payload_prefix() -> None:
     value = framed(7, b"x")
     assert detect_writer_schema(value, RecordPart.VALUE) == WriterSchema(7, 5)
     for no_message in (b"x", bytes(7) + b"\x07", b"\0\x80\0\0\0x"):
@@ -77,7 +77,7 @@ async def test_a_schema_guid_in_the_headers_is_used_for_decoding(stub: StubRegis
     assert (reading.text, reading.schema) == ('{"shop":"c2"}', f"schema {GUID}")
 
 
-async def test_a_schema_id_header_overrides_an_apparent_prefix(
+async def test_schema_id_header_wins_if_the_value_also_seems_to_start_with_a_schema_id(
     stub: StubRegistry,
 ) -> None:
     schema = {"type": "record", "name": "O", "fields": [{"name": "a", "type": ["null", "string"]},
@@ -90,7 +90,7 @@ async def test_a_schema_id_header_overrides_an_apparent_prefix(
     ).text == '{"a":null,"b":"four and more"}'
 
 
-async def test_a_value_with_a_schema_header_is_fully_masked_until_decoded(
+async def test_field_mask_hides_the_whole_value_if_the_schema_named_in_the_header_is_missing(
     stub: StubRegistry,
 ) -> None:
     schema = {"type": "record", "name": "O", "fields": [{"name": "card", "type": "string"}]}
@@ -103,7 +103,7 @@ async def test_a_value_with_a_schema_header_is_fully_masked_until_decoded(
     assert (await read(stub, looks_like_json, headers, masks)).text == '{"card":"***"}'
 
 
-async def test_keys_and_values_are_decoded_for_filter_conditions(stub: StubRegistry) -> None:
+async def test_filters_decode_keys_and_values_with_their_registry_schemas(stub: StubRegistry) -> None:
     stub.add(1, '"string"')
     stub.add(str(GUID), {"type": "record", "name": "K", "fields": [{"name": "id", "type": "int"}]})
     registry, reported = SchemaRegistry(stub.url), list[str]()
@@ -132,7 +132,7 @@ async def test_keys_and_values_are_decoded_for_filter_conditions(stub: StubRegis
     ]
 
 
-async def test_filter_condition_on_decoded_fields_uses_the_schema_id_headers(stub: StubRegistry) -> None:
+async def test_field_filter_matches_a_record_whose_schema_id_is_in_a_header(stub: StubRegistry) -> None:
     stub.add(str(GUID), {"type": "record", "name": "O", "fields": [{"name": "id", "type": "int"}]})
     registry = SchemaRegistry(stub.url)
     await registry.ready([GUID])

@@ -84,7 +84,9 @@ def test_decoded_avro_round_trips_through_the_encoder() -> None:
         ([logical("int", "date"), "string"], '"2026-01-02"', '"2026-01-02"'),
     ],
 )  # fmt: skip
-def test_avro_encoder_accepts_alternative_json_notations(kind: object, text: str, again: str) -> None:
+def test_avro_encoder_accepts_equivalent_json_forms_such_as_a_number_for_a_decimal(
+    kind: object, text: str, again: str
+) -> None:
     item = Schema(
         "AVRO",
         json.dumps({"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}),
@@ -155,7 +157,7 @@ MILLIS = logical("long", "timestamp-millis")
          'a: ambiguous union value, could be shop.Item or shop.Part; write {"shop.Item": …} to select the first'),
     ],
 )  # fmt: skip
-def test_an_avro_mismatch_is_reported_with_its_field_path(
+def test_avro_encoding_error_names_the_field_that_violates_the_schema(
     fields: dict[str, Any], text: str, complaint: str
 ) -> None:
     with pytest.raises(SchemaMismatchError) as raised:

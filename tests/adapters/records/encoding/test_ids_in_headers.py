@@ -48,7 +48,7 @@ def context(headers: Any) -> SerializationContext:
     return SerializationContext("orders", MessageField.VALUE, headers)
 
 
-def test_confluent_reads_the_schema_id_header_that_ktui_writes(
+def test_confluent_deserializer_reads_the_schema_id_header_that_ktui_writes(
     stub: StubRegistry, client: SchemaRegistryClient
 ) -> None:
     encoders = fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)
@@ -60,7 +60,7 @@ def test_confluent_reads_the_schema_id_header_that_ktui_writes(
     assert read(record.value, context([*record.headers])) == {"name": "long enough"}
 
 
-async def test_ktui_reads_the_schema_id_header_that_confluent_writes(
+async def test_ktui_reads_the_schema_id_header_that_the_confluent_serializer_writes(
     stub: StubRegistry, client: SchemaRegistryClient
 ) -> None:
     settings = {
@@ -76,7 +76,7 @@ async def test_ktui_reads_the_schema_id_header_that_confluent_writes(
     assert decoder.read_part(record, RecordPart.VALUE).text == '{"name":"long enough"}'
 
 
-def test_schema_ids_in_headers_are_rejected_if_the_registry_has_no_guids(stub: StubRegistry) -> None:
+def test_producing_with_schema_id_headers_fails_if_the_registry_provides_no_guids(stub: StubRegistry) -> None:
     del stub.responses["/subjects/orders-value/versions/latest"]["guid"]
     with pytest.raises(ConfigError, match="require schema GUIDs, which this registry does not provide"):
         fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)

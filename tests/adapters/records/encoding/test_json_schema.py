@@ -42,13 +42,13 @@ def test_json_schema_encoder_writes_valid_content_as_compact_json() -> None:
         ({"id": 1, "items": [{}, {"price": -1}]}, "items[1].price: -1 is less than the minimum of 0"),
     ],
 )
-def test_a_json_schema_mismatch_is_reported_with_its_field_path(content: object, complaint: str) -> None:
+def test_json_schema_validation_error_names_the_invalid_field(content: object, complaint: str) -> None:
     with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(schema()).encode(content)
     assert str(raised.value) == complaint
 
 
-def test_remote_schema_references_are_never_fetched() -> None:
+def test_json_schema_validation_never_fetches_the_url_in_a_ref() -> None:
     with StubRegistry() as stub:
         address = f"{stub.url}/item.json"
         fits = create_encoder(
@@ -65,7 +65,7 @@ def test_remote_schema_references_are_never_fetched() -> None:
 @pytest.mark.parametrize(
     "draft", ["http://json-schema.org/draft-07/schema#", "https://json-schema.org/draft/2020-12/schema"]
 )
-def test_json_schema_patterns_use_java_and_javascript_regex_syntax(draft: str) -> None:
+def test_json_schema_patterns_support_unicode_classes_and_java_style_named_groups(draft: str) -> None:
     content = {
         "$schema": draft, "additionalProperties": False, "patternProperties": {r"^\p{Lu}": {"type": "integer"}},
         "properties": {"name": {"pattern": r"^(?<word>\p{L}+)$"}, "next": {"$ref": "#"}, "odd": {"pattern": "("}},

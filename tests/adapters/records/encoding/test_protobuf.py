@@ -52,7 +52,7 @@ def test_decoded_protobuf_round_trips_through_the_encoder() -> None:
     assert json.loads(create_reader(schema())(path + encode(content))) == content
 
 
-def test_protobuf_message_indexes_identify_the_selected_message() -> None:
+def test_protobuf_encoder_writes_the_message_indexes_of_the_chosen_message_type() -> None:
     assert create_encoder(schema()).path == b"\0"
     assert create_encoder(schema(message="Item.Note")).path == b"\x04\0\0"
     with pytest.raises(
@@ -81,7 +81,7 @@ def test_protobuf_message_indexes_identify_the_selected_message() -> None:
         ('{"card": "a", "cash": true}', 'Message type "shop.Order" should not have multiple'),
     ],
 )  # fmt: skip
-def test_a_protobuf_mismatch_is_reported_with_its_field_path(text: str, complaint: str) -> None:
+def test_protobuf_encoding_error_names_the_field_that_violates_the_schema(text: str, complaint: str) -> None:
     with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(schema(message="Order")).encode(parse_json(text))
     assert str(raised.value).startswith(complaint)

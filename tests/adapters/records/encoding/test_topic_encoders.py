@@ -46,7 +46,7 @@ def test_text_input_line_is_encoded_with_the_latest_schemas(stub: StubRegistry) 
         assert lines.parse_line(key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
 
 
-def test_json_input_line_is_encoded_as_a_whole_record(stub: StubRegistry) -> None:
+def test_key_and_value_of_a_json_input_line_are_each_encoded_with_their_schema(stub: StubRegistry) -> None:
     with_keys(stub)
     lines = JsonLineParser(encoders=encoders(stub))
     for value in ({"id": 7}, '{"id": 7}'):
@@ -56,7 +56,7 @@ def test_json_input_line_is_encoded_as_a_whole_record(stub: StubRegistry) -> Non
     assert lines.parse_line(b'{"key": "c42", "value": null}', 1) == NewRecord(None, KEY)
 
 
-def test_a_decoded_export_is_reencoded_with_the_target_topic_schema(stub: StubRegistry) -> None:
+def test_exported_record_is_reencoded_with_the_schema_of_the_target_topic(stub: StubRegistry) -> None:
     lines = JsonLineParser(encoders=encoders(stub))
     given = {
         "key": "k", "value": {"base64": "AAAAAAkO"}, "decoded": {"value": {"id": 7}},
@@ -85,7 +85,7 @@ def test_a_decoded_export_is_reencoded_with_the_target_topic_schema(stub: StubRe
         ),
     ],
 )
-def test_invalid_input_line_is_reported_with_its_number(
+def test_encoding_error_gives_the_line_number_of_the_invalid_input(
     stub: StubRegistry, line: bytes, complaint: str
 ) -> None:
     with pytest.raises(ConfigError) as raised:
@@ -105,7 +105,7 @@ def test_record_encoder_rejects_missing_or_unusable_schemas(stub: StubRegistry) 
         encoders(stub)
 
 
-def test_schemas_with_data_contract_rules_for_producers_are_rejected(stub: StubRegistry) -> None:
+def test_encoding_is_refused_if_the_schema_has_data_contract_rules_for_producers(stub: StubRegistry) -> None:
     """The registry does not encrypt or validate records: the producer has to."""
     newest = stub.responses["/subjects/orders-value/versions/latest"]
     encrypt = {"name": "pii", "kind": "TRANSFORM", "mode": "WRITEREAD", "type": "ENCRYPT", "tags": ["PII"]}

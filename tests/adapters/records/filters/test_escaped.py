@@ -40,7 +40,7 @@ def test_filter_finds_text_however_json_escapes_it(
     assert [record.offset for record in scanned(job(data), Wanted(parse_filter(typed, 0)))[1]] == [1]
 
 
-def test_filter_search_strings_cover_every_json_escaped_form() -> None:
+def test_byte_prefilter_looks_for_both_the_plain_and_the_json_escaped_search_text() -> None:
     """This includes text whose escaped forms have no three characters in common."""
     assert parse_filter("a/b key=k", 0).needle_sets == ((b"a/b", b"\x02k"), (rb"a\/b", b"\x02k"))
     assert parse_filter("c42-eu", 0).needle_sets == ((b"c42-eu",),)

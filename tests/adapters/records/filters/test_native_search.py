@@ -12,7 +12,7 @@ from ktui.adapters.records.filters.needles import find_last, is_surely_absent
 
 @pytest.mark.thorough_except("bytes")
 @pytest.mark.parametrize("kind", [bytes, bytearray])
-def test_find_last_matches_python_rfind(kind: type[bytes]) -> None:
+def test_native_reverse_byte_search_gives_the_same_result_as_python_rfind(kind: type[bytes]) -> None:
     chance = random.Random(7)
     for _ in range(200):
         data = kind(chance.choices(b"ab\0", k=chance.randint(20_000, 40_000)))
@@ -22,7 +22,7 @@ def test_find_last_matches_python_rfind(kind: type[bytes]) -> None:
         assert find_last(data, needle, start, end) == data.rfind(needle, start, end)
 
 
-def test_buffer_can_be_resized_after_a_native_search() -> None:
+def test_bytearray_can_still_be_resized_after_a_native_byte_search() -> None:
     data = bytearray(100_000)
     is_surely_absent(data, b"needle", 0, len(data))
     del data[50_000:]
@@ -30,7 +30,7 @@ def test_buffer_can_be_resized_after_a_native_search() -> None:
 
 
 @pytest.mark.parametrize("told", [None, "", "glibc 2.17", "other 9.9", ValueError(), OSError()])
-def test_native_search_is_disabled_without_a_recent_glibc(
+def test_native_byte_search_is_disabled_if_glibc_is_old_or_missing(
     told: str | Exception | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def confstr(name: str) -> str | None:

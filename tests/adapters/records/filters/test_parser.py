@@ -39,7 +39,7 @@ from tests.adapters.records.filters.sample_records import NOW, record
         "'abc-1' \"customer\"",
     ],
 )
-def test_record_filter_accepts_matching_records(text: str) -> None:
+def test_each_kind_of_filter_condition_accepts_a_matching_record(text: str) -> None:
     wanted = parse_filter(text, NOW)
     assert wanted.matches(record())
     assert wanted.text == text
@@ -70,11 +70,11 @@ def test_record_filter_accepts_matching_records(text: str) -> None:
         "key=c42 .amount < 100",
     ],
 )
-def test_record_filter_rejects_non_matching_records(text: str) -> None:
+def test_each_kind_of_filter_condition_rejects_a_non_matching_record(text: str) -> None:
     assert not parse_filter(text, NOW).matches(record())
 
 
-def test_null_key_and_value_match_null_filters_but_no_field_filter() -> None:
+def test_keyless_tombstone_matches_null_conditions_but_not_json_field_conditions() -> None:
     bare = record(key=None, value=None, headers=())
     assert parse_filter("key=null tombstone", NOW).matches(bare)
     assert parse_filter("!key*=c", NOW).matches(bare)
@@ -112,7 +112,7 @@ def test_invalid_filters_are_rejected_with_a_reason(text: str, said: str) -> Non
         parse_filter(text, NOW)
 
 
-def test_filter_exposes_search_strings_and_bounds_for_skipping_batches() -> None:
+def test_parsed_filter_gives_the_bytes_partitions_and_start_time_that_narrow_a_search() -> None:
     assert parse_filter("key=c42 key~order", NOW).needles == (b"order", b"\x06c42")
     assert parse_filter("!key=c42", NOW).needles == ()
     assert parse_filter("key~(?i)order", NOW).needles == ()

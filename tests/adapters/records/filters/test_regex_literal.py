@@ -31,7 +31,9 @@ from ktui.adapters.records.filters.regex_literal import required_literal
         ("x*", ""),
     ],
 )
-def test_required_literal_is_extracted_from_a_regex(pattern: str, literal: str) -> None:
+def test_longest_mandatory_substring_of_a_regex_is_extracted_for_prefiltering(
+    pattern: str, literal: str
+) -> None:
     re.compile(pattern)
     assert required_literal(pattern) == literal
 
@@ -40,7 +42,7 @@ PIECES = [*"abc", "ab", ".", "[ab]", "[^a]", r"\d", r"\w", r"\.", "(ab)", "(a|b)
           r"\x61", r"\u0062", r"\143", "(?:a)", "|", "b{0,2}", "c??", "a+?", "[a\\]b]", "[]a]"]  # fmt: skip
 
 
-def test_every_regex_match_contains_the_required_literal() -> None:
+def test_substring_prefilter_never_rejects_text_that_a_random_regex_matches() -> None:
     chance = random.Random(7)
     matched = 0
     for _ in range(4_000):

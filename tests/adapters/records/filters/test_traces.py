@@ -53,7 +53,7 @@ def test_trace_id_in_a_json_string_header_is_extracted_without_its_quotes(id: st
 
 
 @pytest.mark.parametrize("value", ['"', '"a"b"', r'"\ud800"'])
-def test_quotes_around_invalid_json_are_part_of_the_trace_id(value: str) -> None:
+def test_trace_id_keeps_its_quotes_if_the_header_is_not_a_valid_json_string(value: str) -> None:
     assert list(extract_traces([("correlationId", value.encode())])) == [Trace("correlationId", value)]
 
 
@@ -61,7 +61,9 @@ def test_quotes_around_invalid_json_are_part_of_the_trace_id(value: str) -> None
     "name", ["kafka_correlationId", "correlation-id", "X-Correlation-ID", "X-Request-ID", "ce_id"]
 )
 @pytest.mark.parametrize("value", [REQUEST.bytes, str(REQUEST).encode(), str(REQUEST).upper().encode()])
-def test_a_correlation_id_is_found_as_bytes_or_text(name: str, value: bytes) -> None:
+def test_correlation_id_is_found_whether_the_header_holds_a_binary_or_text_uuid(
+    name: str, value: bytes
+) -> None:
     assert is_found(str(REQUEST), name, value)
 
 
@@ -81,7 +83,7 @@ def test_trace_filter_does_not_match_similar_ids_or_unrelated_headers(
     assert not is_found(typed, name, value)
 
 
-def test_an_extracted_trace_id_finds_its_record() -> None:
+def test_binary_correlation_id_is_shown_as_hex_and_can_be_searched_in_that_form() -> None:
     headers = (
         ("traceparent", f"00-{'0' * 32}-{SPAN}-01".encode()),
         ("kafka_correlationId", b"\0\xff"),
@@ -92,6 +94,6 @@ def test_an_extracted_trace_id_finds_its_record() -> None:
 
 
 @pytest.mark.parametrize("text", ["trace:id~abc", 'trace:id=""', "trace:id=0000"])
-def test_invalid_trace_conditions_are_rejected(text: str) -> None:
+def test_trace_filter_rejects_a_regex_and_an_empty_or_all_zero_id(text: str) -> None:
     with pytest.raises(ValueError, match="trace"):
         parse_filter(text, 0)

@@ -24,7 +24,7 @@ def test_key_statistics_count_the_empty_key_but_not_the_null_key() -> None:
 
 
 @pytest.mark.parametrize("padding", [0, 2_000])
-def test_key_counter_memory_is_bounded_and_counts_stay_within_the_error_margin(padding: int) -> None:
+def test_key_counts_stay_within_the_reported_error_margin_at_the_memory_limit(padding: int) -> None:
     generator = random.Random(1)
     keys = [b"%d" % generator.randrange(10**9) + bytes(padding) for _ in range(6_000)]
     keys[::5] = [b"early"] * 1_200

@@ -102,7 +102,7 @@ def test_share_of_a_hot_key_is_estimated_accurately_from_a_small_sample(
         pytest.param(mixed(600, 0.9), 12, None, id="too few records"),
     ],
 )
-def test_cause_of_partition_skew_is_classified(
+def test_key_statistics_tell_a_hot_key_from_too_few_keys_and_from_even_traffic(
     keys: list[bytes], partitions: int, cause: SkewCause | None, cluster: LogCluster, sample: Sample
 ) -> None:
     produce(cluster, keys, partitions)
@@ -116,21 +116,21 @@ def test_cause_of_partition_skew_is_classified(
     [([None] * 900, SkewCause.NO_KEYS), (numbered(900), SkewCause.OTHER)],
     ids=["null", "many"],
 )
-def test_skew_from_a_fixed_partition_is_not_blamed_on_a_hot_key(
+def test_skew_is_not_blamed_on_a_hot_key_if_a_producer_sends_all_keys_to_one_partition(
     keys: list[bytes | None], cause: SkewCause, cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC, 4)[2], keys)
     assert sample().cause is cause
 
 
-def test_key_sampling_does_not_mistake_a_final_burst_for_the_whole_partition(
+def test_share_of_a_key_is_not_inflated_by_a_burst_at_the_end_of_the_log(
     cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], [*numbered(4_500), *[b"burst"] * 500])
     assert sample(records=500).keys[0].share == pytest.approx(0.1, abs=0.02)
 
 
-def test_key_sizes_and_shares_are_weighted_by_the_writes_to_each_partition(
+def test_key_statistics_weight_each_partition_by_its_number_of_records(
     cluster: LogCluster, sample: Sample
 ) -> None:
     busy, quiet = cluster.create(TOPIC, 2)
@@ -192,7 +192,9 @@ def test_key_sampling_fetches_no_batch_twice(
     assert [key.share for key in stats.keys] == pytest.approx([0.75, 0.25], abs=0.01)
 
 
-def test_key_statistics_list_a_key_in_several_partitions_once(cluster: LogCluster, sample: Sample) -> None:
+def test_key_found_in_several_partitions_is_listed_once_with_its_total_count(
+    cluster: LogCluster, sample: Sample
+) -> None:
     for log, count in zip(cluster.create(TOPIC, 2), (10, 30), strict=True):
         fill(log, [b"a"] * count)
     (key,) = sample().keys
@@ -211,7 +213,7 @@ def test_key_statistics_exclude_transaction_markers_and_aborted_records(
     assert shares == pytest.approx({b"plain": 0.75, b"committed": 0.25})
 
 
-def test_key_sampling_window_excludes_old_records_and_falls_back_to_all_on_an_idle_topic(
+def test_key_sampling_reads_only_recent_records_unless_the_topic_is_idle(
     cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], [b"old"] * 2_000 + [b"new"] * 1_000)
@@ -220,7 +222,9 @@ def test_key_sampling_window_excludes_old_records_and_falls_back_to_all_on_an_id
     assert (idle.window_s, idle.records_read) == (None, 3_000)
 
 
-def test_future_timestamps_do_not_define_the_key_sampling_window(cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_uses_no_time_window_if_record_timestamps_are_in_the_future(
+    cluster: LogCluster, sample: Sample
+) -> None:
     fill(cluster.create(TOPIC)[0], numbered(200))
     assert sample(age_s=-86_400).window_s is None
 
@@ -236,7 +240,7 @@ def test_keys_that_survive_compaction_are_not_reported_as_hot(cluster: LogCluste
 
 
 @pytest.mark.parametrize("policy", ["compact", None])
-def test_a_partition_that_was_just_compacted_does_not_rule_out_a_hot_key(
+def test_cause_of_skew_is_unknown_if_the_busiest_partition_was_just_compacted(
     policy: str | None, cluster: LogCluster, sample: Sample
 ) -> None:
     cleaned, *others = cluster.create(TOPIC, 4)
@@ -249,7 +253,7 @@ def test_a_partition_that_was_just_compacted_does_not_rule_out_a_hot_key(
     assert (stats.cause, stats.advice) == (None, None)
 
 
-def test_key_statistics_do_not_extrapolate_records_before_a_hanging_transaction(
+def test_share_of_a_key_is_not_inflated_if_a_hanging_transaction_blocks_most_of_its_partition(
     cluster: LogCluster, sample: Sample
 ) -> None:
     blocked, other = cluster.create(TOPIC, 2)
@@ -263,7 +267,7 @@ def test_key_statistics_do_not_extrapolate_records_before_a_hanging_transaction(
     assert stats.coverage == pytest.approx(130 / 3_000)
 
 
-def test_key_sampling_does_not_report_a_short_open_transaction_as_a_failure(
+def test_key_sampling_is_complete_despite_a_small_open_transaction_at_the_log_end(
     cluster: LogCluster, sample: Sample
 ) -> None:
     for log in produce(cluster, mixed(2_400, 0.6)):
@@ -285,7 +289,9 @@ def test_key_sampling_of_huge_records_stops_at_the_byte_limit(cluster: LogCluste
     assert stats.unread == dict.fromkeys((5, 6, 7), "the sample reached its size limit first")
 
 
-def test_skipped_partitions_do_not_inflate_key_shares(cluster: LogCluster, sample: Sample) -> None:
+def test_share_of_a_key_is_not_inflated_if_only_some_partitions_are_sampled(
+    cluster: LogCluster, sample: Sample
+) -> None:
     for index, log in enumerate(cluster.create(TOPIC, 50)):
         fill(log, [b"k%d" % index] * 20)
     stats = sample(records=100)
@@ -329,7 +335,7 @@ def test_key_sampling_on_a_slow_cluster_stops_at_the_time_limit(
 
 
 @pytest.mark.parametrize("fault", ["silent", "unreachable"])
-def test_key_sampling_fails_only_the_partitions_of_a_dead_leader(
+def test_key_sampling_reads_the_other_partitions_if_one_leader_is_down(
     fault: str, cluster: LogCluster, sample: Sample
 ) -> None:
     logs = produce(cluster, mixed(1_200, 0), 4)

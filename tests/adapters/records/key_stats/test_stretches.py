@@ -31,12 +31,12 @@ def test_key_sampling_reads_the_newest_offsets_of_each_partition_before_older_on
     assert sum(partition == 0 for partition, _ in plan) == 3
 
 
-def test_newest_only_key_sampling_reads_the_end_of_the_offset_range() -> None:
+def test_key_sampling_reads_only_the_last_offsets_if_limited_to_the_newest_records() -> None:
     plan = plan_stretches({0: range(10_000)}, 500, newest_only=True)
     assert sorted(offset for _, offsets in plan for offset in offsets) == list(range(9_500, 10_000))
 
 
-def test_key_sampling_reads_only_the_busiest_of_many_partitions() -> None:
+def test_key_sampling_reads_only_the_busiest_partitions_of_a_very_large_topic() -> None:
     plan = plan_stretches({index: range(1_000 + index) for index in range(10_000)}, 50_000)
     assert {partition for partition, _ in plan} == set(range(10_000 - MAX_PARTITIONS, 10_000))
     assert len(plan) < 1_000

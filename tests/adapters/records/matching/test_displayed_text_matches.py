@@ -17,7 +17,7 @@ from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 
 
-def test_displayed_text_tests_cover_every_record_format() -> None:
+def test_every_record_format_has_a_test_data_generator() -> None:
     assert {name.split()[0] for name in WRITERS} == set(DataFormat) - {DataFormat.AUTO}
 
 

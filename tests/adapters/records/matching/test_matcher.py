@@ -35,7 +35,7 @@ KEYS = [
 
 
 @pytest.mark.parametrize(("write", "text", "is_predicted"), KEYS)
-async def test_key_search_finds_the_key_and_never_predicts_a_wrong_partition(
+async def test_key_search_finds_keys_in_any_format_and_predicts_the_right_partition_or_none(
     write: Callable[[int], bytes], text: str, is_predicted: bool
 ) -> None:
     run = await search(text, [record(n, write(n)) for n in range(1_020)])
@@ -62,7 +62,7 @@ async def test_search_for_an_encoded_key_skips_batches_without_a_match(
     assert len(tested) < 1_020
 
 
-async def test_a_search_for_a_number_skips_batches_with_text_keys_of_four_bytes(
+async def test_search_for_a_number_still_skips_batches_whose_text_keys_are_as_long_as_an_int32(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     tested, holds = [], Filter.holds
@@ -88,7 +88,7 @@ async def test_filters_on_connect_envelope_fields_match_the_same_records_in_auto
 
 
 @pytest.mark.parametrize("text", [".total > 100", ".payload.total = 250", '.at >= "1970-01-02"', "250.00"])
-async def test_record_search_matches_logical_type_values(text: str) -> None:
+async def test_search_matches_connect_decimals_and_timestamps_by_their_displayed_values(text: str) -> None:
     assert offsets(await search(text, [record(0, value=ORDER), record(1, value=envelope(1, 1, "Bo"))])) == [0]
 
 
@@ -109,7 +109,7 @@ async def test_record_search_matches_logical_type_values(text: str) -> None:
         (".after.status = paid", rb'{"after":"{\"status\":\"paid\"}"}', [".after*="], True),
     ],
 )
-async def test_empty_search_result_is_explained_by_a_hint(
+async def test_search_without_matches_gives_a_hint_if_the_filter_does_not_fit_the_record_format(
     text: str, data: bytes | None, words: list[str], is_conclusive: bool
 ) -> None:
     records = [record(n, data) if text.startswith("key") else record(n, value=data) for n in range(9)]
@@ -121,23 +121,23 @@ async def test_empty_search_result_is_explained_by_a_hint(
 
 
 @pytest.mark.parametrize("text", ["key=c1", ".id = 2", "other"])
-async def test_search_with_truly_no_match_gives_no_hint(text: str) -> None:
+async def test_search_without_matches_gives_no_hint_if_all_records_were_decoded(text: str) -> None:
     assert (await search(text, [record(0)], AUTO_FORMATS)).view().hints == ()
 
 
-async def test_the_cloudevents_trace_header_is_searched() -> None:
+async def test_trace_filter_finds_the_id_in_a_cloudevents_traceparent_header() -> None:
     header = ("ce_traceparent", f"00-{'ab' * 16}-{'cd' * 8}-01".encode())
     assert offsets(await search(f"trace:id={'ab' * 16}", [record(0), record(1, headers=(header,))])) == [1]
 
 
-def test_keys_that_match_by_chance_are_not_attributed_to_a_second_partitioner() -> None:
+def test_partitioner_is_reported_as_unknown_if_some_keys_match_a_known_one_only_by_chance() -> None:
     learner = PartitionerLearner(2)
     for number in range(23):
         learner.observe(number // 12, b"user%d" % number + WINDOW)
     assert "no known partitioner" in str(learner.evidence(b"user1").why_all)
 
 
-async def test_int64_key_that_resembles_a_schema_id_gets_a_hint_only_after_a_search_finds_nothing() -> None:
+async def test_search_hints_that_int64_keys_may_use_a_schema_only_if_nothing_matches() -> None:
     records = [record(0, (987_654_321).to_bytes(8))]
     found = await search("key=987654321", records)
     assert (offsets(found), found.view().notes, found.view().hints) == ([0], (), ())
@@ -155,7 +155,9 @@ async def test_int64_key_that_resembles_a_schema_id_gets_a_hint_only_after_a_sea
         ("4711", record(1_202, headers=(("attempt", (4711).to_bytes(4)),))),
     ],
 )
-async def test_search_finds_one_schema_encoded_record_among_plain_records(text: str, rare: Record) -> None:
+async def test_search_finds_a_single_binary_or_compressed_record_among_plain_text_records(
+    text: str, rare: Record
+) -> None:
     plain = [record(n, b"c", b"paid") for n in range(1_202)]
     assert offsets(await search(text, [*plain, rare])) == [1_202]
 

@@ -84,11 +84,11 @@ def test_every_partitioner_is_detected_from_sampled_keys(name: str, count: int) 
     assert (found.samples, found.keys) == (600, 600)
 
 
-def test_no_partitioner_is_detected_from_a_single_partition() -> None:
+def test_partition_of_a_key_is_not_predicted_for_a_single_partition_topic() -> None:
     assert PartitionerLearner(1).evidence(b"x").partition is None
 
 
-def test_too_few_keys_do_not_identify_a_partitioner() -> None:
+def test_partitioner_stays_unknown_if_the_sample_has_too_few_distinct_keys() -> None:
     learner = PartitionerLearner(12)
     for key in keys(5) * 100:
         learner.observe(partition_for_key("murmur2", key, 12), key)
@@ -99,7 +99,7 @@ def test_too_few_keys_do_not_identify_a_partitioner() -> None:
     assert learner.samples == 500
 
 
-def test_a_minority_partitioner_is_detected() -> None:
+def test_several_partitioners_are_reported_if_a_tenth_of_the_keys_use_a_different_hash() -> None:
     learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
         learner.observe(partition_for_key("crc32" if number % 10 == 0 else "murmur2", key, 12), key)
@@ -111,7 +111,7 @@ def test_a_minority_partitioner_is_detected() -> None:
     assert "several partitioners" in found.why_all
 
 
-def test_partitioner_detection_recognizes_added_partitions() -> None:
+def test_partitioner_detection_reports_added_partitions_if_older_keys_fit_a_lower_count() -> None:
     learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
         learner.observe(partition_for_key("murmur2", key, 6 if number < 300 else 12), key)
@@ -140,7 +140,7 @@ def test_partitioner_detection_does_not_rehash_keys_for_every_partition_count(
     assert len(hashed) <= 2 * 600
 
 
-def test_random_placement_matches_no_partitioner() -> None:
+def test_partitioner_is_reported_as_unknown_if_keys_are_spread_randomly() -> None:
     learner, chance = PartitionerLearner(12), random.Random(5)
     for key in keys(600):
         learner.observe(chance.randrange(12), key)

@@ -41,7 +41,7 @@ async def count(text: str, records: list[Record]) -> RecordCounts:
 @pytest.mark.parametrize(
     "text", ["", "status", "key,", "time:0s", "time:5", "time:x", "header.", ".a[", ".a=1"]
 )
-def test_record_query_rejects_invalid_fields(text: str) -> None:
+def test_record_query_rejects_unknown_or_malformed_field_names(text: str) -> None:
     with pytest.raises(ValueError, match=r"unknown|invalid|expected"):
         parse_fields(text)
 
@@ -69,7 +69,7 @@ async def test_record_query_extracts_the_same_fields_from_a_batch_as_from_a_sing
 
 
 @pytest.mark.parametrize("mask", [None, ".card", ".card.number"])
-def test_record_query_applies_masks_inside_an_envelope(mask: str | None) -> None:
+def test_record_query_hides_masked_fields_inside_a_connect_json_envelope(mask: str | None) -> None:
     decoder = Decoder(masks=Masks((MaskRule("orders", mask),)), formats=AUTO_FORMATS)
     reader = FieldReader(parse_fields(".card.number,.payload.card.number,.card,value"), decoder)
     row = reader.row(record(0, value=b'{"schema":null,"payload":{"card":{"number":"4111"}}}'))
@@ -77,13 +77,13 @@ def test_record_query_applies_masks_inside_an_envelope(mask: str | None) -> None
     assert "4111" not in str(row)
 
 
-async def test_record_query_counts_a_record_once_for_each_distinct_value() -> None:
+async def test_count_by_array_element_counts_a_record_once_per_distinct_element() -> None:
     counts = await count(".[]", [record(0, value=value) for value in (b"[1,1,2]", b"[1]", b"[]")])
     assert counts.total == 3
     assert {group.values[0]: group.records for group in counts.groups} == {"1": 2, "2": 1, Absence.MISSING: 1}
 
 
-async def test_count_by_time_lists_short_gaps_and_collapses_long_gaps_into_one_row() -> None:
+async def test_count_by_time_collapses_only_long_runs_of_empty_intervals_into_one_row() -> None:
     counts = await count(
         "time:1s", [record(0, at=at) for at in (10**12 + 3_000, -1, 5, 10**12, 10**12 + 999)]
     )
@@ -92,7 +92,9 @@ async def test_count_by_time_lists_short_gaps_and_collapses_long_gaps_into_one_r
     assert counts.groups[2].values == ('"2001-09-09T01:46:40.000Z"',)
 
 
-async def test_one_record_cannot_exceed_the_query_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_count_fails_at_the_memory_limit_if_one_record_has_too_many_value_combinations(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(counter, "MAX_GROUP_BYTES", 10_000)
     value = json.dumps(dict.fromkeys("abc", tuple(range(1_000)))).encode()
     with pytest.raises(ConfigError, match="Too many distinct"):

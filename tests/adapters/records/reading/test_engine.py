@@ -34,7 +34,7 @@ def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> Topic
     )
 
 
-def test_a_recreated_topic_is_read_after_the_tail_restarts() -> None:
+def test_tail_stopped_by_a_topic_recreation_can_be_restarted_on_the_new_topic() -> None:
     tail = engine()
     tail._apply_metadata(topic(b"A", partitions=2, epoch=5))
     tail._apply_metadata(topic(b"B"))
@@ -46,7 +46,7 @@ def test_a_recreated_topic_is_read_after_the_tail_restarts() -> None:
     assert [(cursor.partition, cursor.leader_epoch) for cursor in tail.state.cursors.values()] == [(0, 0)]
 
 
-def test_tail_accepts_a_lower_leader_epoch_after_repeated_rejections() -> None:
+def test_tail_adopts_a_lower_leader_epoch_after_repeated_unknown_leader_epoch_errors() -> None:
     """Before Kafka 2.8, nothing else reveals a recreated topic."""
     tail = engine()
     tail._apply_metadata(topic(None, epoch=5))
@@ -59,7 +59,9 @@ def test_tail_accepts_a_lower_leader_epoch_after_repeated_rejections() -> None:
     assert cursor.leader_epoch == 0
 
 
-def test_a_bounded_tail_ends_at_the_truncated_log_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_without_follow_stops_at_the_new_end_offset_if_the_log_is_truncated(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """An unclean leader election truncates the log."""
     tail, times = engine(), iter((0.0, 14.0, 16.0, 16.1))
     monkeypatch.setattr(engine_module, "_loop_time", lambda: next(times))
@@ -79,7 +81,7 @@ def test_a_bounded_tail_ends_at_the_truncated_log_end(monkeypatch: pytest.Monkey
 
 
 @pytest.mark.parametrize(("records_per_response", "count"), [(500, 300), (5, 150)])
-async def test_tail_of_the_last_n_records_ends_at_the_log_end(
+async def test_reading_the_last_n_records_of_a_log_with_gaps_always_includes_the_newest_record(
     records_per_response: int, count: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Every other offset is a gap. With large records, fewer are returned than requested."""
@@ -97,7 +99,9 @@ async def test_tail_of_the_last_n_records_ends_at_the_log_end(
 @pytest.mark.parametrize(
     ("most", "said"), [(1, "Stopped after 1 matching record."), (2, "Stopped after 2 matching records.")]
 )
-async def test_the_max_records_message_is_pluralized(most: int, said: str) -> None:
+async def test_tail_says_how_many_records_matched_when_it_stops_at_the_record_limit(
+    most: int, said: str
+) -> None:
     run = TailContext(TailSpec("t", max_records=most), RecordBuffer(1 << 20, None))
     await run.deliver([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])
     assert (run.matched, run.sentence) == (most, said)

@@ -62,7 +62,9 @@ async def matching_offsets(run: TailContext) -> list[int]:
     return [record.offset for record in run.receiver.window()]
 
 
-async def test_record_fields_are_decoded_by_schema_and_failures_are_reported(registry: StubRegistry) -> None:
+async def test_field_filter_matches_schema_encoded_values_and_warns_about_missing_schemas(
+    registry: StubRegistry,
+) -> None:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     by_schema = ValueJsonDecoder(SchemaRegistry(registry.url), run.note)
     run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).with_decoders(by_schema))
@@ -76,7 +78,7 @@ async def test_record_fields_are_decoded_by_schema_and_failures_are_reported(reg
     assert await matching_offsets(run) == [0, 1, 3, 4, 6, 7, 10]
 
 
-async def test_without_a_registry_only_plain_json_has_fields() -> None:
+async def test_field_filter_matches_only_plain_json_values_if_no_registry_is_configured() -> None:
     run = TailContext(TailSpec("t", filter=parse_filter(WANTED, 0)), RecordBuffer(1 << 20, None))
     assert await matching_offsets(run) == [9]
 

@@ -47,7 +47,7 @@ async def test_widening_a_tail_filter_warns_that_earlier_records_were_not_search
 
 
 @pytest.mark.parametrize(("read", "position"), [(100, 500), (1_000_000, 1_000_500)])
-async def test_tail_rereads_skipped_records_after_a_filter_change_unless_there_are_too_many(
+async def test_tail_rereads_from_its_start_after_the_filter_is_cleared_only_if_few_records_were_read(
     read: int, position: int
 ) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter("key=c1", 0)), None)
@@ -75,7 +75,7 @@ async def test_finished_tail_applies_a_new_filter_to_its_record_buffer() -> None
 
 
 @pytest.mark.parametrize("has_ended", [False, True])
-async def test_slow_filter_regex_is_reported_and_the_record_buffer_is_kept(
+async def test_tail_keeps_its_records_and_warns_if_a_new_filter_regex_is_too_slow(
     has_ended: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(safe_regex, "BACKGROUND_TIMEOUT_S", 0.1)

@@ -75,7 +75,7 @@ async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], 
 
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize("first", [None, b""])
-async def test_schema_encoded_keys_are_found_after_a_record_without_a_key(
+async def test_key_filter_finds_a_schema_encoded_key_if_the_batch_starts_with_a_keyless_record(
     first: bytes | None, codec: int, registry: StubRegistry
 ) -> None:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
@@ -110,7 +110,7 @@ async def test_schema_encoded_keys_are_found_after_a_record_without_a_key(
         ("key:int64=1099511627776", [4]),
     ],
 )
-async def test_keys_are_matched_by_their_registry_schema(
+async def test_key_filter_matches_keys_decoded_with_their_registry_schema(
     registry: StubRegistry, text: str, offsets: list[int], codec: int
 ) -> None:
     assert (await found(text, registry.url, codec))[0] == offsets
@@ -118,7 +118,7 @@ async def test_keys_are_matched_by_their_registry_schema(
 
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize(("text", "offsets"), [("key=c42", [0]), ("key^=c4", [0, 1]), ("!key=c42", [1])])
-async def test_keys_are_matched_by_a_schema_file(
+async def test_key_filter_matches_keys_decoded_with_a_schema_file(
     tmp_path: Path, text: str, offsets: list[int], codec: int
 ) -> None:
     (tmp_path / "key.avsc").write_text('"string"')
@@ -141,18 +141,18 @@ async def test_keys_are_matched_by_a_schema_file(
     assert [record.offset for record in run.receiver.window()] == offsets
 
 
-async def test_schema_encoded_keys_without_a_registry_are_reported() -> None:
+async def test_key_filter_warns_about_schema_encoded_keys_if_no_registry_is_configured() -> None:
     assert await found("key=c42", None) == ([3], (KEYS_AS_BYTES,))
 
 
-async def test_field_filter_reports_values_that_have_no_fields() -> None:
+async def test_field_filter_warns_about_values_that_are_not_json() -> None:
     assert await found(".id == 1", None) == ([1, 2, 3, 4, 5], (NO_JSON,))
     messages: list[str] = []
     CachingJsonReader(None, messages.append)(framed(7, b"x"))
     assert messages == [NO_REGISTRY]
 
 
-def test_lookups_for_numeric_keys_that_resemble_schema_ids_are_limited() -> None:
+def test_key_filter_stops_schema_lookups_after_many_int64_keys_that_resemble_schema_ids() -> None:
     requested: list[bytes | None] = []
     keys = KeyTextReader(lambda key, headers: requested.append(key))
     for number in range(1_000):
@@ -160,7 +160,7 @@ def test_lookups_for_numeric_keys_that_resemble_schema_ids_are_limited() -> None
     assert len(requested) == 21
 
 
-def test_a_key_schema_header_marks_the_batch_as_having_schema_keys() -> None:
+def test_schema_encoded_keys_are_detected_in_a_batch_by_the_key_schema_id_header() -> None:
     named = batch([Made(0, 1, b"c42", b"v", [("__key_schema_id", bytes(5))])])
     plain = batch([Made(0, 1, b"c42", b"v", [("__value_schema_id", bytes(5))])])
     assert [has_schema_keys(data, job(data).batches[0], None) for data in (named, plain)] == [True, False]
@@ -174,7 +174,7 @@ def learned(name: str) -> PartitionerLearner:
     return learner
 
 
-def test_the_partition_of_a_schema_encoded_key_is_unknown() -> None:
+def test_partition_is_not_predicted_from_key_text_if_the_keys_are_schema_encoded() -> None:
     learner = learned("murmur2")
     key = framed(1, b"\x06c42")
     learner.observe(partition_for_key("murmur2", key, 12), key)
@@ -183,7 +183,7 @@ def test_the_partition_of_a_schema_encoded_key_is_unknown() -> None:
     assert learner.evidence(key).partition == partition_for_key("murmur2", key, 12)
 
 
-def test_the_partition_of_an_empty_key_is_unknown_for_librdkafka() -> None:
+def test_partition_of_an_empty_key_is_not_predicted_for_the_librdkafka_partitioner() -> None:
     by_librdkafka, by_java = learned("crc32"), learned("murmur2")
     by_librdkafka.observe(7, b"")
     assert by_librdkafka.evidence(b"c42").partition is not None
@@ -191,7 +191,7 @@ def test_the_partition_of_an_empty_key_is_unknown_for_librdkafka() -> None:
     assert by_java.evidence(b"").partition == partition_for_key("murmur2", b"", 12)
 
 
-def test_a_schema_key_is_detected_anywhere_among_null_keys() -> None:
+def test_schema_encoded_key_is_detected_at_any_position_in_a_batch_of_null_keys() -> None:
     chance = random.Random(4711)
     for count in range(1, 300):
         at = chance.choice((-1, chance.randrange(1, count + 1)))

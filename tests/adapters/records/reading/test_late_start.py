@@ -64,7 +64,9 @@ def test_tail_reads_the_records_written_while_a_partition_was_unavailable_at_sta
     run_virtual(run(), monkeypatch)
 
 
-def test_restarted_tail_takes_new_start_offsets(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_running_tail_shows_the_last_n_records_after_its_start_position_is_changed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def run() -> None:
         cluster = LogCluster()
         cluster.create("t")[0].append([(b"k", b"v")] * 5)

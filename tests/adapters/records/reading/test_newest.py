@@ -9,7 +9,7 @@ from ktui.adapters.records.reading.newest import MAX_PREVIEW_PARTITIONS, PREVIEW
 from tests.support.clusters.log_cluster import LogCluster
 
 
-async def test_record_preview_reads_few_partitions_and_only_once() -> None:
+async def test_record_preview_of_a_large_topic_fetches_from_a_limited_number_of_partitions() -> None:
     cluster = LogCluster()
     for index, log in enumerate(cluster.create("t", 500)[1:], 1):
         log.log_start = 100 * index - 20
@@ -21,7 +21,7 @@ async def test_record_preview_reads_few_partitions_and_only_once() -> None:
     assert len(cluster.fetches) == MAX_PREVIEW_PARTITIONS
 
 
-async def test_record_preview_of_large_records_returns_the_newest() -> None:
+async def test_record_preview_returns_only_the_newest_few_records_if_records_are_large() -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t")
     for _ in range(100):
@@ -30,7 +30,7 @@ async def test_record_preview_of_large_records_returns_the_newest() -> None:
     assert ([one.offset for one in found.records], len(cluster.fetches)) == ([99, 98], 3)
 
 
-async def test_record_preview_does_not_mistake_an_unresponsive_leader_for_an_empty_partition() -> None:
+async def test_record_preview_counts_a_partition_as_skipped_if_its_leader_is_unreachable() -> None:
     cluster = LogCluster()
     cluster.create("t", 2)[1].leader = 2
     cluster.unreachable = {2}

@@ -47,7 +47,7 @@ async def restart_without_topics(cluster: LogCluster) -> None:
 
 
 @pytest.mark.parametrize("has_topic_ids", [True, False])
-def test_a_tail_waits_for_brokers_to_load_its_topic(
+def test_tail_retries_until_restarted_brokers_have_loaded_the_topic(
     has_topic_ids: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
@@ -66,7 +66,7 @@ def test_a_tail_waits_for_brokers_to_load_its_topic(
     with_tail(scenario, monkeypatch, has_topic_ids=has_topic_ids)
 
 
-def test_tail_does_not_report_a_topic_that_loads_after_the_others_as_deleted(
+def test_tail_continues_if_a_restarted_broker_loads_the_tailed_topic_later_than_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
@@ -81,7 +81,7 @@ def test_tail_does_not_report_a_topic_that_loads_after_the_others_as_deleted(
     with_tail(scenario, monkeypatch)
 
 
-def test_tail_does_not_report_a_topic_that_its_leader_serves_as_deleted(
+def test_tail_continues_if_metadata_reports_an_unknown_topic_but_fetches_still_succeed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
@@ -93,7 +93,7 @@ def test_tail_does_not_report_a_topic_that_its_leader_serves_as_deleted(
     with_tail(scenario, monkeypatch)
 
 
-def test_tail_reports_a_topic_deletion_promptly(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_stops_within_three_seconds_when_the_topic_is_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         del cluster.topics["t"], cluster.topic_ids["t"]
         await asyncio.sleep(3)
@@ -102,7 +102,7 @@ def test_tail_reports_a_topic_deletion_promptly(monkeypatch: pytest.MonkeyPatch)
     with_tail(scenario, monkeypatch)
 
 
-def test_tail_reports_a_topic_deleted_during_an_outage_once_other_topics_are_loaded(
+def test_tail_reports_a_deletion_if_the_cluster_restarts_with_only_other_topics(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
@@ -115,7 +115,7 @@ def test_tail_reports_a_topic_deleted_during_an_outage_once_other_topics_are_loa
     with_tail(scenario, monkeypatch)
 
 
-def test_each_recreated_topic_of_a_search_is_reported_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_across_topics_reports_each_topic_recreation_once(monkeypatch: pytest.MonkeyPatch) -> None:
     async def run() -> None:
         cluster, notes, messages = LogCluster(), LiveNotes(), []
         for name in ("kept", "t1", "t2"):
@@ -134,7 +134,9 @@ def test_each_recreated_topic_of_a_search_is_reported_once(monkeypatch: pytest.M
     run_virtual(run(), monkeypatch)
 
 
-def test_tail_reports_a_quick_topic_recreation_without_topic_ids(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tail_detects_a_quickly_recreated_topic_on_a_cluster_without_topic_ids(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         del cluster.topics["t"]
         await asyncio.sleep(0.9)
@@ -146,7 +148,7 @@ def test_tail_reports_a_quick_topic_recreation_without_topic_ids(monkeypatch: py
     with_tail(scenario, monkeypatch, has_topic_ids=False)
 
 
-def test_tail_reports_missed_records_when_the_log_is_replaced_by_a_shorter_log(
+def test_tail_reports_truncation_if_the_log_is_replaced_by_a_shorter_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
@@ -163,7 +165,9 @@ def test_tail_reports_missed_records_when_the_log_is_replaced_by_a_shorter_log(
     with_tail(scenario, monkeypatch, has_topic_ids=False)
 
 
-def test_interrupting_a_tail_does_not_hide_a_topic_recreation(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_summary_of_an_interrupted_tail_reports_a_gap_if_the_topic_was_recreated(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         cluster.create("t")
         await asyncio.sleep(6)
@@ -173,7 +177,9 @@ def test_interrupting_a_tail_does_not_hide_a_topic_recreation(monkeypatch: pytes
     with_tail(scenario, monkeypatch)
 
 
-def test_tail_reports_a_removed_acl_once_and_not_as_a_topic_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_reports_the_missing_read_permission_if_an_acl_is_removed_while_reading(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def run() -> None:
         cluster, notes = LogCluster(), LiveNotes()
         for name in ("kept", "t"):

@@ -51,7 +51,7 @@ async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:
     ("times", "who"),
     [({0: None, 1: 5, 2: 900}, "Partition 0:"), ({0: None, 1: None}, "Partitions 0, 1:"), ({0: 5}, None)],
 )
-async def test_tail_with_a_start_time_reports_partitions_without_timestamps(
+async def test_tail_from_a_start_time_warns_about_partitions_whose_records_lack_timestamps(
     times: dict[int, int | None], who: str | None
 ) -> None:
     cluster = LogCluster()
@@ -83,7 +83,9 @@ async def test_start_time_in_a_deleted_segment_resolves_to_the_log_start_unless_
 
 
 @pytest.mark.parametrize(("count", "first"), [(1, 58), (10, 40), (100, 0)])
-async def test_last_records_are_counted_without_transaction_markers(count: int, first: int) -> None:
+async def test_start_offset_for_the_last_n_records_moves_back_to_allow_for_transaction_markers(
+    count: int, first: int
+) -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t")
     for _ in range(30):

@@ -73,7 +73,7 @@ async def test_tail_position_advances_past_the_fetched_batch() -> None:
 
 
 @pytest.mark.parametrize("magic", [0, 2])
-async def test_a_time_filter_reports_records_without_timestamps(magic: int) -> None:
+async def test_time_filter_skips_records_that_lack_timestamps_and_adds_a_notice(magic: int) -> None:
     untimed = [Made(0, -1, b"k", b"v", [])]
     data = batch(untimed) if magic else legacy(untimed, magic=0)
     run, cursor, reader = single_partition_reader()
@@ -87,7 +87,7 @@ async def test_a_time_filter_reports_records_without_timestamps(magic: int) -> N
     "text",
     [r"key~(\w|\w\w)+[!?]", r"value~(\w|\w\w)+[!?]", r"header.h~(\w|\w\w)+[!?]", r".a ~ (\w|\w\w)+[!?]"],
 )
-async def test_a_regex_timeout_fails_the_tail(text: str, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_tail_fails_if_the_filter_regex_times_out(text: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(safe_regex, "BACKGROUND_TIMEOUT_S", 0.1)
     long = b"a" * 60
     run, cursor, reader = single_partition_reader()
@@ -99,7 +99,9 @@ async def test_a_regex_timeout_fails_the_tail(text: str, monkeypatch: pytest.Mon
     assert "is too slow on a text of" in str(run.sentence)
 
 
-async def test_tail_retries_slow_regex_matches_and_finds_them(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_tail_finds_all_matches_of_a_slow_regex_by_retrying_in_the_background(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """The retry runs off the event loop, and no record is scanned twice."""
     monkeypatch.setattr(safe_regex, "SEARCH_TIMEOUT_S", 1e-6)
     settled: list[int] = []
@@ -117,7 +119,7 @@ async def test_tail_retries_slow_regex_matches_and_finds_them(monkeypatch: pytes
     assert 3 <= len(settled) <= 6
 
 
-async def test_cancelled_tail_reader_rewinds_to_unprocessed_records(
+async def test_tail_position_is_rewound_if_reading_is_cancelled_before_the_records_are_filtered(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     _, cursor, reader = single_partition_reader()
@@ -140,7 +142,7 @@ async def test_cancelled_tail_reader_rewinds_to_unprocessed_records(
     assert (cursor.position, cursor.holder) == (0, None)
 
 
-async def test_tail_does_not_wait_for_an_abandoned_fetch() -> None:
+async def test_abandoning_a_hung_fetch_ends_the_fetch_without_a_partition_error() -> None:
     """This holds even if the connection is slow to close and the fetch is abandoned repeatedly."""
     request_seen, ended = asyncio.Event(), asyncio.Event()
 
@@ -184,7 +186,7 @@ async def test_tail_discards_records_fetched_before_its_positions_were_reset() -
     assert (run.seen, cursor.position) == (0, None)
 
 
-async def test_unreachable_broker_triggers_a_leader_lookup_in_a_tail() -> None:
+async def test_tail_looks_up_the_leader_again_if_the_broker_is_unreachable() -> None:
     run, cursor, reader = single_partition_reader()
     await reader.read()
     assert cursor.trouble == "h:1: connect: connection refused"
@@ -201,7 +203,7 @@ async def test_unreachable_broker_triggers_a_leader_lookup_in_a_tail() -> None:
         (ErrorCode.FENCED_LEADER_EPOCH, False),
     ],
 )
-async def test_partition_errors_trigger_an_offset_reset_or_leader_lookup_in_a_tail(
+async def test_tail_resets_an_out_of_range_offset_and_looks_up_the_leader_after_other_fetch_errors(
     code: ErrorCode, is_out_of_range: bool
 ) -> None:
     run, cursor, reader = single_partition_reader()
@@ -212,7 +214,7 @@ async def test_partition_errors_trigger_an_offset_reset_or_leader_lookup_in_a_ta
     assert run.wake.is_set()
 
 
-async def test_a_missing_read_permission_fails_the_tail() -> None:
+async def test_tail_fails_and_names_the_read_permission_if_the_fetch_is_denied() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     reader._process_response(fetch_response(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), [cursor])
@@ -220,7 +222,7 @@ async def test_a_missing_read_permission_fails_the_tail() -> None:
     assert isinstance(run.error, AuthorizationError)
 
 
-async def test_log_truncation_rewinds_the_tail_position_and_reports_the_lost_range() -> None:
+async def test_tail_rewinds_to_the_truncation_offset_and_reports_a_gap_if_the_log_diverged() -> None:
     run, cursor, reader = single_partition_reader()
     cursor.position, cursor.last_epoch = 120, 4
     reader._claim_partitions()
@@ -230,7 +232,7 @@ async def test_log_truncation_rewinds_the_tail_position_and_reports_the_lost_ran
     assert [gap.kind for gap in run.view().account.gaps] == ["truncated"]
 
 
-async def test_preferred_read_replica_takes_over_the_partition_in_a_tail() -> None:
+async def test_tail_switches_to_the_preferred_read_replica_that_the_leader_names() -> None:
     _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     assert reader._process_response(fetch_response(preferred=3), [cursor]) == []
@@ -243,7 +245,7 @@ async def test_preferred_read_replica_takes_over_the_partition_in_a_tail() -> No
     assert (cursor.preferred, cursor.is_out_of_range) == (None, False)
 
 
-async def test_oversized_batch_is_refetched_with_a_larger_limit_in_a_tail() -> None:
+async def test_tail_doubles_the_partition_fetch_size_if_a_batch_does_not_fit() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     assert reader._process_response(fetch_response(DATA[:-1]), [cursor]) == []
@@ -260,7 +262,7 @@ async def test_fetch_size_is_divided_among_partitions_down_to_a_per_partition_mi
     assert {ask.max_bytes for ask in reader._partition_fetches([cursor] * 9)} == {run.budget.partition_bytes}
 
 
-async def test_malformed_records_are_reported_as_a_partition_error() -> None:
+async def test_tail_reports_a_partition_error_if_the_fetched_bytes_are_malformed() -> None:
     _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     assert reader._process_response(fetch_response(b"\xff" * 80), [cursor]) == []

@@ -16,7 +16,7 @@ def record(offset: int, size: int = 10) -> Record:
     return Record("t", 0, offset, 5, TimestampType.CREATE, key, b"v" * size)
 
 
-async def test_record_buffer_memory_is_bounded_and_dropped_records_are_counted() -> None:
+async def test_record_buffer_drops_and_counts_the_oldest_records_at_its_memory_limit() -> None:
     keeper, given = RecordBuffer(1 << 20, None), 0
     for start in range(0, 20_000, 100):
         await keeper.take([record(start + n, size=n) for n in range(100)])
@@ -58,7 +58,7 @@ async def test_lazily_decoded_records_are_buffered_like_eagerly_decoded_records(
     assert all(one == theirs[one.offset] for one in both)
 
 
-async def test_truncated_values_that_a_filter_cannot_check_are_counted() -> None:
+async def test_record_buffer_counts_truncated_records_that_a_new_value_filter_might_have_matched() -> None:
     keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1), record(2, size=101), record(3, size=102)])
     assert keeper.restart(parse_filter("key=odd value*=w", 0)) == 3
@@ -67,7 +67,7 @@ async def test_truncated_values_that_a_filter_cannot_check_are_counted() -> None
     assert not parse_filter("key=odd time>=-5m", 1_700_000_000_000).inspects_values
 
 
-async def test_record_larger_than_the_record_buffer_is_kept_alone() -> None:
+async def test_record_larger_than_the_record_buffer_replaces_all_earlier_records() -> None:
     keeper = RecordBuffer(1 << 16, None)
     await keeper.take([record(1), record(2, size=1 << 20)])
     assert [one.offset for one in keeper.window()] == [2]
@@ -94,7 +94,7 @@ async def test_a_new_filter_is_applied_to_buffered_records() -> None:
     assert (keeper.shown, len(keeper.window())) == (0, 0)
 
 
-async def test_record_buffer_view_is_unaffected_by_later_changes() -> None:
+async def test_snapshot_of_the_record_buffer_is_unchanged_when_more_records_arrive() -> None:
     keeper = RecordBuffer(1 << 20, None)
     await keeper.take([record(0)])
     window = keeper.window()
@@ -102,7 +102,7 @@ async def test_record_buffer_view_is_unaffected_by_later_changes() -> None:
     assert [one.offset for one in window] == [0]
 
 
-async def test_the_record_queue_applies_backpressure() -> None:
+async def test_full_record_queue_blocks_until_records_are_taken_out() -> None:
     handover, given = RecordQueue(), 0
 
     async def give() -> None:

@@ -34,7 +34,7 @@ FILTERS = ["", "key=c42", "key=null", "key^=key-1", r"key~key-\d7", "value*=\"a\
 
 @pytest.mark.parametrize("text", FILTERS)
 @pytest.mark.parametrize("codec", [0, 4])
-def test_batch_scan_matches_the_reference_search(text: str, codec: int) -> None:
+def test_batch_scan_finds_the_same_records_as_filtering_each_record_separately(text: str, codec: int) -> None:
     chance, wanted = random.Random(codec), parse_filter(text, 1_700_000_000_000)
     for _ in range(15):
         records: list[Made] = []
@@ -62,7 +62,9 @@ def test_scanned_records_keep_all_their_fields() -> None:
 @pytest.mark.parametrize(
     ("magic", "at", "kind"), [(0, -1, TimestampType.NONE), (1, 99, TimestampType.CREATE)]
 )
-def test_legacy_message_formats_are_scanned(magic: int, at: int, kind: TimestampType) -> None:
+def test_batch_scan_finds_records_in_message_formats_v0_and_v1(
+    magic: int, at: int, kind: TimestampType
+) -> None:
     made = [Made(10 + n, 99, b"k%d" % n, b"v", []) for n in range(10)]
     wanted = Wanted(parse_filter("key~k[3-9]", 0))
     seen, found, _ = scanned(
@@ -101,7 +103,7 @@ def test_batch_scan_reports_a_corrupt_batch_and_reads_the_rest() -> None:
     assert damage == ["partition 3: a batch uses the unsupported compression codec 6"]
 
 
-def test_a_corrupt_batch_is_reported_when_only_keys_are_sampled() -> None:
+def test_key_search_reports_a_corrupt_batch_even_if_no_record_matches() -> None:
     """The response has no matching record."""
     good = batch([Made(0, 1, b"k0", b"v", [])])
     broken = bytearray(batch([Made(1, 1, b"k1", b"v", [])]))
@@ -112,7 +114,7 @@ def test_a_corrupt_batch_is_reported_when_only_keys_are_sampled() -> None:
     assert [one.startswith("partition 3: the batch at offset 1 ") for one in damage] == [True]
 
 
-def test_a_filter_change_takes_effect_during_a_scan() -> None:
+def test_filter_changed_during_a_scan_applies_to_the_remaining_batches() -> None:
     data = b"".join(batch([Made(n, 1, b"k%d" % n, b"v", [])], codec=2) for n in range(4))
     wanted = Wanted(parse_filter("key=k9", 0))
     steps = scan(job(data), wanted)
@@ -121,7 +123,7 @@ def test_a_filter_change_takes_effect_during_a_scan() -> None:
     assert [record.offset for one in steps for record in one.matched] == [1, 2, 3]
 
 
-def test_keys_are_sampled_from_skipped_batches() -> None:
+def test_keys_are_sampled_for_partitioner_detection_even_from_batches_without_a_match() -> None:
     made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(5)]
     for codec in (0, 2):
         wanted: Any = Wanted(parse_filter("key=none", 0), looks=2)
@@ -129,7 +131,7 @@ def test_keys_are_sampled_from_skipped_batches() -> None:
         assert (seen, found, wanted.heard) == (5, [], [b"k0", b"k1"])
 
 
-def test_batch_scan_skips_a_response_without_a_match_in_one_step() -> None:
+def test_uncompressed_fetch_response_is_skipped_as_a_whole_if_the_key_is_absent() -> None:
     made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(6)]
     for codec, steps in ((0, 1), (2, 6)):
         data = b"".join(batch([one], codec=codec) for one in made)
@@ -154,7 +156,7 @@ def test_batch_scan_finds_a_key_among_large_records() -> None:
     assert record.offset == 3
 
 
-def test_negated_field_operators_match_only_json_values() -> None:
+def test_not_equal_and_not_regex_field_conditions_skip_tombstones_and_non_json_values() -> None:
     values = [b'{"status":"ok"}', None, b"no json", b'{"status":"failed"}', b'{"a":1}']
     data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)])
     for text in (".status != failed", ".status !~ failed", ".status !~ ^f"):

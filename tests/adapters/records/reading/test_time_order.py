@@ -41,7 +41,7 @@ def drained(order: TimestampMerger, awaited: set[int]) -> list[Record]:
 
 
 @pytest.mark.parametrize("seed", range(200))
-def test_record_merge_orders_by_timestamp_and_keeps_partition_order(
+def test_partitions_are_merged_by_timestamp_while_each_keeps_its_offset_order(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     chance = random.Random(seed)
@@ -72,7 +72,7 @@ def test_record_merge_orders_by_timestamp_and_keeps_partition_order(
     assert counted == sorted(counted)
 
 
-def test_time_ordered_merge_pauses_a_partition_that_exceeds_its_buffer_share() -> None:
+def test_merge_by_timestamp_pauses_a_partition_with_too_many_buffered_bytes() -> None:
     order = TimestampMerger()
     order.advance(0, 5)
     order.add(1, found(1, 0, [9] * 10, size=1 << 20))
@@ -102,7 +102,7 @@ class NotifyingBuffer(RecordBuffer):
         self.was_given.set()
 
 
-async def test_time_ordered_merge_reports_and_omits_an_unresponsive_partition() -> None:
+async def test_merge_by_timestamp_stops_waiting_for_an_unresponsive_partition_and_adds_a_notice() -> None:
     keeper = NotifyingBuffer()
     run = tail_of(keeper)
     handing_on = asyncio.create_task(deliver_records(run))
@@ -120,7 +120,7 @@ async def test_time_ordered_merge_reports_and_omits_an_unresponsive_partition() 
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
-async def test_slow_receiver_does_not_make_partitions_look_unresponsive_in_a_time_ordered_merge() -> None:
+async def test_merge_by_timestamp_delivers_all_records_in_order_if_the_output_is_read_slowly() -> None:
     handover = RecordQueue()
     run = tail_of(handover)
     handing_on = asyncio.create_task(deliver_records(run))
@@ -140,7 +140,7 @@ async def test_slow_receiver_does_not_make_partitions_look_unresponsive_in_a_tim
     assert not run.view().notes
 
 
-def test_time_ordered_merge_counts_many_unresponsive_partitions() -> None:
+def test_notice_about_unresponsive_partitions_lists_six_and_counts_the_rest() -> None:
     assert silent_partitions_message(list(range(9))).startswith(
         "Partitions 0, 1, 2, 3, 4, 5 and 3 more returned no data"
     )

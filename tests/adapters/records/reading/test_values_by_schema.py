@@ -59,7 +59,7 @@ WANTED = [
 
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize(("text", "offsets"), WANTED)
-async def test_values_are_matched_by_their_registry_schema(
+async def test_text_filter_matches_values_decoded_with_their_registry_schema(
     registry: StubRegistry, text: str, offsets: list[int], codec: int
 ) -> None:
     values = [framed(1, avro(ORDER, PAID)), framed(1, avro(ORDER, NEW)), b"PAID", None]
@@ -67,13 +67,13 @@ async def test_values_are_matched_by_their_registry_schema(
 
 
 @pytest.mark.parametrize("text", ["PAID", "value*=4711"])
-async def test_values_are_matched_by_a_schema_file(tmp_path: Path, text: str) -> None:
+async def test_text_filter_matches_values_decoded_with_a_schema_file(tmp_path: Path, text: str) -> None:
     (tmp_path / "order.avsc").write_text(json.dumps(ORDER))
     target = ConnectionConfig(schema_files=(SchemaFile("t", str(tmp_path / "order.avsc")),))
     assert await found(text, target, [avro(ORDER, PAID)], 0) == [0]
 
 
-def test_batches_with_schema_encoded_values_are_detected() -> None:
+def test_schema_encoded_values_are_detected_in_a_batch_by_their_prefix_or_header() -> None:
     def has(value: bytes | None, key: bytes | None = None, header: str = "a") -> bool:
         data = batch([Made(300, 1, key, value, [(header, b"x")])])
         return has_schema_values(data, job(data).batches[0], None)

@@ -46,7 +46,7 @@ def stub() -> Iterator[StubRegistry]:
         b'["\xff"]',
     ],
 )
-async def test_resend_keeps_the_bytes_of_unedited_parts_and_shows_them_as_printable_text(
+async def test_unedited_record_is_resent_byte_for_byte_even_with_unprintable_content(
     data: bytes | None,
 ) -> None:
     draft = await opened(key=data, value=data, headers=ODD_HEADERS)
@@ -71,13 +71,13 @@ async def test_resend_keeps_the_bytes_of_unedited_parts_and_shows_them_as_printa
         b"amount 194",
     ],
 )
-async def test_resend_edit_changes_only_the_edited_bytes(value: bytes) -> None:
+async def test_editing_a_value_for_resend_keeps_the_formatting_of_the_unedited_text(value: bytes) -> None:
     edited = changed(await opened(value=value), "value", "194", "294")
     assert edited.record is not None
     assert edited.record.value == value.replace(b"194", b"294")
 
 
-async def test_resend_differences_are_listed_by_field() -> None:
+async def test_resend_diff_lists_each_changed_added_or_removed_field() -> None:
     draft = await opened(value=b'{"amount":194,"items":[{"n":1}],"gone":true}', headers=ODD_HEADERS)
     headers = draft.texts["headers"].removeprefix("n\n") + "\nfixed=yes"
     edited = draft.apply_edits(
@@ -103,13 +103,13 @@ async def test_resend_edits_binary_headers_as_hex_and_keeps_long_headers_read_on
     assert "too long to edit" in changed(draft, "headers", "trace", "other").faults["headers"]
 
 
-async def test_resend_keeps_a_renamed_header_as_bytes() -> None:
+async def test_binary_header_keeps_its_value_when_renamed_for_resend() -> None:
     new = changed(await opened(headers=(("n", b"\0\3"),)), "headers", "n=", "m=").record
     assert new is not None
     assert new.headers == (("m", b"\0\3"),)
 
 
-async def test_deleting_one_of_two_long_headers_with_the_same_name_resends_the_other() -> None:
+async def test_resend_keeps_the_right_header_if_one_of_two_long_headers_with_one_name_is_deleted() -> None:
     headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
     draft = await opened(headers=headers)
     for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
@@ -126,7 +126,7 @@ async def test_resend_keeps_an_edit_even_if_the_parsed_json_is_unchanged(old: st
     assert (edited.record.value, bool(edited.differences)) == (value.replace(old, new).encode(), True)
 
 
-async def test_resend_differences_in_long_texts_show_the_changed_part() -> None:
+async def test_resend_diff_shortens_a_long_key_or_value_to_the_part_that_changed() -> None:
     id = b"8a1c2f0e-0001-4d6b-9c55-0f3a7be2d910"
     draft = await opened(key=id, value=b'{"id":"%b"}' % id)
     assert changed(draft, "key", "910", "911").differences[0] == "key: …a7be2d910 → …a7be2d911"
@@ -142,7 +142,9 @@ async def test_each_resend_validation_error_is_attached_to_its_field() -> None:
 
 
 @pytest.mark.parametrize("in_header", [False, True])
-async def test_resend_edit_is_encoded_with_the_writer_schema(stub: StubRegistry, in_header: bool) -> None:
+async def test_value_edited_for_resend_is_encoded_with_its_original_schema(
+    stub: StubRegistry, in_header: bool
+) -> None:
     before, headers = (b"", (("__value_schema_id", framed(7, b"")),)) if in_header else (framed(7, b""), ())
     draft = await opened(stub, value=before + avro(ORDER, CONTENT), headers=headers)
     edited = changed(draft, "value", "c42", "c43")
@@ -155,7 +157,7 @@ async def test_resend_edit_is_encoded_with_the_writer_schema(stub: StubRegistry,
     assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
 
 
-async def test_protobuf_value_with_an_unknown_field_is_flagged_as_not_exactly_reencodable(
+async def test_resend_flags_that_reencoding_is_lossy_if_a_protobuf_value_has_an_unknown_field(
     stub: StubRegistry,
 ) -> None:
     second_message = b"\x02\x02"

@@ -24,7 +24,7 @@ CLUSTER: Any = None
 
 
 @pytest.mark.parametrize("other", [{}, {"key": b"c43"}, {"offset": 1 << 40}, {"timestamp": 1}])
-async def test_resend_lookup_does_not_mistake_a_different_record_for_the_original(
+async def test_refetching_a_truncated_record_fails_if_the_key_offset_or_timestamp_differs(
     monkeypatch: pytest.MonkeyPatch, other: dict[str, Any]
 ) -> None:
     original = record(value=b"beginning, end")

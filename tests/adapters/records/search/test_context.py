@@ -56,7 +56,7 @@ async def stop(run: SearchContext, handing_on: asyncio.Task[None]) -> None:
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
-async def test_multi_topic_search_delays_matches_to_keep_time_order_and_flushes_them_on_stop() -> None:
+async def test_search_across_topics_holds_back_a_match_while_another_topic_may_have_older_ones() -> None:
     run = search()
     a, b, c = run.topics.values()
     handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
@@ -73,7 +73,7 @@ async def test_multi_topic_search_delays_matches_to_keep_time_order_and_flushes_
     assert (view.topics_without_matches, view.progress.done, view.progress.total) == ((), 207, 300)
 
 
-async def test_failed_topic_does_not_block_a_search_and_is_not_reported_as_lacking_the_record() -> None:
+async def test_search_shows_matches_from_other_topics_if_reading_one_topic_fails() -> None:
     run = search()
     a, b, c = run.topics.values()
     handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
@@ -92,14 +92,14 @@ async def test_failed_topic_does_not_block_a_search_and_is_not_reported_as_lacki
     await stop(run, handing_on)
 
 
-async def test_search_does_not_report_an_unread_topic_as_lacking_the_record() -> None:
+async def test_list_of_topics_without_matches_excludes_a_topic_that_was_not_read() -> None:
     run = search()
     run.topics["a"].cursors[0] = PartitionCursor(0, is_read=False)
     assert run.view().topics_without_matches == ()
 
 
 @pytest.mark.parametrize("text", ["amount > 100", "key=c42"])
-async def test_search_does_not_report_an_undecodable_topic_as_lacking_the_record(text: str) -> None:
+async def test_list_of_topics_without_matches_excludes_a_topic_with_undecodable_records(text: str) -> None:
     run = search()
     a, b, _ = run.topics.values()
     for topic, data in ((a, b"\0\0\0\0\7\6c42"), (b, b"plain text")):

@@ -63,7 +63,7 @@ def search(
 
 
 @pytest.mark.parametrize("follows", [False, True])
-def test_search_finds_a_key_outside_its_expected_partition(
+def test_key_search_reads_the_other_partitions_if_the_predicted_partition_has_no_match(
     monkeypatch: pytest.MonkeyPatch, follows: bool
 ) -> None:
     values, view = search(two_topics(payment_in=OTHER), monkeypatch, follows=follows)
@@ -71,14 +71,14 @@ def test_search_finds_a_key_outside_its_expected_partition(
     assert view.topics[1].evidence.why_all == f"no match in partition {EXPECTED}, where the key was expected"
 
 
-def test_search_skips_other_partitions_after_a_match_in_the_expected_partition(
+def test_key_search_skips_the_other_partitions_if_the_predicted_partition_has_a_match(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     values, view = search(two_topics(payment_in=EXPECTED), monkeypatch)
     assert (values, view.topics[1].partitions_read) == ([b"paid", b"ordered"], (EXPECTED,))
 
 
-def test_search_reports_a_topic_without_matches_after_reading_all_partitions(
+def test_topic_is_listed_as_having_no_matches_after_all_its_partitions_are_searched(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     _, view = search(two_topics(payment_in=None), monkeypatch)
@@ -89,7 +89,7 @@ def test_search_reports_a_topic_without_matches_after_reading_all_partitions(
     )
 
 
-def test_search_that_follows_one_partition_of_a_topic_does_not_report_it_as_lacking_the_record(
+def test_list_of_topics_without_matches_excludes_a_topic_if_only_one_partition_is_followed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     _, view = search(two_topics(payment_in=None), monkeypatch, follows=True, start=Latest())
@@ -97,7 +97,7 @@ def test_search_that_follows_one_partition_of_a_topic_does_not_report_it_as_lack
 
 
 @pytest.mark.parametrize("earlier_records", [0, 1])
-def test_search_does_not_report_records_behind_an_open_transaction_as_absent(
+def test_search_is_incomplete_if_an_open_transaction_blocks_some_records(
     monkeypatch: pytest.MonkeyPatch, earlier_records: int
 ) -> None:
     cluster = two_topics(payment_in=None)

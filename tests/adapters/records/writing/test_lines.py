@@ -59,7 +59,7 @@ def test_produce_refuses_utf_16_input_at_the_first_line(encoding: str) -> None:
     assert TextLineParser(keeps_bytes=True).parse_line(line, 1) == NewRecord(line)
 
 
-def test_json_input_line_may_be_many_times_as_long_as_its_record() -> None:
+def test_produce_accepts_an_exported_json_line_that_is_much_longer_than_its_record() -> None:
     many = {"value": [{"a_long_name": number} for number in range(100_000)]}
     line = written(decoded=many)
     assert len(line) < JsonLineParser().max_line_bytes(200_000)
@@ -97,7 +97,7 @@ def test_produce_keeps_the_input_partition_and_timestamp_on_request() -> None:
     )
 
 
-def test_produce_options_override_the_key_and_extend_the_headers() -> None:
+def test_produce_options_replace_the_key_and_add_to_the_headers_of_a_json_input_line() -> None:
     lines = JsonLineParser(key=b"mine", headers=(("by", b"me"),))
     assert lines.parse_line(written(headers=[["a", "1"]]), 1) == NewRecord(
         b"v", b"mine", (("a", b"1"), ("by", b"me"))
@@ -142,7 +142,7 @@ def test_invalid_json_input_line_is_reported_with_its_number_and_reason(line: by
         JsonLineParser(keeps_partition=True, keeps_timestamp=True).parse_line(line, 5)
 
 
-def test_produce_header_options_are_parsed_and_validated() -> None:
+def test_produce_header_option_must_have_the_form_name_equals_value() -> None:
     assert parse_header("a=b=c") == ("a", b"b=c")
     assert parse_header("a=") == ("a", b"")
     for wrong in ("a", "=b", ""):

@@ -34,7 +34,7 @@ def warned_lines(configs: dict[str, str], records: list[NewRecord]) -> list[int]
         ({}, [6]),
     ],
 )
-def test_produce_warns_about_the_first_timestamp_that_may_expire_or_be_overwritten(
+def test_produce_warns_once_if_timestamps_are_past_retention_or_would_be_overwritten(
     configs: dict[str, str], days: list[int]
 ) -> None:
     now = round(time.time() * 1000)
@@ -42,7 +42,7 @@ def test_produce_warns_about_the_first_timestamp_that_may_expire_or_be_overwritt
     assert warned_lines(configs, [NewRecord(b"v"), *kept]) == days
 
 
-def test_produce_warns_about_the_first_keyed_record_that_leaves_its_source_partition() -> None:
+def test_produce_warns_once_if_copied_keys_hash_to_other_partitions_than_in_the_source() -> None:
     own, other = crc32(b"k") % 6, (crc32(b"k") + 1) % 6
     records = [
         NewRecord(b"v", b"k", number=1, source_partition=own),

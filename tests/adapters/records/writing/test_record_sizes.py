@@ -21,7 +21,7 @@ def test_computed_record_size_equals_the_size_of_the_batch_that_is_sent(length: 
         assert batch_size(record) == len(batch._build())
 
 
-def test_record_size_limit_is_inclusive() -> None:
+def test_record_is_accepted_at_exactly_max_message_bytes_and_rejected_one_byte_above() -> None:
     limit = record_size_limit("orders", 1_000, otherwise=5)
     limit.check(NewRecord(os.urandom(930), number=7))
     with pytest.raises(RecordTooLargeError) as caught:
@@ -40,7 +40,7 @@ def test_record_size_limit_is_inclusive() -> None:
         )
 
 
-def test_compressible_record_may_exceed_the_topic_size_limit_up_to_an_uncompressed_cap() -> None:
+def test_record_above_max_message_bytes_is_accepted_if_it_fits_when_compressed() -> None:
     limit = record_size_limit("orders", 1 << 20, otherwise=5)
     limit.check(NewRecord(b"v" * (2 << 20)))
     with pytest.raises(RecordTooLargeError, match="bytes is too large: orders accepts"):

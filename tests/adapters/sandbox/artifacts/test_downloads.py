@@ -93,7 +93,7 @@ def settings(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.usefixtures("settings")
-def test_sandbox_jars_are_downloaded_once_verified_and_then_found_offline(repository: Repository) -> None:
+def test_sandbox_jars_are_downloaded_once_and_then_taken_from_the_cache(repository: Repository) -> None:
     messages: list[str] = []
     paths = jars.class_path("kafka", messages.append)
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
@@ -106,7 +106,7 @@ def test_sandbox_jars_are_downloaded_once_verified_and_then_found_offline(reposi
 
 
 @pytest.mark.usefixtures("settings")
-def test_changed_sandbox_jar_is_downloaded_again(repository: Repository) -> None:
+def test_sandbox_jar_is_downloaded_again_if_the_cached_copy_is_corrupt(repository: Repository) -> None:
     first, *_ = jars.class_path("kafka", lambda _: None)
     first.write_bytes(b"spoiled")
     jars.class_path("kafka", lambda _: None)
@@ -123,7 +123,9 @@ def test_sandbox_jar_with_a_wrong_checksum_never_reaches_the_cache(repository: R
 
 
 @pytest.mark.usefixtures("settings")
-def test_missing_sandbox_jar_gives_a_one_line_error(repository: Repository) -> None:
+def test_jar_download_fails_with_a_one_line_error_if_the_repository_lacks_the_jar(
+    repository: Repository,
+) -> None:
     del repository.content["c"]
     with pytest.raises(SandboxError, match=r"cannot download org\.example:c:1\.0: .*not found") as caught:
         jars.class_path("kafka", lambda _: None)
@@ -131,7 +133,9 @@ def test_missing_sandbox_jar_gives_a_one_line_error(repository: Repository) -> N
 
 
 @pytest.mark.usefixtures("settings")
-def test_sandbox_checks_the_local_maven_repository_first(repository: Repository, tmp_path: Path) -> None:
+def test_sandbox_takes_intact_jars_from_the_local_maven_repository_instead_of_downloading(
+    repository: Repository, tmp_path: Path
+) -> None:
     for jar, content in zip(JARS, CONTENT.values(), strict=True):
         path = tmp_path / "m2" / jar.path
         path.parent.mkdir(parents=True)
@@ -156,14 +160,18 @@ def test_two_concurrent_processes_download_sandbox_jars_once(
 
 
 @pytest.mark.usefixtures("settings")
-def test_missing_jgo_extra_is_reported_by_name(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_jar_download_error_gives_the_install_command_if_the_jgo_package_is_missing(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setitem(sys.modules, "jgo.config", None)
     with pytest.raises(MissingExtraError, match="pipx inject kafka-ktui jgo"):
         jars.class_path("kafka", lambda _: None)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_sandbox_lock_files_list_complete_kafka_releases(version: str) -> None:
+def test_lock_file_of_each_kafka_version_lists_the_broker_and_logging_jars_with_checksums(
+    version: str,
+) -> None:
     found = jars_of(release_name(version))
     assert f"org.apache.kafka:kafka_2.13:{version}" in {jar.coordinate for jar in found}
     assert all(len(jar.sha256) == 64 for jar in found)
@@ -171,12 +179,12 @@ def test_sandbox_lock_files_list_complete_kafka_releases(version: str) -> None:
     assert any("slf4j-simple" in str(jar.path) or "slf4j-reload4j" in str(jar.path) for jar in found)
 
 
-def test_sandbox_has_exactly_one_lock_file_per_kafka_version() -> None:
+def test_sandbox_has_exactly_one_jar_lock_file_per_downloadable_release() -> None:
     there = {path.name for path in (Path(locked_jars.__file__).parent / "locks").iterdir()}
     releases = {CONNECT_RELEASE, *AGENT_RELEASES.values(), *map(release_name, VERSIONS)}
     assert there == {f"{release}.lock.toml" for release in releases}
 
 
-def test_sandbox_lock_files_contain_no_registry_address() -> None:
+def test_sandbox_jar_lock_files_contain_no_urls() -> None:
     for file in (Path(locked_jars.__file__).parent / "locks").iterdir():
         assert "://" not in file.read_text()

@@ -27,7 +27,7 @@ def test_sandbox_log_excerpt_quotes_errors_without_stack_traces(tmp_path: Path) 
     ]
 
 
-def test_sandbox_log_excerpt_quotes_the_end_of_a_log_without_errors(tmp_path: Path) -> None:
+def test_sandbox_log_excerpt_quotes_the_last_lines_if_the_log_has_no_errors(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text("".join(f"line {number}\n" for number in range(50)))
     assert "line 49" in error_excerpt(log)

@@ -36,7 +36,7 @@ def test_two_sandboxes_get_different_ports_even_before_either_listens(
     assert len(ports.claim_ports(sandbox_directory(tmp_path, "c"), 80)) == 80
 
 
-def test_a_sandbox_can_claim_more_ports_and_keep_its_own(tmp_path: Path) -> None:
+def test_sandbox_keeps_its_reserved_ports_when_it_reserves_more(tmp_path: Path) -> None:
     folder = sandbox_directory(tmp_path, "a")
     first = ports.claim_ports(folder, 2)
     more = ports.claim_ports(folder, 1, keeps=True)
@@ -59,7 +59,7 @@ def test_sandbox_does_not_claim_a_port_in_use(tmp_path: Path, monkeypatch: pytes
     ("text", "last"),
     [("32768\t60999\n", 29_999), ("25000 60999", 24_999), ("1024 65535", 29_999), ("", 29_999)],
 )
-def test_sandbox_port_range_ends_where_the_ephemeral_range_begins(
+def test_sandbox_port_range_shrinks_to_avoid_the_ephemeral_range_if_enough_ports_remain(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, text: str, last: int
 ) -> None:
     (tmp_path / "range").write_text(text)

@@ -36,7 +36,7 @@ def sleeper(tmp_path: Path, each_python_build: None) -> Iterator[ProcessIdentity
     processes.kill(process)
 
 
-def test_sandbox_process_state_follows_stop_continue_and_terminate(sleeper: ProcessIdentity) -> None:
+def test_sandbox_process_state_is_updated_after_sigstop_sigcont_and_sigterm(sleeper: ProcessIdentity) -> None:
     assert processes.process_state(sleeper) is ProcessState.RUNNING
     assert processes.identify(sleeper.pid) == sleeper
     processes.send_signal(sleeper, signal.SIGSTOP)
@@ -51,7 +51,9 @@ def test_sandbox_process_state_follows_stop_continue_and_terminate(sleeper: Proc
     assert processes.identify(sleeper.pid) is None
 
 
-def test_sandbox_treats_a_recycled_pid_as_another_process(sleeper: ProcessIdentity) -> None:
+def test_sandbox_does_not_kill_an_unrelated_process_that_reuses_a_server_pid(
+    sleeper: ProcessIdentity,
+) -> None:
     earlier = replace(sleeper, started="long ago")
     assert processes.process_state(earlier) is ProcessState.GONE
     processes.kill(earlier)
@@ -66,12 +68,14 @@ def test_sandbox_servers_are_found_by_the_directory_on_their_command_line(
     assert tmp_path / "a folder" not in processes.servers_by_data_dir()
 
 
-def test_spawned_sandbox_process_has_its_own_session(sleeper: ProcessIdentity) -> None:
+def test_spawned_sandbox_process_leads_its_own_unix_session(sleeper: ProcessIdentity) -> None:
     assert os.getsid(sleeper.pid) == sleeper.pid
 
 
 @pytest.mark.usefixtures("each_python_build")
-def test_a_signal_that_the_parent_ignores_and_blocks_still_stops_the_child(tmp_path: Path) -> None:
+def test_sigterm_stops_a_sandbox_process_even_if_its_parent_ignores_and_blocks_sigterm(
+    tmp_path: Path,
+) -> None:
     handler = signal.signal(signal.SIGTERM, signal.SIG_IGN)
     mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
     try:
@@ -91,7 +95,7 @@ def test_absent_sandbox_process_is_reported_as_gone() -> None:
     assert not processes.wait_for_condition(lambda: False, 0.01)
 
 
-def test_sandbox_uses_ps_when_proc_is_unavailable(
+def test_sandbox_finds_its_processes_with_ps_if_procfs_is_unavailable(
     sleeper: ProcessIdentity, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:

@@ -42,7 +42,7 @@ def metadata(controller: int, *brokers: tuple[int, str | None]) -> bytes:
     return struct.pack(">i", len(body)) + body
 
 
-def test_sandbox_readiness_probe_lists_the_cluster_of_a_ready_broker() -> None:
+def test_sandbox_readiness_probe_returns_the_broker_ids_from_a_metadata_response() -> None:
     with server(metadata(2, (1, "r1"), (2, None), (3, "r3"))) as port:
         assert brokers_known_to(port) == {1, 2, 3}
 
@@ -50,7 +50,7 @@ def test_sandbox_readiness_probe_lists_the_cluster_of_a_ready_broker() -> None:
 @pytest.mark.parametrize(
     "answer", [metadata(-1, (1, None)), b"", b"HTTP/1.1 400 Bad Request\r\n", metadata(1, (1, "r"))[:20]]
 )
-def test_sandbox_readiness_probe_finds_no_brokers_without_a_controller_or_valid_response(
+def test_sandbox_broker_is_not_ready_if_its_metadata_is_malformed_or_names_no_controller(
     answer: bytes,
 ) -> None:
     with server(answer) as port:
@@ -65,7 +65,9 @@ def test_sandbox_readiness_probe_finds_no_brokers_without_a_controller_or_valid_
         (b"", False),
     ],
 )
-def test_sandbox_zookeeper_is_ready_when_it_reports_a_mode(answer: bytes, serves: bool) -> None:
+def test_sandbox_zookeeper_is_ready_only_if_its_status_output_has_a_mode_line(
+    answer: bytes, serves: bool
+) -> None:
     with server(answer) as port:
         assert is_zookeeper_ready(port) is serves
 

@@ -41,7 +41,7 @@ def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, SandboxSta
     return folder, state
 
 
-def test_each_sandbox_connection_method_has_a_readable_properties_file(
+def test_sandbox_writes_a_client_properties_file_for_each_authentication_method(
     prepared: tuple[Path, SandboxState],
 ) -> None:
     folder, state = prepared
@@ -63,7 +63,9 @@ def test_each_sandbox_connection_method_has_a_readable_properties_file(
     assert passwords[ADMIN] != passwords[GUEST]
 
 
-def test_sandbox_certificates_have_the_intended_lifetimes(prepared: tuple[Path, SandboxState]) -> None:
+def test_sandbox_creates_long_lived_soon_to_expire_and_expired_certificates(
+    prepared: tuple[Path, SandboxState],
+) -> None:
     folder, _ = prepared
     now = time.time()
     for name, days in (
@@ -89,7 +91,9 @@ def test_sandbox_secret_files_are_readable_only_by_the_owner(prepared: tuple[Pat
     ] == []
 
 
-def test_sandbox_security_files_are_created_only_once(prepared: tuple[Path, SandboxState]) -> None:
+def test_sandbox_keeps_its_passwords_when_security_setup_runs_again(
+    prepared: tuple[Path, SandboxState],
+) -> None:
     folder, state = prepared
     before = read_passwords(folder, state)
     ensure_security_files(folder, state)
@@ -107,7 +111,7 @@ def test_sandbox_without_security_creates_no_security_files(tmp_path: Path) -> N
 
 
 @pytest.mark.parametrize("mode", list(SandboxMode))
-def test_sandbox_brokers_have_a_listener_for_each_connection_method(
+def test_secured_sandbox_broker_has_a_listener_for_each_security_setup(
     mode: SandboxMode, tmp_path: Path
 ) -> None:
     state = state_of(tmp_path, mode)
@@ -123,7 +127,9 @@ def test_sandbox_brokers_have_a_listener_for_each_connection_method(
     assert settings["listener.name.mtls.ssl.client.auth"] == "required"
 
 
-def test_sandbox_reports_a_missing_openssl(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_sandbox_security_setup_fails_if_openssl_is_not_installed(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     monkeypatch.setattr(authority.shutil, "which", lambda name: None)
     with pytest.raises(SandboxError, match="openssl is required to create certificates"):
         ensure_security_files(tmp_path, state_of(tmp_path))

@@ -35,7 +35,7 @@ def test_zookeeper_connect_string_round_trips(text: str, expected: Ensemble) -> 
         ("zk1:1/../b", "not a valid ZooKeeper path"),
     ],
 )
-def test_invalid_zookeeper_connect_string_error_explains_the_problem(text: str, says: str) -> None:
+def test_invalid_zookeeper_connect_string_is_rejected_with_the_reason(text: str, says: str) -> None:
     with pytest.raises(ConfigError, match=says):
         parse_ensemble(text, "--zookeeper")
 

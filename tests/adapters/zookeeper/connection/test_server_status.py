@@ -20,7 +20,7 @@ from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
         (b"", None, "unknown"),
     ],
 )
-async def test_server_status_reflects_the_srvr_response_or_a_refused_connection(
+async def test_zookeeper_server_is_reported_as_serving_or_not_based_on_its_response_to_srvr(
     response: bytes, is_serving: bool | None, detail: str
 ) -> None:
     async def respond(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -82,7 +82,9 @@ async def test_zookeeper_session_reads_znodes_and_their_children(server: FakeSer
     assert session.failure is None
 
 
-async def test_znode_hidden_by_an_acl_is_an_authorization_error(server: FakeServer, opened: Opened) -> None:
+async def test_reading_a_znode_raises_an_authorization_error_if_an_acl_denies_the_read(
+    server: FakeServer, opened: Opened
+) -> None:
     server.tree.hidden.add("/config/brokers")
     session = await connected(opened())
     with pytest.raises(AuthorizationError, match="/config/brokers is hidden by a ZooKeeper ACL"):
@@ -136,7 +138,7 @@ async def test_zookeeper_watch_fires_once_and_reports_the_path(
     await until(lambda: sorted(changes[1:]) == ["/brokers/ids", "/migration"])
 
 
-async def test_zookeeper_tree_watch_is_persistent_and_reports_every_descendant_change(
+async def test_recursive_zookeeper_watch_reports_every_change_below_its_path_in_order(
     server: FakeServer, opened: Opened, changes: list[str]
 ) -> None:
     server.tree.put("/kafka/brokers/topics")
@@ -151,7 +153,7 @@ async def test_zookeeper_tree_watch_is_persistent_and_reports_every_descendant_c
     assert threading.active_count() == threads
 
 
-async def test_zookeeper_client_threads_do_not_grow_with_watches_and_reconnects(
+async def test_thread_count_does_not_grow_with_zookeeper_watches_and_reconnects(
     server: FakeServer, opened: Opened
 ) -> None:
     session = await connected(opened())
@@ -167,7 +169,7 @@ async def test_zookeeper_client_threads_do_not_grow_with_watches_and_reconnects(
 
 
 @pytest.mark.parametrize("version", ["3.4.14", "3.9.2"])
-async def test_older_zookeeper_server_has_no_tree_watch(
+async def test_recursive_watch_is_reported_as_unsupported_on_an_older_zookeeper_server(
     server: FakeServer, opened: Opened, version: str
 ) -> None:
     server.version, server.has_multi_read = version, False
@@ -194,14 +196,16 @@ async def test_zookeeper_reads_and_watches_are_relative_to_the_chroot(
     await until(lambda: changes == ["/controller_epoch"])
 
 
-async def test_unreadable_root_znode_is_treated_as_existing(server: FakeServer, opened: Opened) -> None:
+async def test_zookeeper_session_connects_even_if_an_acl_denies_reading_the_root_znode(
+    server: FakeServer, opened: Opened
+) -> None:
     """Since 3.8.4, servers check permissions before they report whether a znode exists."""
     server.tree.hidden.add("/")
     session = await connected(opened())
     assert await session.get("/controller") is not None
 
 
-async def test_zookeeper_session_is_replaced_if_the_server_was_recreated(
+async def test_zookeeper_session_reconnects_after_the_server_is_rebuilt_with_a_lower_zxid(
     server: FakeServer, opened: Opened
 ) -> None:
     """The server silently closes the connection of a client that has seen a later zxid."""
@@ -217,7 +221,7 @@ async def test_zookeeper_session_is_replaced_if_the_server_was_recreated(
     await connected(session)
 
 
-async def test_missing_zookeeper_chroot_is_reported_and_waited_for(
+async def test_zookeeper_session_reports_a_missing_chroot_until_the_chroot_is_created(
     server: FakeServer, opened: Opened
 ) -> None:
     session = opened(Ensemble(server.ensemble.addresses, "/kafka"))
@@ -235,7 +239,7 @@ async def test_zookeeper_digest_credentials_are_sent(server: FakeServer, opened:
     assert b"ann:secret" in server.auth[0]
 
 
-async def test_lost_zookeeper_connection_fails_pending_requests_and_reconnects(
+async def test_zookeeper_reads_fail_after_a_disconnect_until_the_session_reconnects(
     server: FakeServer, opened: Opened
 ) -> None:
     session = await connected(opened())
@@ -282,7 +286,7 @@ def refused_port() -> int:
         ("no-such-host.invalid", ConnectStep.NAME, "does not resolve"),
     ],
 )
-async def test_zookeeper_cluster_lookup_reports_the_step_that_failed(
+async def test_zookeeper_connect_error_distinguishes_a_dns_failure_from_a_refused_connection(
     host: str, step: ConnectStep, says: str
 ) -> None:
     with pytest.raises(ConnectError, match=says) as caught:
@@ -290,7 +294,9 @@ async def test_zookeeper_cluster_lookup_reports_the_step_that_failed(
     assert caught.value.step is step
 
 
-async def test_zookeeper_cluster_lookup_reports_a_silent_server(server: FakeServer) -> None:
+async def test_broker_discovery_reports_no_response_if_zookeeper_accepts_the_connection_but_hangs(
+    server: FakeServer,
+) -> None:
     server.is_silent = True
     with pytest.raises(ConnectError, match="connected, but got no response"):
         await look_up_cluster(server.ensemble, timeout_s=1)
@@ -306,13 +312,17 @@ async def test_port_that_closes_the_connection_is_reported_as_not_zookeeper() ->
             await look_up_cluster(Ensemble((address,)), timeout_s=20)
 
 
-async def test_one_live_zookeeper_server_of_several_is_enough(server: FakeServer) -> None:
+async def test_brokers_are_discovered_if_only_one_of_two_zookeeper_servers_is_reachable(
+    server: FakeServer,
+) -> None:
     ensemble = Ensemble((Address("127.0.0.1", refused_port()), *server.ensemble.addresses))
     found = await look_up_cluster(ensemble)
     assert (found.cluster_id, len(found.brokers)) == ("st1C5ysiS-iZI1dMWpEtBg", 3)
 
 
-async def test_zookeeper_cluster_lookup_finds_the_brokers_or_explains_why_not(server: FakeServer) -> None:
+async def test_broker_discovery_error_identifies_a_wrong_chroot_or_a_denied_zookeeper_read(
+    server: FakeServer,
+) -> None:
     server.tree.put("/brokers/ids/2", "{")
     found = await look_up_cluster(server.ensemble)
     assert found.brokers == (Address("b1", 9092), Address("b3", 9092))
@@ -328,7 +338,7 @@ async def test_zookeeper_cluster_lookup_finds_the_brokers_or_explains_why_not(se
 
 
 @pytest.mark.parametrize("host", [None, "127.0.0.1", "no-such-host.invalid"])
-async def test_zookeeper_session_close_does_not_wait_for_the_client_to_stop(
+async def test_closing_a_zookeeper_session_does_not_wait_for_the_kazoo_client_to_stop(
     server: FakeServer, opened: Opened, host: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Covers closing before and after connecting. Stopping the client blocks until the test
@@ -350,7 +360,7 @@ async def test_zookeeper_session_close_does_not_wait_for_the_client_to_stop(
 
 
 @pytest.mark.parametrize("is_silent", [True, False])
-async def test_zookeeper_session_close_leaves_only_daemon_threads(
+async def test_closing_a_zookeeper_session_leaves_only_daemon_threads_running(
     server: FakeServer, opened: Opened, is_silent: bool
 ) -> None:
     session = await connected(opened())

@@ -20,7 +20,7 @@ from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_respons
 NODES = [ZNode(b'{"a":1}', 3, 10, 12, 0, 1_700_000_000_001, 13), ZNode(b"", 0, 11, 11, 0, 7, 11)]
 
 
-def test_zookeeper_multi_read_requests_data_without_a_watch() -> None:
+def test_zookeeper_multi_read_is_encoded_as_get_data_operations_without_watches() -> None:
     # MultiOperationRecord: two getData (opcode 4) and the end marker, each after a MultiHeader.
     assert MultiRead(["/a", "/bc"], "/k").serialize() == bytes.fromhex(
         "00000004 00 ffffffff 00000004 2f6b2f61 00"
@@ -29,7 +29,7 @@ def test_zookeeper_multi_read_requests_data_without_a_watch() -> None:
     )
 
 
-def test_zookeeper_add_watch_requests_a_persistent_recursive_watch() -> None:
+def test_zookeeper_add_watch_request_is_encoded_with_the_persistent_recursive_mode() -> None:
     assert AddWatch("/a").serialize() == bytes.fromhex("00000002 2f61 00000001")
     assert AddWatch("/a").deserialize(b"header" + b"\0\0\0\0", 6) == b"\0\0\0\0"
 
@@ -46,7 +46,7 @@ def test_znode_modification_time_is_converted_to_seconds() -> None:
     assert ZNode(b"").written_at is None
 
 
-def test_each_zookeeper_multi_read_result_is_a_znode_or_an_error() -> None:
+def test_zookeeper_multi_read_response_is_decoded_with_a_separate_error_code_per_znode() -> None:
     answer = multi_read_response([NODES[0], NO_NODE, NODES[1], NO_AUTH])
     assert decode_nodes(answer) == [NODES[0], ZNode(b"", error=NO_NODE), NODES[1], ZNode(b"", error=NO_AUTH)]
 
@@ -64,7 +64,7 @@ def test_malformed_zookeeper_multi_read_response_is_a_protocol_error(broken: byt
         decode_nodes(broken)
 
 
-def test_single_responses_are_joined_into_a_zookeeper_multi_read_response() -> None:
+def test_separate_get_data_responses_can_be_combined_into_one_multi_read_response() -> None:
     assert decode_nodes(build_multi_read_response([got_data(NODES[0]), NO_NODE])) == [
         NODES[0],
         ZNode(b"", error=NO_NODE),

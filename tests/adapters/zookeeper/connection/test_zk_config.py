@@ -13,7 +13,7 @@ from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 PKCS12 = Path(__file__).parents[3] / "support" / "certificates" / "client.p12"
 
 
-def test_zookeeper_config_without_enabled_options_is_the_default() -> None:
+def test_zookeeper_config_ignores_unrelated_properties_and_keystores_if_tls_is_disabled() -> None:
     assert parse_zk_config("# a comment\nzookeeper.connect=zk1:2181\n", "f") == NO_ZK_CONFIG
     assert (
         parse_zk_config("zookeeper.ssl.client.enable=false\nzookeeper.ssl.keystore.location=/k.jks", "f").tls
@@ -69,13 +69,13 @@ def test_zookeeper_tls_accepts_kafka_and_zookeeper_property_names() -> None:
         ("zookeeper.session.timeout.ms=soon", "1000 to 300000"),
     ],
 )
-def test_invalid_zookeeper_config_error_explains_the_problem(text: str, says: str) -> None:
+def test_invalid_zookeeper_config_is_rejected_with_a_one_line_explanation(text: str, says: str) -> None:
     with pytest.raises(ConfigError, match=says) as caught:
         parse_zk_config(text, "zk.properties")
     assert "\n" not in str(caught.value)
 
 
-def test_zookeeper_password_file_keeps_trailing_spaces(tmp_path: Path) -> None:
+def test_zookeeper_keystore_password_keeps_trailing_spaces_when_read_from_a_file(tmp_path: Path) -> None:
     (tmp_path / "pw").write_bytes("hunter2 \r\n".encode("utf-8-sig"))
     tls = parse_zk_config(
         f"zookeeper.ssl.client.enable=true\nssl.keyStore.passwordPath={tmp_path / 'pw'}", "f"
@@ -103,7 +103,7 @@ def test_zookeeper_sasl_is_configured_inline_or_from_a_jaas_file_section(tmp_pat
     assert "p}w" not in repr(inline)
 
 
-def test_zookeeper_sasl_without_its_package_names_the_extra_to_install(
+def test_zookeeper_config_error_names_the_extra_to_install_if_the_sasl_library_is_missing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(zk_sasl, "find_spec", lambda name: None)
@@ -111,7 +111,9 @@ def test_zookeeper_sasl_without_its_package_names_the_extra_to_install(
         parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f")
 
 
-def test_zookeeper_config_file_is_read_and_a_missing_file_is_a_config_error(tmp_path: Path) -> None:
+def test_reading_the_zookeeper_config_file_raises_a_config_error_if_the_file_is_missing(
+    tmp_path: Path,
+) -> None:
     with pytest.raises(ConfigError, match=r"zk\.properties"):
         read_zk_config(tmp_path / "zk.properties")
     (tmp_path / "zk.properties").write_text("zookeeper.auth=digest:ann:secret")

@@ -50,7 +50,9 @@ def one_by_one(answer: bytes) -> list[object]:
     return columns(partition_states._decode_individually(answer, len(BEFORE)))
 
 
-def test_partition_state_znodes_are_decoded_into_columns_in_bulk(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_well_formed_partition_states_are_decoded_in_bulk_rather_than_one_by_one(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     answer = BEFORE + multi_read_response(random_nodes(random.Random(4), 500))
     expected = one_by_one(answer)
     monkeypatch.setattr(
@@ -74,7 +76,7 @@ def test_bulk_partition_state_decoding_matches_individual_decoding_on_corrupted_
         assert columns(decode_partition_states(answer, len(BEFORE))) == one_by_one(answer)
 
 
-def test_missing_and_unreadable_partition_states_keep_their_positions() -> None:
+def test_partition_leader_is_unknown_if_the_state_znode_is_missing_or_unreadable() -> None:
     nodes = [ZNode(written(2, 5, [2, 1]), 7, 1, 9, mtime=4), NO_NODE, NO_AUTH, ZNode(b"{", 1, 1, 9)]
     states = decode_partition_states(multi_read_response(nodes), 0)
     assert list(states.leaders) == [2, NOT_LOADED, NOT_LOADED, NOT_LOADED]
@@ -87,13 +89,13 @@ def test_missing_and_unreadable_partition_states_keep_their_positions() -> None:
     assert list(states.part(0, 1).written) == [9]
 
 
-def test_empty_response_has_no_partition_states_and_a_truncated_response_is_an_error() -> None:
+def test_decoding_partition_states_raises_a_protocol_error_if_the_response_is_truncated() -> None:
     assert columns(decode_partition_states(multi_read_response([]), 0)) == [[], [], [], [], [], [], {}]
     with pytest.raises(ProtocolError):
         decode_partition_states(multi_read_response(random_nodes(random.Random(1), 3))[:90], 0)
 
 
-def test_partition_state_is_parsed_into_leader_epoch_and_isr() -> None:
+def test_partition_state_znode_yields_the_leader_the_leader_epoch_and_the_isr() -> None:
     leader, epoch, in_sync = parse_partition_state(written(2, 5, [2, 1, 3]))
     assert (leader, epoch, lookup_replicas(in_sync)) == (2, 5, (2, 1, 3))
     assert parse_partition_state(b'{"leader":-1,"leader_epoch":6,"isr":[],"leader_recovery_state":1}') == (
@@ -116,6 +118,6 @@ def test_partition_state_is_parsed_into_leader_epoch_and_isr() -> None:
         b'{"leader":1,"leader_epoch":-7,"isr":[]}',
     ],
 )
-def test_malformed_partition_state_is_unreadable(data: bytes) -> None:
+def test_parsing_a_partition_state_fails_if_a_field_is_missing_or_invalid(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError):
         parse_partition_state(data)

@@ -24,7 +24,7 @@ def request_for(name: str) -> NodesRequest:
     return NodesRequest((TopicSpan(KnownTopic(name), ()),))
 
 
-async def test_zookeeper_pipeline_sends_the_next_request_before_draining_ready_responses() -> None:
+async def test_full_zookeeper_read_pipeline_sends_the_next_request_as_soon_as_one_response_is_read() -> None:
     session = RecordingSession()
     pipe = ReadPipeline(session)
     for number in range(MAX_IN_FLIGHT):

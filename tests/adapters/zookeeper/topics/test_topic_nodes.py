@@ -32,7 +32,7 @@ def test_topic_znode_is_parsed_in_every_version() -> None:
     assert parse_topic_node("orders", V3).moving == ()
 
 
-def test_partitions_missing_from_a_topic_znode_below_the_highest_index_have_no_replicas() -> None:
+def test_gaps_in_the_partition_numbers_of_a_topic_znode_become_partitions_without_replicas() -> None:
     assert replicas(b'{"partitions":{"2":[1]}}') == [(), (), (1,)]
     assert replicas(b'{"partitions":{}}') == []
 
@@ -53,6 +53,6 @@ def test_partitions_missing_from_a_topic_znode_below_the_highest_index_have_no_r
         b'{"partitions":{"0":[1]},"adding_replicas":{"x":[1]}}',
     ],
 )
-def test_unreadable_topic_znode_error_names_the_znode(data: bytes) -> None:
+def test_error_for_a_malformed_topic_znode_includes_the_znode_path(data: bytes) -> None:
     with pytest.raises(UnreadableNodeError, match="/brokers/topics/orders"):
         parse_topic_node("orders", data)

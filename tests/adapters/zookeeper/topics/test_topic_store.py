@@ -50,7 +50,7 @@ def rows(topic: TopicState) -> list[Partition]:
     return list(partitions(topic.table))
 
 
-def test_new_topic_is_not_loaded_until_its_partition_states_are_read() -> None:
+def test_partition_of_a_new_topic_has_an_unknown_leader_if_its_state_znode_is_missing() -> None:
     store = TopicStore()
     store.add("orders", topic([[1, 2], [2, 1]], topic_id="jSuOy-zLvEZ0bhX6BSJRZA"))
     request = only(list(store.all_requests()))
@@ -93,7 +93,7 @@ def test_zookeeper_topic_store_reports_only_changed_topics(store: TopicStore) ->
     assert partition_at(outcome.changed[0].table, 0).isr == (1, 2)
 
 
-def test_expanded_topic_is_read_again_for_its_new_partitions(store: TopicStore) -> None:
+def test_topic_is_read_again_to_load_the_states_of_newly_added_partitions(store: TopicStore) -> None:
     grown = topic([[1, 2], [2, 1], [1, 3]], version=1)
     outcome = take(store, [grown, state(1, [1, 2]), state(2, [2, 1])])
     assert [row.is_loaded for row in rows(outcome.changed[0])] == [True, True, False]
@@ -135,7 +135,7 @@ def test_reading_a_partition_state_also_rereads_its_topic_znode(store: TopicStor
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
-def test_partitions_discovered_in_an_expanded_topic_are_marked_as_still_to_be_read(
+def test_remaining_partitions_are_queued_for_reading_if_a_partial_read_finds_a_topic_expanded(
     store: TopicStore,
 ) -> None:
     (request,) = store.requests_for_partitions({"orders": {0}})
@@ -144,7 +144,7 @@ def test_partitions_discovered_in_an_expanded_topic_are_marked_as_still_to_be_re
     assert outcome.missing == {"orders": {1, 2}}
 
 
-def test_zookeeper_topic_store_reports_changed_topics_in_write_order(store: TopicStore) -> None:
+def test_zookeeper_topic_store_reports_changed_topics_in_zxid_order(store: TopicStore) -> None:
     store.add("single", topic([[3]], czxid=2))
     late = state(2, [2], 1, 1)._replace(mzxid=90, mtime=5_000)
     soon = state(1, [1], 1, 1)._replace(mzxid=80, mtime=4_000)
@@ -154,7 +154,9 @@ def test_zookeeper_topic_store_reports_changed_topics_in_write_order(store: Topi
     assert outcome.written == [(80, 4.0), (90, 5.0)]
 
 
-def test_topic_being_deleted_keeps_its_last_state_in_the_zookeeper_topic_store(store: TopicStore) -> None:
+def test_topic_being_deleted_keeps_its_last_state_when_a_partition_state_znode_disappears(
+    store: TopicStore,
+) -> None:
     store.mark_deleting(["orders"])
     assert take(store, [topic([[1, 2], [2, 1]]), NO_NODE, state(2, [2, 1])]).changed == []
 
@@ -182,14 +184,14 @@ def test_zookeeper_topic_store_keeps_known_data_when_znodes_are_unreadable(store
     assert store.unreadable == {}
 
 
-def test_topic_znode_that_was_never_readable_is_a_read_failure_rather_than_a_topic() -> None:
+def test_new_topic_is_listed_only_as_unreadable_if_its_znode_is_malformed() -> None:
     store = TopicStore()
     store.add("orders", ZNode(b"rubbish", 0, 1, 1))
     assert "orders" not in store
     assert list(store.unreadable) == ["orders"]
 
 
-def test_topic_without_a_znode_is_reported_as_vanished(store: TopicStore) -> None:
+def test_topic_is_reported_as_removed_if_its_znode_no_longer_exists(store: TopicStore) -> None:
     outcome = take(store, [NO_NODE, NO_NODE, NO_NODE])
     assert outcome.vanished == ["orders"]
     assert outcome.changed == []
@@ -210,13 +212,15 @@ def test_zookeeper_topic_store_ignores_late_responses_for_removed_topics(
     assert [changed.name for changed in outcome.changed] == ["single"]
 
 
-def test_zookeeper_topic_store_marks_exactly_the_listed_topics_as_being_deleted(store: TopicStore) -> None:
+def test_topic_is_marked_as_being_deleted_only_while_listed_among_the_pending_deletions(
+    store: TopicStore,
+) -> None:
     assert [(t.name, t.is_deleting) for t in store.mark_deleting(["orders", "unknown"])] == [("orders", True)]
     assert store.mark_deleting(["orders"]) == []
     assert [(t.name, t.is_deleting) for t in store.mark_deleting([])] == [("orders", False)]
 
 
-def test_zookeeper_requests_are_bounded_and_cover_every_znode() -> None:
+def test_reading_all_topics_is_split_into_zookeeper_requests_of_limited_size() -> None:
     store = TopicStore()
     for number in range(300):
         store.add(f"t{number}", topic([[1]] * 20))
@@ -242,7 +246,7 @@ def test_large_topic_is_assembled_from_several_zookeeper_responses() -> None:
     assert leaders == [1] * NODES_PER_REQUEST + [2] * 500
 
 
-def test_zookeeper_requests_for_topics_respect_the_znode_limit() -> None:
+def test_reading_selected_topics_requests_at_most_the_given_number_of_znodes() -> None:
     store = TopicStore()
     for number in range(100):
         store.add(f"t{number}", topic([[1]] * 99))

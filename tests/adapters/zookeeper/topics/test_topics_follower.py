@@ -30,7 +30,7 @@ def test_topic_change_tracking_ignores_unrelated_znode_paths(path: str) -> None:
     assert not changed
 
 
-def test_changed_topic_znodes_are_read_oldest_first_within_the_limit() -> None:
+def test_changed_topics_are_dequeued_oldest_first_in_batches_of_limited_size() -> None:
     changed = ChangedTopics()
     for number in range(100):
         changed.add_path(STATE.format(f"t{number}", number))

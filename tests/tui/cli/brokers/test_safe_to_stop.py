@@ -82,7 +82,7 @@ async def may_stop(*ids: int, **options: Any) -> int:
     return await command.check_safe_to_stop(ConnectionConfig(), ids, **given)
 
 
-async def test_safe_to_stop_without_ids_checks_each_node_separately(
+async def test_safe_to_stop_prints_a_verdict_for_each_node_if_no_ids_are_given(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await may_stop() == 0
@@ -97,7 +97,7 @@ async def test_safe_to_stop_without_ids_checks_each_node_separately(
     ]
 
 
-async def test_safe_to_stop_lists_the_blocking_partitions_and_the_broker_to_wait_for(
+async def test_safe_to_stop_lists_the_partitions_that_would_fall_under_min_isr(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
@@ -114,7 +114,7 @@ async def test_safe_to_stop_lists_the_blocking_partitions_and_the_broker_to_wait
     assert await may_stop(3) == 0
 
 
-async def test_safe_to_stop_checks_several_brokers_or_a_rack_together(
+async def test_safe_to_stop_gives_one_verdict_for_stopping_several_brokers_together(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await may_stop(1, 2) == 1
@@ -131,7 +131,7 @@ async def test_safe_to_stop_checks_several_brokers_or_a_rack_together(
     assert capsys.readouterr().out == "broker 2: yes\n"
 
 
-async def test_safe_to_stop_json_has_the_verdict_preconditions_and_blockers(
+async def test_safe_to_stop_json_includes_the_verdict_and_the_blocking_partitions(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
@@ -177,7 +177,7 @@ async def test_safe_to_stop_json_has_the_verdict_preconditions_and_blockers(
     }
 
 
-async def test_safe_to_stop_wait_ends_at_the_first_safe_verdict(
+async def test_safe_to_stop_with_wait_exits_0_once_the_broker_becomes_safe_to_stop(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.looks = [AT_MIN_ISR] * 6 + [HEALTHY] * 6
@@ -191,7 +191,9 @@ async def test_safe_to_stop_wait_ends_at_the_first_safe_verdict(
     )
 
 
-async def test_safe_to_stop_wait_exits_1_when_it_times_out(cluster: Cluster) -> None:
+async def test_safe_to_stop_with_wait_exits_1_if_stopping_is_still_unsafe_at_the_timeout(
+    cluster: Cluster,
+) -> None:
     cluster.brokers.topics = dict.fromkeys((1, 2, 3), AT_MIN_ISR)
     assert await may_stop(1, wait_s=0) == 1
 
@@ -203,14 +205,14 @@ async def test_safe_to_stop_wait_exits_1_when_it_times_out(cluster: Cluster) -> 
         ({"rack": "z"}, "no broker is in rack z. Known racks: a, b, c"),
     ],
 )
-async def test_safe_to_stop_rejects_an_unknown_node_or_rack_and_lists_the_known_ones(
+async def test_safe_to_stop_rejects_an_unknown_node_or_rack_and_lists_the_valid_values(
     cluster: Cluster, asked: dict[str, Any], sentence: str
 ) -> None:
     with pytest.raises(ConfigError, match=sentence):
         await may_stop(*asked.pop("ids", ()), **asked)
 
 
-async def test_safe_to_stop_verdict_is_unknown_when_metadata_cannot_be_read(
+async def test_safe_to_stop_answers_unknown_if_metadata_cannot_be_read(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     late = ReadFailure("settings", "topics", "timed out after 10 s", NOW)
@@ -230,7 +232,7 @@ async def test_safe_to_stop_verdict_is_unknown_when_metadata_cannot_be_read(
     assert await may_stop() == 2
 
 
-async def test_safe_to_stop_rechecks_a_safe_verdict_based_on_incomplete_metadata(
+async def test_safe_to_stop_answers_no_if_late_metadata_reveals_a_running_reassignment(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The list of reassignments arrives only after the first two checks."""
@@ -247,7 +249,7 @@ async def test_safe_to_stop_rechecks_a_safe_verdict_based_on_incomplete_metadata
     assert await may_stop(3) == 1
 
 
-async def test_missing_broker_is_not_safe_to_stop_with_incomplete_metadata(
+async def test_safe_to_stop_answers_unknown_for_a_missing_broker_if_metadata_is_incomplete(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     brokers = (broker(1, BrokerState.MISSING), broker(2), broker(3))
@@ -257,7 +259,7 @@ async def test_missing_broker_is_not_safe_to_stop_with_incomplete_metadata(
 
 
 @pytest.mark.parametrize("place", [HIDDEN_TOPICS, NO_TOPICS_RETURNED])
-async def test_safe_to_stop_verdict_is_unknown_when_topics_may_be_hidden(
+async def test_safe_to_stop_answers_unknown_if_acls_may_hide_topics(
     cluster: Cluster, place: tuple[str, str], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, faults=(ReadFailure(*place, "needs Describe on Topic", NOW),))
@@ -277,7 +279,7 @@ async def test_safe_to_stop_verdict_is_unknown_when_topics_may_be_hidden(
     )
 
 
-async def test_safe_to_stop_wait_survives_a_restart_of_the_only_bootstrap_broker(
+async def test_safe_to_stop_with_wait_retries_if_the_bootstrap_broker_refuses_connections(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     refused = ConnectError("k:9092", ConnectStep.CONNECT, "connection refused")
@@ -289,13 +291,13 @@ async def test_safe_to_stop_wait_survives_a_restart_of_the_only_bootstrap_broker
         await may_stop(1)
 
 
-async def test_safe_to_stop_wait_does_not_retry_failed_authentication(cluster: Cluster) -> None:
+async def test_safe_to_stop_with_wait_does_not_retry_failed_authentication(cluster: Cluster) -> None:
     cluster.failures = [AuthenticationError("k:9092", ConnectStep.SASL, "the login was refused")]
     with pytest.raises(AuthenticationError):
         await may_stop(1, wait_s=60)
 
 
-async def test_controller_is_not_safe_to_stop_during_an_election(
+async def test_safe_to_stop_answers_no_for_a_controller_while_the_quorum_has_no_leader(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, quorum=None, controller=None)
@@ -308,7 +310,7 @@ async def test_controller_is_not_safe_to_stop_during_an_election(
     ]
 
 
-async def test_safe_to_stop_wait_ends_at_once_when_a_permission_is_missing(
+async def test_safe_to_stop_with_wait_exits_2_at_once_if_describe_on_cluster_is_denied(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, quorum=None, controller=None)

@@ -14,7 +14,7 @@ WITH_FIELDS = [operation.name for operation in OPERATIONS if operation.fields]
 
 
 @pytest.mark.parametrize("name", WITH_FIELDS)
-def test_change_command_option_requires_a_value_and_accepts_a_negative_one(name: str) -> None:
+def test_non_flag_options_require_a_value_and_parse_a_negative_number_as_a_value(name: str) -> None:
     """`--partition $NONE` must not mean all partitions."""
     command = ChangeCommand("x", name, "")
     context = click.Context(command)
@@ -30,7 +30,7 @@ def test_change_command_option_requires_a_value_and_accepts_a_negative_one(name:
             assert (given[option.name], rest) == (["-5"] if option.multiple else "-5", [])
 
 
-def test_offset_shift_by_accepts_a_negative_number() -> None:
+def test_group_reset_accepts_a_negative_number_for_shift_by() -> None:
     context = group.commands["reset"].make_context("reset", ["billing", "--shift-by", "-5"])
     assert context.params["shift_by"] == "-5"
 
@@ -42,7 +42,9 @@ def test_offset_shift_by_accepts_a_negative_number() -> None:
         ("delete-schema", {"subject": "orders-value", "version": " "}),
     ],
 )
-def test_empty_argument_is_refused_rather_than_meaning_all(operation: str, given: dict[str, str]) -> None:
+def test_schema_commands_reject_a_blank_subject_or_version_argument(
+    operation: str, given: dict[str, str]
+) -> None:
     with pytest.raises(click.UsageError, match=r"^\[(SUBJECT|VERSION)\]: must not be empty"):
         parse_field_values(OPERATIONS_BY_NAME[operation], given)
 
@@ -52,7 +54,7 @@ def test_broker_id_argument_accepts_a_plus_sign() -> None:
     assert parse_field_values(OPERATIONS_BY_NAME["alter-configs"], given)["whose"] == ("broker", 1)
 
 
-def test_empty_topic_name_is_refused_with_a_clear_message() -> None:
+def test_topic_create_says_that_a_name_is_required_if_the_name_is_empty() -> None:
     operation = OPERATIONS_BY_NAME["create-topic"]
     with pytest.raises(ConfigError, match="A topic name is required"):
         operation.check(operation.build_change(parse_field_values(operation, {"name": ""})))

@@ -72,7 +72,7 @@ def test_schema_changes_need_only_a_registry_address(run: Run, tmp_path: Path) -
 
 @pytest.mark.thorough_except("other-3")
 @pytest.mark.parametrize(("expected", "code"), [(CLUSTER, 0), ("other", 3)])
-def test_connector_change_needs_only_a_worker_and_checks_its_cluster_id(
+def test_connector_pause_is_refused_if_the_connect_worker_reports_an_unexpected_cluster_id(
     run: Run, tmp_path: Path, expected: str, code: int
 ) -> None:
     with StubWorker() as worker:

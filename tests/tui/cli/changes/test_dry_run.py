@@ -178,12 +178,12 @@ def test_topic_deletion_warns_about_recent_writes_in_a_dry_run_and_in_its_prompt
         "topic create orders -b 127.0.0.1:1 --config --validate-only",
     ],
 )
-def test_a_dry_run_flag_is_never_taken_as_a_value(line: str) -> None:
+def test_dry_run_flag_in_the_position_of_a_value_is_a_usage_error(line: str) -> None:
     with pytest.raises(click.UsageError, match=f"{line.split()[-1]} was read as a value"):
         command_line().main(line.split(), standalone_mode=False)
 
 
-def test_option_value_that_looks_like_the_dry_run_flag_can_follow_an_equals_sign(admin: FakeAdmin) -> None:
+def test_literal_dry_run_text_is_accepted_as_an_option_value_after_an_equals_sign(admin: FakeAdmin) -> None:
     assert run("group delete billing --confirm=--dry-run") == 3
 
 
@@ -195,12 +195,14 @@ def test_option_value_that_looks_like_the_dry_run_flag_can_follow_an_equals_sign
         ("topic delete missing --confirm missing", "--if-exists"),
     ],
 )
-def test_if_exists_and_if_not_exists_succeed_without_a_change(admin: FakeAdmin, line: str, flag: str) -> None:
+def test_if_exists_and_if_not_exists_options_exit_0_when_there_is_nothing_to_do(
+    admin: FakeAdmin, line: str, flag: str
+) -> None:
     assert (run(line), run(f"{line} {flag}")) == (1, 0)
     assert (admin.sent, admin.link.changes) == ([], [])
 
 
-def test_if_exists_skips_only_missing_topics_and_still_reports_other_errors(admin: FakeAdmin) -> None:
+def test_if_exists_option_skips_missing_topics_but_still_reports_other_errors(admin: FakeAdmin) -> None:
     assert run("topic alter orders --partitions 1 --if-exists") == 1
     assert run("topic delete missing orders --confirm missing --confirm orders --if-exists") == 0
     assert asyncio.run(admin.topic("orders")) is None

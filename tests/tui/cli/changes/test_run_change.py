@@ -20,7 +20,9 @@ from tests.support.patience import PATIENCE_S
 
 
 @pytest.mark.parametrize("operation", OPERATIONS, ids=lambda each: each.name)
-def test_each_operation_declares_whether_it_reads_the_cluster_snapshot(operation: Operation[Any]) -> None:
+def test_operation_sets_reads_snapshot_exactly_when_its_code_uses_the_cluster_snapshot(
+    operation: Operation[Any],
+) -> None:
     modules = {inspect.getmodule(base) for base in type(operation).__mro__ if issubclass(base, Operation)}
     sources = (inspect.getsource(module) for module in modules if module is not None)
     assert operation.reads_snapshot == any("context.snapshot" in source for source in sources)

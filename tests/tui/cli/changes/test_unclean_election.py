@@ -60,7 +60,7 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
         ("--execute --confirm orders --read-only", 3),
     ],
 )
-def test_unclean_election_requires_execute_and_the_topic_name(
+def test_unclean_election_is_not_sent_without_execute_and_a_confirmed_topic_name(
     admin: FakeAdmin, options: str, code: int
 ) -> None:
     assert run(f"{ELECT} {options}") == code
@@ -76,7 +76,7 @@ def test_unclean_election_reports_a_missing_permission_before_sending_anything(
     assert admin.link.changes == []
 
 
-def test_unclean_election_reports_unknown_loss_as_null_in_the_output_and_audit_log(
+def test_unclean_election_json_and_audit_log_show_null_if_the_record_loss_is_unknown(
     admin: FakeAdmin, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert run(f"{ELECT} --execute --confirm orders --json") == 0

@@ -24,7 +24,7 @@ from tests.tui.cli.ktui_runner import ktui
 from tests.tui.clusters.known_clusters import profile
 
 
-def test_doctor_reports_a_refused_connection_with_its_step_and_advice() -> None:
+def test_doctor_advises_checking_the_port_and_firewall_if_the_connection_is_refused() -> None:
     address = closed_port()
     done = ktui("doctor", "-b", address)
     assert done.returncode == 2
@@ -40,7 +40,7 @@ def test_doctor_without_an_address_checks_the_installation() -> None:
         assert word in done.stdout
 
 
-def test_doctor_fails_with_only_a_controller_address() -> None:
+def test_doctor_asks_for_a_broker_address_if_given_only_a_controller_address() -> None:
     done = ktui("doctor", "--bootstrap-controller", "127.0.0.1:1")
     assert done.returncode == 2
     assert "Add -b HOST:PORT" in done.stdout
@@ -55,7 +55,7 @@ def test_doctor_fails_for_an_unreachable_controller() -> None:
     assert "that the controller is running" in done.stdout
 
 
-async def test_doctor_reports_an_unresolvable_host_at_the_first_step() -> None:
+async def test_doctor_fails_at_the_dns_step_for_an_unresolvable_host() -> None:
     check = await check_connection("bootstrap", Address("nowhere.invalid", 9092), PLAINTEXT, timeout_s=5)
     assert (check.failed, check.steps) == (ConnectStep.NAME, ())
 
@@ -69,7 +69,7 @@ async def test_doctor_fails_at_the_tls_step_for_a_listener_without_tls() -> None
     assert (check.failed, check.steps) == (ConnectStep.TLS, (ConnectStep.NAME, ConnectStep.CONNECT))
 
 
-def test_doctor_lists_permissions_or_says_that_they_are_not_reported() -> None:
+def test_doctor_lists_granted_and_missing_cluster_permissions_if_brokers_report_them() -> None:
     lines = list(
         finding_lines(
             ClusterPermissionsCheck("abc", 3, frozenset({AclOperation.DESCRIBE})), is_coloured=False
@@ -117,7 +117,7 @@ via = "socks5://me:hunter2@gate:1080"
 """
 
 
-def test_doctor_lists_safety_guards_and_warns_about_a_narrow_protected_topic_pattern() -> None:
+def test_doctor_warns_that_the_dot_in_a_protected_topic_pattern_is_literal() -> None:
     rules = (MaskRule("users", ".name"), MaskRule("users", ".mail"))
     target = ConnectionConfig(
         name="a", environment="Prod", protected_topics=("audit*", "payments.*"), mask_rules=rules
@@ -146,7 +146,7 @@ def test_doctor_shows_how_many_topics_each_protected_pattern_matches(tmp_path: P
     assert "ord* matches 1 of 1 visible topic\n" in printed
 
 
-def test_doctor_leaves_no_secret_in_a_redacted_file() -> None:
+def test_config_redaction_removes_passwords_and_keeps_non_secret_settings() -> None:
     text = redact_config(SECRETS)
     assert "hunter2" not in text
     assert "NAME_OF_A_VARIABLE" in text
@@ -164,7 +164,7 @@ def test_doctor_leaves_no_secret_in_a_redacted_file() -> None:
         'profiles.a.client."sasl.pass" = "hunter2"',
     ],
 )
-def test_value_of_a_misspelled_key_is_redacted_in_every_toml_form(text: str) -> None:
+def test_password_under_a_misspelled_key_is_redacted_in_every_toml_syntax(text: str) -> None:
     assert "hunter2" not in redact_config(text)
     assert (
         redact_config(text.replace("sasl.pass", "sasl.username"))

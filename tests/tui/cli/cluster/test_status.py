@@ -23,7 +23,7 @@ from tests.tui.builders import NOW, kraft, large, partition, small, topic, witho
 REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
 
 
-def test_status_does_not_count_invisible_topics_as_zero() -> None:
+def test_status_counts_are_unknown_if_acls_hide_every_topic() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     document = status_document(blind, limit=None)
     assert set(document["counts"].values()) == {None}
@@ -33,7 +33,7 @@ def test_status_does_not_count_invisible_topics_as_zero() -> None:
     assert status_document(kraft([]), limit=None)["counts"]["partitions"] == 0
 
 
-def test_status_counts_that_need_replica_lists_are_unknown_without_them() -> None:
+def test_status_replication_counts_are_unknown_if_metadata_has_no_replica_lists() -> None:
     leader_only = replace(partition(0, (1,)), replicas=(), isr=())
     counts = status_document(kraft([topic("orders", [leader_only])]), limit=None)["counts"]
     unknown = [name for name, count in counts.items() if count is None]
@@ -45,7 +45,7 @@ def test_status_uses_the_singular_for_one_topic() -> None:
     assert "Partitions  1 in 1 topic" in status_lines(one, limit=None)
 
 
-def test_unresponsive_brokers_are_not_reported_as_up() -> None:
+def test_status_shows_brokers_as_not_responding_and_exits_1_if_none_responds() -> None:
     unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     lines = status_lines(unanswered, limit=None)
     assert "Brokers     0 of 3 responding; the details below may be out of date" in lines
@@ -54,7 +54,7 @@ def test_unresponsive_brokers_are_not_reported_as_up() -> None:
     assert health_exit_code(unanswered) == 1
 
 
-def test_status_from_partial_metadata_can_report_a_problem_but_never_healthy() -> None:
+def test_status_never_exits_0_if_metadata_is_incomplete() -> None:
     partial = replace(
         small(), is_partial=True, faults=(ReadFailure("reassignments", "cluster", "late", NOW),)
     )
@@ -68,7 +68,7 @@ def test_status_from_partial_metadata_can_report_a_problem_but_never_healthy() -
     assert health_exit_code(replace(without_broker_2(small()), is_partial=True)) == 1
 
 
-def test_status_watch_does_not_repeat_the_last_state_of_an_unreachable_cluster(
+def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_unreachable(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     silences: list[AdapterError | None] = [None, REFUSED]
@@ -105,7 +105,7 @@ def test_status_watch_does_not_repeat_the_last_state_of_an_unreachable_cluster(
     assert captured.err.startswith("ktui: one:9092: connect: connection refused")
 
 
-def test_status_lists_unhealthy_partitions_worst_first_and_counts_all() -> None:
+def test_status_lists_unhealthy_partitions_in_order_of_severity() -> None:
     replicas = (1, 2, 3)
     rows = [
         partition(0, replicas),

@@ -58,7 +58,9 @@ def test_all_profiles_status_limits_concurrency_to_stay_within_the_open_file_lim
     }
 
 
-def test_all_profiles_status_does_not_count_queueing_time_toward_the_timeout(tmp_path: Path) -> None:
+def test_all_profiles_status_starts_the_timeout_of_a_cluster_only_when_its_check_begins(
+    tmp_path: Path,
+) -> None:
     """With 48 files, the clusters are checked one at a time."""
     with black_hole() as silent, Foreign(NOTHING_OPTIONAL) as server:
         config = profile("first", silent.address) + profile("second", str(server.address))
@@ -66,14 +68,14 @@ def test_all_profiles_status_does_not_count_queueing_time_toward_the_timeout(tmp
     assert {one["profile"]: one["error"] is None for one in clusters} == {"first": False, "second": True}
 
 
-def test_file_descriptor_exhaustion_is_not_blamed_on_the_brokers(tmp_path: Path) -> None:
+def test_all_profiles_status_suggests_ulimit_if_file_descriptors_run_out(tmp_path: Path) -> None:
     code, (cluster,) = many_profiles(tmp_path, 1, (9, 9))
     assert code == 2
     assert "too many open files" in cluster["error"]
     assert "ulimit -n" in cluster["error"]
 
 
-def test_all_profiles_status_uses_each_profiles_settings_and_never_prompts(tmp_path: Path) -> None:
+def test_all_profiles_status_reports_authentication_required_instead_of_prompting(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as untouched:
         config = (
             profile("a", server.address, 'environment = "production"')
@@ -142,7 +144,7 @@ def test_cluster_with_unreachable_advertised_addresses_is_listed_as_unknown(tmp_
         (("status",), "no profiles are defined"),
     ],
 )
-def test_all_profiles_status_refuses_single_cluster_options_and_an_empty_config(
+def test_all_profiles_status_fails_with_a_single_cluster_option_or_without_any_profile(
     words: tuple[str, ...], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
@@ -151,7 +153,7 @@ def test_all_profiles_status_refuses_single_cluster_options_and_an_empty_config(
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
 
 
-def test_status_watch_with_groups_continues_while_another_cluster_hangs(tmp_path: Path) -> None:
+def test_all_profiles_status_watch_keeps_reporting_one_cluster_while_another_hangs(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as hung:
         (tmp_path / "ktui").mkdir()
         (tmp_path / "ktui" / "config.toml").write_text(

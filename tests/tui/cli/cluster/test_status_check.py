@@ -62,7 +62,7 @@ def test_status_exits_nonzero_exactly_when_it_lists_a_problem(
         (replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)), 2),
     ],
 )
-def test_status_check_that_fails_without_a_listed_problem_does_not_print_all_clear(
+def test_status_says_health_could_not_be_confirmed_if_it_fails_with_no_problem_to_list(
     snapshot: ClusterSnapshot, code: int
 ) -> None:
     check = report_for(snapshot, "cluster-unreachable")
@@ -71,6 +71,6 @@ def test_status_check_that_fails_without_a_listed_problem_does_not_print_all_cle
     assert headline.startswith("Health could not be confirmed; unknown: ")
 
 
-def test_status_check_of_a_recording_fails_when_an_address_belongs_to_another_cluster() -> None:
+def test_status_exits_2_if_the_snapshot_records_a_cluster_id_mismatch() -> None:
     fault = ReadFailure(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
     assert health_exit_code(replace(small(), faults=(fault,))) == 2

@@ -66,7 +66,7 @@ class WithMembers(Coordinator):
         return NO_TAGS + response(DESCRIBE, asked.version, {"groups": groups})
 
 
-async def test_group_check_distinguishes_a_stuck_group_from_one_without_members(
+async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_members(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.1)

@@ -56,7 +56,7 @@ def test_status_shows_the_duration_impact_and_next_step_of_each_problem() -> Non
     ]
 
 
-def test_status_headline_without_problems_lists_what_is_unknown() -> None:
+def test_no_problems_found_headline_names_any_data_that_could_not_be_read() -> None:
     assert lines_of(small()) == ["No problems found", ""]
     silent = ReadFailure("ZooKeeper", "cluster", "silent", NOW, blocks=True)
     known = lines_of(replace(small(), faults=(silent,)))
@@ -72,7 +72,7 @@ def test_truncated_status_problem_list_says_how_many_were_omitted() -> None:
     assert lines[-2] == "  and 10 more (use --all to list them)"
 
 
-async def test_partitions_are_not_counted_as_served_by_a_broker_that_refuses_connections() -> None:
+async def test_partition_counts_as_offline_if_its_only_broker_refuses_connections() -> None:
     """The metadata still lists the broker as a leader and in sync."""
 
     async def refusing() -> frozenset[int]:
@@ -138,7 +138,7 @@ async def test_status_strict_exits_1_for_any_critical_problem(capsys: pytest.Cap
     ("mode", "zookeeper", "is_listed"),
     [(Mode.ZOOKEEPER, None, True), (Mode.ZOOKEEPER, "zk:2181", False), (Mode.KRAFT, None, False)],
 )
-def test_status_does_not_check_zookeeper_without_its_address(
+def test_status_lists_zookeeper_as_not_checked_if_no_zookeeper_address_is_given(
     mode: Mode, zookeeper: str | None, is_listed: bool
 ) -> None:
     unchecked = _unchecked_areas(ClusterSnapshot(mode=mode), ConnectionConfig(zookeeper=zookeeper))
@@ -182,5 +182,7 @@ async def test_status_strict_exits_2_when_groups_cannot_be_listed(
     ("typed", "seconds"),
     [([], None), (["--groups", "--json"], DEFAULT_OBSERVATION_S), (["--groups", "2m"], 120.0)],
 )
-def test_status_groups_option_has_a_default_duration(typed: list[str], seconds: float | None) -> None:
+def test_status_groups_option_uses_the_default_observation_time_if_given_no_value(
+    typed: list[str], seconds: float | None
+) -> None:
     assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds

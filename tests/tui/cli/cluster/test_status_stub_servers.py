@@ -52,7 +52,7 @@ async def test_broker_that_refuses_connections_is_reported_missing_while_still_i
 
 
 @pytest.mark.thorough
-async def test_brokers_are_not_reported_missing_when_no_advertised_address_is_reachable(
+async def test_status_reports_the_cluster_as_unreachable_if_all_advertised_ports_are_closed(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """This happens outside the cluster's network: the route is missing, not the brokers."""
@@ -89,7 +89,7 @@ async def test_full_disks_are_reported_if_brokers_report_disk_usage(
     assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
 
 
-async def test_status_does_not_count_unlistable_reassignments_as_zero(
+async def test_status_reassignment_count_is_unknown_if_the_server_cannot_list_reassignments(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     with refusing(MISSING) as server:

@@ -36,7 +36,7 @@ def ktui(*words: str, home: Path | None = None) -> subprocess.CompletedProcess[s
     )
 
 
-def test_connector_list_prints_text_and_json(stub: StubWorker) -> None:
+def test_connector_list_shows_running_and_failed_task_counts_in_text_and_json(stub: StubWorker) -> None:
     done = ktui("connector", "list", "--kafka-connect", stub.url)
     assert done.returncode == 0, done.stderr
     _, first, second = done.stdout.splitlines()
@@ -58,7 +58,9 @@ def test_connector_list_prints_text_and_json(stub: StubWorker) -> None:
 
 
 @pytest.mark.thorough
-def test_connector_restart_prints_json_even_when_nothing_has_failed(stub: StubWorker, tmp_path: Path) -> None:
+def test_connector_restart_with_json_prints_the_connector_even_if_nothing_was_restarted(
+    stub: StubWorker, tmp_path: Path
+) -> None:
     done = ktui("connector", "restart", "good", "--json", "--kafka-connect", stub.url, home=tmp_path)
     assert (done.returncode, done.stderr) == (
         0,
@@ -76,7 +78,7 @@ def test_new_connector_starts_in_the_initial_state_from_its_file(stub: StubWorke
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
-def test_sink_connector_that_has_committed_nothing_has_no_lag() -> None:
+def test_sink_connector_lag_is_shown_as_a_dash_if_no_offsets_are_committed() -> None:
     assert lag_texts(GroupDetail("connect-bad", parts=())) == lag_texts(None) == ("-", "-")
     read = GroupPartition("orders", 0, 5, 7, None, lag=2, behind_s=60)
     assert lag_texts(GroupDetail("connect-good", parts=(read,))) == ("2", "1m")
@@ -137,7 +139,7 @@ def test_connector_list_merges_several_connect_clusters(stub: StubWorker, tmp_pa
 
 
 @pytest.mark.thorough
-def test_connector_errors_are_one_line(stub: StubWorker) -> None:
+def test_unknown_connector_or_invalid_worker_url_prints_a_one_line_error(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "nope", "--kafka-connect", stub.url)
     assert (done.returncode, done.stderr) == (1, f"ktui: There is no connector nope at {stub.url}.\n")
     done = ktui("connector", "list", "--kafka-connect", "host:8083")

@@ -84,7 +84,7 @@ async def test_failed_connector_task_is_reported_and_makes_the_status_unhealthy(
     assert json.loads(capsys.readouterr().out)["connectors"] == expected
 
 
-async def test_connector_on_a_departed_worker_is_reported_as_failed(
+async def test_connector_is_reported_as_failed_if_its_worker_has_left_the_connect_group(
     stub: StubWorker,
     shown: dict[str, ClusterSnapshot],
     members: RespondingLink,
@@ -101,7 +101,7 @@ async def test_connector_on_a_departed_worker_is_reported_as_failed(
     assert message in capsys.readouterr().out.splitlines()
 
 
-async def test_hanging_connect_worker_does_not_hide_the_cluster_status(
+async def test_status_still_shows_the_brokers_if_the_connect_worker_hangs(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     stub.goes_on.clear()
@@ -113,7 +113,7 @@ async def test_hanging_connect_worker_does_not_hide_the_cluster_status(
     assert await status(stub.url) == 1
 
 
-async def test_status_omits_connectors_without_a_worker_address(
+async def test_status_has_no_connectors_section_if_no_connect_worker_is_configured(
     shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await status(None) == 0
@@ -147,7 +147,7 @@ async def test_status_looks_up_the_start_time_of_each_connector_failure_only_onc
     assert looked_up == [["to-s3"], [], ["to-gcs"]]
 
 
-async def test_connectors_with_the_same_name_are_distinguished_by_worker(
+async def test_status_adds_the_worker_url_if_two_connect_clusters_share_a_connector_name(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     with StubWorker() as other:

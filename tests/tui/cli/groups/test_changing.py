@@ -56,12 +56,12 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
 @pytest.mark.parametrize(
     "given", [{"to_offset": 0}, {"shift_by": 0}, {"to_latest": True}, {"from_file": "a"}]
 )
-def test_offset_reset_accepts_zero_as_a_target(given: dict[str, object]) -> None:
+def test_offset_reset_accepts_zero_for_to_offset_and_shift_by(given: dict[str, object]) -> None:
     assert has_reset_target({**NO_TARGET, **given})
     assert not has_reset_target(NO_TARGET)
 
 
-def test_offset_reset_requires_exactly_one_option_for_the_new_offsets(tmp_path: Path) -> None:
+def test_offset_reset_requires_exactly_one_target_option_such_as_to_latest(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("orders,0,1\n")
     for given in ({}, {"to_offset": 0, "to_latest": True}, {"from_file": str(file), "to_offset": 0}):
@@ -81,7 +81,7 @@ async def test_offset_export_prints_current_or_planned_offsets_without_changing_
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
 
 
-async def test_offset_export_reports_offsets_that_it_is_not_authorized_to_read(
+async def test_offset_export_fails_if_acls_hide_the_offsets_of_a_consumed_topic(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A reset from the incomplete file would lose those offsets."""
@@ -111,7 +111,7 @@ async def test_offset_export_and_reset_warn_that_acls_may_hide_offsets(
     assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err
 
 
-async def test_offset_export_of_an_executed_reset_can_be_read_back(
+async def test_csv_exported_by_an_offset_reset_is_valid_input_for_from_file(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 9})
@@ -140,7 +140,7 @@ async def test_multi_group_reset_changes_nothing_if_any_group_has_members(
     assert groups.offsets["audit"] == groups.offsets["billing"] == {("orders", 0): 9, ("orders", 1): 9}
 
 
-async def test_multi_group_reset_changes_nothing_if_any_group_is_not_authorized(
+async def test_multi_group_reset_changes_nothing_if_permission_on_one_group_is_missing(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
@@ -165,14 +165,14 @@ async def test_failed_offset_reset_lists_the_groups_left_unchanged(
     assert capsys.readouterr().err.endswith("ktui: not changed: billing\n")
 
 
-async def test_offset_reset_accepts_several_separate_partitions_of_one_topic(
+async def test_offset_export_accepts_the_same_topic_twice_with_different_partitions(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await export_offsets(ConnectionConfig(), ["audit"], ["orders:0", "orders:1"]) == 0
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
 
 
-async def test_offset_reset_commits_the_offsets_that_it_printed(
+async def test_offset_shift_commits_the_printed_offsets_even_if_the_group_commits_in_between(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def print_and_move_on(lines: Iterable[str]) -> None:

@@ -83,7 +83,7 @@ async def test_group_list_prints_one_line_per_group(capsys: pytest.CaptureFixtur
     ]
 
 
-async def test_group_list_json_includes_lag_and_read_failures(
+async def test_group_list_json_includes_lag_and_the_brokers_that_could_not_be_queried(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))
@@ -99,7 +99,7 @@ async def test_group_list_json_includes_lag_and_read_failures(
     assert report["faults"][0]["where"] == "broker 2"
 
 
-async def test_group_describe_prints_known_groups_and_reports_unknown_ones(
+async def test_group_describe_prints_existing_groups_and_an_error_for_a_missing_group(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     assert await describe_groups(ConnectionConfig(), ["billing", "nope"], over_s=None, as_json=False) == 1
@@ -131,7 +131,7 @@ async def test_group_describe_json_includes_partitions_and_members(
     }  # fmt: skip
 
 
-async def test_committed_offset_beyond_the_log_end_has_a_status_and_no_lag(
+async def test_group_status_is_beyond_end_with_unknown_lag_if_an_offset_exceeds_the_log_end(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
@@ -157,7 +157,7 @@ async def test_committed_offset_beyond_the_log_end_has_a_status_and_no_lag(
     ]  # fmt: skip
 
 
-async def test_group_describe_exits_1_with_null_lag_when_not_authorized(
+async def test_group_describe_exits_1_with_unknown_lag_if_acls_hide_a_consumed_topic(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     hidden = replace(part(0, None, None), topic="secret", is_hidden=True)

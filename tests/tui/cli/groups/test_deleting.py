@@ -43,7 +43,7 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
     return groups
 
 
-async def test_confirmed_groups_are_deleted(
+async def test_group_delete_deletes_several_groups_if_each_name_is_confirmed(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await delete_groups(TARGET, (*BOTH, "audit"), BOTH) == 0
@@ -73,7 +73,9 @@ async def test_group_delete_requires_confirmation_of_every_group(
     assert len(groups.offsets) == 2
 
 
-async def test_no_group_is_deleted_if_any_is_refused(groups: InMemoryGroups) -> None:
+async def test_group_delete_deletes_nothing_if_one_group_is_missing_active_or_protected(
+    groups: InMemoryGroups,
+) -> None:
     with pytest.raises(GuardError, match="others is protected"):
         await delete_groups(ConnectionConfig(protected_topics=("others",)), BOTH, BOTH)
     with pytest.raises(RequestError, match="Group typo does not exist"):
@@ -86,7 +88,7 @@ async def test_no_group_is_deleted_if_any_is_refused(groups: InMemoryGroups) -> 
     assert len(groups.offsets) == 2
 
 
-async def test_partial_group_deletion_exits_4(
+async def test_group_delete_exits_4_if_only_some_groups_were_deleted(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.errors[ApiKey.DELETE_GROUPS] = [ErrorCode.NON_EMPTY_GROUP]

@@ -53,7 +53,7 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
     return put
 
 
-async def test_lag_diagnosis_json_has_the_cause_and_what_is_unknown(
+async def test_group_why_json_names_the_blocking_record_and_the_data_that_could_not_be_read(
     capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
 ) -> None:
     facts(STUCK)
@@ -71,7 +71,7 @@ async def test_lag_diagnosis_json_has_the_cause_and_what_is_unknown(
     assert document["unknown"] == ["the past: needs Read on topic __consumer_offsets"]
 
 
-async def test_lag_diagnosis_text_has_the_cause_and_what_is_unknown(
+async def test_group_why_text_names_the_blocking_record_and_the_data_that_could_not_be_read(
     capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
 ) -> None:
     facts(STUCK)
@@ -81,7 +81,7 @@ async def test_lag_diagnosis_text_has_the_cause_and_what_is_unknown(
     assert lines[-1] == "  unknown: the past: needs Read on topic __consumer_offsets"
 
 
-async def test_lag_diagnosis_refuses_a_group_whose_offsets_may_be_hidden_by_acls(
+async def test_group_why_exits_1_with_unknown_lag_if_acls_may_hide_offsets(
     capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
 ) -> None:
     facts(group(is_partial=True, unknown={"offsets": "needs Describe on Topic"}))
@@ -95,7 +95,7 @@ async def test_lag_diagnosis_refuses_a_group_whose_offsets_may_be_hidden_by_acls
     ]
 
 
-async def test_lag_diagnosis_reports_a_group_that_is_not_lagging(
+async def test_group_why_lists_no_causes_if_the_group_is_not_lagging(
     capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
 ) -> None:
     facts(group(part(end=5, committed=5)))

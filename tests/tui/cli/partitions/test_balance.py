@@ -124,7 +124,7 @@ def test_balance_json_and_saved_plan_file_contain_the_same_reassignments(
     }
 
 
-def test_saving_a_balance_plan_overwrites_an_earlier_plan_but_no_other_file(
+def test_save_plan_option_overwrites_an_earlier_plan_but_refuses_an_unrelated_file(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:
     path = tmp_path / "client.properties"
@@ -138,7 +138,9 @@ def test_saving_a_balance_plan_overwrites_an_earlier_plan_but_no_other_file(
     assert len(read_reassignment_file(path)) == 3
 
 
-def test_balance_does_not_report_an_unknown_size_as_zero(cluster: UnevenCluster, capsys: Capture) -> None:
+def test_resumed_balance_shows_the_bytes_to_move_as_unknown_if_a_partition_size_is_unknown(
+    cluster: UnevenCluster, capsys: Capture
+) -> None:
     async def save_journal() -> None:
         moves = [Move(("orders", 0), (1, 2), (4, 2), None)]
         async with open_journal(
@@ -170,7 +172,7 @@ def test_executed_balance_evens_out_replicas_so_a_second_run_moves_nothing(
     ]
 
 
-def test_balance_does_not_report_success_when_its_goal_is_unreachable(
+def test_balance_warns_and_moves_nothing_if_disk_usage_cannot_get_under_the_limit(
     cluster: UnevenCluster, capsys: Capture
 ) -> None:
     assert run("--limit", "5%", "--execute") == 0
@@ -181,7 +183,7 @@ def test_balance_does_not_report_success_when_its_goal_is_unreachable(
 
 
 @pytest.mark.parametrize("options", [("--resume",), ("--resume", "--execute", "--throttle", "7M")])
-def test_an_unfinished_balance_blocks_a_new_one_and_can_be_resumed(
+def test_new_balance_is_refused_until_the_interrupted_balance_is_resumed(
     cluster: UnevenCluster, capsys: Capture, options: tuple[str, ...]
 ) -> None:
     interrupt_a_balance(cluster)
@@ -202,7 +204,9 @@ def test_an_unfinished_balance_blocks_a_new_one_and_can_be_resumed(
 
 
 @pytest.mark.parametrize("flag", ["--resume", "--cancel"])
-def test_read_only_mode_refuses_changes_to_an_unfinished_balance(cluster: UnevenCluster, flag: str) -> None:
+def test_read_only_mode_refuses_to_resume_or_cancel_an_interrupted_balance(
+    cluster: UnevenCluster, flag: str
+) -> None:
     interrupt_a_balance(cluster)
     assert run(flag, "--read-only") == 3
     assert cluster.audit()[-1]["phase"] == "refused"
@@ -210,7 +214,7 @@ def test_read_only_mode_refuses_changes_to_an_unfinished_balance(cluster: Uneven
 
 
 @pytest.mark.parametrize("flag", ["--resume", "--cancel"])
-def test_an_unfinished_balance_is_not_applied_to_another_cluster(
+def test_interrupted_balance_cannot_be_resumed_or_cancelled_on_a_different_cluster(
     cluster: UnevenCluster, capsys: Capture, flag: str
 ) -> None:
     interrupt_a_balance(cluster)
@@ -256,7 +260,7 @@ def test_invalid_balance_options_are_usage_errors(options: tuple[str, ...], mess
         run(*options)
 
 
-def test_balance_reports_an_unknown_broker_a_bad_path_and_unknown_capacity(
+def test_balance_exits_2_for_an_unknown_broker_or_unwritable_plan_or_unknown_disk_size(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:
     assert run("--to-broker", "9") == 2
@@ -271,7 +275,7 @@ def test_balance_reports_an_unknown_broker_a_bad_path_and_unknown_capacity(
     assert cluster.started == []
 
 
-def test_balance_clears_its_planning_progress_and_ignores_late_updates(capsys: Capture) -> None:
+def test_balance_erases_its_progress_line_when_planning_finishes(capsys: Capture) -> None:
     with PlanningProgress(is_terminal=True) as progress:
         progress.report(0.4)
     progress.report(0.5)
@@ -280,7 +284,7 @@ def test_balance_clears_its_planning_progress_and_ignores_late_updates(capsys: C
 
 
 @pytest.mark.parametrize(("is_terminal", "routine_lines"), [(False, 3), (True, 0)])
-def test_balance_logs_progress_at_intervals_and_a_pause_immediately(
+def test_balance_rate_limits_progress_messages_but_reports_a_pause_immediately(
     capsys: Capture, *, is_terminal: bool, routine_lines: int
 ) -> None:
     running = "Reassigning: {} of 99 partitions done, about 3 min left."

@@ -62,7 +62,7 @@ async def test_reassignment_cancel_skips_partitions_that_are_not_being_reassigne
 
 
 @pytest.mark.parametrize("named", [("orders", "orders:1"), ("orders:1", "orders")])
-async def test_cancel_covers_the_whole_topic_when_both_it_and_a_partition_are_named(
+async def test_cancel_stops_all_reassignments_of_a_topic_named_both_with_and_without_a_partition(
     cluster: InMemoryCluster, named: tuple[str, ...]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}
@@ -70,7 +70,7 @@ async def test_cancel_covers_the_whole_topic_when_both_it_and_a_partition_are_na
     assert cluster.moving == {}
 
 
-async def test_reassignment_cancel_ignores_an_idle_topic_and_refuses_an_unknown_one(
+async def test_cancelling_reassignments_of_one_topic_leaves_those_of_other_topics_running(
     cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
@@ -81,7 +81,7 @@ async def test_reassignment_cancel_ignores_an_idle_topic_and_refuses_an_unknown_
     assert cluster.moving
 
 
-async def test_leader_election_fails_when_no_topic_is_visible(
+async def test_leader_election_exits_1_if_acls_hide_every_topic(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def snapshot() -> ClusterSnapshot:
@@ -122,7 +122,9 @@ async def test_reassign_applies_only_the_assignments_of_the_named_topic(
         ReassignmentRequest(("orders", "Orders"), moves=("orders:0=3:1",)),
     ],
 )
-async def test_reassign_refuses_a_topic_without_an_assignment(wanted: ReassignmentRequest) -> None:
+async def test_reassign_fails_if_a_named_topic_matches_none_of_the_given_assignments(
+    wanted: ReassignmentRequest,
+) -> None:
     with pytest.raises(ConfigError, match=r"No assignment matches topic Orders.*topics: orders\."):
         await partition_changing.reassign(
             ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
@@ -136,12 +138,12 @@ def test_partition_commands_refuse_an_empty_topic_argument(word: str) -> None:
         parse_partitions((word,))
 
 
-def test_reassign_refuses_a_partition_that_is_assigned_twice() -> None:
+def test_reassign_rejects_two_assignments_for_the_same_partition() -> None:
     with pytest.raises(ConfigError, match="orders-0 is assigned twice"):
         parse_assignments(("orders:0=1", "orders:1=1", "orders:0=2"))
 
 
-async def test_partly_rejected_reassignment_exits_4_without_waiting(
+async def test_reassign_with_no_wait_exits_4_if_kafka_rejects_some_partitions(
     cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     slow = SlowCluster(cluster.admin, kept={("others", 0)})
@@ -173,7 +175,7 @@ async def test_empty_reassignment_file_changes_nothing(
     assert "No reassignment is needed" in capsys.readouterr().out
 
 
-def test_throttle_report_lists_known_and_unknown_throttles() -> None:
+def test_throttle_report_lists_throttled_brokers_and_brokers_that_could_not_be_checked() -> None:
     throttled = ThrottleStatus({2: 5000, 1: None}, ("mv",), unread=(3,), down=(4,), damaged={"mv": ",0:1"})
     assert reassignments_document((), throttled) == {
         "reassignments": [],

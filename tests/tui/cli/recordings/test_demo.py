@@ -47,7 +47,7 @@ async def test_demo_hint_names_the_key_to_press_at_each_stage_of_the_incident() 
         await hint_at(180, "Everything has recovered. Press 7")
 
 
-async def test_demo_key_filter_finds_sample_records_up_to_the_playback_time() -> None:
+async def test_tail_by_key_in_the_demo_shows_sample_records_up_to_the_playback_position() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         assert player is not None
@@ -71,7 +71,7 @@ async def test_demo_key_filter_finds_sample_records_up_to_the_playback_time() ->
         assert not ui.app.has_dialog
 
 
-async def test_demo_suggests_a_filter_that_fits_the_topic() -> None:
+async def test_tail_filter_suggested_by_the_demo_matches_some_of_the_topics_sample_records() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         assert player is not None

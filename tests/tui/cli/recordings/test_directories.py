@@ -22,7 +22,7 @@ from tests.tui.cli.ktui_runner import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
 
-def test_directory_replay_prints_group_and_connector_problems(
+def test_replay_of_a_recording_directory_prints_group_and_connector_problems(
     tmp_path: Path,
 ) -> None:
     incident(tmp_path, store=RecordingDirectory(tmp_path / "prod", RecordingRetention()))
@@ -32,7 +32,7 @@ def test_directory_replay_prints_group_and_connector_problems(
     assert "warehouse" in done.stdout
 
 
-def test_record_keep_option_requires_a_directory(tmp_path: Path) -> None:
+def test_record_command_rejects_the_keep_option_unless_recording_to_a_directory(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", "127.0.0.1:1")
     assert (done.returncode != 0, list(tmp_path.iterdir())) == (True, [])
     assert "--keep requires a directory" in done.stderr
@@ -59,7 +59,7 @@ def test_console_keeps_its_cluster_connection_when_it_returns_from_a_replay(
     assert last.theme == "nord"
 
 
-def test_recording_of_another_cluster_at_the_same_address_is_refused(tmp_path: Path) -> None:
+def test_console_refuses_to_replay_a_recording_with_a_different_cluster_id(tmp_path: Path) -> None:
     for cluster_id, now in (("theirs", BEGAN), ("ours", BEGAN + 600)):
         cluster = RecordedCluster(tmp_path, store=RecordingDirectory(tmp_path, RecordingRetention()), now=now)
         cluster.studio.reducer.apply([ClusterIdentified(Stamp(SourceName.POLL, now), cluster_id, None)])

@@ -47,7 +47,7 @@ def path(tmp_path: Path, recorded: bytes) -> Path:
     return made
 
 
-def test_replay_without_a_terminal_prints_the_end_of_the_recording_in_utc(path: Path) -> None:
+def test_replay_without_a_terminal_prints_the_last_recorded_status_with_utc_times(path: Path) -> None:
     done = ktui("replay", str(path), TZ="Asia/Kolkata")
     assert (done.returncode, done.stderr) == (1, "")
     assert done.stdout.startswith(
@@ -60,7 +60,7 @@ def test_replay_without_a_terminal_prints_the_end_of_the_recording_in_utc(path: 
 
 
 @pytest.mark.thorough
-def test_replay_of_a_recording_gap_says_that_no_data_was_received(tmp_path: Path) -> None:
+def test_replay_says_that_no_data_was_received_if_the_time_falls_in_a_recording_gap(tmp_path: Path) -> None:
     path = tmp_path / "interrupted.ktui"
     for begins_s in (0, 10_000):
         studio = Studio(path)
@@ -80,7 +80,7 @@ def test_replay_from_time_is_parsed_as_utc(path: Path) -> None:
     assert ", showing 2023-11-14T22:14:00+00:00\n" in done.stdout
 
 
-def test_replay_reports_a_time_outside_the_recording(path: Path) -> None:
+def test_replay_warns_and_shows_the_start_if_the_given_time_precedes_the_recording(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "-1h", TZ="UTC")
     assert (
         "2023-11-14 21:16:40 UTC is before the start of the recording (2023-11-14 22:13:21 UTC)."
@@ -107,7 +107,7 @@ def test_replay_prints_the_state_at_a_given_time(path: Path) -> None:
     assert "3 of 3 up" in done.stdout
 
 
-def test_truncated_recording_is_reported_and_exits_0(path: Path, recorded: bytes) -> None:
+def test_replay_of_a_truncated_recording_prints_a_warning_and_exits_0(path: Path, recorded: bytes) -> None:
     path.write_bytes(recorded[:-10])
     done = ktui("replay", str(path), "--from", "start")
     assert done.returncode == 0
@@ -115,7 +115,9 @@ def test_truncated_recording_is_reported_and_exits_0(path: Path, recorded: bytes
     assert "3 of 3 up" in done.stdout
 
 
-def test_corrupt_recording_is_reported_with_its_position_and_exits_1(path: Path, recorded: bytes) -> None:
+def test_replay_of_a_corrupt_recording_prints_the_byte_position_and_exits_1(
+    path: Path, recorded: bytes
+) -> None:
     chapters = Recording(path).index.chapters
     damaged = bytearray(recorded)
     damaged[chapters[1].offset + 1_500] ^= 0xFF
@@ -192,7 +194,7 @@ def test_closed_pipe_does_not_change_the_replay_exit_code(path: Path) -> None:
 
 
 @pytest.mark.parametrize(("for_s", "until"), [(None, "until interrupted"), (90.0, "for 90s")])
-def test_the_first_line_of_a_recording_says_when_it_ends(
+def test_record_command_announces_its_size_limit_and_duration_at_startup(
     tmp_path: Path, for_s: float | None, until: str
 ) -> None:
     file = RecordingFile(tmp_path / "new.ktui", limit_bytes=1_000_000_000)

@@ -29,7 +29,7 @@ DEFAULTS = {
 }  # fmt: skip
 
 
-def test_produce_options_select_the_line_parser() -> None:
+def test_produce_passes_key_header_and_partition_options_to_its_text_or_json_parser() -> None:
     assert build_line_parser(**DEFAULTS) == TextLineParser()  # type: ignore[arg-type]
     given = {**DEFAULTS, "key": "k\udcff", "headers": ("a=1", "a="), "partition": 3}
     assert build_line_parser(**given) == TextLineParser(b"k\xff", None, (("a", b"1"), ("a", b"")), 3)  # type: ignore[arg-type]
@@ -82,7 +82,7 @@ async def test_produce_splits_input_lines_regardless_of_chunk_boundaries() -> No
     assert await values(InputRecords(TextLineParser(), Chunks([]))) == []
 
 
-async def test_produce_line_numbers_include_skipped_lines() -> None:
+async def test_produce_counts_blank_json_input_lines_when_numbering_lines() -> None:
     records = InputRecords(JsonLineParser(), Chunks([b'\n{"value":"a"}\n\n{"value":"b"}']))
     assert [r.number async for r in records if r is not None] == [2, 4]
 
@@ -124,7 +124,7 @@ async def test_produce_stops_reading_once_a_line_exceeds_the_record_size_limit()
 
 
 @pytest.mark.thorough
-async def test_produce_does_not_copy_a_long_input_line_for_each_chunk() -> None:
+async def test_produce_reads_a_32_mb_input_line_without_quadratic_slowdown() -> None:
     """Repeated copying took half a minute."""
     pieces = [b"x" * 16_384] * 2_000
     before = time.process_time()
@@ -133,7 +133,7 @@ async def test_produce_does_not_copy_a_long_input_line_for_each_chunk() -> None:
     assert time.process_time() - before < 10
 
 
-async def test_produce_input_yields_none_when_no_complete_line_is_available() -> None:
+async def test_produce_input_reader_yields_none_while_waiting_for_the_rest_of_a_line() -> None:
     source, sink = os.pipe()
     request_seen = threading.Event()
 
@@ -179,7 +179,7 @@ async def test_unreadable_standard_input_is_reported() -> None:
         (["-p", "a", "--schema-registry", "http://r:2", "produce", "t"], "http://r:2"),
     ],
 )
-def test_produce_uses_only_a_schema_registry_given_on_the_command_line(
+def test_produce_ignores_a_schema_registry_from_the_profile_or_the_environment(
     monkeypatch: pytest.MonkeyPatch, words: list[str], url: str | None
 ) -> None:
     """A registry from the profile or the environment is used only for reading."""

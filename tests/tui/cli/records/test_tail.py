@@ -50,7 +50,7 @@ def test_tail_starts_at_earliest_by_default_and_at_latest_when_following() -> No
     assert plain.isolation is Isolation.READ_COMMITTED
 
 
-def test_tail_echoes_each_given_time_with_its_zone() -> None:
+def test_tail_prints_its_start_time_and_time_filter_bounds_in_utc() -> None:
     typed = spec(start="2026-01-31 12:00", where=("time>=2026-01-31 13:00+01:00 time<2026-02-01",))
     assert list(time_range_notes(typed)) == [
         "reading from 2026-01-31 12:00:00 UTC",
@@ -117,7 +117,7 @@ def test_tail_usage_errors_exit_2(arguments: list[str]) -> None:
     assert CliRunner().invoke(tail, ["-b", "h:1", *topic, *arguments]).exit_code == 2
 
 
-def test_tail_record_line_formats_time_key_headers_and_value() -> None:
+def test_tail_prints_the_time_offset_key_headers_and_value_of_a_record_on_one_line() -> None:
     assert tail_text.record_line(record(), None) == (
         '2023-11-14T22:13:20.123Z  p4  182711  c42  {trace=abc, none=<null>}  {"id": 1}\n'
     )
@@ -137,7 +137,7 @@ def test_tail_record_line_formats_time_key_headers_and_value() -> None:
     assert tail_text.record_line(last, None).startswith("9999-12-31T23:59:59.999Z  ")
 
 
-def test_record_lines_are_escaped_and_truncated_to_the_width() -> None:
+def test_tail_escapes_control_characters_and_truncates_records_to_the_terminal_width() -> None:
     hostile = record(key="\x1b[2J\u202e".encode(), value=b"a\nb\x9b" * 10, headers=(("\x07", b"\r"),))
     line = tail_text.record_line(hostile, None)
     assert line[:-1].isprintable()

@@ -22,7 +22,7 @@ def test_tail_reports_each_notice_only_once() -> None:
     assert [notes.take(view, now) for now in (0, 1)] == [["expired"], []]
 
 
-def test_tail_reports_a_lasting_outage_and_its_end_once_each() -> None:
+def test_tail_prints_one_notice_when_a_partition_stays_unreadable_and_one_on_recovery() -> None:
     notes = LiveNotes()
     assert notes.take(FAILING, 0) == []
     assert "orders-2: refused" in notes.take(FAILING, 5)[0]
@@ -31,20 +31,20 @@ def test_tail_reports_a_lasting_outage_and_its_end_once_each() -> None:
     assert notes.take(HEALTHY, 8) == []
 
 
-def test_failed_tail_is_not_reported_as_resumed() -> None:
+def test_tail_prints_no_resumed_notice_if_an_outage_ends_in_a_fatal_error() -> None:
     notes = LiveNotes()
     notes.take(FAILING, 0)
     assert notes.take(FAILING, 5)
     assert notes.take(replace(FAILING, stopped=StopReason.FAILED), 6) == []
 
 
-def test_tail_reports_similar_notices_at_most_once_a_minute() -> None:
+def test_tail_prints_notices_that_differ_only_in_numbers_at_most_once_a_minute() -> None:
     notes = LiveNotes()
     taken = [notes.take(replace(HEALTHY, notes=(f"throttled {now}s",)), now) for now in (1, 2.5, 70)]
     assert taken == [["throttled 1s"], [], ["throttled 70s"]]
 
 
-def test_tail_reports_a_transaction_only_if_it_stays_open() -> None:
+def test_tail_warns_about_an_open_transaction_only_if_the_last_stable_offset_is_stuck() -> None:
     def blocked_at(offset: int) -> TailSnapshot:
         place = PartitionPosition(2, 0, offset, offset, is_read=True, held_back=4)
         return replace(HEALTHY, places=[place], counts=TailCounts(held_back=4))
@@ -55,7 +55,7 @@ def test_tail_reports_a_transaction_only_if_it_stays_open() -> None:
     assert "partition 2" in taken[2][0]
 
 
-def test_tail_still_reports_an_outage_that_follows_an_offline_partition() -> None:
+def test_tail_reports_a_second_unreadable_partition_while_the_first_is_still_unreadable() -> None:
     notes = LiveNotes()
     both = replace(FAILING, places=[*FAILING.places, PartitionPosition(3, 0, 0, 0, True, trouble="refused")])
     views = [FAILING, FAILING, both, FAILING, both, both, both, FAILING, both, both]

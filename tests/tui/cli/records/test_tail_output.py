@@ -35,7 +35,7 @@ async def json_writes(
     return output.writes
 
 
-async def test_a_hex_key_format_keeps_the_decoded_avro_key_in_json() -> None:
+async def test_tail_json_includes_the_decoded_avro_key_even_if_the_key_format_is_hex() -> None:
     schema = {"type": "record", "name": "Key", "fields": [{"name": "id", "type": "int"}]}
     with StubRegistry() as registry:
         registry.add(1, schema)
@@ -44,7 +44,7 @@ async def test_a_hex_key_format_keeps_the_decoded_avro_key_in_json() -> None:
     assert json.loads(line)["decoded"]["key"] == {"id": 7}
 
 
-async def test_tail_does_not_keep_all_decompressed_values_in_memory_at_once() -> None:
+async def test_tail_writes_records_with_large_decompressed_values_one_at_a_time() -> None:
     value = gzip.compress(b"x" * (2 << 20))
     writes = await json_writes([record(n, value=value) for n in range(3)], AUTO_FORMATS)
     assert [json.loads(data)["offset"] for data in writes] == [0, 1, 2]

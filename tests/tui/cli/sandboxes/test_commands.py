@@ -67,7 +67,7 @@ def test_omitted_sandbox_options_keep_their_previous_values() -> None:
     assert dict(build_sandbox_spec(SandboxOptions(properties=("d=e = f",))).properties) == {"d": "e = f"}
 
 
-def test_sandbox_kafka_version_is_remembered_and_selects_kraft_or_zookeeper() -> None:
+def test_sandbox_defaults_to_zookeeper_for_kafka_2_4_and_to_kraft_for_3_6() -> None:
     assert (
         build_sandbox_spec(SandboxOptions(kafka_version="2.4")).mode,
         build_sandbox_spec(SandboxOptions(kafka_version="3.6")).mode,
@@ -81,7 +81,9 @@ def test_sandbox_kafka_version_is_remembered_and_selects_kraft_or_zookeeper() ->
     assert build_sandbox_spec(SandboxOptions()).kafka_version is None
 
 
-def test_sandbox_data_directory_keeps_its_mode_if_the_version_supports_it(tmp_path: Path) -> None:
+def test_existing_zookeeper_sandbox_stays_in_zookeeper_mode_unless_kafka_4_is_requested(
+    tmp_path: Path,
+) -> None:
     folder = tmp_path / "z"
     save_sandbox(SandboxMode.ZOOKEEPER, folder)
     assert (
@@ -91,12 +93,12 @@ def test_sandbox_data_directory_keeps_its_mode_if_the_version_supports_it(tmp_pa
 
 
 @pytest.mark.parametrize("text", ["foo", "=bar", "a b=c", ""])
-def test_sandbox_refuses_a_broker_property_without_a_name_or_value(text: str) -> None:
+def test_sandbox_rejects_a_broker_property_that_is_not_a_name_value_pair(text: str) -> None:
     with pytest.raises(click.UsageError, match="expected name=value"):
         build_sandbox_spec(SandboxOptions(properties=(text,)))
 
 
-def test_running_sandbox_is_selected_by_default() -> None:
+def test_sandbox_commands_default_to_the_running_sandbox_if_the_other_is_stopped() -> None:
     save_sandbox(SandboxMode.KRAFT)
     save_sandbox(SandboxMode.ZOOKEEPER, running=True)
     assert [box.status().mode for box in sandboxes_to_show(SandboxOptions(), quiet)] == [
@@ -119,7 +121,7 @@ def test_mode_option_is_required_when_both_sandboxes_have_the_named_node() -> No
     )
 
 
-def test_without_a_sandbox_status_and_down_succeed_but_fault_suggests_starting_one() -> None:
+def test_status_and_down_commands_exit_0_if_no_sandbox_exists() -> None:
     runner = CliRunner()
     status = runner.invoke(sandbox, ["status"])
     assert (status.exit_code, "No sandbox found" in status.stdout) == (0, True)
@@ -165,7 +167,7 @@ def test_sandbox_options_apply_before_and_after_the_subcommand(tmp_path: Path) -
     assert "zookeeper sandbox" in before
 
 
-def test_status_reports_a_sandbox_orphaned_by_its_ktui_process(
+def test_sandbox_status_suggests_the_down_command_if_the_owning_ktui_process_is_gone(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     folder = tmp_path / "k"
@@ -178,7 +180,9 @@ def test_status_reports_a_sandbox_orphaned_by_its_ktui_process(
     assert load_state(folder) is not None
 
 
-def test_missing_sandbox_extra_gets_an_install_command(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sandbox_up_prints_an_install_command_if_optional_dependencies_are_missing(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setitem(sys.modules, "jgo.config", None)
     monkeypatch.setattr(jars, "locked_jars", lambda release: locked_jars.locked_jars(release)[:1])
     result = CliRunner().invoke(sandbox, ["up"], standalone_mode=False)

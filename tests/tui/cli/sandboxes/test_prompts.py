@@ -8,7 +8,7 @@ from ktui.adapters.sandbox import traffic
 from ktui.tui.cli.sandboxes.prompts import write_traffic
 
 
-def test_sandbox_traffic_burst_prints_how_to_get_continuous_traffic(
+def test_sandbox_explains_how_to_get_continuous_traffic_after_writing_a_single_burst(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(traffic, "write_burst", lambda *_: 500)

@@ -68,7 +68,7 @@ def test_schema_list_prints_text_json_and_csv(stub: StubRegistry) -> None:
     ]
 
 
-def test_schema_list_of_names_only_needs_one_request(stub: StubRegistry) -> None:
+def test_schema_list_with_the_names_option_sends_a_single_registry_request(stub: StubRegistry) -> None:
     assert run(stub, "list", "--names").stdout.splitlines() == ["orders-value", "shop.Item"]
     unknown = {"type": None, "versions": None, "compatibility": None}
     assert document(stub, "list", "--names") == {
@@ -91,7 +91,9 @@ def test_schema_show_prints_numbers_exactly_as_registered() -> None:
     ]
 
 
-def test_schema_show_output_can_be_saved_as_a_schema_file(stub: StubRegistry) -> None:
+def test_schema_show_prints_only_the_schema_text_of_the_latest_or_requested_version(
+    stub: StubRegistry,
+) -> None:
     assert json.loads(run(stub, "show", "orders-value").stdout) == order(CURRENCY)
     assert json.loads(run(stub, "show", "orders-value", "1").stdout) == order()
     assert run(stub, "show", "shop.Item").stdout.splitlines()[2] == "    string sku = 1;"
@@ -146,7 +148,7 @@ def test_schema_compatibility_prints_the_effective_level(stub: StubRegistry) -> 
     assert (wrong.returncode, "STRICT" in wrong.stderr) == (2, True)
 
 
-def test_forbidden_subject_does_not_hide_the_others(stub: StubRegistry) -> None:
+def test_schema_list_shows_all_subjects_even_if_reading_one_returns_http_403(stub: StubRegistry) -> None:
     stub.responses["/subjects/shop.Item/versions/latest"] = 403
     done = run(stub, "list")
     assert [line.split()[1:] for line in done.stdout.splitlines()[1:]] == [
@@ -159,7 +161,9 @@ def test_forbidden_subject_does_not_hide_the_others(stub: StubRegistry) -> None:
     )
 
 
-def test_unreadable_subject_with_a_slash_does_not_hide_the_others(stub: StubRegistry) -> None:
+def test_schema_list_shows_all_subjects_even_if_a_name_with_a_slash_returns_http_404(
+    stub: StubRegistry,
+) -> None:
     """Protobuf clients name subjects after the imported files."""
     stub.add_subject("shop/item.proto", "", kind="PROTOBUF")
     stub.responses["/subjects/shop/item.proto/versions/latest"] = 404
@@ -236,7 +240,7 @@ def test_registry_timeout_bad_response_and_http_error_are_reported(stub: StubReg
     assert (done.returncode, done.stderr) == (2, "ktui: the registry returned HTTP 401\n")
 
 
-def test_schema_command_requires_a_registry() -> None:
+def test_schema_list_exits_2_if_no_schema_registry_is_configured() -> None:
     done = subprocess.run(
         ktui("schema", "list"), capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
     )
@@ -245,7 +249,7 @@ def test_schema_command_requires_a_registry() -> None:
 
 
 @pytest.mark.thorough
-def test_schema_register_requires_a_known_type_and_a_readable_file(
+def test_schema_register_fails_if_the_file_is_unreadable_or_its_type_cannot_be_inferred(
     stub: StubRegistry, tmp_path: Path
 ) -> None:
     done = run(stub, "register", "new-value", str(tmp_path / "order.txt"), "-b", "127.0.0.1:1")

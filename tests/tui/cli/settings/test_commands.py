@@ -65,7 +65,7 @@ WITHOUT = AlterConfig(ConfigOwner.topic("a"), deletes=("retention.ms",))
         ("set x=1", None),
     ],
 )
-def test_config_change_of_several_topics_is_applied_as_one_change(
+def test_config_set_and_delete_build_a_single_change_for_all_named_resources(
     monkeypatch: pytest.MonkeyPatch, words: str, change: Change | None
 ) -> None:
     changes: list[Change] = []

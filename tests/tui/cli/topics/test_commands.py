@@ -39,7 +39,7 @@ __all__ = ["stage"]
 ROOT = Path(__file__).resolve().parents[4]
 
 
-async def test_topic_list_json_has_topics_and_read_failures(
+async def test_topic_list_json_includes_each_topic_and_the_data_that_could_not_be_read(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await list_topics(stage.target, TopicListOptions(as_json=True)) == 0
@@ -99,7 +99,7 @@ async def test_topic_list_prints_a_table_to_stdout_and_read_failures_to_stderr(
         (TopicListOptions(at_min_isr=True, under_min_isr=True), [("short", 1), ("short", 2)]),
     ],
 )
-async def test_topic_list_filters_partitions_by_health_class(
+async def test_topic_list_options_such_as_under_replicated_list_only_matching_partitions(
     stage: Stage, capsys: pytest.CaptureFixture[str], question: TopicListOptions, found: list[tuple[str, int]]
 ) -> None:
     await list_topics(stage.target, question)
@@ -107,7 +107,7 @@ async def test_topic_list_filters_partitions_by_health_class(
     assert [(line.split()[0], int(line.split()[1])) for line in lines] == found
 
 
-async def test_filtered_topic_list_json_has_the_matching_partitions(
+async def test_topic_list_json_with_the_under_min_isr_option_lists_only_affected_partitions(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     await list_topics(stage.target, TopicListOptions(under_min_isr=True, as_json=True))
@@ -130,7 +130,7 @@ async def fake_details(pool: object, topics: list[Topic], *, timeout_s: float) -
     return [details] * len(topics)
 
 
-async def test_topic_describe_json_has_partitions_configs_and_read_failures(
+async def test_topic_describe_json_includes_partitions_and_configs_and_any_failed_requests(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
@@ -172,7 +172,7 @@ async def test_topic_describe_escapes_control_characters_and_hides_secrets(
     assert r"Topic no\x1b[2Jpe does not exist" in captured.err
 
 
-async def test_topic_describe_lists_clients_and_keeps_failed_checks_off_standard_output(
+async def test_topic_describe_names_the_streams_application_that_owns_the_topic(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
@@ -228,7 +228,7 @@ async def test_topic_create_refuses_a_name_that_collides_with_an_existing_topic(
         await create(stage, "..consumer.offsets")
 
 
-async def test_topic_create_exits_4_while_leaders_are_missing(
+async def test_topic_create_exits_4_if_a_new_partition_gets_no_leader(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     stage.admin.takes_effect = False
@@ -283,7 +283,7 @@ async def test_topic_delete_with_a_backup_prints_the_restore_command(
     ]
 
 
-async def test_failed_topic_deletion_lists_the_topics_not_attempted(
+async def test_multi_topic_delete_stops_at_the_first_failure_and_lists_the_remaining_topics(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     two.admin.put("c", ((1, 2),))
@@ -347,7 +347,9 @@ async def test_multi_topic_delete_deletes_nothing_if_a_topic_does_not_exist(two:
     assert two.admin.sent == []
 
 
-async def test_queued_topic_deletion_exits_4(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
+async def test_topic_delete_exits_4_if_a_zookeeper_cluster_only_queues_the_deletion(
+    two: Stage, capsys: pytest.CaptureFixture[str]
+) -> None:
     two.admin.mode = Mode.ZOOKEEPER
     two.admin.marked["a"] = True
     assert await delete_topics(two.target, ["a"], ["a"]) == 4

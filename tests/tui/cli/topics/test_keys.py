@@ -55,7 +55,7 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Cap
     return run
 
 
-def test_topic_keys_option_limits_equal_the_key_samplers_constants() -> None:
+def test_topic_keys_default_sample_size_and_top_limit_match_the_samplers_constants() -> None:
     """The command does not import these values, because every topic command would then load the record modules."""
     options = {option.name: option for option in commands.show_keys.params}
     assert isinstance(top := options["top"].type, click.IntRange)
@@ -82,7 +82,7 @@ def test_topic_keys_shows_the_top_keys_and_sample_size_in_every_format(log: Fake
     assert "sampled 10 records" in note
 
 
-def test_sampled_binary_keys_are_exact_in_json_and_cannot_control_a_terminal(
+def test_topic_keys_prints_binary_keys_as_base64_in_json_and_escapes_control_characters(
     log: FakePartition, run: Run
 ) -> None:
     raw = [(42).to_bytes(8), b"\x1b[2J\x7f", "\x9b\u202e".encode(), b"\xff\xfe\xfd"]
@@ -94,7 +94,9 @@ def test_sampled_binary_keys_are_exact_in_json_and_cannot_control_a_terminal(
 
 
 @pytest.mark.parametrize("output", FORMATS)
-def test_topic_keys_keeps_masked_fields_masked(output: str, log: FakePartition, run: Run) -> None:
+def test_topic_keys_hides_masked_key_fields_in_every_output_format(
+    output: str, log: FakePartition, run: Run
+) -> None:
     avro = b"\x0cberlin\x0csecret"
     decodable = (b'{"shop":"paris\\ud800","card":"secret"}', b"\0\0\0\0\x07" + avro)
     undecodable = (b"secret", b"\0\0\0\0\x08" + avro, b"\0\0\0\0\x07\x0csecret\xff")
@@ -126,7 +128,9 @@ def test_topic_keys_reports_how_much_of_the_topic_the_sample_covers(cluster: Log
     assert json.loads(run("json"))["coverage"] == 0.5
 
 
-def test_topic_keys_marks_a_key_with_an_unknown_schema(log: FakePartition, run: Run) -> None:
+def test_topic_keys_marks_a_key_as_not_decoded_if_its_schema_id_is_not_in_the_registry(
+    log: FakePartition, run: Run
+) -> None:
     log.append([(b"\0\0\0\0\x08abc", b"v")])
     with StubRegistry() as registry:
         assert "▲" in run("text", schema_registry=registry.url)

@@ -17,7 +17,7 @@ NOW_MS: Final = 1_800_000_000_000
     ("since", "step_s", "length_s", "step_ms"),
     [("1h", None, 3_600, 60_000), ("1d", None, 86_400, 900_000), ("7d", 60, 604_800, 60_000)],
 )
-def test_traffic_period_parses_to_a_start_time_and_a_step(
+def test_since_option_determines_the_start_time_and_the_default_interval_length(
     since: str, step_s: float | None, length_s: int, step_ms: int
 ) -> None:
     assert parse_period(since, step_s, NOW_MS) == (NOW_MS - 1000 * length_s, step_ms)
@@ -26,12 +26,14 @@ def test_traffic_period_parses_to_a_start_time_and_a_step(
 @pytest.mark.parametrize(
     ("since", "step_s"), [("soon", None), ("2099-01-01", None), ("now", None), ("1d", 1)]
 )
-def test_invalid_and_oversized_traffic_periods_are_refused(since: str, step_s: float | None) -> None:
+def test_since_option_is_rejected_if_invalid_or_in_the_future_or_spanning_too_many_steps(
+    since: str, step_s: float | None
+) -> None:
     with pytest.raises(click.UsageError, match="--since"):
         parse_period(since, step_s, NOW_MS)
 
 
-def test_topic_traffic_distinguishes_unknown_estimated_idle_and_exact_intervals(
+def test_traffic_chart_uses_distinct_symbols_for_unknown_estimated_zero_and_exact_counts(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setenv("KTUI_ASCII", "1")
@@ -48,7 +50,7 @@ def test_topic_traffic_distinguishes_unknown_estimated_idle_and_exact_intervals(
     ("elapsed_ms", "messages", "peak"),
     [(600_000, 3_000, "5.0 at 1970-01-01 01:00"), (100, 5, "1.0 at 1970-01-01 00:00")],
 )
-def test_topic_traffic_can_report_the_current_incomplete_interval_as_the_peak(
+def test_current_interval_counts_toward_the_peak_rate_unless_it_has_only_just_begun(
     elapsed_ms: int, messages: int, peak: str
 ) -> None:
     hour = 3_600_000

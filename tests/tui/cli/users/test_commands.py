@@ -84,7 +84,9 @@ def test_scram_password_is_read_from_a_private_file_or_a_command(
         run("set", "bob", "--password-file", str(file))
 
 
-def test_scram_password_prompt_asks_twice(users: InMemoryUsers, typing: Callable[..., list[str]]) -> None:
+def test_user_set_requires_the_prompted_password_to_be_typed_identically_twice(
+    users: InMemoryUsers, typing: Callable[..., list[str]]
+) -> None:
     prompts = typing(NEW, NEW)
     run("set", "bob")
     assert prompts == ["Password: ", "Confirm password: "]
@@ -120,7 +122,7 @@ def test_invalid_user_options_are_refused_before_the_password_prompt(
     assert prompts == []
 
 
-def test_password_is_not_prompted_for_without_a_terminal(
+def test_user_set_requires_a_password_file_or_command_if_there_is_no_terminal(
     users: InMemoryUsers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: False)

@@ -73,7 +73,7 @@ def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
         ("-b 127.0.0.1:5 watch -p a", {"a": 5}),
     ],
 )
-def test_watch_selects_clusters_from_profiles_and_options(
+def test_watch_monitors_the_configured_profiles_unless_profiles_or_an_address_are_given(
     chosen: Choose, words: str, watched: dict[str, int]
 ) -> None:
     assert {
@@ -121,7 +121,7 @@ def test_alert_receivers_apply_only_to_their_own_profile(chosen: Choose) -> None
 @pytest.mark.parametrize(
     "value", ['["https://h/s3cret"]', '"http://me:s3cret@h/api/v2/alerts"', "[{ prompt = true }]", "[3]"]
 )
-def test_inline_secrets_and_invalid_alert_receivers_are_refused_in_the_config(
+def test_config_rejects_an_alert_receiver_that_is_invalid_or_contains_an_inline_secret(
     value: str, tmp_path: Path
 ) -> None:
     (tmp_path / "config.toml").write_text(f'[profiles.a]\nzookeeper = "z:1"\nalerts = {value}')
@@ -197,7 +197,7 @@ def test_watch_keeps_monitoring_and_retries_when_an_alert_receiver_file_is_unrea
     assert "s3cret" not in watch.printed
 
 
-def test_watcher_exits_if_every_profile_has_an_unreadable_alert_receiver() -> None:
+def test_watch_exits_2_if_the_alert_receiver_file_of_its_only_profile_is_unreadable() -> None:
     profile = f'[profiles.a]\nbootstrap_servers = ["{closed_port()}"]\nalerts = [{{ file = "absent.url" }}]'
     config_path().parent.mkdir(parents=True)
     config_path().write_text(profile)

@@ -7,7 +7,7 @@ import os
 from ktui.tui.cli.watch.printer import BackgroundPrinter
 
 
-def test_background_printer_keeps_lines_in_order_and_counts_dropped_lines() -> None:
+def test_watch_drops_and_counts_excess_output_lines_while_its_pipe_is_blocked() -> None:
     reading, writing = os.pipe()
     printer, long = BackgroundPrinter(writing, limit=2), "x" * 1_000_000
     with os.fdopen(reading) as reader:

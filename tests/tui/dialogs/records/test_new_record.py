@@ -11,7 +11,9 @@ from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, reco
 from ktui.tui.dialogs.records.new_record import VALUE_KINDS, build_record
 
 
-def test_produce_form_encodes_a_record_with_the_schema_file_of_its_topic(tmp_path: Path) -> None:
+def test_produce_form_encodes_the_value_with_the_avro_schema_file_configured_for_the_topic(
+    tmp_path: Path,
+) -> None:
     (tmp_path / "a.avsc").write_text(
         '{"type": "record", "name": "A", "fields": [{"name": "id", "type": "int"}]}'
     )

@@ -19,14 +19,14 @@ async def test_broker_details_show_the_leader_count_when_healthy_and_the_impact_
         assert ui.text.index("acks=all writes rejected") < ui.text.index("next failure blocks writes")
 
 
-async def test_broker_details_are_hidden_when_the_table_fills_the_screen() -> None:
+async def test_problem_details_are_hidden_in_a_short_terminal() -> None:
     async with console(small(), size=(80, 15)) as ui:
         await ui.press("5")
         await ui.publish(without_broker_2(small()))
         assert "─ orders " not in ui.text
 
 
-async def test_missing_broker_is_selected_on_opening_and_shows_its_impact() -> None:
+async def test_brokers_screen_selects_the_missing_broker_when_first_opened_after_an_outage() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as shown:
         await shown.publish(without_broker_2(small()))
         assert shown.app.screen.focused is not None

@@ -69,7 +69,7 @@ def titles(snapshot: ClusterSnapshot) -> list[str]:
     return [each.names[-1] for each in choose_layout(snapshot, 79).columns]
 
 
-def test_placement_map_groups_brokers_by_rack_when_they_do_not_fit() -> None:
+def test_placement_map_has_one_column_per_rack_if_there_are_too_many_brokers() -> None:
     assert titles(racked(6)) == ["1", "4", "2", "5", "3", "6"]
     many = racked(100)
     assert titles(many) == titles(without(many, rack_b(many))) == ["a", "b", "c"]
@@ -78,7 +78,9 @@ def test_placement_map_groups_brokers_by_rack_when_they_do_not_fit() -> None:
 
 @pytest.mark.parametrize("width", [59, 79, 159])
 @pytest.mark.parametrize("count", [1, 12, 30, 100])
-def test_placement_map_puts_all_brokers_without_a_rack_in_one_column(count: int, width: int) -> None:
+def test_placement_map_fits_all_brokers_into_the_available_width_if_none_has_a_rack(
+    count: int, width: int
+) -> None:
     ids = range(1_001, 1_001 + count)
     layout = choose_layout(replace(small(), brokers=tuple(broker(i, rack=None) for i in ids)), width)
     assert [i for each in layout.columns for i in each.brokers] == list(ids)
@@ -132,7 +134,7 @@ async def test_placement_map_orders_topics_by_severity_then_by_affected_partitio
         await ui.until(lambda: [name[0] for name in map_cells(ui)] == list("dcbae"))
 
 
-async def test_placement_map_draws_a_bar_with_a_count_when_partitions_do_not_fit() -> None:
+async def test_placement_map_cell_shows_a_bar_and_a_count_if_its_partitions_do_not_fit() -> None:
     async with console(without_broker_2(kraft([topic("wide", 300)])), first_screen="brokers") as ui:
         await ui.until(lambda: "wide" in map_cells(ui))
         assert [cell.split() for cell in map_cells(ui)["wide"]] == [
@@ -165,7 +167,7 @@ def test_shortened_placement_map_legend_keeps_the_failure_symbols() -> None:
 
 
 @pytest.mark.parametrize("count", [3, 6, 12])
-async def test_small_terminal_shows_the_impact_of_an_outage_below_the_placement_map(count: int) -> None:
+async def test_outage_impact_and_placement_map_are_both_visible_in_a_small_terminal(count: int) -> None:
     async with console(without(racked(count), {2}), first_screen="brokers") as ui:
         await ui.until(lambda: "all topics" in ui.text and "Broker 2 left" in ui.text)
         assert "of 354 partitions" in ui.line_with("under-replicated")
@@ -180,7 +182,7 @@ async def test_tab_key_focuses_the_placement_map_even_before_it_is_drawn() -> No
         await ui.until(lambda: "All topics on broker 2" in ui.text)
 
 
-async def test_unfocused_placement_map_shows_the_worst_topics_of_a_later_outage() -> None:
+async def test_unfocused_placement_map_shows_the_affected_topics_first_after_a_broker_fails() -> None:
     topics = [topic("audit", [partition(0, (1,))]), *(topic(f"t{index:02}") for index in range(30))]
     async with console(kraft(topics), first_screen="brokers") as ui:
         await ui.until(lambda: "audit" in map_cells(ui))
@@ -202,7 +204,7 @@ async def test_partition_list_of_a_placement_map_cell_can_be_narrowed_to_leaders
         assert ui.app.pages.view.table.cursor_key == ("a", 1)
 
 
-async def test_t_tails_the_topic_under_the_cursor_of_the_placement_map() -> None:
+async def test_t_key_tails_the_topic_selected_in_the_placement_map() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
         await ui.until(lambda: "invoices" in map_cells(ui))
         first = next(iter(map_cells(ui)))

@@ -29,7 +29,7 @@ def broker_cells(snapshot: ClusterSnapshot, broker_id: int, **sort: tuple[str, b
     return {"sign": row.sign, **dict(zip(KEYS, (plain(cell).strip() for cell in row.cells), strict=True))}
 
 
-def test_running_broker_row_shows_all_its_values() -> None:
+def test_row_of_a_running_broker_shows_its_address_rack_replica_counts_and_disk_usage() -> None:
     assert broker_cells(small(), 1) == {
         "sign": "", "id": "1", "host": "10.0.0.11:9092", "rack": "a", "state": "up", "since": "?",
         "leaders": "10", "replicas": "30", "out": "0", "skew": "0%", "disk": "41%", "free": "59Gi",
@@ -56,18 +56,18 @@ def test_broker_that_is_the_controller_is_marked() -> None:
     assert all(broker_cells(small(), i)["sign"] == "" for i in (1, 2, 3))
 
 
-def test_broker_counts_are_unknown_until_topics_are_loaded() -> None:
+def test_leader_and_replica_counts_of_a_broker_are_unknown_until_topics_are_loaded() -> None:
     row = broker_cells(kraft([], is_loaded=False), 1)
     assert [row[key] for key in ("leaders", "replicas", "out", "skew")] == ["?"] * 4
 
 
-def test_broker_counts_are_unknown_when_no_topic_is_visible() -> None:
+def test_leader_and_replica_counts_of_a_broker_are_unknown_if_no_topic_is_visible() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     row = broker_cells(blind, 1)
     assert [row[key] for key in ("leaders", "replicas", "out", "skew")] == ["?"] * 4
 
 
-def test_denied_disk_usage_differs_from_unknown_disk_usage() -> None:
+def test_broker_disk_column_shows_denied_if_describing_log_dirs_is_denied() -> None:
     fault = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW)
     snapshot = kraft([], faults=(fault,))
     assert broker_cells(snapshot, 1)["disk"] == "denied"
@@ -80,7 +80,7 @@ def test_broker_that_was_never_seen_is_listed_without_an_address() -> None:
     assert (row["host"], row["rack"], row["version"], row["state"]) == ("?", "-", "?", "missing")
 
 
-def test_registered_broker_shows_its_registration_time() -> None:
+def test_since_column_of_a_running_broker_shows_its_registration_time() -> None:
     up = broker(1, registered_at=NOW - 3600)
     assert broker_cells(kraft([], brokers=(up,)), 1)["since"] == "13:00:00"
 
@@ -123,7 +123,7 @@ def test_brokers_screen_heading_shows_the_broker_count_and_the_quorum_leader() -
     assert brokers.controllers_line(zookeeper([])) == ()
 
 
-def test_brokers_sort_by_data_size_when_disks_are_equally_full() -> None:
+def test_sorting_brokers_by_size_puts_the_largest_first_and_unknown_sizes_last() -> None:
     store, disk = SizeStore(), (LogDirUsage("/a", None, 100, 30),)
     for id, held in {1: {}, 2: {"a": {0: 100}}, 3: {"a": {0: 100, 1: 200}, "b": {0: 400}}, 4: {}}.items():
         store.take(LogDirsObserved(Stamp(SourceName.POLL, NOW), id, disk, held))

@@ -13,7 +13,7 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(("keys", "chosen"), [((), 2), (("j",), 1)], ids=["untouched", "a key was pressed"])
-async def test_cursor_selects_the_missing_broker_unless_a_key_was_pressed(
+async def test_cursor_jumps_to_the_missing_broker_after_loading_unless_the_user_pressed_a_key(
     keys: tuple[str, ...], chosen: int
 ) -> None:
     now = without_broker_2(small())

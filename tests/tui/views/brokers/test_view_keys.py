@@ -6,14 +6,14 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_copying_a_broker_row_twice_copies_its_address():
+async def test_pressing_y_twice_on_a_broker_row_copies_the_broker_address():
     async with console(small()) as ui:
         await ui.press("2", "g", "y", "y")
         broker = small().brokers[0]
         assert ui.app.clipboard == f"{broker.host}:{broker.port}"
 
 
-async def test_copying_in_the_placement_map_copies_the_cell_and_then_its_topic():
+async def test_y_key_copies_the_placement_map_cell_and_a_second_press_copies_the_topic_name():
     async with console(small()) as ui:
         await ui.press("2")
         await ui.until(lambda: "all topics" in ui.text)
@@ -24,7 +24,7 @@ async def test_copying_in_the_placement_map_copies_the_cell_and_then_its_topic()
         assert ui.app.clipboard == topic
 
 
-async def test_filter_that_matches_no_broker_points_to_the_placement_map():
+async def test_brokers_screen_explains_how_to_filter_topics_if_the_filter_matches_no_broker():
     async with console(small()) as ui:
         await ui.press("2")
         await ui.until(lambda: "all topics" in ui.text)

@@ -38,7 +38,7 @@ def test_event_group_details_are_truncated_to_the_available_height() -> None:
     assert (len(shown), shown[-1]) == (4, "   and 3 more")
 
 
-def test_single_event_has_no_detail_lines() -> None:
+def test_event_group_details_are_empty_if_the_group_has_only_one_event() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("orders"))
     scripted.wait(30)
@@ -46,7 +46,7 @@ def test_single_event_has_no_detail_lines() -> None:
     assert lines(scripted, 20) == []
 
 
-def test_event_details_wrap_text_that_the_table_truncates() -> None:
+def test_event_details_wrap_a_long_topic_name_instead_of_truncating_it() -> None:
     scripted, name = ScriptedCluster(), "long." * 20 + "end"
     scripted.load(topic("orders"))
     scripted.apply(scripted.topics(topic(name)))
@@ -55,7 +55,7 @@ def test_event_details_wrap_text_that_the_table_truncates() -> None:
     assert name in "".join(plain(line).strip() for line in shown)
 
 
-def test_metadata_log_hint_is_shown_only_for_kraft() -> None:
+def test_hint_about_earlier_events_suggests_the_metadata_log_option_only_on_kraft() -> None:
     hints = {mode: " ".join(map(plain, earlier_events_hint(mode, is_recorded=False))) for mode in Mode}
     assert "--metadata-log" in hints[Mode.KRAFT]
     assert "--metadata-log" not in hints[Mode.ZOOKEEPER]

@@ -32,7 +32,7 @@ def texts(rows: EventRows) -> list[str]:
     return [" ".join(map(plain, rows.row(index).cells[1:3])) for index in range(rows.count)]
 
 
-def test_leader_election_and_broker_return_events_are_listed_above_the_broker_departure(
+def test_broker_departure_return_and_leader_election_are_separate_rows_newest_first(
     timeline: TimelineSnapshot,
 ) -> None:
     election, returned, departure = texts(rows_of(timeline, 2))
@@ -43,7 +43,7 @@ def test_leader_election_and_broker_return_events_are_listed_above_the_broker_de
     assert "ISR shrinks" in departure
 
 
-def test_leader_election_event_expands_to_its_partitions_with_stable_row_keys(
+def test_expanded_leader_election_event_lists_the_individual_leader_changes(
     timeline: TimelineSnapshot,
 ) -> None:
     key = rows_of(timeline, 2).row(0).key

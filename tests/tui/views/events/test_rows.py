@@ -110,7 +110,7 @@ def test_every_event_row_can_be_looked_up_by_its_row_key(seed: int) -> None:
     assert model.index_of((keys[-1], 10_000)) is None
 
 
-def test_event_filter_keeps_the_groups_and_entries_that_name_a_topic() -> None:
+def test_event_filter_keeps_only_the_events_that_match_the_topic_or_broker_name() -> None:
     view = cluster_with_events(3).reducer.timeline.view
     storm = view.stories[0].id
     assert texts(rows(view, "new-1")) == ["new-1|topic created  3 partitions, RF 3"]
@@ -141,7 +141,7 @@ def test_events_title_counts_kept_and_dropped_events() -> None:
     assert "not loaded" in plain(title_line(TimelineSnapshot(), TIME_FORMAT.times, TIME_FORMAT.now))
 
 
-def test_event_filter_matches_a_start_time_but_not_a_bare_number() -> None:
+def test_event_filter_matches_the_full_start_time_but_not_the_hour_alone() -> None:
     view = cluster_with_events(3).reducer.timeline.view
     story = view.stories[-1]
     clock = TIME_FORMAT.times.clock(story.started_at)

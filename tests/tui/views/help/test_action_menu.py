@@ -27,7 +27,7 @@ async def test_action_menu_shows_custom_key_bindings():
 
 
 @pytest.mark.parametrize("query", ["chart", "c", "throughput chart", "/CHART"])
-async def test_enter_in_the_action_menu_runs_the_best_match_on_the_selected_row(query):
+async def test_enter_in_the_action_menu_applies_the_best_matching_action_to_the_selected_topic(query):
     async with console(small()) as ui:
         await ui.press("3", "g")
         selected = ui.app.pages.view.current_topic()
@@ -42,7 +42,7 @@ async def test_arrow_keys_select_an_action_in_the_action_menu():
         await ui.until(lambda: ui.app.filter_bar.is_open)
 
 
-async def test_action_menu_search_without_matches_runs_nothing_and_escape_clears_it():
+async def test_action_menu_stays_open_on_enter_if_no_action_matches_the_search():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", *"zzq", "enter")
         assert "No action here matches" in ui.text
@@ -59,13 +59,13 @@ async def test_action_menu_closes_with_q_question_mark_f1_or_escape(key):
         assert len(ui.app.screen_stack) == 1
 
 
-async def test_action_menu_of_a_read_only_console_lists_no_changes():
+async def test_action_menu_hides_actions_that_change_the_cluster_in_read_only_mode():
     async with console(small(), is_read_only=True) as ui:
         await ui.press("3", "question_mark")
         assert not [action for action in ui.app.screen._all if action.command.changes_cluster]
 
 
-async def test_action_menu_refuses_a_change_if_the_selection_moved_while_it_was_open():
+async def test_action_menu_refuses_to_delete_if_the_selected_topic_changed_after_the_menu_opened():
     async with console(kraft([topic("a"), topic("b")])) as ui:
         await ui.press("3", "g", "question_mark")
         await ui.publish(kraft([topic("b")]))
@@ -74,7 +74,7 @@ async def test_action_menu_refuses_a_change_if_the_selection_moved_while_it_was_
         assert not ui.app.has_dialog
 
 
-async def test_action_menu_leads_to_the_legend_and_the_palette():
+async def test_action_menu_opens_the_legend_on_tab_and_the_command_palette_on_ctrl_p():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", "tab")
         assert "Legend" in ui.text
@@ -89,7 +89,7 @@ async def test_ctrl_u_clears_the_action_menu_search():
         assert ui.app.screen._query == "quo"
 
 
-async def test_action_menu_search_for_purge_finds_delete_records():
+async def test_searching_the_action_menu_for_purge_finds_the_delete_records_action():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", *"purge")
         assert [action.command.name for action in ui.app.screen._listed] == ["delete-records"]

@@ -21,7 +21,7 @@ def test_help_text_of_every_screen_fits_80_columns(screen: str) -> None:
         assert len(plain(line)) <= 78, plain(line)
 
 
-async def test_help_starts_with_the_screen_description_and_custom_keys() -> None:
+async def test_help_shows_the_screen_description_and_custom_key_bindings() -> None:
     async with console(small(), size=(80, 40), keymap={"chart": "f5"}) as shown:
         await shown.press("3", "question_mark", "tab")
         assert "Topics with their health, throughput, size and consumer groups." in shown.lines[2]
@@ -29,7 +29,7 @@ async def test_help_starts_with_the_screen_description_and_custom_keys() -> None
         assert "by name" in shown.text
 
 
-async def test_help_lists_the_legend_and_current_screens_keys_before_other_screens() -> None:
+async def test_help_shows_the_legend_then_the_current_screens_keys_then_the_list_of_screens() -> None:
     async with console(small(), size=(80, 60)) as shown:
         await shown.press("3", "question_mark", "tab")
         parts = ("Legend", "add partitions", "search all commands and topics", "Screens")

@@ -143,7 +143,7 @@ def test_health_panel_shows_a_dead_brokers_impact_by_topic_and_the_next_step() -
     ]
 
 
-def test_overview_impact_distinguishes_a_last_remaining_replica_from_writes_at_risk() -> None:
+def test_topics_are_classified_as_offline_at_min_isr_on_their_last_replica_or_under_replicated() -> None:
     risky = topic("a", [partition(0, [1, 2, 3], [1, 3])])
     last = replace(topic("b", [partition(0, [1, 2], [1])]), settings=replace(risky.settings, min_isr=1))
     fine = replace(topic("c", [partition(0, [1, 2, 3], [1, 3])]), settings=last.settings)
@@ -195,7 +195,7 @@ def test_health_panel_details_the_worst_problem_and_gives_the_others_one_line() 
     ]
 
 
-def test_unreachable_cluster_takes_the_whole_health_panel() -> None:
+def test_health_panel_shows_what_works_and_what_is_blocked_if_all_brokers_are_unreachable() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     panel = health_panel(facts(replace(small(), faults=(silence,))), 100)
     assert plain(panel.title) == "✕ All 3 brokers unreachable since 13:58:59"
@@ -207,7 +207,7 @@ def test_unreachable_cluster_takes_the_whole_health_panel() -> None:
     ]
 
 
-def test_broker_panel_reports_a_cluster_without_brokers() -> None:
+def test_broker_panel_says_no_brokers_yet_if_the_cluster_has_none() -> None:
     assert lines(broker_panel(facts(kraft([], brokers=())), 60, 12))[0] == "no brokers yet"
 
 
@@ -230,7 +230,7 @@ def test_narrow_broker_panel_fits_its_width_without_truncating_status_text() -> 
 
 
 @pytest.mark.parametrize("rack", [None, "r1", "eu-west-1a"])
-def test_overview_broker_panel_keeps_its_column_headings(rack: str | None) -> None:
+def test_broker_panel_shows_all_column_headings_at_widths_of_40_and_more(rack: str | None) -> None:
     cluster = facts(kraft([topic("a", 3)], brokers=tuple(replace(broker(at), rack=rack) for at in (1, 2, 3))))
     for width in range(40, 90):
         panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
@@ -254,14 +254,14 @@ def test_broker_panel_lists_down_brokers_first_when_not_all_fit() -> None:
     assert shown[-1] == "and 53 more"
 
 
-def test_long_broker_ids_keep_a_space_before_the_rack() -> None:
+def test_broker_panel_keeps_a_space_between_a_long_broker_id_and_the_rack() -> None:
     brokers = tuple(replace(broker(at), rack="r1") for at in (1, 1001, 10_001))
     shown = lines(broker_panel(facts(kraft([topic("a", 3)], brokers=brokers)), 60, 8))
     assert [line.split()[1:3] for line in shown[:3]] == [["1", "r1"], ["1001", "r1"], ["10001", "r1"]]
 
 
 @pytest.mark.parametrize("width", [30, 36, 60, 78])
-def test_broker_panel_keeps_a_space_before_denied_disk_usage(width: int) -> None:
+def test_broker_panel_keeps_a_space_before_the_word_denied_in_the_disk_column(width: int) -> None:
     faults = tuple(
         ReadFailure("log dirs", f"broker {at}", "needs Describe on Cluster", NOW) for at in (1, 2, 3)
     )
@@ -278,7 +278,7 @@ def test_lagging_group_is_shown_as_catching_up_only_while_its_lag_shrinks(trend:
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [f"billing {said} 50 1m"]
 
 
-def test_empty_and_unreachable_groups_are_not_shown_as_caught_up() -> None:
+def test_group_is_shown_as_keeping_up_only_if_it_has_members_and_a_reachable_coordinator() -> None:
     fresh = part(0, 5, 9, status=LagStatus.OK, behind_s=1.0)
     details = {
         "dead": detail("dead", fresh, members=()),
@@ -293,7 +293,7 @@ def test_empty_and_unreachable_groups_are_not_shown_as_caught_up() -> None:
     ]
 
 
-def test_overview_keeps_a_group_listed_while_a_partition_leader_does_not_respond() -> None:
+def test_group_panel_shows_lag_as_unknown_while_a_partition_leader_is_down() -> None:
     groups = view(listed("billing"), details={"billing": detail("billing", part(0, 5, None))})
     assert lines(group_panel(facts(without_broker_2(small()), groups=groups), 70, 8)) == [
         "lag unknown: billing"
@@ -359,7 +359,9 @@ def test_overview_headline_rate_excludes_internal_topics() -> None:
 
 
 @pytest.mark.parametrize("recent", [0.0, None])
-def test_overview_chart_never_shows_old_traffic_as_current(recent: float | None) -> None:
+def test_overview_chart_ends_with_the_latest_rate_even_if_that_is_zero_or_unknown(
+    recent: float | None,
+) -> None:
     last_visit = message_rate_history(rates({CLUSTER: (50.0,) * 30}, at=NOW), ())
     later = rates({CLUSTER: (*(50.0,) * 30, *(recent,) * 35)}, at=NOW + 35)
     assert message_rate_history(later, last_visit)[-1] == (NOW + 35, recent)
@@ -370,7 +372,7 @@ def test_overview_chart_data_is_reused_while_the_message_rate_stays_at_zero() ->
     assert message_rate_history(rates({CLUSTER: (0.0,) * 40}, at=NOW + 10), drawn) is drawn
 
 
-def test_overview_shows_a_lower_bound_rate_and_keeps_affected_topics_listed_during_an_outage() -> None:
+def test_overview_shows_message_rates_as_lower_bounds_while_some_partitions_are_unreachable() -> None:
     cluster = samples.Cluster(samples.topic("payments", (2, 1)), samples.topic("orders", (2,)))
     for second in range(100):
         on_broker_2 = 5 * second if second < 30 else None
@@ -404,7 +406,7 @@ def test_event_panel_lists_topics_that_went_idle_or_became_active() -> None:
     ]
 
 
-def test_broker_that_left_before_startup_has_no_address_or_rack() -> None:
+def test_health_panel_omits_the_address_and_rack_of_a_missing_broker_if_they_are_unknown() -> None:
     snapshot = without_broker_2(small())
     unknown = [
         replace(each, host=None, port=None, rack=None) if each.id == 2 else each for each in snapshot.brokers
@@ -413,7 +415,7 @@ def test_broker_that_left_before_startup_has_no_address_or_rack() -> None:
     assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z"
 
 
-def test_group_panel_explains_unknown_lag_instead_of_loading_forever() -> None:
+def test_group_panel_gives_the_reason_if_no_groups_lag_is_known() -> None:
     def said(*details: GroupDetail) -> str:
         groups = view(listed("secret"), listed("new"), details={one.name: one for one in details})
         return plain(group_panel(facts(small(), groups=groups), 70, 8).rows[0].line)
@@ -427,7 +429,7 @@ def test_group_panel_explains_unknown_lag_instead_of_loading_forever() -> None:
     assert said(new, detail("secret", part(0, 5, None))) == "2 groups, loading…"
 
 
-def test_missing_broker_0_is_reported_like_any_other_broker() -> None:
+def test_health_panel_names_a_missing_broker_even_if_its_id_is_zero() -> None:
     gone = broker(0, BrokerState.MISSING, since=NOW - 41)
     held = topic("a", 3, brokers=(0, 1, 2))
     panel = health_panel(facts(kraft([held], brokers=(gone, broker(1), broker(2)))), 150)
@@ -442,7 +444,7 @@ def test_out_of_sync_count_is_omitted_until_topics_are_loaded() -> None:
     assert "✕ 2 b missing 41s" in shown
 
 
-def test_groups_that_could_not_be_listed_are_not_shown_as_none() -> None:
+def test_group_panel_shows_unknown_if_a_broker_failed_to_list_its_groups() -> None:
     groups = replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1}))
     panel = group_panel(facts(small(), groups=groups), 70, 8)
     assert lines(panel) == ["Unknown: not every broker listed its groups."]
@@ -462,13 +464,15 @@ def test_overview_keeps_the_recommended_next_step_visible_in_a_small_terminal(he
 
 
 @pytest.mark.parametrize(("period_s", "glyph"), [(1.0, "·"), (40.0, "░")], ids=["suspended", "slow pace"])
-def test_the_time_in_which_ktui_was_suspended_is_charted_as_unknown(period_s: float, glyph: str) -> None:
+def test_overview_chart_shows_an_unknown_rate_for_the_period_when_ktui_was_suspended(
+    period_s: float, glyph: str
+) -> None:
     curve = ((NOW - 41, 100.0), (NOW - 40, 100.0), (NOW, LowerBound(60)))
     seen = replace(facts(small()), rates=RatesSnapshot(active_period_s=period_s), curve=curve)
     assert glyph * 35 in lines(chart_panel(seen, 64, 8))[-2]
 
 
-def test_broker_panel_title_shows_an_unknown_controller_without_the_error_reason() -> None:
+def test_broker_panel_title_says_controller_unknown_and_omits_the_reason() -> None:
     snapshot = replace(small(), controller=None, quorum=None, controller_reason="ktui cannot authenticate")
     assert plain(broker_panel(facts(snapshot), 80, 3).title).endswith("controller unknown")
 

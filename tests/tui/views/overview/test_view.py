@@ -10,7 +10,7 @@ from tests.tui.harness import console
 from tests.tui.states import zookeeper_lost
 
 
-async def test_overview_lists_two_faults_once_each_above_a_single_recovery_plan() -> None:
+async def test_overview_shows_one_ordered_recovery_plan_if_zookeeper_and_a_broker_are_both_down() -> None:
     lost = zookeeper_lost().snapshot
     withheld = ReadFailure(
         "min.insync.replicas", "cluster", "DescribeConfigs not sent: ZooKeeper is down", NOW

@@ -21,7 +21,7 @@ def test_reassignment_suggestion_skips_topics_that_no_other_broker_can_take() ->
     assert largest_movable_topic(without_broker_2(cluster), 2, is_full=True) is None
 
 
-def test_moving_one_topic_off_a_broker_that_could_be_drained_is_suggested_only_if_its_disk_is_full() -> None:
+def test_reassigning_a_topic_off_a_drainable_broker_is_suggested_only_if_the_disk_is_full() -> None:
     cluster = cluster_with_topics(images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) is None
     assert largest_movable_topic(cluster, 2, is_full=True) == ("images", 50)

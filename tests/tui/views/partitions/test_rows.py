@@ -31,13 +31,13 @@ def texts(row: Partition, context: PartitionRowContext = CONTEXT) -> list[str]:
     return [plain(cell).rstrip() for cell in partition_row(topic("orders", [row]), row, context).cells]
 
 
-def test_healthy_partition_row_shows_all_its_values() -> None:
+def test_row_of_a_healthy_partition_shows_its_leader_replicas_isr_and_epoch() -> None:
     all_up = PartitionRowContext(BrokerStates(frozenset({1, 2, 3})))
     shown = texts(partition(0, [1, 2, 3]), all_up)
     assert shown == ["orders", "0", "1", "1 2 3", "3/3", "2", "5", "?", "?", "ok"]
 
 
-def test_replicas_out_of_sync_are_marked_by_whether_their_broker_is_up() -> None:
+def test_partition_row_uses_different_symbols_for_down_and_lagging_replicas() -> None:
     assert texts(partition(0, [1, 2, 3], [1]))[3:5] == ["1 2✕ 3!", "1/3"]
     assert texts(partition(0, [1, 2, 3], [1]), PartitionRowContext())[3] == "1 2! 3!"
 
@@ -48,14 +48,14 @@ def test_partition_row_distinguishes_no_leader_from_unknown_values() -> None:
     assert texts(partition(0, [1], epoch=-1))[6] == "?"
 
 
-def test_reassigning_partition_is_not_shown_as_an_error() -> None:
+def test_partition_being_reassigned_is_labelled_reassigning_in_a_muted_colour() -> None:
     row = partition(0, [1, 2, 3])
     cell = partition_row(topic("orders", [row], moving=(0,)), row, CONTEXT).cells[-1]
     assert plain(cell) == "reassigning"
     assert as_line(cell)[0].tone is Tone.MUTED
 
 
-def test_partition_of_a_topic_that_is_being_deleted_is_not_shown_as_offline() -> None:
+def test_leaderless_partition_is_labelled_being_deleted_during_topic_deletion() -> None:
     row = partition(0, [1, 2], [], leader=-1)
     assert (
         plain(partition_row(topic("a", [row], is_deleting=True), row, CONTEXT).cells[-1]) == "being deleted"
@@ -97,7 +97,7 @@ def test_partition_problem_cause_lists_the_responsible_brokers(
     assert describe_cause(row, which, STATES) == words
 
 
-def test_brokers_are_not_considered_down_before_they_are_loaded() -> None:
+def test_unlisted_broker_counts_as_down_only_after_the_broker_list_has_loaded() -> None:
     assert not BrokerStates.from_brokers([], is_loaded=False).is_down(2)
     assert BrokerStates.from_brokers([broker(1)], is_loaded=True).is_down(2)
 
@@ -127,7 +127,7 @@ def test_partitions_are_sorted_by_the_chosen_column(column: str, first: tuple[st
     assert found.row_of(first) == 0
 
 
-def test_sorted_partition_subset_keeps_the_rows_of_a_deleted_topic() -> None:
+def test_sorted_partition_list_still_returns_a_row_after_its_topic_is_deleted() -> None:
     topics = small().topics
     some = run_steps_sync(PartitionSelector(lambda one: (0,)).select(topics))
     found = run_steps_sync(sort_partitions(some, topics, "epoch", is_reversed=True))
@@ -156,7 +156,7 @@ def test_partition_row_has_one_cell_per_column() -> None:
 
 
 @pytest.mark.parametrize(("isr", "eligible", "last_known"), [([2], (), ()), ([], (2,), (3,)), ([], (), (2,))])
-def test_offline_partition_cause_does_not_ask_to_start_a_running_stale_replica(
+def test_offline_partition_cause_names_the_broker_to_start_and_the_live_out_of_sync_replica(
     isr: list[int], eligible: tuple[int, ...], last_known: tuple[int, ...]
 ) -> None:
     offline = partition(0, [2, 3], isr, leader=-1)

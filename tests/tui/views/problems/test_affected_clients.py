@@ -60,7 +60,7 @@ def test_problem_that_blocks_writes_names_the_affected_producers_and_consumer_gr
     assert result == ["Affects  its producers (no consumer groups)"]
 
 
-def test_internal_topic_outage_affects_offset_commits_and_transactions() -> None:
+def test_internal_topic_outage_is_reported_as_affecting_offset_commits_and_transactions() -> None:
     own = [
         topic(f"__{name}", [partition(0, [2])], is_internal=True)
         for name in ("consumer_offsets", "transaction_state")
@@ -78,14 +78,14 @@ def test_internal_topic_outage_affects_offset_commits_and_transactions() -> None
     assert result == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
 
 
-def test_broker_outage_problem_lists_the_clients_of_its_topics() -> None:
+def test_broker_outage_problem_names_the_affected_producers_and_consumer_groups() -> None:
     (result,) = affected_lines(ProblemSubject(broker=2))
     assert result.startswith("Affects  producers to ")
     assert "orders" in result
     assert result.endswith("(consumed by billing and reports)")
 
 
-def test_topic_at_min_isr_affects_no_clients_yet() -> None:
+def test_topic_at_min_isr_is_reported_as_affecting_no_clients_yet() -> None:
     (result,) = affected_lines(
         ProblemSubject(topic="orders"), ProblemKind.UNDER_REPLICATED, ProblemImpact(one_from_refusing=1)
     )
@@ -94,12 +94,12 @@ def test_topic_at_min_isr_affects_no_clients_yet() -> None:
     )
 
 
-def test_stuck_group_shows_its_partition_offset_and_lag() -> None:
+def test_problem_details_show_the_partition_and_offset_where_a_group_is_stuck() -> None:
     (result,) = affected_lines(ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK)
     assert result.startswith("At  payments-2 offset 55, lag 2,593")
     assert affected_lines(ProblemSubject(group="unknown"), ProblemKind.GROUP_STUCK) == []
 
 
-def test_failed_sink_connector_lists_its_undelivered_topics() -> None:
+def test_problem_details_name_the_topics_that_a_failed_sink_connector_consumes() -> None:
     (result,) = affected_lines(ProblemSubject(connector="to-warehouse"), ProblemKind.CONNECTOR_FAILED)
     assert result == "Affects  JdbcSink is delivering no records from orders"

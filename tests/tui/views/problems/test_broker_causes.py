@@ -8,7 +8,7 @@ from tests.tui.builders import NOW
 from tests.tui.harness import console
 
 
-async def test_broker_catching_up_is_one_problem_row_with_its_progress_and_topics() -> None:
+async def test_problems_screen_shows_a_broker_that_is_catching_up_as_the_cause_of_other_problems() -> None:
     async with console(
         cluster(with_isr("orders", (1, 2)), with_isr("payments", (1, 2)), with_isr("idle"))
     ) as ui:

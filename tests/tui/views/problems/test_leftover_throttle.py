@@ -8,7 +8,7 @@ from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
 
 
-async def test_leftover_throttle_is_listed_once_with_its_impact_and_shortcut_key() -> None:
+async def test_leftover_throttles_on_two_brokers_are_listed_as_one_problem() -> None:
     faults = tuple(
         ReadFailure(THROTTLE, f"broker {number}", LEFTOVER_THROTTLE_MESSAGE, NOW) for number in (1, 2)
     )

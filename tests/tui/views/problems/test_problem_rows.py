@@ -13,14 +13,14 @@ from tests.tui.builders import NOW
 UTC = TimeFormatter(is_utc=True)
 
 
-def test_problem_time_axis_shows_its_start_when_it_spans_midnight() -> None:
+def test_problem_time_axis_shows_its_start_and_end_times_even_across_midnight() -> None:
     after_midnight = NOW - NOW % 86_400 + 3 * 3_600
     assert axis_title(UTC, after_midnight, 6 * 3_600.0).split() == ["21:00", "03:00"]
     begins, ends = axis_title(UTC, after_midnight, 7 * 86_400.0).rsplit(maxsplit=1)
     assert (begins.rstrip(), ends) == (UTC.short(after_midnight - 7 * 86_400, after_midnight), "03:00")
 
 
-def test_narrow_problem_table_keeps_the_essential_columns() -> None:
+def test_narrow_problem_table_keeps_the_start_time_problem_and_next_step_columns() -> None:
     assert [placed.spec.key for placed in lay_out(columns(60), 60 - GUTTER)] == ["since", "what", "next"]
     assert [placed.spec.key for placed in lay_out(columns(80), 80 - GUTTER)] == [
         "since",

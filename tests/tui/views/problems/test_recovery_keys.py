@@ -13,7 +13,9 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(("state", "is_running"), [(BrokerState.FENCED, True), (BrokerState.MISSING, False)])
-async def test_log_levels_open_only_for_a_running_broker(state: BrokerState, is_running: bool) -> None:
+async def test_problems_screen_opens_log_levels_for_a_fenced_broker_but_not_a_missing_one(
+    state: BrokerState, is_running: bool
+) -> None:
     snapshot = kraft(
         [topic("orders", [partition(0, (1, 2, 3), (1, 2))])], brokers=(broker(1), broker(2), broker(3, state))
     )
@@ -24,7 +26,7 @@ async def test_log_levels_open_only_for_a_running_broker(state: BrokerState, is_
         assert (ui.app.page_stack.here == Location(ScreenName.LOG_LEVELS, 3)) == is_running
 
 
-async def test_offline_partition_offers_unclean_election_as_a_last_resort() -> None:
+async def test_problems_screen_offers_unclean_election_as_a_last_resort_for_an_offline_partition() -> None:
     offline = topic("orders", [partition(0, (3, 1), (3,), leader=-1)])
     snapshot = kraft([offline], brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
     async with console(snapshot, first_screen="problems") as ui:
@@ -44,7 +46,7 @@ async def test_no_unclean_election_is_offered_if_no_replica_is_alive() -> None:
 
 @pytest.mark.parametrize(("offline", "is_offered"), [((3, 1), False), ((3,), True), (None, True)])
 @pytest.mark.parametrize("state", [BrokerState.MISSING, BrokerState.UP])
-async def test_replica_in_a_failed_log_directory_does_not_count_as_alive(
+async def test_no_unclean_election_is_offered_if_the_remaining_replica_is_in_a_failed_log_dir(
     state: BrokerState, offline: tuple[int, ...] | None, is_offered: bool
 ) -> None:
     orders = topic("orders", [replace(partition(0, (3, 1), (3,), leader=-1), offline=offline)])
@@ -55,7 +57,7 @@ async def test_replica_in_a_failed_log_directory_does_not_count_as_alive(
         assert ("elect-unclean" in ui.app.dispatch.offered()) == is_offered
 
 
-async def test_problem_details_warn_if_the_broker_start_order_is_unknown() -> None:
+async def test_problem_details_advise_starting_the_last_stopped_broker_first_if_the_isr_is_empty() -> None:
     offline = topic("orders", [partition(0, (2, 3), (), leader=-1)])
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
     async with console(kraft([offline], brokers=brokers), first_screen="problems") as ui:

@@ -38,7 +38,7 @@ def event_texts(scripted: ScriptedCluster, problem: Problem) -> list[str]:
     return [" ".join(plain(line).rstrip(" ─").split()) for line in lines]
 
 
-def test_related_events_count_the_effects_and_name_the_new_leaders() -> None:
+def test_events_of_a_broker_failure_are_summarized_as_counts_of_leader_moves_and_isr_shrinks() -> None:
     assert event_texts(after_broker_failure(), BROKER_2) == [
         "─ Events",
         "≈00:16:40.000 broker 2 left",
@@ -78,7 +78,7 @@ def test_related_events_show_why_a_connector_task_failed() -> None:
     assert line.endswith("task 0 of to-s3 failed no bucket (LoginException)")
 
 
-def test_problem_without_its_own_events_shows_the_events_shortly_before_it() -> None:
+def test_problem_details_fall_back_to_events_from_shortly_before_the_problem_began() -> None:
     scripted = after_broker_failure()
     shown = event_texts(scripted, stuck(1_010.0))
     assert shown == [
@@ -91,5 +91,5 @@ def test_problem_without_its_own_events_shows_the_events_shortly_before_it() -> 
     "problem",
     [stuck(None), stuck(1_010.0, is_at_least=True), stuck(1_010.0 + LOOKBACK_S), stuck(900.0)],
 )
-def test_events_from_another_time_are_not_related_to_a_problem(problem: Problem) -> None:
+def test_problem_details_omit_events_unless_known_to_shortly_precede_the_problem(problem: Problem) -> None:
     assert event_texts(after_broker_failure(), problem) == []

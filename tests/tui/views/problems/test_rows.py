@@ -74,7 +74,7 @@ def test_unhealthy_partition_search_skips_healthy_topics() -> None:
     assert [found.at(row)[1].name for row in range(found.count)] == ["topic-000700"]
 
 
-def test_unhealthy_partition_search_stops_at_10_000() -> None:
+def test_search_for_unhealthy_partitions_stops_after_10_000_results() -> None:
     snapshot = large(6_000, 3)
     short = topic("m", [partition(i, [1, 2, 3], [1]) for i in range(3)])
     topics = TopicMap.of(replace(short, name=one.name) for one in snapshot.topics)
@@ -84,7 +84,7 @@ def test_unhealthy_partition_search_stops_at_10_000() -> None:
     assert not find(TopicMap.of(MIXED)).is_full
 
 
-def test_repeated_unhealthy_partition_search_of_unchanged_topics_gives_the_same_result() -> None:
+def test_search_for_unhealthy_partitions_gives_the_same_result_when_repeated() -> None:
     search = UnhealthyPartitionSearch()
     topics = without_broker_2(small()).topics
     first = run_steps_sync(search.find(topics))
@@ -94,7 +94,7 @@ def test_repeated_unhealthy_partition_search_of_unchanged_topics_gives_the_same_
     ]
 
 
-def test_read_failures_get_one_line_each_up_to_the_limit() -> None:
+def test_read_failures_beyond_the_line_limit_are_summarized_as_a_count() -> None:
     faults = [
         ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW - 60),
         ReadFailure("zookeeper", "z:2181", "connection lost\x1b[2J", NOW - 5, blocks=True),

@@ -11,12 +11,12 @@ UTC = TimeFormatter(is_utc=True)
 KNOWN = (LeaderTerm(101, None, NOW - 720), LeaderTerm(102, NOW - 720, NOW - 12), LeaderTerm(None, NOW - 12))
 
 
-def test_quorum_leader_terms_are_derived_from_the_timeline() -> None:
+def test_quorum_leader_history_is_reconstructed_from_recorded_events() -> None:
     state = no_quorum()
     assert tuple(leader_terms(state.timeline, state.snapshot)) == KNOWN
 
 
-def test_quorum_leader_history_shows_only_the_current_term_without_a_leader_change() -> None:
+def test_quorum_leader_history_is_hidden_if_the_leader_never_changed() -> None:
     assert leader_terms(EMPTY_TIMELINE, small()) == [LeaderTerm(101, None)]
     assert leader_history_lines([LeaderTerm(101, None)], None, UTC, NOW, 80, 9) == ()
 

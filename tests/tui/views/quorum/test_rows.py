@@ -29,7 +29,7 @@ def texts(lines: tuple[quorum.Line, ...]) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def test_quorum_replica_is_judged_caught_up_by_last_fetch_time_falling_back_to_lag() -> None:
+def test_quorum_replica_is_judged_caught_up_by_time_lag_if_known_and_otherwise_by_offset_lag() -> None:
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 5_000, 0.4)) is True
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 0, 60.0)) is False
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 3, None)) is True
@@ -72,7 +72,7 @@ def test_kraft_summary_shows_leader_majority_offset_and_metadata_version() -> No
     )
 
 
-def test_zookeeper_summary_shows_the_controller_and_its_source() -> None:
+def test_quorum_summary_on_zookeeper_shows_the_controller_read_from_the_znode() -> None:
     assert texts(quorum.summary_lines(zookeeper([]), UTC, NOW)) == [
         "Controller  ◆ 2   epoch 12",
         "Address     10.0.0.12:9092",
@@ -100,7 +100,7 @@ def test_quorum_summary_explains_why_there_is_no_controller() -> None:
     )
 
 
-def test_leaderless_quorum_shows_the_state_that_each_controller_reports() -> None:
+def test_quorum_table_shows_the_state_of_each_node_while_there_is_no_leader() -> None:
     rows = quorum.rows(no_quorum().snapshot, UTC, NOW)
     assert [[plain(cell) for cell in row.cells[:-1]] for row in rows[:4]] == [
         ["101", "voter", "down for 12s", "5,000", "?", "13:59:48Z", "10.0.1.101:9093", "connection refused"],
@@ -110,7 +110,7 @@ def test_leaderless_quorum_shows_the_state_that_each_controller_reports() -> Non
     ]
 
 
-def test_unreachable_voter_is_down_and_the_summary_advises_starting_it() -> None:
+def test_quorum_summary_advises_starting_a_voter_that_is_unreachable() -> None:
     seen = with_silent_voter(small())
     probes = (
         ControllerProbe(101, "10.0.1.101:9093", True),
@@ -169,7 +169,7 @@ def test_quorum_table_shows_unreachable_observers_as_not_responding_or_missing()
     }
 
 
-def test_quorum_table_has_a_row_for_each_of_a_nodes_two_directories() -> None:
+def test_quorum_table_has_one_row_per_directory_id_after_a_voters_disk_is_replaced() -> None:
     rows = {row.key: [plain(cell) for cell in row.cells] for row in quorum.rows(replaced_voter())}
 
     assert (rows[103, OLD_DISK][1:3], rows[103, OLD_DISK][-1]) == (["voter", "replaced"], OLD_DISK)
@@ -177,7 +177,7 @@ def test_quorum_table_has_a_row_for_each_of_a_nodes_two_directories() -> None:
     assert any(OLD_DISK in text for text in texts(quorum.summary_lines(replaced_voter(), UTC, NOW)))
 
 
-def test_quorum_row_of_a_brokers_previous_disk_does_not_show_its_current_address() -> None:
+def test_quorum_table_shows_an_address_only_on_the_row_for_a_brokers_current_disk() -> None:
     snapshot = cluster(replicas=[replica(3, OLD_DISK, age_s=20), replica(3, NEW_DISK)])
 
     addresses = {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}
@@ -185,7 +185,7 @@ def test_quorum_row_of_a_brokers_previous_disk_does_not_show_its_current_address
     assert (addresses[3, OLD_DISK], addresses[3, NEW_DISK]) == ("?", "10.0.0.13:9092")
 
 
-def test_quorum_table_does_not_show_a_brokers_address_as_its_controller_address() -> None:
+def test_quorum_table_does_not_use_a_combined_nodes_broker_address_as_its_controller_address() -> None:
     snapshot = cluster(replicas=[replace(replica(3, NEW_DISK), is_combined=True)])
 
     assert {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}[3, NEW_DISK] == "?"

@@ -14,7 +14,7 @@ from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened
 
 
-async def test_quorum_screen_removes_the_selected_voter_and_adds_an_entered_controller(
+async def test_voters_can_be_removed_and_added_from_the_quorum_screen(
     tmp_path: Path,
 ) -> None:
     stage = Stage(tmp_path)

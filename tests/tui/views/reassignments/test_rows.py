@@ -24,7 +24,7 @@ def cells(one: ReassignmentProgress, pace: CopyRateTracker) -> list[str]:
     return [plain(cell) for cell in row.cells]
 
 
-def test_reassignment_rate_and_eta_need_two_samples() -> None:
+def test_reassignment_rate_and_eta_are_unknown_until_progress_is_sampled_twice() -> None:
     pace = CopyRateTracker()
     pace.update([move(100)], 10.0)
     assert cells(move(100), pace)[2:] == ["2", "3", "10%", "100", "1000", "?", "?"]
@@ -41,7 +41,7 @@ def test_unreported_reassignment_progress_is_unknown_rather_than_zero() -> None:
     assert summary([], pace) == "none"
 
 
-def test_restarted_replica_copy_has_no_negative_rate() -> None:
+def test_reassignment_rate_is_unknown_if_the_new_replica_shrinks() -> None:
     pace = CopyRateTracker()
     pace.update([move(500)], 10.0)
     pace.update([move(5)], 12.0)
@@ -63,14 +63,14 @@ def test_reassignment_row_shows_the_mark_set_by_the_user() -> None:
     assert row.marked
 
 
-def test_replica_copy_rate_uses_the_read_time_rather_than_the_display_time() -> None:
+def test_reassignment_rate_is_computed_from_when_sizes_were_read_rather_than_displayed() -> None:
     pace = CopyRateTracker()
     pace.update([replace(move(100), read_at=10.0)], 10.1)
     pace.update([replace(move(300), read_at=12.0)], 14.0)
     assert pace.rate_for(move(300)) == 100
 
 
-def test_replica_copy_rate_averages_bursts_and_drops_to_zero_on_a_real_stall() -> None:
+def test_reassignment_rate_is_steady_across_bursts_and_drops_to_zero_when_copying_stops() -> None:
     pace, rates = CopyRateTracker(), []
     for second in range(0, 122, 2):
         pace.update([move(min(second, 80) // 10 * 1_000)], float(second))

@@ -14,7 +14,7 @@ def numbered(end):
     return [record(n, value=b"no %d;" % n) for n in range(end)]
 
 
-async def test_tail_keeps_running_behind_other_screens_and_its_tab_key_returns_to_it(tails):
+async def test_tail_keeps_collecting_records_while_another_screen_is_shown(tails):
     async with tail_of(tails, "tail orders c42") as ui:
         view = screen_of(ui)
         assert "tailing" not in ui.header
@@ -42,7 +42,7 @@ async def test_tail_is_scheduled_to_stop_after_the_user_navigates_back(tails):
         assert "tailing" not in ui.header
 
 
-async def test_a_tail_that_is_pinned_after_going_back_keeps_running(tails):
+async def test_tail_keeps_running_if_the_user_pins_it_after_leaving_the_records_screen(tails):
     async with tail_of(tails) as ui:
         view = screen_of(ui)
         await ui.press("escape", "underscore")
@@ -89,7 +89,7 @@ async def test_a_pinned_tail_says_why_it_ended(tails):
         assert "tailing" not in ui.header
 
 
-async def test_ctrl_x_stops_the_tail_from_another_screen_and_it_stays_stopped(tails):
+async def test_ctrl_x_on_another_screen_stops_the_background_tail(tails):
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, numbered(3))
         await ui.press("underscore", "3", "ctrl+x")
@@ -109,7 +109,7 @@ async def test_filtered_tail_searches_the_last_10_000_records_for_any_kind_of_fi
         assert screen_of(ui)._run.spec.start == LastRecords(10_000)
 
 
-async def test_restarted_tail_appears_in_the_header_and_can_be_stopped_again(tails):
+async def test_header_shows_tailing_again_after_a_new_filter_restarts_a_stopped_tail(tails):
     async with tail_of(tails) as ui:
         await ui.press("3", "ctrl+x", "8")
         await publish_tail(ui, tails.last, numbered(1), state=TailState.ENDED)
@@ -122,7 +122,7 @@ async def test_restarted_tail_appears_in_the_header_and_can_be_stopped_again(tai
         assert "tailing" not in ui.header
 
 
-async def test_records_tab_returns_to_the_tail_that_the_user_navigated_back_to(tails):
+async def test_records_tab_reopens_the_first_topic_after_the_user_went_back_from_a_second_tail(tails):
     async with tail_of(tails) as ui:
         await ui.command("tail payments")
         await ui.press("escape", "underscore", "2", "8")

@@ -26,7 +26,9 @@ def _offset_here(ui: Console) -> int | None:
     return None if found is None else found.offset
 
 
-async def test_first_unconsumed_record_stays_selected_while_others_arrive(tails: Tails) -> None:
+async def test_tail_opened_from_a_group_keeps_the_cursor_at_the_committed_offset_as_records_arrive(
+    tails: Tails,
+) -> None:
     async with console(small(), cluster=object()) as ui:
         await _open_group(ui)
         await ui.press("t")

@@ -32,12 +32,12 @@ def test_record_export_file_is_readable_only_by_its_owner(exported: Path) -> Non
     assert exported.stat().st_mode & 0o777 == 0o600
 
 
-def test_truncated_value_in_a_record_export_is_not_imported(exported: Path) -> None:
+def test_importing_an_exported_record_fails_if_its_value_is_flagged_as_truncated(exported: Path) -> None:
     with pytest.raises(ConfigError, match="line 2: the value was truncated"):
         JsonLineParser().parse_line(exported.read_bytes().splitlines()[1], 2)
 
 
-def test_record_export_without_the_truncated_flag_is_imported_with_a_warning(exported: Path) -> None:
+def test_import_warns_about_a_value_that_looks_truncated_but_has_no_truncated_flag(exported: Path) -> None:
     warned: list[int] = []
     parser = JsonLineParser(warn=lambda number, _: warned.append(number))
     for number, document in enumerate(map(json.loads, exported.read_text().splitlines()), 1):

@@ -10,7 +10,7 @@ from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, tail_of
 
 
-async def test_record_formats_are_detected_displayed_and_can_be_overridden(tails: Tails) -> None:
+async def test_key_format_command_overrides_the_detected_format_of_record_keys(tails: Tails) -> None:
     records = [record(n, (4_700 + n).to_bytes(4), envelope(25_000 + n, 0, "Ann")) for n in range(3)]
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, records, hints=("Use --key-format hex.",))
@@ -26,7 +26,7 @@ async def test_record_formats_are_detected_displayed_and_can_be_overridden(tails
         assert "00 00 12 5d" in ui.text
 
 
-async def test_record_value_too_large_for_the_list_is_decoded_when_opened(tails: Tails) -> None:
+async def test_large_gzipped_value_is_decompressed_only_when_the_record_is_opened(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, [record(0, value=gzip.compress(b"inflated " * 200_000))])
         assert "inflated inflated" not in ui.text

@@ -27,7 +27,7 @@ def test_json_columns_keep_number_formatting_and_show_other_fields_as_text() -> 
     assert shown(columns, VALUE % (4, 4, "n")) == '  4.50  ok     {id: "k4", note: "n"}'
 
 
-def test_records_without_shared_fields_have_no_columns() -> None:
+def test_no_json_columns_are_shown_if_the_records_have_no_fields_in_common() -> None:
     assert not choose_columns(
         [("a", parse_json_object("plain")), ("b", None), ("c", parse_json_object('{"a":1}'))], 80
     )

@@ -22,5 +22,5 @@ def test_invalid_tail_rate_limit_is_refused(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["0.1", "20", "999.5", "1000"])
-def test_tail_rate_limit_is_confirmed_as_it_was_typed(text: str) -> None:
+def test_tail_rate_limit_message_shows_the_entered_number_without_rounding(text: str) -> None:
     assert f" {text} MB/s" in rate_limit_message(parse_rate_limit(text))

@@ -51,7 +51,7 @@ async def test_tail_filters_accumulate_and_are_removed_one_at_a_time(tails: Tail
         assert screen_of(ui).filter_prompt() == "key=a"
 
 
-async def test_enter_on_a_count_result_lists_the_counted_records_and_escape_restores_the_tail(
+async def test_enter_on_a_row_of_count_results_lists_the_records_with_that_value(
     tails: Tails,
 ) -> None:
     async with tail_of(tails) as ui:
@@ -65,7 +65,7 @@ async def test_enter_on_a_count_result_lists_the_counted_records_and_escape_rest
         assert screen_of(ui).filter_text == tails.last.spec.filter.text == ".n"
 
 
-async def test_tail_filter_applies_to_the_latest_per_key_records(tails: Tails) -> None:
+async def test_filter_narrows_the_results_of_the_latest_per_key_command(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await run(ui, "latest-per-key")
         await ui.until(lambda: listed(ui) == [1, 2])
@@ -95,7 +95,7 @@ async def start_export(ui: Console, tails: Tails) -> None:
 
 @pytest.mark.usefixtures("_stalled_export")
 @pytest.mark.parametrize("is_cancelled", [True, False])
-async def test_interrupted_record_export_leaves_a_reminder_unless_the_user_cancelled_it(
+async def test_interrupted_export_is_remembered_as_unfinished_unless_the_user_cancelled_it(
     tails: Tails, is_cancelled: bool
 ) -> None:
     async with tail_of(tails) as ui:

@@ -103,7 +103,9 @@ async def test_record_export_reports_an_error_if_the_full_value_cannot_be_fetche
 
 
 @pytest.mark.thorough
-async def test_record_page_reports_an_unexpected_error(tails: Tails, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_record_page_shows_an_error_message_if_the_decoder_raises_unexpectedly(
+    tails: Tails, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17))
 
@@ -115,14 +117,14 @@ async def test_record_page_reports_an_unexpected_error(tails: Tails, monkeypatch
         await ui.until(lambda: "Unexpected OSError" in " ".join(ui.text.split()))
 
 
-async def test_numeric_key_is_decoded_and_its_other_interpretations_are_listed(tails: Tails) -> None:
+async def test_eight_byte_key_is_shown_as_int64_with_float64_and_hex_as_alternatives(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17, (7).to_bytes(8, "big"), b"plain"))
         assert ui.line_with(" key  ").split() == ["key", "int64"]
         assert "or float64 3.5e-323  hex 00 00 00 00 00 00 00 07" in ui.text
 
 
-async def test_expanding_a_record_requests_its_missing_schema_again(tails: Tails) -> None:
+async def test_show_all_shortcut_on_the_record_page_retries_a_failed_schema_lookup(tails: Tails) -> None:
     with StubRegistry() as stub:
         async with tail_of(tails, schema_registry=stub.url) as ui:
             await open_record(ui, tails.last, record(17, value=framed(7, b'{"id":1}')))
@@ -133,7 +135,9 @@ async def test_expanding_a_record_requests_its_missing_schema_again(tails: Tails
             await ui.until(lambda: '"id": 1' in ui.text)
 
 
-async def test_record_is_decoded_with_a_schema_file(tails: Tails, tmp_path: Path) -> None:
+async def test_record_page_decodes_an_avro_value_with_a_local_schema_file(
+    tails: Tails, tmp_path: Path
+) -> None:
     (tmp_path / "order.avsc").write_text(
         '{"type": "record", "name": "A", "fields": [{"name": "id", "type": "int"}]}'
     )
@@ -228,7 +232,7 @@ async def test_binary_numeric_headers_of_a_spring_dead_letter_are_shown_as_numbe
         ]  # fmt: skip
 
 
-async def test_unicode_escapes_are_readable_but_copied_as_they_were_produced(tails: Tails) -> None:
+async def test_json_unicode_escapes_are_decoded_on_screen_but_copied_unchanged(tails: Tails) -> None:
     value = r'{"name":"Zo\u00eb \ud83d\ude00","path":"\\u00eb","odd":"\u001b\u202e \ud800"}'
     async with tail_of(tails, "tail orders c42") as ui:
         await open_record(ui, tails.last, record(17, value=value.encode()))
@@ -239,7 +243,7 @@ async def test_unicode_escapes_are_readable_but_copied_as_they_were_produced(tai
         assert ui.app.clipboard == value
 
 
-async def test_truncated_record_value_is_not_copied(tails: Tails) -> None:
+async def test_copying_a_truncated_record_value_is_refused_as_too_large(tails: Tails) -> None:
     """The kept part just fits the clipboard, and the whole record can no longer be fetched."""
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17, value=b"x" * MAX_COPY_LENGTH, cut=1))

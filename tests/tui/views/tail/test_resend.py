@@ -103,7 +103,7 @@ async def test_resend_form_warns_of_newer_records_only_when_sending_to_the_origi
 
 
 @pytest.mark.thorough
-async def test_resend_form_counts_records_that_arrive_while_it_is_open(
+async def test_resend_form_updates_its_count_of_newer_records_with_the_same_key_while_open(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     answers = {
@@ -131,7 +131,7 @@ async def test_read_only_console_opens_no_resend_form(tails: Tails) -> None:
         assert "Resend a record" not in ui.text
 
 
-async def test_palette_command_keeps_its_selected_record_while_newer_records_arrive(
+async def test_resend_from_the_palette_uses_the_record_that_was_selected_when_the_palette_opened(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -142,7 +142,7 @@ async def test_palette_command_keeps_its_selected_record_while_newer_records_arr
         await ui.until(lambda: f"orders-1 @ {PAID.offset}" in ui.text)
 
 
-async def test_resend_while_following_uses_the_displayed_record(
+async def test_resend_in_follow_mode_uses_the_previewed_record_even_if_a_newer_one_has_arrived(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -157,7 +157,9 @@ async def test_resend_while_following_uses_the_displayed_record(
         await ui.until(lambda: "orders-1 @ 480" in ui.text)
 
 
-async def test_resend_cursor_moves_between_json_values(tails: Tails, sent: list[NewRecord | None]) -> None:
+async def test_up_and_down_keys_in_the_resend_form_jump_between_json_values(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, [PAID._replace(value=b'{"id":7,"customer":"c42","sum":1}')])
         await ui.press("P")
@@ -176,7 +178,7 @@ async def test_resend_cursor_moves_between_json_values(tails: Tails, sent: list[
         f'"a":"{"漢" * 40}","b":%b'.encode(),
     ],
 )
-async def test_resend_cursor_starts_at_a_visible_value(
+async def test_resend_form_opens_with_the_cursor_on_the_first_json_scalar_that_fits_on_screen(
     tails: Tails, sent: list[NewRecord | None], before: bytes
 ) -> None:
     async with tail_of(tails) as ui:
@@ -201,7 +203,7 @@ async def test_down_key_in_the_resend_form_moves_to_the_end_of_a_long_json_value
 
 
 @pytest.mark.usefixtures("sent")
-async def test_edited_key_that_would_be_misrouted_requires_an_explicit_partition(
+async def test_resend_requires_a_partition_if_murmur2_would_send_the_edited_key_to_the_wrong_one(
     tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     admin = FakeAdmin()

@@ -24,7 +24,7 @@ class ImmediateFeed:
         return answer
 
 
-def test_tail_can_report_a_failure_that_occurs_during_its_construction() -> None:
+def test_tail_passes_the_error_to_its_callback_even_if_it_fails_inside_the_constructor() -> None:
     woken: list[str | None] = []
     run = TailRun(
         cast(FeedPort, ImmediateFeed()),

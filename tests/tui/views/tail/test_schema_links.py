@@ -41,7 +41,7 @@ async def test_schema_shortcut_opens_the_schema_version_that_a_record_was_writte
 
 
 @pytest.mark.thorough
-async def test_schema_subject_not_named_after_its_topic_still_links_back_to_the_topic(
+async def test_schema_opened_from_a_record_lists_the_topic_even_if_the_subject_is_named_differently(
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
@@ -53,7 +53,9 @@ async def test_schema_subject_not_named_after_its_topic_still_links_back_to_the_
 
 
 @pytest.mark.thorough
-async def test_schema_missing_from_the_registry_is_reported(tails: Tails, server: StatefulRegistry) -> None:
+async def test_opening_a_records_schema_shows_an_error_if_the_registry_does_not_have_it(
+    tails: Tails, server: StatefulRegistry
+) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
         await publish_tail(ui, tails.last, [record(17, value=framed(9, b'{"id":1}'))])
         await ui.press("v")
@@ -72,7 +74,9 @@ async def test_record_without_a_schema_id_offers_no_schema_shortcut(
 
 
 @pytest.mark.thorough
-async def test_topic_links_to_its_schema_on_an_eighty_column_terminal(server: StatefulRegistry) -> None:
+async def test_key_bar_offers_the_schema_shortcut_for_a_topic_even_at_80_columns(
+    server: StatefulRegistry,
+) -> None:
     async with console(small(), schema_registry=server.url) as ui:
         await ui.press("3", "/", *"orders", "enter")
         await ui.until(lambda: "n new  ^d delete  v schema" in ui.keys)

@@ -37,7 +37,7 @@ async def test_multi_topic_search_lists_its_matches_and_names_the_topics_without
         assert tails.last.spec.start == LastRecords(20), "without its filter it does not read everything"
 
 
-async def test_long_record_search_shows_its_size_and_keeps_its_matches_when_stopped(tails: Tails) -> None:
+async def test_matches_stay_listed_after_the_user_stops_a_long_record_search(tails: Tails) -> None:
     async with tail_of(tails, "tail * c42") as ui:
         await publish_tail(
             ui, tails.last, FOUND, topics=TOPICS, state=TailState.READING, progress=LONG.progress
@@ -70,12 +70,12 @@ async def test_record_page_searches_other_topics_for_the_records_trace_id(tails:
 @pytest.mark.parametrize(
     "key", [b"c42", b"null", b'a "b" \\ or', b"*", b"\0\0\0\7", b"\xff", b"", "ü".encode()]
 )
-def test_trace_filter_matches_exactly_the_records_key(key: bytes) -> None:
+def test_filter_generated_from_a_records_key_preserves_the_exact_key_bytes(key: bytes) -> None:
     ((_, text),) = trace_filters(record(1, key), Decoder())
     assert parse_filter(text, 0).exact_key == key
 
 
-def test_masked_key_is_not_offered_as_a_trace_filter() -> None:
+def test_search_for_related_records_does_not_offer_a_masked_key_as_a_filter() -> None:
     assert not list(trace_filters(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
 
 

@@ -19,7 +19,9 @@ def numbered(first: int, end: int) -> list[Record]:
 
 
 @pytest.mark.thorough
-async def test_side_panel_shows_a_record_of_the_current_topic(tails: Tails) -> None:
+async def test_side_panel_updates_after_a_topic_switch_even_if_partition_and_offset_are_the_same(
+    tails: Tails,
+) -> None:
     """This holds even if the previous topic's newest record has the same partition and offset."""
     async with tail_of(tails, size=(160, 45)) as ui:
         await publish_tail(ui, tails.last, [record(0, b"k-orders", b'{"from":"orders"}')])
@@ -54,7 +56,7 @@ async def test_side_panel_decodes_the_record_when_its_schema_arrives(tails: Tail
             await ui.until(lambda: '"id": 1' in ui.text)
 
 
-async def test_shared_fields_become_columns_and_the_side_panel_shows_the_selection(tails: Tails) -> None:
+async def test_wide_record_list_shows_json_fields_as_columns_beside_the_selected_record(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
         payments = [record(n, b"c%d" % n, PAYMENT % (n, n, b"ok" if n % 2 else b"failed")) for n in range(30)]
         await publish_tail(ui, tails.last, payments)

@@ -21,7 +21,9 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
-async def test_stopped_tail_that_was_following_restarts_when_shown_again(tails: Tails) -> None:
+async def test_tail_in_follow_mode_restarts_when_reopened_after_timing_out_in_the_background(
+    tails: Tails,
+) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, numbered(0, 3))
         first, view = tails.last.spec, screen_of(ui)
@@ -34,7 +36,9 @@ async def test_stopped_tail_that_was_following_restarts_when_shown_again(tails: 
 
 
 @pytest.mark.thorough
-async def test_stopped_tail_that_was_paused_resumes_at_its_offsets_on_request(tails: Tails) -> None:
+async def test_f_key_resumes_a_paused_tail_from_its_last_offsets_after_a_background_timeout(
+    tails: Tails,
+) -> None:
     async with tail_of(tails) as ui:
         places = (
             PartitionPosition(0, 0, 17, 17, is_read=True),

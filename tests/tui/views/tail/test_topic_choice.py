@@ -17,7 +17,9 @@ from tests.tui.views.tailing import publish_tail
 
 
 @pytest.mark.thorough
-async def test_records_tab_opens_the_topic_picker_and_later_returns_to_the_last_tail(tails: Tails) -> None:
+async def test_records_tab_shortcut_returns_to_the_running_tail_when_pressed_in_the_topic_picker(
+    tails: Tails,
+) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
         await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
@@ -47,7 +49,9 @@ async def test_tail_shortcut_tails_the_topic_selected_in_the_picker(tails: Tails
         assert tails.last.spec.topic == chosen
 
 
-async def test_topic_picker_accepts_a_topic_and_a_key_in_one_filter(tails: Tails) -> None:
+async def test_typing_a_topic_and_a_key_in_the_topic_picker_starts_a_search_for_that_key(
+    tails: Tails,
+) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type("ord c42")
@@ -65,7 +69,7 @@ async def test_topic_picker_accepts_a_topic_and_a_key_in_one_filter(tails: Tails
         assert tails.last.spec.filter.exact_key == b"c7"
 
 
-async def test_topic_picker_lists_the_busiest_first_even_beyond_the_row_limit(
+async def test_topic_picker_selects_the_busiest_topic_even_if_there_are_more_topics_than_it_can_list(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(rows, "LIMIT", 2)
@@ -99,7 +103,9 @@ async def test_digit_keys_switch_screens_from_the_topic_picker(tails: Tails) -> 
         assert ui.app.page_stack.here.screen == "quorum"
 
 
-async def test_tail_shortcut_keeps_the_record_key_typed_after_the_topic_name(tails: Tails) -> None:
+async def test_t_in_the_topic_picker_searches_for_the_record_key_typed_after_the_topic_name(
+    tails: Tails,
+) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type("s c7")
@@ -110,7 +116,7 @@ async def test_tail_shortcut_keeps_the_record_key_typed_after_the_topic_name(tai
         assert tails.last.spec.filter.exact_key == b"c7"
 
 
-async def test_exact_topic_name_is_tailed_at_once_and_back_returns_to_the_picker(tails: Tails) -> None:
+async def test_entering_an_exact_name_in_the_topic_picker_starts_tailing_that_topic(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
         await ui.type("orders")

@@ -75,7 +75,7 @@ async def test_tail_shortcut_tails_the_selected_topic(tails: Tails) -> None:
         assert ui.app.pages.view.current_topic() == tails.last.spec.topic
 
 
-async def test_new_tail_discards_the_previous_search(tails: Tails) -> None:
+async def test_new_tail_of_the_same_topic_starts_without_the_previous_filter(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen = ui.app.dispatch
         await screen.go(Location(ScreenName.TAIL, "orders"))
@@ -99,7 +99,7 @@ async def test_record_search_that_finds_nothing_says_how_to_look_further_back(ta
 @pytest.mark.parametrize(
     ("trouble", "expected"), [(None, "Reading…"), ("no leader", "Partition 1 cannot be read: no leader.")]
 )
-async def test_search_does_not_report_no_matches_while_a_partition_is_still_unread(
+async def test_no_matches_message_is_withheld_until_every_partition_has_been_read(
     tails: Tails, trouble: str | None, expected: str
 ) -> None:
     late = PartitionPosition(1, None, None, None, True, trouble=trouble)
@@ -109,7 +109,9 @@ async def test_search_does_not_report_no_matches_while_a_partition_is_still_unre
         assert "No matches" not in ui.text
 
 
-async def test_no_matches_message_does_not_wait_for_a_topic_that_has_failed(tails: Tails) -> None:
+async def test_multi_topic_search_replaces_its_progress_message_with_the_error_if_a_read_is_denied(
+    tails: Tails,
+) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await publish_tail(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True),))
         read = tails.last.view
@@ -122,7 +124,7 @@ async def test_no_matches_message_does_not_wait_for_a_topic_that_has_failed(tail
         assert "Reading…" not in ui.text
 
 
-async def test_search_without_matches_suggests_the_field_syntax(tails: Tails) -> None:
+async def test_search_suggests_an_equals_sign_if_a_filter_with_a_colon_finds_nothing(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
         await publish_tail(ui, tails.last, counts=TailCounts(seen=12))
@@ -141,7 +143,9 @@ async def test_search_without_matches_suggests_the_field_syntax(tails: Tails) ->
         ("tail orders a.b-c", "key=a.b-c"),
     ],
 )
-async def test_text_after_the_topic_becomes_the_tail_filter(tails: Tails, command: str, text: str) -> None:
+async def test_tail_command_uses_the_text_after_the_topic_name_as_its_filter(
+    tails: Tails, command: str, text: str
+) -> None:
     async with tail_of(tails, command):
         assert tails.last.spec.filter.text == text
 
@@ -186,7 +190,7 @@ async def test_tail_filter_is_validated_while_typed_and_applied_on_enter(tails: 
         assert tails.last.received[2:] == [""]
 
 
-async def test_keys_and_commands_change_the_partitions_rate_limit_and_start_position_of_a_tail(
+async def test_partitions_rate_limit_and_start_position_can_be_changed_on_a_running_tail(
     tails: Tails,
 ) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
@@ -223,7 +227,7 @@ async def test_keys_and_commands_change_the_partitions_rate_limit_and_start_posi
         assert ui.line_with(":from")
 
 
-async def test_tail_command_on_another_screen_explains_where_it_works(tails: Tails) -> None:
+async def test_setting_a_start_position_is_refused_outside_the_records_screen(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")
         await ui.type("from earliest")
@@ -231,7 +235,7 @@ async def test_tail_command_on_another_screen_explains_where_it_works(tails: Tai
         assert ":from works only on the Records screen." in ui.text
 
 
-async def test_records_screen_shows_each_tail_state_and_its_warnings(tails: Tails) -> None:
+async def test_records_screen_shows_the_progress_warnings_and_stop_reason_of_a_tail(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         tail = tails.last
         await publish_tail(ui, tail, state=TailState.SAMPLING)
@@ -324,7 +328,7 @@ async def test_rapid_tail_updates_are_coalesced_into_one_redraw(tails: Tails) ->
         assert replace(screen._tail.counts, bytes_per_s=0.0) == screen._tail.counts
 
 
-async def test_header_stays_above_the_record_page(tails: Tails) -> None:
+async def test_console_header_and_tab_bar_stay_visible_when_a_record_is_opened(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, numbered(0, 3))
         above = ui.lines[:2]
@@ -343,7 +347,7 @@ async def test_records_screen_does_not_change_while_no_records_arrive(tails: Tai
         assert ui.lines[1:] == before
 
 
-async def test_escape_discards_a_rejected_tail_filter_before_clearing_the_applied_filter(
+async def test_first_escape_discards_an_invalid_tail_filter_and_the_second_clears_the_active_one(
     tails: Tails,
 ) -> None:
     async with tail_of(tails) as ui:

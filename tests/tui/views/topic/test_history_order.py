@@ -33,7 +33,7 @@ def overlapping_outages() -> TimelineSnapshot:
     return cluster.reducer.timeline.view
 
 
-def test_overlapping_outages_are_listed_in_time_order_with_their_causes() -> None:
+def test_topic_history_attributes_each_event_to_the_right_cause_when_outages_overlap() -> None:
     assert [(describe_entry(entry), cause) for entry, cause in history(overlapping_outages(), "a")] == [
         ("ISR 3 → 3,2", "broker 2 returned"),
         ("ISR empty → 3", "unclean election"),
@@ -44,7 +44,9 @@ def test_overlapping_outages_are_listed_in_time_order_with_their_causes() -> Non
     ]
 
 
-def test_topic_history_limit_keeps_the_newest_rows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_topic_history_keeps_the_newest_events_if_there_are_too_many_to_list(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     timeline = overlapping_outages()
     everything = history(timeline, "a")
     monkeypatch.setattr(history_rows, "MAX_ENTRIES", 2)

@@ -83,7 +83,9 @@ def visited(ui: Console, monkeypatch: pytest.MonkeyPatch) -> list[Location]:
     return locations
 
 
-async def test_keys_are_sampled_only_when_the_tab_opens_or_is_refreshed(samples: Sampler) -> None:
+async def test_record_keys_are_sampled_only_when_the_keys_tab_is_opened_or_refreshed(
+    samples: Sampler,
+) -> None:
     samples.may_finish.clear()
     async with keys_console() as ui:
         await ui.command("topic orders")
@@ -134,7 +136,7 @@ async def test_leaving_the_keys_tab_cancels_sampling_and_returning_restarts_it(
         assert samples.calls == 2
 
 
-async def test_leaving_the_keys_tab_keeps_a_finished_sample_and_postpones_its_refresh(
+async def test_keys_tab_shows_its_previous_sample_when_the_user_returns(
     samples: Sampler,
 ) -> None:
     async with keys_console() as ui:
@@ -153,7 +155,9 @@ async def test_leaving_the_keys_tab_keeps_a_finished_sample_and_postpones_its_re
         samples.may_finish.set()
 
 
-async def test_denied_key_sampling_is_not_retried_automatically(samples: Sampler) -> None:
+async def test_key_sampling_is_not_retried_automatically_if_reading_the_topic_is_denied(
+    samples: Sampler,
+) -> None:
     samples.result = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic orders")
     async with keys_console() as ui:
         await show(ui, "Cannot sample: needs Read on topic orders. Press r to retry.")
@@ -161,7 +165,7 @@ async def test_denied_key_sampling_is_not_retried_automatically(samples: Sampler
         assert samples.calls == 1
 
 
-async def test_key_sample_lists_the_partitions_that_it_did_not_read(samples: Sampler) -> None:
+async def test_keys_tab_names_the_partitions_that_could_not_be_sampled(samples: Sampler) -> None:
     samples.result = replace(
         STATS, partitions_read=4, unread={index: f"orders-{index} has no leader" for index in (1, 5)}
     )
@@ -171,7 +175,7 @@ async def test_key_sample_lists_the_partitions_that_it_did_not_read(samples: Sam
         assert "4 of 6" in ui.text
 
 
-async def test_enter_tails_exactly_the_selected_key(
+async def test_enter_on_a_sampled_key_tails_the_topic_filtered_to_that_exact_key(
     samples: Sampler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     keys = (b"customer-1", b"", b"null", b'a "b" or c', b"\x1b[2J\xff", (42).to_bytes(8))
@@ -213,7 +217,9 @@ async def test_sampled_keys_are_decoded_once_their_schema_has_loaded(samples: Sa
             await show(ui, '{"id":42}')
 
 
-async def test_replay_does_not_sample_keys(samples: Sampler, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_keys_tab_in_a_replay_says_that_keys_are_not_recorded(
+    samples: Sampler, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async with keys_console() as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "orders"))
         view, state = ui.app.pages.view, ui.app.state
@@ -224,7 +230,7 @@ async def test_replay_does_not_sample_keys(samples: Sampler, monkeypatch: pytest
         assert (view.tables["keys"].empty_text, samples.calls) == ("Keys are not recorded.", 0)
 
 
-async def test_key_details_follow_the_cursor_and_show_the_top_key_once_sampled(
+async def test_partition_details_show_the_most_frequent_key_after_keys_are_sampled(
     samples: Sampler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with keys_console(first_screen="topics", first_topic="orders") as ui:

@@ -64,7 +64,7 @@ async def test_large_transaction_start_offset_is_not_truncated(
         assert text in ui.line_with("payer")
 
 
-async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
+async def test_hanging_transaction_has_no_age_if_its_producer_has_started_a_newer_transaction(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     hanging = replace(WRITER, verdicts={1: TransactionVerdict(TransactionStatus.HANGING)})
@@ -81,7 +81,7 @@ async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
         (NotSupportedError("Brokers before Kafka 2.8 do not tell."), "Brokers before Kafka 2.8 do not tell."),
     ],
 )
-async def test_empty_producers_tab_explains_the_reason(
+async def test_empty_producers_tab_says_whether_there_are_none_or_the_brokers_are_too_old(
     monkeypatch: pytest.MonkeyPatch, told: TopicProducers | AdapterError, sentence: str
 ) -> None:
     set_response(monkeypatch, told)

@@ -55,18 +55,18 @@ def test_worst_consumer_group_is_listed_first_with_its_severity_symbol() -> None
     assert consumers_cell("payments", known, left) == "billing, reports"
 
 
-def test_narrow_consumers_cell_keeps_the_group_name() -> None:
+def test_narrow_groups_column_drops_the_status_and_keeps_the_group_name() -> None:
     cell = update_index(ConsumerIndexer(), groups(REPORTS), PROBLEMS).cell(topic("payments"))
     assert isinstance(cell, tuple)
     assert plain(cut_line(cell, 10)) == "✕ reports"
 
 
-def test_consumer_groups_beyond_the_first_four_are_counted() -> None:
+def test_groups_column_names_four_groups_and_summarizes_the_rest_as_a_count() -> None:
     many = groups(*(detail(f"g{number}", HEALTHY) for number in range(9)))
     assert consumers_cell("orders", many) == "g0, g1, g2, g3 and 5 more"
 
 
-def test_topic_is_shown_without_consumers_only_if_all_groups_are_known() -> None:
+def test_groups_column_says_none_only_if_the_offsets_of_every_group_are_known() -> None:
     known = groups(REPORTS)
     assert consumers_cell("clicks", known) == "none"
     hidden = replace(REPORTS, is_partial=True)
@@ -83,7 +83,7 @@ def test_topic_is_shown_without_consumers_only_if_all_groups_are_known() -> None
     assert plain(update_index(ConsumerIndexer(), known, PROBLEMS).cell(topic("__x", is_internal=True))) == ""
 
 
-def test_consumer_index_is_rebuilt_only_when_its_inputs_change() -> None:
+def test_index_of_groups_by_topic_is_rebuilt_only_when_groups_or_problems_change() -> None:
     book = ConsumerIndexer()
     first = update_index(book, groups(REPORTS), PROBLEMS)
     known = groups(REPORTS, BILLING)
@@ -94,7 +94,7 @@ def test_consumer_index_is_rebuilt_only_when_its_inputs_change() -> None:
     assert update_index(book, known, ProblemsSnapshot()).for_topic("payments")[0].problem is None
 
 
-def test_indexing_many_consumer_groups_runs_incrementally() -> None:
+def test_index_of_groups_by_topic_is_built_in_several_steps_for_large_groups() -> None:
     large = [part(index, 5, 5) for index in range(BATCH_SIZE)]
     known = groups(*(detail(f"g{number}", *large) for number in range(3)))
     book = ConsumerIndexer()
@@ -102,7 +102,7 @@ def test_indexing_many_consumer_groups_runs_incrementally() -> None:
     assert len(update_index(book, known, PROBLEMS).for_topic("orders")) == 3
 
 
-def test_failed_sink_is_listed_as_a_consumer_even_without_offsets() -> None:
+def test_failed_sink_connector_is_listed_as_a_consumer_even_without_committed_offsets() -> None:
     sink = Connector("to-s3", "sink", FAILED, "w", topics=("orders",), group="connect-to-s3")
     failed = Problem(ProblemKind.CONNECTOR_FAILED, ProblemSubject(connector="to-s3"), Severity.RED)
     known = groups(BILLING, detail("connect-to-s3", HEALTHY))

@@ -35,7 +35,7 @@ async def test_create_topic_form_groups_common_fields_and_collapses_rare_fields(
         assert "Other configs" not in ui.text
 
 
-async def test_collapsed_form_field_keeps_its_value_and_is_expanded_for_its_error() -> None:
+async def test_advanced_section_expands_on_submit_if_it_contains_an_invalid_value() -> None:
     async with console(small()) as ui:
         form = await open_form(ui)
         await ui.press(*TO_ADVANCED, "enter", "x", "shift+tab", "enter")
@@ -45,7 +45,7 @@ async def test_collapsed_form_field_keeps_its_value_and_is_expanded_for_its_erro
         await ui.until(lambda: "Other configs" in ui.text and "! " in ui.text)
 
 
-async def test_create_topic_form_does_not_collapse_prefilled_configs() -> None:
+async def test_advanced_section_starts_expanded_if_other_configs_are_prefilled() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await open_form(ui, CreateTopic("fresh", 1, 3, {"segment.ms": "60000"}))
         assert "segment.ms=60000" in ui.line_with("Other configs")

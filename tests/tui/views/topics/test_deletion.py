@@ -69,7 +69,7 @@ def test_topic_deletion_plan_says_no_records_only_for_an_empty_topic() -> None:
     assert not any("written to" in text for text in card(plan(impact=dated)))
 
 
-def test_refused_topic_deletion_plan_shows_the_reason_instead_of_the_consequences() -> None:
+def test_topic_deletion_plan_shows_the_refusal_reason_first_if_the_topic_is_protected() -> None:
     refused = plan(
         impact=TopicImpact(None, None, is_internal=True),
         refusals=(GuardRefusal(next(iter(GuardName)), "That is protected."),),
@@ -100,12 +100,12 @@ def test_change_plan_shows_warnings_above_a_long_list_of_changes() -> None:
     assert lines[2:22] == list(facts)
 
 
-def test_refused_change_plan_has_no_undo_advice() -> None:
+def test_change_plan_omits_undo_advice_if_the_change_is_refused() -> None:
     refused = plan(undo="Delete the records.", refusals=(GuardRefusal(GuardName.RESTORE, "Not empty."),))
     assert refused.undo not in " ".join(texts(plan_lines(refused, "prod-eu", None)))
 
 
-def test_deletion_outcome_shows_its_notes_and_how_to_restore_topics() -> None:
+def test_topic_deletion_result_suggests_the_recreate_command_if_definitions_were_saved() -> None:
     queued = ChangeOutcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
     saved = ChangeOutcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))

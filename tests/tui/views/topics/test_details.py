@@ -37,7 +37,7 @@ def texts(of: Topic, width: int, height: int, around: TopicDetailContext = CONTE
     return [plain(line).rstrip() for line in topic_lines(of, around, width, height)]
 
 
-def test_unhealthy_partitions_beyond_the_scan_limit_are_counted() -> None:
+def test_topic_details_count_all_unhealthy_partitions_even_if_only_a_few_are_listed() -> None:
     lost = topic(
         "orders", [partition(index, [2], [2], leader=-1) for index in range(3 * MAX_UNHEALTHY_SCANNED)]
     )
@@ -65,7 +65,7 @@ def test_topic_details_count_the_groups_and_partitions_that_do_not_fit() -> None
     assert lines[-1].strip() == "and 59 more"
 
 
-def test_wide_window_has_a_chart_beside_the_consumer_groups() -> None:
+def test_topic_details_show_a_throughput_chart_beside_the_groups_in_a_wide_terminal() -> None:
     lines = texts(topic("orders", 3), 160, 30)
     assert "Messages per second" in lines[1]
     assert lines[1].index("GROUP") > 80
@@ -73,7 +73,7 @@ def test_wide_window_has_a_chart_beside_the_consumer_groups() -> None:
     assert idle[1].strip() == "No consumer groups."
 
 
-def test_topic_details_report_unknown_consumer_groups() -> None:
+def test_topic_details_say_that_consumer_groups_are_unknown_until_they_are_loaded() -> None:
     assert "Consumer groups unknown." in texts(topic("orders"), 80, 12, TopicDetailContext(STATES))[1]
 
 

@@ -59,7 +59,9 @@ async def test_last_write_time_is_queried_only_for_idle_topics(leaders: Leaders)
         assert len(leaders.asked) == 1
 
 
-async def test_narrow_window_queries_the_last_write_of_the_selected_topic_only(leaders: Leaders) -> None:
+async def test_last_write_time_is_queried_only_for_the_selected_topic_in_a_narrow_terminal(
+    leaders: Leaders,
+) -> None:
     async with console(small()) as ui:
         ui.feed.cluster = CLUSTER
         await ui.press("3")
@@ -86,7 +88,7 @@ async def test_last_write_queries_for_an_intermittently_idle_topic_are_rate_limi
         assert leaders.asked[1:] == [["orders"]]
 
 
-async def test_last_write_time_is_queried_again_after_an_hour_on_an_old_cluster(
+async def test_last_write_query_is_retried_only_after_an_hour_if_the_brokers_do_not_support_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     leaders = Leaders(NotSupportedError("needs Kafka 3.0"))
@@ -103,7 +105,7 @@ async def test_last_write_time_is_queried_again_after_an_hour_on_an_old_cluster(
         await ui.until(lambda: len(leaders.asked) == 2)
 
 
-async def test_sorting_by_last_write_reads_every_idle_topic_within_the_traffic_budget(
+async def test_sorting_by_last_write_queries_all_idle_topics_in_rate_limited_batches(
     leaders: Leaders,
 ) -> None:
     snapshot, sampler = large(60, 2), SimpleNamespace(borrowed_bytes=0.0)

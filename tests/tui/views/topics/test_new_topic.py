@@ -75,7 +75,7 @@ def test_min_isr_above_the_replication_factor_is_refused_before_kafka_3_7(
     assert found == (expected if is_refused else {})
 
 
-def test_replication_factor_is_checked_against_the_running_brokers() -> None:
+def test_topic_form_rejects_a_replication_factor_above_the_number_of_running_brokers() -> None:
     assert (
         "only 2 brokers are up"
         in check({**GOOD, "min_isr": ""}, without_broker_2(small()))["replication_factor"]
@@ -105,17 +105,17 @@ def test_duration_parser_refuses_invalid_text(text: str) -> None:
         parse_duration(text)
 
 
-def test_retention_in_months_is_not_mistaken_for_minutes() -> None:
+def test_duration_parser_rejects_a_capital_m_as_ambiguous_between_months_and_minutes() -> None:
     with pytest.raises(ValueError, match="use 5m for five minutes, or 30d for a month"):
         parse_duration("6M")
 
 
-def test_invalid_config_lines_are_also_refused_on_submission() -> None:
+def test_parsing_the_topic_form_fails_on_a_config_line_without_an_equals_sign() -> None:
     with pytest.raises(ConfigError):
         parse_topic_form({**GOOD, "configs": "nonsense"})
 
 
-def test_topic_name_collision_is_found_among_many_topics() -> None:
+def test_topic_form_detects_a_period_versus_underscore_name_collision_among_1_000_topics() -> None:
     snapshot = kraft([topic(f"some.{i:05d}", 1) for i in range(1_000)])
     assert "collides" in check({**GOOD, "name": "some_00007"}, snapshot)["name"]
 
@@ -129,7 +129,7 @@ def test_manual_assignment_replaces_partition_count_and_replication_factor() -> 
     assert errors(assignment="1:77") == {"assignment": "broker 77 does not exist"}
 
 
-def test_min_isr_override_is_offered_only_with_three_replicas() -> None:
+def test_topic_form_prefills_min_isr_2_only_if_it_also_prefills_three_replicas() -> None:
     defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     offered = {up: create_topic._InitialValues.choose(defaults, up, None, None) for up in (1, 2, 3)}
     assert [(offer.replicas, dict(offer.overrides)) for offer in offered.values()] == [

@@ -34,7 +34,7 @@ def requested_topics(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
-async def test_record_preview_reads_only_the_topic_on_which_the_cursor_rests(
+async def test_record_preview_skips_topics_that_the_cursor_only_passes_over(
     requested_topics: list[str], size: tuple[int, int]
 ) -> None:
     async with console(small(), size=size, cluster=CLUSTER, mask_rules=MASKS) as ui:

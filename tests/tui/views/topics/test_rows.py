@@ -25,7 +25,7 @@ def texts(one: rows.Topic, context: rows.TopicRowContext = CONTEXT) -> list[str]
     return [plain(cell) for cell in rows.topic_row(one, context).cells]
 
 
-def test_topic_row_shows_all_its_values() -> None:
+def test_topic_row_shows_partition_count_rf_min_isr_health_size_and_retention() -> None:
     assert texts(topic("orders", 6)) == [
         "orders",
         "6",
@@ -77,7 +77,7 @@ def test_topic_row_labels_internal_deleting_compacted_and_unhealthy_topics() -> 
     assert texts(short)[4] == " 1 under min ISR"
 
 
-def test_rf_1_is_flagged_only_if_the_cluster_has_more_brokers() -> None:
+def test_rf_1_is_flagged_only_if_the_cluster_has_more_than_one_broker() -> None:
     alone = topic("audit", [partition(0, [1])])
     snapshot = kraft([alone, topic("orders")])
     context = rows.TopicRowContext.from_snapshot(snapshot, ProblemDetector().check(snapshot, now=NOW))
@@ -141,7 +141,7 @@ def test_topics_are_sorted_by_the_chosen_column(column: str, is_reversed: bool, 
     assert index.row_of(names[2]) == 2
 
 
-def test_sorted_topic_index_keeps_its_order_and_labels_deleted_topics() -> None:
+def test_deleted_topic_keeps_its_row_in_the_sorted_list_and_is_labelled_deleted() -> None:
     topics = small().topics
     index = run_steps_sync(sort_topics(topics, rows.sort_key("partitions", {}), is_reversed=False))
     moved = index.over(topics.updated([topic("orders", 50)], ["payments"]))

@@ -15,7 +15,7 @@ from tests.adapters.changes.reassignments.batched.reassigning_cluster import Rea
 IDLE = ClusterView(frozenset({1, 2}), {})
 
 
-async def test_batched_reassignment_examines_only_changed_topics(
+async def test_under_replication_check_rescans_only_the_topics_whose_metadata_changed(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name in "abcd":
@@ -36,7 +36,7 @@ async def test_batched_reassignment_examines_only_changed_topics(
     assert (len(examined), watch.under_replicated(IDLE)) == (1, {("a", 0), ("d", 0)})
 
 
-async def test_batched_reassignment_waits_ten_times_the_duration_of_a_cluster_read_before_the_next(
+async def test_under_replication_check_waits_ten_seconds_after_a_one_second_metadata_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster, now, reads = ReassigningCluster(), [0.0], list[float]()

@@ -95,7 +95,7 @@ async def killed_in_second_move(cluster: ReassigningCluster) -> MoveJournal:
 
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "abandon"])
-async def test_batched_reassignment_killed_at_any_step_leaves_exactly_the_earlier_throttles(
+async def test_resuming_or_cancelling_a_killed_batched_reassignment_restores_the_original_throttles(
     cluster: ReassigningCluster, is_resumed: bool
 ) -> None:
     for step in itertools.count():
@@ -144,7 +144,7 @@ async def test_resumed_batched_reassignment_applies_a_new_throttle_to_the_partit
     assert cluster.throttles == EARLIER
 
 
-async def test_resumed_batched_reassignment_pauses_for_a_fault_that_began_while_ktui_was_down(
+async def test_resumed_reassignment_pauses_if_an_isr_shrank_while_ktui_was_not_running(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((2, 3),))
@@ -165,7 +165,7 @@ async def test_new_batched_reassignment_is_refused_while_another_is_unfinished(
     assert len(list((cluster.state_folder / "rollbacks").iterdir())) == 1
 
 
-async def test_only_one_process_runs_a_batched_reassignment_and_another_can_cancel_it(
+async def test_second_process_can_cancel_but_not_resume_a_running_batched_reassignment(
     cluster: ReassigningCluster,
 ) -> None:
     journal = await killed_in_second_move(cluster)
@@ -193,7 +193,7 @@ async def test_stop_request_for_an_earlier_batched_reassignment_does_not_stop_a_
     assert evidence.done == "Reassigned 3 partitions."
 
 
-async def test_batched_reassignment_does_not_count_a_cancelled_replica_still_listed_in_metadata(
+async def test_cancellation_does_not_count_a_partition_as_moved_if_its_new_replica_is_out_of_sync(
     cluster: ReassigningCluster,
 ) -> None:
     def kill(_: object) -> None:
@@ -209,7 +209,7 @@ async def test_batched_reassignment_does_not_count_a_cancelled_replica_still_lis
     assert evidence.done == "Cancelled the reassignment after 0 of 1 partition."
 
 
-async def test_cancelling_a_batched_reassignment_leaves_a_superseding_reassignment_alone(
+async def test_cancelling_a_batched_reassignment_skips_a_partition_that_someone_else_reassigned(
     cluster: ReassigningCluster,
 ) -> None:
     journal = await killed_in_second_move(cluster)
@@ -221,7 +221,7 @@ async def test_cancelling_a_batched_reassignment_leaves_a_superseding_reassignme
 @pytest.mark.parametrize(
     "obstacle", ["broker 2 is down and still throttled", "the controller refused to cancel"]
 )
-async def test_incomplete_batched_reassignment_cancellation_is_finished_later(
+async def test_resuming_a_partly_cancelled_batched_reassignment_finishes_the_cancellation(
     cluster: ReassigningCluster, obstacle: str
 ) -> None:
     journal = await killed_in_second_move(cluster)
@@ -266,7 +266,7 @@ def with_first_move(**fields: Any) -> Callable[[str], str]:
         (with_first_move(to="12"), "the file is damaged"),
     ],
 )
-async def test_unusable_reassignment_journal_gives_a_clear_error(
+async def test_reassignment_journal_is_rejected_if_damaged_too_new_or_from_another_cluster(
     cluster: ReassigningCluster, damage: Callable[[str], str], message: str
 ) -> None:
     path = (await killed_in_second_move(cluster)).path
@@ -276,7 +276,7 @@ async def test_unusable_reassignment_journal_gives_a_clear_error(
 
 
 @pytest.mark.parametrize("directory", ["rollbacks", journal_path(Path(), "").parent.name])
-async def test_batched_reassignment_changes_nothing_if_a_file_cannot_be_written(
+async def test_batched_reassignment_does_not_start_if_the_journal_or_rollback_file_is_unwritable(
     cluster: ReassigningCluster, directory: str
 ) -> None:
     (cluster.state_folder / directory).touch()
@@ -286,7 +286,7 @@ async def test_batched_reassignment_changes_nothing_if_a_file_cannot_be_written(
 
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "cancel"])
-async def test_reassignment_journal_from_the_first_release_still_works(
+async def test_batched_reassignment_can_be_resumed_or_cancelled_from_a_version_1_journal(
     cluster: ReassigningCluster, is_resumed: bool
 ) -> None:
     current = await killed_in_second_move(cluster)

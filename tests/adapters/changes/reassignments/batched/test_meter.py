@@ -29,25 +29,25 @@ def measured(seconds: int, copied: float, written: float = 0, waiting: Move = WA
     return meter
 
 
-def test_reassignment_eta_is_unknown_until_there_is_evidence() -> None:
+def test_reassignment_eta_is_unknown_during_the_first_seconds_of_copying() -> None:
     meter = measured(5, copied=1)
     assert meter.summary() == "0 of 2 partitions done, 5.0 MiB of 300.0 MiB"
     assert meter.forecast() == "time left unknown"
 
 
-def test_reassignment_eta_allows_for_what_producers_write() -> None:
+def test_reassignment_eta_is_longer_if_producers_keep_writing_to_the_partition() -> None:
     assert measured(60, copied=1).forecast() == "1 MB/s, about 4 min left"
     assert measured(60, copied=1, written=0.5).forecast() == "1 MB/s, about 9 min left"
     assert measured(60, copied=1, written=0.5).stall_warning() is None
 
 
-def test_reassignment_progress_does_not_count_an_unknown_size_as_zero() -> None:
+def test_reassignment_progress_omits_the_total_and_eta_if_a_partition_size_is_unknown() -> None:
     meter = measured(60, copied=1, waiting=replace(WAITING, size=None))
     assert meter.summary() == "0 of 2 partitions done, 60.0 MiB copied"
     assert meter.forecast() == "1 MB/s, time left unknown"
 
 
-def test_reassignment_throttle_below_the_write_rate_is_reported() -> None:
+def test_reassignment_warns_that_it_cannot_finish_if_the_throttle_is_below_the_produce_rate() -> None:
     assert measured(20, copied=1, written=2).stall_warning() is None
     meter = measured(40, copied=1, written=2)
     assert meter.forecast() == "1 MB/s, time left unknown"
@@ -57,18 +57,18 @@ def test_reassignment_throttle_below_the_write_rate_is_reported() -> None:
     )
 
 
-def test_reassignment_stall_without_writes_is_not_blamed_on_the_throttle() -> None:
+def test_stalled_reassignment_gets_no_throttle_warning_if_producers_are_idle() -> None:
     meter = measured(40, copied=0)
     assert (meter.stall_warning(), meter.forecast()) == (None, "0 B/s, time left unknown")
 
 
-def test_reassignment_copy_rate_expires_while_a_destination_cannot_be_read() -> None:
+def test_reassignment_progress_omits_the_copy_rate_if_the_destination_stops_reporting_sizes() -> None:
     meter = measured(30, copied=1)
     meter.measure(DiskReadings({1: LogDirs((), {"orders": {0: 100 * MIB}})}, {}), [MOVING], 50)
     assert meter.forecast() == "time left unknown"
 
 
-def test_pause_between_replication_bursts_is_not_a_reassignment_stall() -> None:
+def test_reassignment_gets_no_stall_warning_during_a_pause_between_replication_bursts() -> None:
     meter = measured(20, copied=3, written=0.5)
     brokers = {1: LogDirs((), {"orders": {0: 128 * MIB}}), 4: LogDirs((), {"orders": {0: 60 * MIB}})}
     meter.measure(DiskReadings(brokers, {}), [MOVING], 56)
@@ -83,7 +83,7 @@ def test_pause_between_replication_bursts_is_not_a_reassignment_stall() -> None:
         (None, "growing by"),
     ],
 )
-def test_leader_that_cannot_keep_up_with_two_reassignment_destinations_is_reported(
+def test_reassignment_warns_if_two_new_replicas_keep_falling_behind_the_same_leader(
     throttle: int | None, expected: str
 ) -> None:
     moves = {("busy", index): Move(("busy", index), (1,), (2 + index,), 40 * MIB) for index in (0, 1)}

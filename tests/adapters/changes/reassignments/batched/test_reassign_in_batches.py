@@ -40,7 +40,7 @@ def rollback_files(cluster: ReassigningCluster) -> list[Path]:
 
 
 @pytest.mark.parametrize(("moves_per_broker", "peak"), [(None, 3), (1, 1)])
-async def test_batched_reassignment_saves_the_original_replicas_before_the_first_change(
+async def test_reassignment_first_saves_a_rollback_file_with_the_original_replicas(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None, peak: int
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, 5_000, moves_per_broker=moves_per_broker))
@@ -67,7 +67,7 @@ async def test_reassignment_rollback_file_omits_replicas_that_are_still_being_ad
     assert read_reassignment_file(rollback_files(cluster)[0])["orders", 0] == (1, 2)
 
 
-async def test_only_a_batched_reassignment_requires_the_rollback_file(
+async def test_unwritable_rollback_file_blocks_a_batched_reassignment_but_not_an_unbatched_one(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     (cluster.state_folder / "rollbacks").touch()
@@ -80,7 +80,7 @@ async def test_only_a_batched_reassignment_requires_the_rollback_file(
 
 
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
-async def test_reassignment_plan_warns_if_the_original_replicas_are_uncertain(
+async def test_plan_warns_of_an_inexact_rollback_file_if_running_reassignments_cannot_be_listed(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None
 ) -> None:
     def fail(api: ApiKey) -> None:
@@ -101,7 +101,7 @@ async def test_a_refused_reassignment_leaves_no_rollback_file(
     assert rollback_files(cluster) == []
 
 
-async def test_interrupted_batched_reassignment_keeps_its_journal_and_says_how_to_continue(
+async def test_interrupted_batched_reassignment_tells_the_user_how_to_resume_or_cancel(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     change, reports = Reassign(MOVES, 5_000, moves_per_broker=1), list[ChangeProgress]()
@@ -120,7 +120,7 @@ async def test_interrupted_batched_reassignment_keeps_its_journal_and_says_how_t
         await executor.plan(change)
 
 
-def test_reassigning_over_a_thousand_partitions_requires_batches_and_batches_require_waiting() -> None:
+def test_reassigning_more_than_1000_partitions_requires_the_max_moves_option() -> None:
     operation, many = ReassignOperation(), {("orders", index): (1,) for index in range(1_001)}
     operation.check(Reassign(many, moves_per_broker=5))
     with pytest.raises(ConfigError, match="--max-moves"):
@@ -142,7 +142,7 @@ async def test_resuming_or_cancelling_a_reassignment_needs_alter_configs_permiss
 
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
 @pytest.mark.parametrize("is_empty", [True, False])
-async def test_broker_drain_succeeds_only_if_the_broker_is_empty(
+async def test_broker_drain_is_incomplete_if_a_new_topic_is_placed_on_the_broker_midway(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None, is_empty: bool
 ) -> None:
     def create_topic(_: object) -> None:
@@ -154,7 +154,7 @@ async def test_broker_drain_succeeds_only_if_the_broker_is_empty(
     assert any("No other broker has new-1" in note for note in outcome.notes) != is_empty
 
 
-async def test_reassignment_disk_limit_also_applies_to_brokers_that_the_user_chose(
+async def test_manual_reassignment_is_refused_if_a_destination_would_exceed_the_disk_usage_limit(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.other_bytes[4] = 48 * SIZE
@@ -164,7 +164,7 @@ async def test_reassignment_disk_limit_also_applies_to_brokers_that_the_user_cho
     assert (len(cluster.started), outcome.rollback_options[-2:]) == (2, ("--limit", "50"))
 
 
-async def test_waiting_process_restores_the_replica_order_after_a_reassignment_is_cancelled(
+async def test_original_replica_order_is_restored_if_someone_cancels_a_reassignment_while_ktui_waits(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     cluster.on_tick = lambda: cluster.reassign(("orders", 0), None)
@@ -173,7 +173,7 @@ async def test_waiting_process_restores_the_replica_order_after_a_reassignment_i
     assert read_reassignment_file(rollback_files(cluster)[0]) == {("orders", 1): (1, 2)}
 
 
-async def test_reassignment_resume_and_cancel_commands_select_the_same_cluster(
+async def test_suggested_resume_and_cancel_commands_include_the_current_profile(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("orders", ((1, 2),) * 3)

@@ -82,7 +82,7 @@ async def test_batched_reassignment_limits_concurrent_reassignments_per_broker(
     assert (cluster.throttles, cluster.journal()) == ({}, None)
 
 
-async def test_batched_reassignment_keeps_starting_partitions_while_one_is_slow(
+async def test_batched_reassignment_starts_further_moves_without_waiting_for_a_slow_partition(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.duration = lambda key: 30 if key == FIRST else 1
@@ -106,7 +106,7 @@ async def test_batched_reassignment_throttles_only_the_partitions_in_flight(
     assert len(cluster.started) == 3
 
 
-async def test_batched_reassignment_restores_a_cleared_throttle_for_the_next_partition(
+async def test_batched_reassignment_sets_the_throttle_again_if_it_was_cleared_between_moves(
     cluster: ReassigningCluster,
 ) -> None:
     throttled: list[set[str]] = []
@@ -133,7 +133,7 @@ async def test_batched_reassignment_saves_the_rollback_file_before_the_first_cha
     assert evidence.rollback_path == path
 
 
-async def test_batched_reassignment_sets_the_log_directory_before_the_replica_exists(
+async def test_batched_reassignment_sets_the_destination_log_directory_before_starting_a_move(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.directories = ("/a", "/b")
@@ -155,7 +155,7 @@ async def test_partition_is_not_reassigned_if_the_broker_refuses_its_log_directo
 
 
 @pytest.mark.parametrize("duration", [1, 8], ids=["arrived", "in-flight"])
-async def test_reassignment_disk_limit_counts_current_sizes_and_moves_in_flight(
+async def test_move_is_skipped_if_the_partition_has_grown_too_large_for_the_destination_disk(
     cluster: ReassigningCluster, duration: int
 ) -> None:
     moves = cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR, TO_FOUR)
@@ -168,7 +168,7 @@ async def test_reassignment_disk_limit_counts_current_sizes_and_moves_in_flight(
     assert evidence.notes[0] == "Skipped orders-2: the disk of broker 4 would be more than 85% full."
 
 
-async def test_reassignment_disk_limit_counts_what_other_reassignments_have_yet_to_write(
+async def test_move_is_skipped_if_another_reassignment_will_fill_the_destination_disk(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((3,),))
@@ -206,7 +206,7 @@ async def test_batched_reassignment_pauses_when_a_partition_becomes_under_replic
     assert pauses == {"Paused: other-1 became under-replicated"}
 
 
-async def test_batched_reassignment_does_not_pause_on_stale_metadata_of_a_finished_partition(
+async def test_batched_reassignment_does_not_pause_if_stale_metadata_shows_a_moved_replica_out_of_sync(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def grow_large() -> None:
@@ -218,7 +218,7 @@ async def test_batched_reassignment_does_not_pause_on_stale_metadata_of_a_finish
     assert [report for report in cluster.reports if report.startswith("Paused")] == []
 
 
-async def test_batched_reassignment_pauses_when_a_recovered_partition_fails_again(
+async def test_batched_reassignment_pauses_if_a_recovered_partition_becomes_under_replicated_again(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((2, 3),))
@@ -229,7 +229,7 @@ async def test_batched_reassignment_pauses_when_a_recovered_partition_fails_agai
     assert started == [2]
 
 
-async def test_batched_reassignment_continues_beside_an_unrelated_one_and_leaves_its_broker_throttled(
+async def test_batched_reassignment_leaves_the_throttle_on_a_broker_that_another_reassignment_uses(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((2,),))
@@ -252,7 +252,9 @@ async def test_batched_reassignment_pauses_when_a_broker_goes_down(
     assert any(report.startswith(f"Paused: broker {broker} is down.") for report in cluster.reports)
 
 
-async def test_batched_reassignment_can_drain_a_dead_broker(cluster: ReassigningCluster) -> None:
+async def test_draining_a_dead_broker_moves_partitions_with_a_leader_and_skips_offline_partitions(
+    cluster: ReassigningCluster,
+) -> None:
     moves = cluster.plan(TO_FOUR, ((2,), (4,)))
     cluster.stop(2)
     cluster.edit(FIRST, isr=(1,))
@@ -292,7 +294,7 @@ async def test_reassignments_waiting_for_a_dead_broker_do_not_count_toward_the_c
     assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
 
 
-async def test_reassignment_with_a_dead_replica_counts_toward_the_concurrency_limit_while_it_copies(
+async def test_move_with_a_dead_replica_delays_the_next_move_until_the_new_replica_is_in_sync(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO)
@@ -309,7 +311,7 @@ async def test_reassignment_with_a_dead_replica_counts_toward_the_concurrency_li
     assert copied == [True]
 
 
-async def test_blocked_reassignment_is_throttled_again_if_its_new_replica_leaves_the_isr(
+async def test_move_waiting_for_a_dead_broker_is_throttled_again_if_the_new_replica_leaves_the_isr(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO)
@@ -384,7 +386,7 @@ async def test_reassignment_starts_once_disk_space_is_free_even_if_another_waits
     assert (started, evidence.is_whole) == ([2 if fits_at_tick == 2 else 1], True)
 
 
-async def test_batched_reassignment_waits_to_remove_the_throttle_from_a_broker_that_is_down(
+async def test_batched_reassignment_waits_for_a_down_broker_to_return_and_then_removes_its_throttle(
     cluster: ReassigningCluster,
 ) -> None:
     on_first_start(cluster, lambda: cluster.stop(2))
@@ -400,7 +402,9 @@ async def test_batched_reassignment_waits_to_remove_the_throttle_from_a_broker_t
     assert (left, cluster.throttles) == ([{"2"}], {})
 
 
-async def test_reassignment_throttle_removal_is_retried_until_verified(cluster: ReassigningCluster) -> None:
+async def test_throttle_removal_is_retried_until_the_brokers_no_longer_report_the_throttle(
+    cluster: ReassigningCluster,
+) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "takes_effect", False))
     cluster.on_tick = lambda: setattr(cluster, "takes_effect", cluster.takes_effect or cluster.ticks > 15)
     await cluster.run(cluster.plan(TO_FOUR))
@@ -411,7 +415,7 @@ async def test_reassignment_throttle_removal_is_retried_until_verified(cluster: 
     "api",
     [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.METADATA, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.DESCRIBE_CONFIGS],
 )
-async def test_batched_reassignment_starts_nothing_while_cluster_state_is_unreadable(
+async def test_batched_reassignment_pauses_while_requests_for_the_cluster_state_time_out(
     cluster: ReassigningCluster, api: ApiKey
 ) -> None:
     failures: list[int] = []
@@ -431,7 +435,7 @@ async def test_batched_reassignment_starts_nothing_while_cluster_state_is_unread
 
 @pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "not-applied"])
 @pytest.mark.parametrize("api", [ApiKey.ALTER_PARTITION_REASSIGNMENTS, ApiKey.INCREMENTAL_ALTER_CONFIGS])
-async def test_batched_reassignment_survives_lost_responses(
+async def test_batched_reassignment_moves_each_partition_exactly_once_despite_lost_responses(
     cluster: ReassigningCluster, api: ApiKey, is_applied: bool
 ) -> None:
     sent: list[ApiKey] = []
@@ -448,7 +452,7 @@ async def test_batched_reassignment_survives_lost_responses(
 
 
 @pytest.mark.parametrize("code", [ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT])
-async def test_batched_reassignment_survives_a_controller_change(
+async def test_batched_reassignment_retries_and_completes_after_a_controller_change(
     cluster: ReassigningCluster, code: int
 ) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = code
@@ -502,7 +506,7 @@ async def test_batched_reassignment_skips_and_reports_partitions_changed_by_some
     assert (cluster.row(("last", 0)).replicas, cluster.throttles) == ((1, 4), {})
 
 
-async def test_reassignment_is_not_treated_as_done_when_metadata_still_lists_a_cancelled_replica(
+async def test_cancelled_move_is_detected_even_if_stale_metadata_still_lists_the_new_replica(
     cluster: ReassigningCluster,
 ) -> None:
     def cancel_with_stale_metadata() -> None:
@@ -532,7 +536,7 @@ async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled
     assert (throttled, evidence.is_whole, cluster.throttles) == ([True], True, {})
 
 
-async def test_running_reassignment_survives_one_metadata_response_without_its_topic(
+async def test_reassignment_completes_even_if_one_metadata_response_omits_the_topic(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def read_topics(admin: ReassigningCluster, moves: list[Move]) -> object:
@@ -559,7 +563,7 @@ async def test_batched_reassignment_reports_a_failed_leader_election(cluster: Re
     assert evidence.notes[0].endswith("could not be elected. To try again, run: ktui partition elect orders")
 
 
-async def test_refused_partition_reassignment_is_tried_twice_and_then_skipped(
+async def test_partition_is_skipped_after_the_controller_refuses_its_reassignment_twice(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
@@ -578,7 +582,7 @@ async def test_refused_partition_reassignment_is_tried_twice_and_then_skipped(
         (ApiKey.INCREMENTAL_ALTER_CONFIGS, ErrorCode.POLICY_VIOLATION, RequestError),
     ],
 )
-async def test_batched_reassignment_that_is_refused_at_once_leaves_nothing_behind(
+async def test_batched_reassignment_leaves_no_throttle_or_files_if_its_first_move_is_refused(
     cluster: ReassigningCluster, api: ApiKey, code: int, error: type[Exception]
 ) -> None:
     cluster.codes[api], cluster.wait_s = code, 10
@@ -587,7 +591,7 @@ async def test_batched_reassignment_that_is_refused_at_once_leaves_nothing_behin
     assert (cluster.throttles, list(cluster.state_folder.rglob("*.json"))) == ({}, [])
 
 
-async def test_batched_reassignment_that_is_refused_midway_can_be_resumed(
+async def test_batched_reassignment_stops_and_suggests_resuming_if_throttling_is_denied_midway(
     cluster: ReassigningCluster,
 ) -> None:
     refusal = {ApiKey.INCREMENTAL_ALTER_CONFIGS: ErrorCode.TOPIC_AUTHORIZATION_FAILED}
@@ -600,7 +604,7 @@ async def test_batched_reassignment_that_is_refused_midway_can_be_resumed(
     assert cluster.journal() is not None
 
 
-async def test_batched_reassignment_stops_when_the_address_leads_to_another_cluster(
+async def test_batched_reassignment_stops_if_the_cluster_id_changes_midway(
     cluster: ReassigningCluster,
 ) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "cluster_id", "cluster-b"))

@@ -59,7 +59,7 @@ def saved(cluster: ReassigningCluster) -> MoveJournal:
 
 
 @pytest.mark.parametrize(("keeps_lower", "during"), [(True, 200), (False, 5_000)])
-async def test_existing_throttle_rate_is_raised_only_on_request_and_restored(
+async def test_batched_reassignment_raises_an_existing_lower_throttle_rate_only_on_request(
     cluster: ReassigningCluster, keeps_lower: bool, during: int
 ) -> None:
     cluster.settings = {"1": rates(200), "2": rates(9_000)}
@@ -72,7 +72,7 @@ async def test_existing_throttle_rate_is_raised_only_on_request_and_restored(
     assert cluster.throttles == {"1": rates(200), "2": rates(9_000)}
 
 
-async def test_throttle_rate_lowered_by_someone_else_survives_the_resume_and_end_of_a_reassignment(
+async def test_resumed_reassignment_leaves_in_place_a_throttle_rate_that_someone_else_lowered(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.settings = {"1": rates(9_000)}
@@ -85,7 +85,7 @@ async def test_throttle_rate_lowered_by_someone_else_survives_the_resume_and_end
 
 
 @pytest.mark.parametrize("owner", ["1", "orders"])
-async def test_batched_reassignment_restores_a_removed_throttle_once_and_then_pauses(
+async def test_batched_reassignment_pauses_if_someone_removes_its_throttle_a_second_time(
     cluster: ReassigningCluster, owner: str
 ) -> None:
     removed: list[dict[str, str]] = []
@@ -104,7 +104,7 @@ async def test_batched_reassignment_restores_a_removed_throttle_once_and_then_pa
     assert "set it again" in evidence.notes[0]
 
 
-async def test_throttle_removal_spread_across_brokers_counts_as_one_removal(
+async def test_batched_reassignment_continues_if_someone_clears_its_throttle_broker_by_broker(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(throttles, "_SWEEP_FACTOR", 10**9)
@@ -126,7 +126,7 @@ async def test_reassignment_to_a_disk_that_fills_up_is_cancelled(
 
 
 @pytest.mark.parametrize(("full", "replicas"), [("/a", (1, 2)), ("/b", (3, 2))])
-async def test_reassignment_disk_limit_checks_only_the_log_directory_of_the_new_replica(
+async def test_move_is_cancelled_only_if_the_full_log_directory_holds_the_new_replica(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, full: str, replicas: tuple[int, ...]
 ) -> None:
     def describe(*_: object) -> Mapping[str, Any]:
@@ -149,20 +149,22 @@ async def test_reassignment_disk_limit_checks_only_the_log_directory_of_the_new_
     assert cluster.row(FIRST).replicas == replicas
 
 
-async def test_small_reassignment_to_a_nearly_full_disk_is_not_cancelled(cluster: ReassigningCluster) -> None:
+async def test_small_partition_moves_to_a_nearly_full_disk_if_the_usage_limit_is_100_percent(
+    cluster: ReassigningCluster,
+) -> None:
     cluster.other_bytes, cluster.sizes = {3: 99 * SIZE}, {FIRST: SIZE // 10}
     evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, limit=1))
     assert (evidence.is_whole, cluster.started) == (True, [FIRST])
 
 
-async def test_reassignment_disk_limit_checks_only_disks_that_receive_a_replica(
+async def test_reassignment_proceeds_if_only_the_source_disks_exceed_the_usage_limit(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.other_bytes = dict.fromkeys((1, 2), 98 * SIZE)
     assert ((await cluster.run(cluster.plan(OFF_ONE))).is_whole, cluster.started) == (True, [FIRST])
 
 
-async def test_reassignment_disk_limit_does_not_cost_a_partition_an_in_sync_replica(
+async def test_move_is_not_cancelled_for_a_full_disk_once_the_new_replica_is_in_sync(
     cluster: ReassigningCluster,
 ) -> None:
     moves = cluster.plan(OFF_ONE)
@@ -194,7 +196,7 @@ def give_disks(cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, fre
     monkeypatch.setattr(cluster, "_describe_log_dirs", describe)
 
 
-async def test_batched_reassignment_uses_every_disk_of_an_empty_broker(
+async def test_moves_to_separate_disks_of_one_broker_complete_if_each_replica_fits_its_own_disk(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     paths = "/a", "/b", "/c", "/d"
@@ -204,7 +206,7 @@ async def test_batched_reassignment_uses_every_disk_of_an_empty_broker(
     assert (evidence.done, evidence.notes) == ("Reassigned 4 partitions.", ())
 
 
-async def test_reassignment_avoids_a_directory_that_was_above_the_limit_from_the_start(
+async def test_new_replica_goes_to_the_second_log_directory_if_the_first_is_too_full(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     give_disks(cluster, monkeypatch, {"/a": SIZE // 10, "/b": 2 * SIZE})
@@ -212,7 +214,7 @@ async def test_reassignment_avoids_a_directory_that_was_above_the_limit_from_the
     assert (evidence.is_whole, cluster.named_dirs) == (True, {(3, FIRST): "/b"})
 
 
-async def test_directories_that_share_a_disk_stay_under_the_reassignment_disk_limit(
+async def test_reassignment_counts_free_space_once_if_two_log_directories_share_a_disk(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.directories, cluster.other_bytes = ("/a", "/b"), {3: 84 * SIZE}
@@ -257,7 +259,7 @@ async def test_resumed_batched_reassignment_restarts_a_partition_cancelled_while
     assert (evidence.notes, cluster.row(FIRST).replicas) == ((), (3, 2))
 
 
-async def test_abandoning_a_batched_reassignment_restores_the_replica_order_or_gives_the_command(
+async def test_cancelling_a_batched_reassignment_restores_the_replica_order_of_healthy_partitions(
     cluster: ReassigningCluster,
 ) -> None:
     at_ticks(cluster, {2: kill})
@@ -271,7 +273,7 @@ async def test_abandoning_a_batched_reassignment_restores_the_replica_order_or_g
     assert evidence.notes[0].endswith("ktui partition reassign --assignment orders:1=1:2")
 
 
-async def test_broker_drain_continues_when_its_broker_dies_and_lists_what_remains(
+async def test_broker_drain_still_moves_the_replicated_partitions_if_the_drained_broker_dies(
     cluster: ReassigningCluster,
 ) -> None:
     def die() -> None:
@@ -307,7 +309,7 @@ async def test_reassignment_rollback_file_omits_deleted_and_recreated_topics(
     assert evidence.rollback_options == ("--throttle", "5000", "--max-moves", "1", "--limit", "85")
 
 
-async def test_batched_reassignment_pauses_once_for_an_outage_although_its_errors_vary(
+async def test_batched_reassignment_shows_one_pause_message_for_an_outage_with_varying_errors(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail() -> None:
@@ -319,7 +321,7 @@ async def test_batched_reassignment_pauses_once_for_an_outage_although_its_error
     assert len({report for report in cluster.reports if report.startswith("Paused")}) == 1
 
 
-async def test_batched_reassignment_reports_an_old_replica_that_stays_on_disk(
+async def test_batched_reassignment_reports_a_stray_replica_left_on_the_source_broker(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.strays = {(1, SECOND)}

@@ -47,7 +47,7 @@ exec(sys.argv[2])
         pytest.param("terminal.exit_now(130)", id="interrupted-while-loading"),
     ],
 )
-async def test_console_exit_waits_for_the_in_flight_response(
+async def test_console_waits_for_a_pending_zookeeper_backed_request_before_it_exits(
     leave: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))

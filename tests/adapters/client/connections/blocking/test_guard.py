@@ -112,7 +112,7 @@ async def test_repeated_commands_block_at_most_one_request_handler_per_broker_in
         assert cluster.most_blocked == 1
 
 
-async def test_zookeeper_outage_guard_still_protects_a_broker_after_its_process_is_killed() -> None:
+async def test_zookeeper_backed_requests_stay_blocked_after_the_waiting_ktui_process_is_killed() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.zookeeper_up.clear()
         process = await other_process(cluster, 1)
@@ -131,7 +131,7 @@ async def test_zookeeper_outage_guard_still_protects_a_broker_after_its_process_
         assert cluster.most_blocked == 1
 
 
-async def test_zookeeper_outage_guard_serializes_concurrent_processes_on_a_healthy_broker() -> None:
+async def test_concurrent_ktui_processes_send_zookeeper_backed_requests_to_a_broker_one_at_a_time() -> None:
     async with stub_cluster() as cluster:
         cluster.response_delay_s = 0.005
         processes = [await other_process(cluster, 20) for _ in range(3)]
@@ -148,7 +148,7 @@ async def test_zookeeper_outage_guard_serializes_concurrent_processes_on_a_healt
         ApiKey.CREATE_ACLS, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, ApiKey.DELETE_ACLS, ApiKey.FIND_COORDINATOR,
     ],
 )  # fmt: skip
-async def test_zookeeper_outage_guard_applies_one_limit_to_all_blocking_requests(api: ApiKey) -> None:
+async def test_no_zookeeper_backed_request_is_sent_while_an_earlier_one_is_unanswered(api: ApiKey) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         with pytest.raises(RequestWithheldError, match=f"{api.title} not sent"):
@@ -166,7 +166,7 @@ async def test_zookeeper_outage_guard_applies_one_limit_to_all_blocking_requests
         (ApiKey.LIST_PARTITION_REASSIGNMENTS, b""),
     ],
 )
-async def test_zookeeper_outage_guard_still_sends_requests_that_need_no_zookeeper(
+async def test_requests_that_do_not_need_zookeeper_are_still_sent_during_a_suspected_outage(
     api: ApiKey, body: bytes
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
@@ -176,7 +176,7 @@ async def test_zookeeper_outage_guard_still_sends_requests_that_need_no_zookeepe
         assert await link_to(pool).request(api, 1, body, is_flexible=False)
 
 
-async def test_producer_id_request_to_an_old_broker_goes_through_the_zookeeper_outage_guard() -> None:
+async def test_init_producer_id_is_not_sent_to_a_pre_3_6_broker_during_a_zookeeper_outage() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_before_3_6 = cluster.has_internal_topics = True
         await abandon_request(cluster)
@@ -185,7 +185,7 @@ async def test_producer_id_request_to_an_old_broker_goes_through_the_zookeeper_o
         assert cluster.count(ApiKey.INIT_PRODUCER_ID) == 0
 
 
-async def test_zookeeper_outage_guard_costs_no_request_or_file_on_kraft_brokers(
+async def test_zookeeper_outage_protection_adds_no_requests_or_state_files_on_a_kraft_cluster(
     state_directory: Path,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
@@ -195,7 +195,7 @@ async def test_zookeeper_outage_guard_costs_no_request_or_file_on_kraft_brokers(
     assert not await asyncio.to_thread(state_directory.exists)
 
 
-async def test_zookeeper_outage_guard_releases_a_broker_when_the_late_response_arrives(
+async def test_zookeeper_backed_requests_resume_when_the_overdue_response_arrives(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(guard, "OVERDUE_S", 0)
@@ -212,7 +212,7 @@ async def test_zookeeper_outage_guard_releases_a_broker_when_the_late_response_a
         await describe(link_to(pool))
 
 
-async def test_closing_the_zookeeper_outage_guard_waits_for_an_in_flight_response(
+async def test_closing_the_pool_waits_for_the_response_to_a_zookeeper_backed_request(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(guard, "DRAIN_S", PROCESS_PATIENCE_S)
@@ -223,7 +223,7 @@ async def test_closing_the_zookeeper_outage_guard_waits_for_an_in_flight_respons
         assert unanswered_brokers(CLUSTER_ID) == []
 
 
-async def test_closing_the_zookeeper_outage_guard_fails_an_open_request_instead_of_cancelling_it() -> None:
+async def test_hung_zookeeper_backed_request_fails_with_a_no_response_error_when_the_pool_closes() -> None:
     async with stub_cluster() as cluster:
         cluster.zookeeper_up.clear()
         async with pool_for(cluster) as pool:
@@ -234,7 +234,7 @@ async def test_closing_the_zookeeper_outage_guard_fails_an_open_request_instead_
         assert unanswered_brokers(CLUSTER_ID) == [1]
 
 
-async def test_manual_retry_lets_one_more_request_through_the_zookeeper_outage_guard() -> None:
+async def test_manual_retry_allows_exactly_one_more_zookeeper_backed_request_during_an_outage() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         assert allow_retry(CLUSTER_ID) == "Requests that need ZooKeeper are allowed again on broker 1."
@@ -246,7 +246,7 @@ async def test_manual_retry_lets_one_more_request_through_the_zookeeper_outage_g
 @pytest.mark.parametrize(
     ("controller", "is_migrating", "is_evidence"), [(2, False, True), (-1, False, False), (2, True, False)]
 )
-async def test_zookeeper_outage_guard_resumes_requests_after_a_controller_election_except_in_a_migration(
+async def test_zookeeper_backed_requests_resume_after_a_controller_election_except_during_migration(
     controller: int, is_migrating: bool, is_evidence: bool
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -258,7 +258,7 @@ async def test_zookeeper_outage_guard_resumes_requests_after_a_controller_electi
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 1 + is_evidence
 
 
-async def test_zookeeper_outage_guard_unblocks_a_broker_if_another_responds_after_the_session_timeout(
+async def test_zookeeper_backed_requests_resume_if_another_broker_responds_after_the_session_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -277,7 +277,7 @@ async def test_zookeeper_outage_guard_unblocks_a_broker_if_another_responds_afte
         assert unanswered_brokers(CLUSTER_ID) == []
 
 
-async def test_zookeeper_outage_guard_assumes_that_an_unadvertised_address_could_be_any_broker() -> None:
+async def test_hung_zookeeper_backed_request_to_an_unadvertised_address_counts_against_every_broker() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await abandon_request(cluster)
@@ -290,9 +290,7 @@ async def test_zookeeper_outage_guard_assumes_that_an_unadvertised_address_could
             await describe(link_to(pool, 2))
 
 
-async def test_controller_change_does_not_lift_the_zookeeper_outage_guard_for_an_unidentified_broker() -> (
-    None
-):
+async def test_requests_stay_blocked_after_a_controller_change_if_the_hung_broker_is_unidentified() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         async with pool_for(cluster) as other:
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
@@ -301,7 +299,7 @@ async def test_controller_change_does_not_lift_the_zookeeper_outage_guard_for_an
             await describe(pool.link(2, Lane.BULK, timeout_s=5))
 
 
-async def test_zookeeper_outage_guard_waits_for_a_known_broker_instead_of_using_a_bootstrap_alias(
+async def test_zookeeper_backed_request_waits_for_a_busy_broker_instead_of_using_a_bootstrap_alias(
     state_directory: Path,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
@@ -322,7 +320,7 @@ async def test_zookeeper_outage_guard_waits_for_a_known_broker_instead_of_using_
     assert not await asyncio.to_thread(lambda: list(state_directory.rglob("any.json")))
 
 
-async def test_zookeeper_outage_guard_does_not_poll_other_brokers_while_waiting_for_one(
+async def test_request_waiting_for_a_busy_broker_polls_only_that_brokers_state_file(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -342,14 +340,14 @@ async def test_zookeeper_outage_guard_does_not_poll_other_brokers_while_waiting_
         await request
 
 
-async def test_zookeeper_outage_guard_allows_reads_if_only_an_unadvertised_address_is_known() -> None:
+async def test_zookeeper_backed_request_is_sent_to_a_bootstrap_alias_if_no_broker_address_is_known() -> None:
     async with stub_cluster(2) as cluster:
         pool = BrokerPool([cluster.alias])
         await describe(pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
         await pool.close()
 
 
-async def test_request_that_needs_zookeeper_is_withheld_unless_the_broker_is_registered_there() -> None:
+async def test_zookeeper_backed_request_is_not_sent_unless_the_broker_is_registered_in_zookeeper() -> None:
     async def is_down() -> Registrations:
         raise NoResponseError("connection refused")
 
@@ -365,7 +363,7 @@ async def test_request_that_needs_zookeeper_is_withheld_unless_the_broker_is_reg
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
 
 
-async def test_zookeeper_outage_guard_unblocks_a_broker_still_registered_after_the_session_timeout(
+async def test_requests_resume_if_a_hung_broker_is_still_in_zookeeper_after_the_session_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
@@ -378,7 +376,7 @@ async def test_zookeeper_outage_guard_unblocks_a_broker_still_registered_after_t
         await describe(link_to(pool))
 
 
-async def test_zookeeper_outage_guard_limits_per_process_without_a_writable_state_directory(
+async def test_zookeeper_outage_protection_works_in_memory_if_the_state_directory_is_unwritable(
     state_directory: Path,
 ) -> None:
     await asyncio.to_thread(state_directory.touch)  # a file in its place stops root too
@@ -392,7 +390,7 @@ async def test_zookeeper_outage_guard_limits_per_process_without_a_writable_stat
         await describe(link_to(pool))
 
 
-async def test_zookeeper_outage_guard_ignores_a_state_record_that_cannot_be_cleared(
+async def test_leftover_zookeeper_outage_state_file_is_ignored_on_a_read_only_file_system(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def refuse(*_: object) -> int:
@@ -405,7 +403,7 @@ async def test_zookeeper_outage_guard_ignores_a_state_record_that_cannot_be_clea
         await describe(link_to(pool))
 
 
-async def test_zookeeper_outage_guard_still_protects_a_broker_if_its_state_record_is_corrupt(
+async def test_zookeeper_backed_requests_stay_blocked_if_the_outage_state_file_is_corrupt(
     state_directory: Path,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:

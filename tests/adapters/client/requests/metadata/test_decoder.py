@@ -54,7 +54,7 @@ def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:
 
 
 @pytest.mark.parametrize("version", [1, 8, 12])
-def test_replica_list_with_a_multi_byte_length_is_decoded(version: int) -> None:
+def test_partition_with_200_replicas_is_decoded(version: int) -> None:
     many = tuple(range(200))
     result = decode_all(
         MetadataDecoder(), answer(version, [T("t", (P(0, replicas=many, isr=many), P(1)))]), version
@@ -94,7 +94,7 @@ def test_metadata_decoder_does_not_report_reordered_topics_as_changed() -> None:
 
 @pytest.mark.thorough_except("0", "1", "2", "3")
 @pytest.mark.parametrize("seed", range(20))
-def test_incremental_metadata_changes_add_up_to_a_fresh_decode(seed: int) -> None:
+def test_applying_successive_metadata_diffs_gives_the_same_state_as_a_full_decode(seed: int) -> None:
     rng, decoder = random.Random(seed), MetadataDecoder()
     cluster = {one.name: one for one in random_topics(rng, 30)}
     known: dict[str, list[Partition]] = {}
@@ -119,14 +119,14 @@ def test_incremental_metadata_changes_add_up_to_a_fresh_decode(seed: int) -> Non
         assert known == {state.name: rows(state) for state in fresh.changed}
 
 
-def test_a_partition_without_a_leader_is_offline_and_one_without_a_listener_is_unknown() -> None:
+def test_leader_is_decoded_as_unknown_rather_than_absent_on_a_listener_not_found_error() -> None:
     parts = (P(0), P(1, leader=-1, error=5), P(2, leader=-1, error=72), P(3, leader=2, error=9))
     result = decode_all(MetadataDecoder(), answer(LATEST, [T("t", parts)]))
     assert [row.leader for row in rows(result.changed[0])] == [1, NO_LEADER, NOT_LOADED, 2]
     assert result.partition_errors == {72: 1, 9: 1}
 
 
-def test_topic_metadata_errors_persist_until_the_topic_changes() -> None:
+def test_metadata_decoder_keeps_reporting_topic_errors_for_repeated_identical_responses() -> None:
     decoder = MetadataDecoder()
     ill = answer(LATEST, [topic("a", 2), T("b", error=29), T("c", (P(0, leader=-1, error=72),))])
     for _ in range(2):
@@ -153,7 +153,9 @@ def test_partitions_missing_from_metadata_are_marked_not_loaded() -> None:
 
 
 @pytest.mark.parametrize("indexes", [(0, 0), (0, -1), (2_000_000,), (0, 2_000_000)])
-def test_metadata_decoder_rejects_impossible_partitions(indexes: tuple[int, ...]) -> None:
+def test_metadata_decoder_rejects_duplicate_negative_or_huge_partition_numbers(
+    indexes: tuple[int, ...],
+) -> None:
     with pytest.raises(ProtocolError):
         decode_all(MetadataDecoder(), answer(LATEST, [T("t", tuple(P(index) for index in indexes))]))
 
@@ -229,7 +231,7 @@ def test_metadata_decoder_reads_a_topic_with_many_partitions_incrementally() -> 
     assert sorted(len(rows(state)) for state in result.changed) == [5000, 30_000]
 
 
-def test_missing_controller_is_decoded_as_none() -> None:
+def test_controller_id_of_minus_one_is_decoded_as_no_controller() -> None:
     assert decode_all(MetadataDecoder(), answer(LATEST, [], controller=-1)).header.controller_id is None
 
 
@@ -239,7 +241,7 @@ def topic_with_down_broker(partitions: int) -> T:
     return T("orders", tuple(P(i, 1, 5, *sets[i % 2]) for i in range(partitions)))
 
 
-def test_down_broker_does_not_make_metadata_decoding_much_more_expensive() -> None:
+def test_decoding_metadata_with_shrunken_isrs_takes_less_than_50_percent_more_function_calls() -> None:
     """The ISRs then differ in size, and decoding partition by partition takes four times as
     long.
     """
@@ -265,7 +267,7 @@ def test_metadata_decoder_passes_topics_to_a_callback_in_batches_while_decoding(
 
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("follows_offline_replica", [False, True])
-def test_metadata_decoder_reads_a_last_topic_with_a_shrunken_isr(
+def test_shrunken_isr_is_decoded_in_the_very_last_partition_of_a_response(
     version: int, follows_offline_replica: bool
 ) -> None:
     """Partitions as long as the first one would extend past the end of the response."""

@@ -36,7 +36,7 @@ def by_kio(version: int, data: bytes) -> Any:
 
 @pytest.mark.thorough_except("4", "12")
 @pytest.mark.parametrize("version", [1, 4, 5, 7, 8, 9, 10, 12, 13])
-def test_corrupted_metadata_never_yields_a_wrong_partition(version: int) -> None:
+def test_corrupted_metadata_that_still_decodes_gives_the_same_partitions_as_kio(version: int) -> None:
     rng = random.Random(version)
     read = 0
     for _ in range(RESPONSES):

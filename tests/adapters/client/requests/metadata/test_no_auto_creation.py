@@ -66,7 +66,7 @@ def read_request(version: int, body: bytes):  # type: ignore[no-untyped-def]
     return request
 
 
-def test_aiokafkas_clients_are_not_used() -> None:
+def test_no_module_imports_aiokafkas_clients_which_could_auto_create_topics() -> None:
     """They refresh the metadata of their topics with automatic creation enabled."""
     used = {(file, module) for file, module in imports() if module.split(".")[0] == "aiokafka"}
     assert used
@@ -74,6 +74,6 @@ def test_aiokafkas_clients_are_not_used() -> None:
     assert strange == []
 
 
-def test_metadata_requests_are_made_in_one_place() -> None:
+def test_no_module_imports_kios_metadata_request_schema() -> None:
     strange = [(file.name, module) for file, module in imports() if module.startswith("kio.schema.metadata")]
     assert strange == []

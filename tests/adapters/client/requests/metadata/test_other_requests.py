@@ -21,14 +21,14 @@ def read(version: int, data: bytes) -> Any:
 
 
 @pytest.mark.parametrize("version", range(1, 14))
-def test_metadata_request_encodes_all_topics_and_no_topics(version: int) -> None:
+def test_metadata_request_uses_a_null_list_for_all_topics_and_an_empty_list_for_none(version: int) -> None:
     everything, nothing = (read(version, encode_metadata(version, topics)) for topics in (None, []))
     assert (everything.topics, nothing.topics) == (None, ())
     assert not getattr(everything, "allow_auto_topic_creation", False)
 
 
 @pytest.mark.parametrize("version", range(4, 14))
-def test_metadata_request_for_specific_topics_never_creates_them(version: int) -> None:
+def test_metadata_request_for_specific_topics_disables_automatic_topic_creation(version: int) -> None:
     request = read(version, encode_metadata(version, ["a", "ü" * 200]))
     assert [topic.name for topic in request.topics] == ["a", "ü" * 200]
     assert request.allow_auto_topic_creation is False
@@ -42,7 +42,9 @@ def test_metadata_request_can_include_authorized_operations(version: int) -> Non
 
 
 @pytest.mark.parametrize("version", [1, 2, 3])
-def test_topic_names_are_not_sent_to_brokers_that_might_auto_create_them(version: int) -> None:
+def test_metadata_request_for_specific_topics_is_refused_before_v4_to_avoid_auto_creation(
+    version: int,
+) -> None:
     with pytest.raises(NotSupportedError):
         encode_metadata(version, ["a"])
 
@@ -57,7 +59,9 @@ async def test_metadata_request_uses_the_highest_common_version(offered: tuple[i
 
 
 @pytest.mark.parametrize("ranges", [{3: VersionRange(14, 15)}, {3: VersionRange(0, 0)}])
-async def test_metadata_without_a_common_version_is_not_supported(ranges: dict[int, VersionRange]) -> None:
+async def test_metadata_request_fails_if_the_broker_and_ktui_share_no_api_version(
+    ranges: dict[int, VersionRange],
+) -> None:
     with pytest.raises(NotSupportedError):
         await fetch_metadata(ScriptedLink(ranges, []), None)
 

@@ -134,7 +134,9 @@ CHANGES: list[tuple[str, Topics]] = [
 
 
 @pytest.mark.parametrize(("what", "other"), CHANGES)
-def test_list_offsets_response_that_differs_beyond_offsets_is_fully_decoded(what: str, other: Topics) -> None:
+def test_list_offsets_response_is_decoded_from_scratch_if_more_than_the_offsets_changed(
+    what: str, other: Topics
+) -> None:
     answers = RepeatedResponses(9)
     usual = answer(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
     for _ in range(3):
