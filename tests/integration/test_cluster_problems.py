@@ -19,6 +19,7 @@ from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.watching import Watcher, watching, watching_brokers
+from tests.support.clients.independent import wait_until
 from tests.support.figures import Report
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -89,6 +90,12 @@ def test_stopped_broker_is_reported_missing_until_it_restarts(watcher: Watcher) 
     cluster.inject_fault(FaultAction.STOP, "broker-3")
     (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").counted_problems
     assert (problem.next, problem.is_at_least, problem.effect.offline) == (SuggestedAction.START, False, 0)
+    # For a second after the broker's last metadata fetch, a new process assumes that the broker still runs.
+    wait_until(
+        lambda: all(each["next"] != "check broker 3" for each in watcher.status().values()),
+        SERVER_PATIENCE_S,
+        "status considers the broker stopped",
+    )
     (reported,) = watcher.status().values()
     assert (reported["key"], reported["severity"], reported["next"]) == (
         "broker-missing:3",

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import time
+from unittest.mock import create_autospec
 
 import pytest
 
+from ktui.adapters.client.connections.endpoint import Endpoint
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -19,12 +21,15 @@ MAX_BYTES_PER_S = 20_000.0
 
 
 async def test_loading_the_cluster_state_sends_at_most_one_full_metadata_request_per_second(
-    cluster: Sandbox,
+    cluster: Sandbox, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    # The traffic counters would not do: a slow broker seems distant, and its reads then count towards one lane.
+    send = create_autospec(Endpoint._request, side_effect=Endpoint._request)
+    monkeypatch.setattr(Endpoint, "_request", send)
     started = time.monotonic()
     async with open_cluster(target(cluster.bootstrap_servers)) as opened:
         snapshot = await opened.snapshot()
-        whole = opened.pool.traffic()[Lane.WHOLE].requests
+        whole = sum(Lane.WHOLE in call.args for call in send.call_args_list)
     periods = int(time.monotonic() - started)
     assert snapshot.is_loaded
     assert 1 <= whole <= 1 + periods
