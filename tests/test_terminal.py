@@ -113,10 +113,13 @@ def test_terminal_helper_can_redirect_standard_input_from_a_file() -> None:
 
 def test_terminal_helper_shows_only_the_final_text_of_a_synchronized_update() -> None:
     writes = (
-        "import sys, time; w = sys.stdout; w.write('\\x1b[?2026h\\x1b[Hhalf'); w.flush(); time.sleep(0.5);"
-        "w.write('\\x1b[Hwhole\\x1b[?2026l'); w.flush(); time.sleep(0.5)"
+        "import sys; w = sys.stdout; w.write('\\x1b[?2026h\\x1b[Hhalf'); w.flush(); input();"
+        "w.write('\\x1b[Hwhole\\x1b[?2026l'); w.flush(); input()"
     )
-    with python(writes) as terminal:
+    with python(writes, keeps_bytes=True) as terminal:
+        terminal.wait_for(lambda _: b"half" in terminal.raw)
+        assert not terminal.shows("half")
+        terminal.press("enter")
         terminal.wait_for("whole")
         assert not terminal.shows("half")
 

@@ -119,4 +119,4 @@ def test_bulk_interning_returns_no_wrong_id_while_another_thread_interns_replica
         columns = [intern_replica_column(rows, 0, 4, 1) for _ in range(50)]
     finally:
         sys.settrace(before)
-    assert {number} >= {each for column in columns for each in array("i", column or b"")}
+    assert {number} == {each for column in columns for each in array("i", column or b"")}

@@ -1,14 +1,12 @@
 from __future__ import annotations
 
 import itertools
-import threading
 from types import SimpleNamespace
 
 import pytest
 
 from ktui.adapters.common import ui_priority
 from ktui.adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPriority
-from tests.support.patience import PATIENCE_S
 
 
 def test_background_work_proceeds_while_the_screen_is_idle() -> None:
@@ -16,14 +14,18 @@ def test_background_work_proceeds_while_the_screen_is_idle() -> None:
     assert list(way.iterate(range(3))) == [0, 1, 2]
 
 
-def test_background_work_waits_while_the_screen_is_busy() -> None:
+def test_background_work_waits_while_the_screen_is_busy(monkeypatch: pytest.MonkeyPatch) -> None:
     way, done = ScreenPriority(), list[int]()
     way.is_taken = True
-    work = threading.Thread(target=lambda: done.extend(way.iterate(range(1))))
-    work.start()
-    assert done == []
-    way.is_taken = False
-    work.join(PATIENCE_S)
+    done_at_each_pause = list[int]()
+
+    def pause(seconds: float) -> None:
+        done_at_each_pause.append(len(done))
+        way.is_taken = len(done_at_each_pause) < 3
+
+    monkeypatch.setattr(ui_priority, "time", SimpleNamespace(monotonic=lambda: 0.0, sleep=pause))
+    done.extend(way.iterate(range(1)))
+    assert done_at_each_pause == [0, 0, 0]
     assert done == [0]
 
 

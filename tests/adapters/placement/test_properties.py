@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import Counter
-from contextlib import suppress
 from random import Random
 
 import pytest
@@ -17,6 +16,7 @@ from tests.adapters.placement.layouts import after_bytes, applied, random_layout
 from tests.support.figures import Report
 
 SEEDS = range(25)
+SEEDS_WITHOUT_SPACE_TO_DRAIN = (3, 14)
 
 
 def layout_for(seed: int, fullness: float) -> ClusterLayout:
@@ -80,7 +80,10 @@ def test_drain_and_replication_factor_plans_stay_within_the_disk_limit(seed: int
 @pytest.mark.parametrize("seed", SEEDS)
 def test_drain_plan_never_exceeds_the_disk_limit_on_nearly_full_disks(seed: int) -> None:
     layout = layout_for(seed, fullness=0.8)
-    with suppress(ConfigError):
+    if seed in SEEDS_WITHOUT_SPACE_TO_DRAIN:
+        with pytest.raises(ConfigError, match="disk limit of 85%"):
+            plan_drain(layout, 1)
+    else:
         check_safety(layout, plan_drain(layout, 1), 0.85)
 
 

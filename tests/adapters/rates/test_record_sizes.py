@@ -89,4 +89,4 @@ def test_record_size_estimate_is_unknown_again_after_a_reset() -> None:
     script.sizes.forget("t")
     assert script.sizes.mean("t") is None
     assert script.sample((100, 1)) is None
-    assert script.sample((600, 2)) is None or script.sizes.mean("t") == pytest.approx(500)
+    assert script.sample((600, 2)) == pytest.approx(500)

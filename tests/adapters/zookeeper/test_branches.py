@@ -9,6 +9,7 @@ import pytest
 from ktui.adapters.cluster.events import (
     SENSITIVE,
     AclsChanged,
+    BrokersChanged,
     ConfigsChanged,
     FeaturesChanged,
     TopicsReplaced,
@@ -152,10 +153,12 @@ async def test_read_error_names_the_znode_if_access_is_denied_or_the_data_is_mal
 async def test_zookeeper_broker_changes_are_reported_before_the_resulting_leader_changes(
     settled: Watched,
 ) -> None:
+    """Without recursive watches, both changes are reported, but in either order."""
     settled.tree.delay_s = 0.02
     settled.tree.delete("/brokers/ids/1")
     settled.tree.state("orders", 0, 2, [2, 3], epoch=1)
-    await settled.until(lambda: settled.of(TopicsReplaced))
+    await settled.until(lambda: settled.of(TopicsReplaced) and settled.of(BrokersChanged))
+    assert settled.rows("orders")[0].leader == 2
     kinds = [type(event).__name__ for event in settled.events]
     if settled.tree.has_tree_watches:
         assert kinds.index("BrokersChanged") < kinds.index("TopicsReplaced")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import socket
 import subprocess
 import sys
@@ -13,6 +12,7 @@ import pytest
 from ktui.tui.cli.recordings import demo
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.schemas import commands as schemas
+from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.cli.ktui_runner import ktui
 
 
@@ -126,10 +126,12 @@ def test_command_exits_quietly_on_a_closed_pipe() -> None:
         assert process.wait(30) in (0, 1)
 
 
-def test_connection_error_prints_no_plain_text_on_stdout_in_json_mode() -> None:
-    done = ktui("topic", "list", "--json", "-b", "127.0.0.1:1", "--timeout", "2")
+def test_connection_error_prints_nothing_on_stdout_in_json_mode() -> None:
+    address = closed_port()
+    done = ktui("topic", "list", "--json", "-b", address, "--timeout", "2")
     assert done.returncode == 2
-    assert done.stdout == "" or json.loads(done.stdout)
+    assert done.stdout == ""
+    assert address in done.stderr
 
 
 def test_user_without_a_home_directory_gets_a_config_error_instead_of_a_traceback() -> None:

@@ -59,9 +59,14 @@ async def test_enter_pressed_right_after_a_cursor_move_opens_the_newly_selected_
         assert ui.lines[2].startswith("payments")
 
 
-async def test_ctrl_c_exits_with_code_130_after_a_burst_of_keystrokes() -> None:
+async def test_ctrl_c_exits_with_code_130_while_other_keys_are_still_queued(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async with console(small()) as ui:
         await burst(ui, "3")
+        monkeypatch.setattr(ui.app, "holds_keys", lambda: True)
+        ui.app.post_message(events.Key("j", "j"))
+        await ui.until(lambda: ui.app.has_waiting_keys)
         await ui.press("ctrl+c")
         await ui.until(lambda: not ui.app.is_running)
         assert ui.app.return_code == 130

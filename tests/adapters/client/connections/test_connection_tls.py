@@ -21,6 +21,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.stub import METADATA, Stub, running, tcp_server
 from tests.adapters.client.connections.tls_stubs import CA_FILE, CERTIFICATES, TRUST, server
+from tests.support.patience import PATIENCE_S
 
 IDENTITY = f"ssl.keystore.type=PEM\nssl.keystore.location={CERTIFICATES / 'client.pem'}\n"
 
@@ -129,11 +130,17 @@ async def test_error_suggests_a_plaintext_port_if_the_server_disconnects_during_
 
 
 async def test_tls_handshake_with_a_silent_port_times_out() -> None:
-    stub = Stub(is_hung=True)
-    async with tcp_server(lambda reader, writer: reader.read()) as address:
+    received = asyncio.Queue[bytes]()
+
+    async def listen(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        received.put_nowait(await reader.read())
+
+    async with tcp_server(listen) as address:
         error = await failure(address, TRUST, timeout_s=1)
+        sent = await asyncio.wait_for(received.get(), PATIENCE_S)
     assert error.reason == "no response within 1 s"
-    assert stub.received == []
+    assert sent.startswith(b"\x16\x03"), "a TLS handshake record"
+    assert len(sent) == 5 + int.from_bytes(sent[3:5]), "nothing follows the ClientHello"
 
 
 async def test_error_mentions_tls_if_plaintext_is_used_on_a_tls_port() -> None:

@@ -120,15 +120,36 @@ async def test_merge_by_timestamp_stops_waiting_for_an_unresponsive_partition_an
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
+class NotifyingQueue(RecordQueue):
+    """A queue that signals each delivery, and shows whether a delivery is waiting for space."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.deliveries = asyncio.Semaphore(0)
+        self.is_blocked = False
+
+    async def take(self, records: Sequence[Record]) -> None:
+        self.deliveries.release()
+        self.is_blocked = True
+        await super().take(records)
+        self.is_blocked = False
+
+
 async def test_merge_by_timestamp_delivers_all_records_in_order_if_the_output_is_read_slowly() -> None:
-    handover = RecordQueue()
+    handover = NotifyingQueue()
     run = tail_of(handover)
+    for cursor in run.cursors.values():
+        cursor.patience_s = 0.0
     handing_on = asyncio.create_task(deliver_records(run))
-    for at in range(12):
-        run.order.add(0, found(0, at, [at], size=1 << 20))
     run.order.advance(1, 11)
-    run.found.set()
-    await asyncio.sleep(0.05)
+    for offsets in (range(6), range(6, 12)):
+        for at in offsets:
+            run.order.add(0, found(0, at, [at], size=1 << 20))
+        run.found.set()
+        await asyncio.wait_for(handover.deliveries.acquire(), PATIENCE_S)
+    async with asyncio.timeout(PATIENCE_S):
+        while not handover.is_blocked:
+            await handover.deliveries.acquire()
     assert len(run.order) + run.matched <= 12
     run.order.add(1, found(1, 0, [11]))
     run.finish(StopReason.END, "")

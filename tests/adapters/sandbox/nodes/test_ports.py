@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -36,7 +37,12 @@ def test_two_sandboxes_get_different_ports_even_before_either_listens(
     assert len(ports.claim_ports(sandbox_directory(tmp_path, "c"), 80)) == 80
 
 
-def test_sandbox_keeps_its_reserved_ports_when_it_reserves_more(tmp_path: Path) -> None:
+def test_sandbox_keeps_its_reserved_ports_when_it_reserves_more(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Every search starts at the same port, so a released port would be claimed again."""
+    monkeypatch.setattr(ports, "random", SimpleNamespace(randint=min))
+    monkeypatch.setattr(ports, "_is_free", lambda port: True)
     folder = sandbox_directory(tmp_path, "a")
     first = ports.claim_ports(folder, 2)
     more = ports.claim_ports(folder, 1, keeps=True)

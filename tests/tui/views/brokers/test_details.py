@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.tui.builders import small, without_broker_2
+from tests.tui.builders import kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 
 
@@ -19,11 +19,17 @@ async def test_broker_details_show_the_leader_count_when_healthy_and_the_impact_
         assert ui.text.index("acks=all writes rejected") < ui.text.index("next failure blocks writes")
 
 
-async def test_problem_details_are_hidden_in_a_short_terminal() -> None:
-    async with console(small(), size=(80, 15)) as ui:
-        await ui.press("5")
-        await ui.publish(without_broker_2(small()))
-        assert "─ orders " not in ui.text
+@pytest.mark.parametrize(("height", "has_details"), [(15, False), (40, True)])
+async def test_problem_details_are_hidden_when_the_table_fills_the_screen(
+    height: int, has_details: bool
+) -> None:
+    topics = [topic(f"orders-{number}", [partition(0, [1, 2, 3], [1])]) for number in range(10)]
+    async with console(kraft(topics), size=(80, height)) as ui:
+        await ui.press("5", "tab")
+        await ui.until(lambda: "10 partitions in 10 topics" in ui.text)
+        await ui.until(lambda: "orders-0" in ui.text and ("─ orders-0 " in ui.text) is has_details)
+        await ui.settle()
+        assert ("─ orders-0 " in ui.text) is has_details
 
 
 async def test_brokers_screen_selects_the_missing_broker_when_first_opened_after_an_outage() -> None:

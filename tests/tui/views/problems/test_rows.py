@@ -1,11 +1,15 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.lists.partition_health import partitions_in_class
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.read_failures import missing_value_text, read_failure_lines
 from ktui.tui.views.problems.rows import (
@@ -64,14 +68,14 @@ def test_partition_problem_row_shows_duration_and_cause() -> None:
     assert model.index_of(("b", 2)) == 1
 
 
-def test_unhealthy_partition_search_skips_healthy_topics() -> None:
-    class Trap(bytes):
-        pass
-
+def test_unhealthy_partition_search_skips_healthy_topics(monkeypatch: pytest.MonkeyPatch) -> None:
+    scan = Mock(wraps=partitions_in_class)
+    monkeypatch.setattr("ktui.tui.views.problems.rows.partitions_in_class", scan)
     snapshot = large(2_000, 3)
     broken = replace(snapshot.topics.topic_at(700), table=topic("x", [partition(0, [1, 2], [1])]).table)
     found = find(snapshot.topics.updated([broken]))
     assert [found.at(row)[1].name for row in range(found.count)] == ["topic-000700"]
+    assert {call.args[0].name for call in scan.call_args_list} == {"topic-000700"}
 
 
 def test_search_for_unhealthy_partitions_stops_after_10_000_results() -> None:
