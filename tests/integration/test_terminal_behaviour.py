@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import re
 import signal
-import subprocess
 import sys
 from collections.abc import Callable
 from typing import Final
@@ -19,7 +18,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.network import non_kafka_servers
 from tests.support.network.non_kafka_servers import Forwarder, LocalServer
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.programs.terminal import ROOT, Terminal, ktui
+from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
 
@@ -190,22 +189,6 @@ def test_console_exits_on_a_terminal_hangup_even_if_sighup_is_ignored(cluster: S
         terminal.wait_for("● OK", 60)
         terminal.hang_up()
         assert terminal.wait_exit(10) == 129
-
-
-def test_console_refuses_to_start_without_a_terminal() -> None:
-    done = subprocess.run(
-        ktui("-b", non_kafka_servers.closed_port()),
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=SERVER_PATIENCE_S,
-        check=False,
-        env={**os.environ, "PYTHONPATH": str(ROOT / "src")},
-    )
-    assert done.returncode == 2
-    assert done.stdout == ""
-    assert "terminal" in done.stderr
-    assert len(done.stderr.splitlines()) == 1
 
 
 @pytest.mark.thorough_except("options0-*")

@@ -14,6 +14,7 @@ from ktui.adapters.cluster.events import (
     Stamp,
 )
 from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.recordings.documents import ChapterState, SourceHealth
 from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
@@ -198,7 +199,17 @@ def test_jumping_to_the_next_problem_in_a_replay_skips_ongoing_problems(
     assert player.is_at_end
 
 
-def test_replay_continues_across_the_gap_between_two_recording_sessions(path: Path) -> None:
+def test_replay_reports_and_crosses_the_gap_between_two_recording_sessions(
+    path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    gaps: list[Gap] = []
+    apply = TimelineReducer.apply
+
+    def listening(self: TimelineReducer, events: object) -> object:
+        gaps.extend(event for event in events if isinstance(event, Gap))  # type: ignore[attr-defined]
+        return apply(self, events)  # type: ignore[arg-type]
+
+    monkeypatch.setattr(TimelineReducer, "apply", listening)
     first = Studio(path)
     first.seconds(10)
     first.recorder.close()
@@ -214,6 +225,9 @@ def test_replay_continues_across_the_gap_between_two_recording_sessions(path: Pa
     assert snapshot_content(player.snapshot) == second.lived[-1][1]
     openings = [step for step in Recording(path).steps(0) if isinstance(step, ChapterState)]
     assert len(openings) == 2
+    assert [gap.reason for gap in gaps] == [
+        "nothing was recorded between 2023-11-14T22:13:30Z and 2023-11-14T23:36:51Z"
+    ]
 
 
 def test_age_of_the_replayed_data_grows_during_a_gap_in_the_recording(path: Path) -> None:
@@ -228,25 +242,6 @@ def test_age_of_the_replayed_data_grows_during_a_gap_in_the_recording(path: Path
         player.seek(BEGAN + second)
         ages.append(player.silent_s)
     assert ages == pytest.approx([0.2, 3_000.2, 0.2])
-
-
-def test_replay_emits_a_gap_event_with_the_start_and_end_of_an_unrecorded_period(
-    path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    gaps: list[Gap] = []
-    from ktui.adapters.live.reducer import TimelineReducer
-
-    apply = TimelineReducer.apply
-
-    def listening(self: TimelineReducer, events: object) -> object:
-        gaps.extend(event for event in events if isinstance(event, Gap))  # type: ignore[attr-defined]
-        return apply(self, events)  # type: ignore[arg-type]
-
-    monkeypatch.setattr(TimelineReducer, "apply", listening)
-    test_replay_continues_across_the_gap_between_two_recording_sessions(path)
-    assert [gap.reason for gap in gaps] == [
-        "nothing was recorded between 2023-11-14T22:13:30Z and 2023-11-14T23:36:51Z"
-    ]
 
 
 def test_seeking_to_the_end_of_a_long_recording_reads_only_the_last_few_minutes(

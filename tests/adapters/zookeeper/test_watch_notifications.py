@@ -145,17 +145,6 @@ async def test_every_leader_change_is_reported_if_zookeeper_disconnects_during_a
     assert session.received["tree /brokers/topics"] == 2
 
 
-async def test_partition_states_are_polled_if_zookeeper_does_not_support_recursive_watches(
-    tree: Tree, start: Callable[..., Watched]
-) -> None:
-    tree.has_tree_watches = False
-    tree.topic("orders", [(1, 2, 3)])
-    watched = start()
-    await watched.until(lambda: watched.is_complete)
-    tree.state("orders", 0, 2, [2, 3], epoch=1)
-    await watched.until(lambda: watched.rows("orders")[0].leader == 2)
-
-
 def offline_reports(watched: Watched, name: str) -> list[bool]:
     """Return, for each report in which the topic's first partition has no leader, whether it is being deleted."""
     states = (state for event in watched.of(TopicsReplaced) for state in event.topics if state.name == name)

@@ -35,6 +35,7 @@ def test_row_of_a_healthy_partition_shows_its_leader_replicas_isr_and_epoch() ->
     all_up = PartitionRowContext(BrokerStates(frozenset({1, 2, 3})))
     shown = texts(partition(0, [1, 2, 3]), all_up)
     assert shown == ["orders", "0", "1", "1 2 3", "3/3", "2", "5", "?", "?", "ok"]
+    assert len(shown) == len(COLUMNS)
 
 
 def test_partition_row_uses_different_symbols_for_down_and_lagging_replicas() -> None:
@@ -148,11 +149,6 @@ def test_sorting_many_partitions_runs_incrementally_and_keeps_the_first_10_000()
         slices += 1
     assert slices > 30
     assert run.result.count == 10_000  # type: ignore[attr-defined]
-
-
-def test_partition_row_has_one_cell_per_column() -> None:
-    row = partition(0, [1])
-    assert len(COLUMNS) == len(partition_row(topic("a", [row]), row, CONTEXT).cells)
 
 
 @pytest.mark.parametrize(("isr", "eligible", "last_known"), [([2], (), ()), ([], (2,), (3,)), ([], (), (2,))])

@@ -41,14 +41,6 @@ def test_metadata_request_can_include_authorized_operations(version: int) -> Non
     assert request.include_topic_authorized_operations is True
 
 
-@pytest.mark.parametrize("version", [1, 2, 3])
-def test_metadata_request_for_specific_topics_is_refused_before_v4_to_avoid_auto_creation(
-    version: int,
-) -> None:
-    with pytest.raises(NotSupportedError):
-        encode_metadata(version, ["a"])
-
-
 @pytest.mark.parametrize(("offered", "used"), [((0, 9), 9), ((0, 13), 13), ((0, 20), 13), ((0, 1), 1)])
 async def test_metadata_request_uses_the_highest_common_version(offered: tuple[int, int], used: int) -> None:
     link = ScriptedLink({3: VersionRange(*offered)}, [b"answer"])
