@@ -268,7 +268,7 @@ def command_unit(arguments: list[str]) -> None:
 
 
 def command_test_all(arguments: list[str]) -> None:
-    """Run all tests on all Kafka versions and setups (--shard NAME runs one part)"""
+    """Run all but the soak tests on all Kafka versions and setups (--shard NAME runs one part)"""
     exec_module("pytest", *PARALLEL_OPTIONS, "-m", "not bench", *arguments)
 
 

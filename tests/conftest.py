@@ -101,7 +101,9 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if needs_servers(item) and not item.get_closest_marker("timeout"):
             item.add_marker(pytest.mark.timeout(REAL_SERVERS_TIMEOUT_S))
-    items.sort(key=lambda item: PHASES.index(phase_of(item)))
+    # Files that start their own clusters come last in each phase, so that the shared one can stop before them.
+    sharing = {item.path for item in items if "cluster" in item.fixturenames and needs_servers(item)}
+    items.sort(key=lambda item: (PHASES.index(phase_of(item)), item.path not in sharing))
 
 
 @pytest.hookimpl(tryfirst=True)

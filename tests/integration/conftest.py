@@ -173,10 +173,16 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
 
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> None:
-    """Stop the cluster after the last integration test. Even when idle, it slows down the remaining tests."""
+    """Stop the shared cluster before a file that does not use it. Even when idle, it slows down other tests."""
     shared = item.session.stash.get(SHARED, None)
-    if shared is not None and nextitem is not None and not nextitem.path.is_relative_to(HERE):
+    if shared is not None and nextitem is not None and not _file_uses_shared_cluster(nextitem):
         shared.stop()
+
+
+def _file_uses_shared_cluster(item: pytest.Item) -> bool:
+    return item.path.is_relative_to(HERE) and any(
+        other.parent is item.parent and "cluster" in other.fixturenames for other in item.session.items
+    )
 
 
 @pytest.fixture(scope="session")
