@@ -65,7 +65,7 @@ def test_the_startup_preview_does_not_load_textual() -> None:
     assert loaded.isdisjoint(("textual", "plotext", "ktui.tui.application.app"))
 
 
-def test_overview_screen_imports_no_tail_view_or_change_operation() -> None:
+def test_overview_screen_imports_no_code_for_tailing_or_for_changing_the_cluster() -> None:
     _, loaded = loaded_by(
         f"import ktui.tui.application.app, ktui.tui.views.overview.view, ktui.adapters.live.feed\n{REPORT}"
     )
@@ -105,7 +105,7 @@ def test_adapters_and_widgets_import_nothing_from_other_layers(folder: str, fore
     assert loaded.isdisjoint(foreign)
 
 
-def test_status_command_imports_no_code_for_message_rates_or_records_or_changes() -> None:
+def test_status_command_does_not_import_adapters_that_it_does_not_need() -> None:
     _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
     for part in ("changes.executor", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part

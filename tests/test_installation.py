@@ -68,7 +68,7 @@ def test_conda_package_is_not_installed_if_its_hash_differs_from_the_lock_file(
         (sys.version_info[:2], "raise OSError(30, 'Read-only file system')", 2, "file system. Set SHIV_ROOT"),
     ],
 )
-def test_pyz_reports_an_unsupported_python_or_a_read_only_file_system_at_startup(
+def test_zipapp_reports_startup_problems_such_as_an_unsupported_python_version(
     tmp_path: Path, version: tuple[int, ...], startup: str, code: int, message: str
 ) -> None:
     source, file = tmp_path / "source", tmp_path / "ktui.pyz"

@@ -79,7 +79,7 @@ for successor in tables()["gone"].values():
     run(program, RELEASED.read_text(encoding="utf-8"))
 
 
-def test_deprecated_class_name_resolves_to_the_same_class() -> None:
+def test_old_and_new_names_of_a_renamed_class_refer_to_the_same_object() -> None:
     program = """
 from ktui.adapters.zookeeper.wire import Node
 from ktui.adapters.zookeeper.connection.wire import ZNode
@@ -134,7 +134,7 @@ def test_deprecated_method_alias_calls_the_subclass_override() -> None:
     assert Derived.wish is Derived.retry_now
 
 
-def test_members_type_aliases_and_parameters_of_earlier_releases_remain_available() -> None:
+def test_python_api_is_backward_compatible_with_earlier_releases() -> None:
     releases = sorted(RELEASED.with_name("released_api").glob("*.json.gz"))
     tool = Path(__file__).parent / "tools" / "released_api.py"
     done = subprocess.run(
@@ -163,7 +163,7 @@ def override(name, base, label):
 
 
 @pytest.mark.parametrize("names", ["old", "old old", "old new", "new old", "new old old new"])
-def test_overrides_of_a_renamed_method_each_run_once_whether_they_use_the_old_or_new_name(names) -> None:
+def test_each_override_of_a_renamed_method_runs_exactly_once(names) -> None:
     cls = Renamed
     for depth, name in enumerate(names.split()):
         cls = override(name, cls, depth)
@@ -193,7 +193,7 @@ def test_abstract_method_can_be_implemented_under_its_old_name() -> None:
     assert not Custom.__abstractmethods__
 
 
-def test_an_unknown_name_in_a_current_module_is_an_import_error() -> None:
+def test_importing_a_name_that_never_existed_raises_import_error() -> None:
     with pytest.raises(ImportError, match="cannot import name 'nonsense'"):
         from ktui.adapters.common.errors import nonsense  # noqa: F401
 

@@ -42,7 +42,9 @@ def truth(tmp_path: Path) -> ClusterTruth:
         "controller 3 is down",
     ],
 )
-def test_outage_checks_fail_if_the_screen_blames_a_running_node(truth: ClusterTruth, advice: str) -> None:
+def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
+    truth: ClusterTruth, advice: str
+) -> None:
     screen = f"broker 2 is missing\n{advice}"
     assert list(checks.problems(truth, screen)) == ["running nodes are blamed: {3}"]
     assert not list(checks.problems(truth, screen.replace("3", "2")))

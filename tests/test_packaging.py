@@ -137,5 +137,5 @@ def test_every_module_has_a_docstring() -> None:
     assert [in_repository(path) for path in PACKAGE if outline(path).lacks_docstring] == []
 
 
-def test_private_identifiers_contain_no_term_that_the_glossary_replaced() -> None:
+def test_private_identifiers_use_no_obsolete_terminology() -> None:
     assert [f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).old_terms] == []

@@ -88,7 +88,7 @@ def test_terminal_helper_returns_the_exit_code_of_a_finished_or_killed_program()
         assert terminal.wait_exit() == 143
 
 
-def test_terminal_helper_hangup_ends_the_program_with_sighup() -> None:
+def test_terminal_helper_sends_sighup_to_the_program_when_hanging_up() -> None:
     with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
         terminal.wait_for("up")
         terminal.hang_up()
@@ -135,7 +135,7 @@ def test_terminal_emulator_handles_escape_sequences_split_across_writes() -> Non
         assert "red" in terminal.emulator.colours()
 
 
-def test_terminal_helper_delivers_special_keys_and_resizes_to_a_textual_app() -> None:
+def test_terminal_helper_delivers_key_presses_and_resize_events_to_a_textual_app() -> None:
     with python(TEXTUAL_APP, columns=60, rows=12) as terminal:
         terminal.wait_for("ready", 15)
         assert terminal.emulator.is_alternate

@@ -17,11 +17,11 @@ def test_others(size): pass
 """
 
 
-def test_every_thorough_marker_pattern_matches_a_case_of_its_test(pytestconfig):
+def test_every_pattern_in_a_thorough_marker_matches_at_least_one_test_case(pytestconfig):
     assert pytestconfig.stash[UNMATCHED] == []
 
 
-def test_thorough_marker_is_applied_to_parametrized_cases_according_to_their_ids(pytester):
+def test_individual_test_cases_can_be_marked_as_thorough_by_id(pytester):
     pytester.makeini("[pytest]\nmarkers =\n thorough\n thorough_cases\n thorough_except")
     pytester.makepyfile(test_cases=CASES)
     collected, _ = pytester.inline_genitems("-p", "tests.support.thorough", "-p", "no:asyncio")

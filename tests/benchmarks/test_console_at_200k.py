@@ -109,7 +109,9 @@ def test_first_full_partition_table_appears_within_twice_the_time_of_a_metadata_
     assert connected < LISTING_RATIO * listing
 
 
-def test_console_key_latency_memory_and_idle_cpu_stay_within_limits(big: Big, report: Report) -> None:
+def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage(
+    big: Big, report: Report
+) -> None:
     with big.console() as terminal:
         _settle(terminal, big)
         share = core_share(terminal.pid, 30.0)

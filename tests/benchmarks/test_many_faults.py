@@ -17,7 +17,7 @@ FAULTS = 2_000
 LIMIT_MB = 40
 
 
-def test_event_and_rate_history_stop_growing_in_memory_within_two_thousand_faults(report: Report) -> None:
+def test_memory_used_by_event_and_rate_history_levels_off_within_two_thousand_faults(report: Report) -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=MEMORY_BYTES)
     held_mb = []
     for number in range(FAULTS):

@@ -96,7 +96,7 @@ def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
 
 
 @BOTH_WAYS
-def test_metrics_scrape_of_2000_real_groups_is_within_the_time_limits(
+def test_scraping_the_metrics_of_2000_consumer_groups_stays_within_the_time_limits(
     crowded: Sandbox, tmp_path: Path, report: Report, each: bool
 ) -> None:
     words = ["-b", crowded.bootstrap_servers, *(["--each-partition"] if each else [])]

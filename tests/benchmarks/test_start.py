@@ -64,7 +64,7 @@ def test_quitting_the_console_does_not_wait_for_a_broker_response(report: Report
     assert max(took) < LEAVING_S
 
 
-def test_version_and_help_options_take_little_longer_than_starting_python(report: Report) -> None:
+def test_printing_the_version_or_help_is_nearly_as_fast_as_starting_python(report: Report) -> None:
     nothing, version, help_ = medians(
         lambda: seconds_of("-c", "pass"),
         lambda: seconds_of(*ktui("--version")[1:]),

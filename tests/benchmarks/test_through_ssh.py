@@ -75,7 +75,7 @@ def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
         yield Far(node, gate)
 
 
-def test_topic_scan_through_a_tunnel_reaches_most_of_the_raw_ssh_throughput(far: Far, report: Report) -> None:
+def test_topic_scan_through_ssh_is_nearly_as_fast_as_a_raw_ssh_transfer(far: Far, report: Report) -> None:
     Librdkafka(far.node.inner).create(TOPIC, 3)
     pen = TrackingProducer(far.node.inner, TOPIC)
     for _ in range(RECORDS):

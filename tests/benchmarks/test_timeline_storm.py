@@ -43,7 +43,7 @@ def struck(held: list[TopicState]) -> list[TopicState]:
 
 
 @pytest.mark.parametrize("each", [3, 20, 100])
-def test_timeline_groups_a_burst_of_partition_changes_in_under_a_second(each: int, report: Report) -> None:
+def test_timeline_processes_a_burst_of_partition_changes_in_under_a_second(each: int, report: Report) -> None:
     before = states(each)
     took: list[float] = []
     for _ in range(3):

@@ -28,7 +28,7 @@ ROUNDS: Final = 3
 PROPERTIES: Final = {"log.index.size.max.bytes": "1024", "broker.session.timeout.ms": "60000"}
 
 
-def test_upgrade_check_takes_at_most_twice_as_long_as_status_plus_reading_all_topic_configs(
+def test_upgrade_check_takes_at_most_twice_as_long_as_reading_the_status_and_topic_configs(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, report: Report
 ) -> None:
     """Kafka 3.9 makes the check read every topic's configs and every partition's timestamps."""

@@ -136,7 +136,7 @@ async def test_200_000_partition_states_load_much_faster_than_with_one_zookeeper
     assert load < LOAD_S
 
 
-async def test_each_znode_change_in_a_burst_is_reported_once_without_delaying_other_clients(
+async def test_burst_of_znode_changes_is_fully_reported_without_slowing_other_zookeeper_clients(
     big: BigZooKeeper, report: Report
 ) -> None:
     epoch = next(epochs)

@@ -212,7 +212,7 @@ CHANGES: list[Change] = [
         ({"protected_topics": ("kept*",)}, GuardName.PROTECTED),
     ],
 )
-async def test_topic_changes_are_refused_if_the_profile_is_read_only_locked_or_protects_the_topic(
+async def test_each_kind_of_write_protection_in_a_profile_blocks_topic_changes(
     real: Real, given: dict[str, object], guard: GuardName
 ) -> None:
     with contextlib.suppress(Exception):

@@ -22,7 +22,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
 
 
 @pytest.mark.matrix
-def test_topic_can_be_altered_reassigned_and_deleted_in_the_console_by_keyboard(real: Real) -> None:
+def test_topic_can_be_modified_and_then_deleted_in_the_console_by_keyboard(real: Real) -> None:
     name = "keyed"
     real.client.create(name, assignment=[[1, 2]])
     real.produce(name, 5)
@@ -71,7 +71,7 @@ def test_topic_can_be_altered_reassigned_and_deleted_in_the_console_by_keyboard(
 
 
 @pytest.mark.matrix
-def test_console_elects_leaders_resets_a_config_and_cancels_a_reassignment(real: Real) -> None:
+def test_console_can_elect_leaders_and_reset_a_config_and_cancel_a_reassignment(real: Real) -> None:
     real.client.create("led", assignment=[[1, 2]], settings={"retention.ms": "7200000"})
     real.done("partition", "reassign", "--move", "led:0=2:1", "--execute")
     real.client.create("slow", assignment=[[1, 2]])
@@ -142,7 +142,7 @@ def test_console_deletes_marked_topics_and_recreates_a_deleted_topic(real: Real)
 
 
 @pytest.mark.matrix
-def test_console_resets_offsets_deletes_offsets_and_deletes_a_group(real: Real) -> None:
+def test_console_can_reset_and_delete_the_offsets_of_a_group_and_then_delete_the_group(real: Real) -> None:
     group = Group(real)
     real.client.create(f"{group.topic}-kept")
     group.commit({(f"{group.topic}-kept", 0): 0})

@@ -126,7 +126,7 @@ def test_restore_adjusts_group_offsets_for_omitted_transaction_markers_and_abort
 
 
 @pytest.mark.parametrize(("seed", "is_compacted"), [(1, False), (2, True)])
-def test_restored_topic_has_the_same_records_configs_and_group_positions_as_the_original(
+def test_restored_topic_matches_the_original_and_its_groups_resume_at_the_same_records(
     real: Real, file: str, seed: int, is_compacted: bool
 ) -> None:
     topic, groups = seeded_topic(real, seed, is_compacted=is_compacted)
@@ -205,7 +205,7 @@ def test_restore_is_refused_if_the_default_retention_would_delete_the_restored_r
     )
 
 
-def test_restore_refuses_expired_records_even_if_the_source_topic_still_holds_them(
+def test_restoring_records_older_than_the_retention_period_requires_the_allow_expiry_option(
     real: Real, file: str
 ) -> None:
     topic, writer = create(real, retention_ms=str(DAY_MS)), producer(real, is_transactional=True)
@@ -219,7 +219,7 @@ def test_restore_refuses_expired_records_even_if_the_source_topic_still_holds_th
     assert len(contents(real, topic)[0]) == 1
 
 
-def test_restore_compresses_a_record_larger_than_a_segment(real: Real, file: str) -> None:
+def test_record_that_fits_in_a_segment_only_when_compressed_can_be_restored(real: Real, file: str) -> None:
     topic = create(real, segment_bytes=str(1 << 20), max_message_bytes=str(10 << 20))
     writer = producer(real, compression_type="lz4", message_max_bytes=10 << 20)
     writer.produce(topic, b"x" * (2 << 20))
@@ -242,7 +242,7 @@ async def test_restore_succeeds_with_the_smallest_max_message_bytes_that_passes_
     real.done(*words, "--config", f"max.message.bytes={limit}")
 
 
-def test_restore_into_an_emptied_topic_warns_that_offsets_shift_and_groups_will_reprocess(
+def test_restoring_into_an_emptied_topic_warns_that_groups_will_read_the_records_again(
     real: Real, file: str
 ) -> None:
     topic = create(real, message_timestamp_type="LogAppendTime")
@@ -269,7 +269,7 @@ def test_backup_before_topic_deletion_includes_offsets_committed_while_the_backu
     assert committed(real, large, large) == 5_500
 
 
-def test_backup_in_the_old_file_format_restores_records_configs_and_group_offsets(real: Real) -> None:
+def test_backup_in_the_old_file_format_can_be_fully_restored(real: Real) -> None:
     real.done("topic", "restore", str(FORMAT_1_DELETION), *EVERYTHING)
     assert contents(real, "restore-sample") == [
         [b"%d 2 k%d 9 value %d.%d h=%d" % (1_700_000_000_000 + n, n, p, n, n) for n in range(5)]
@@ -439,7 +439,7 @@ def test_topic_deletion_is_refused_if_an_open_transaction_leaves_the_backup_inco
     assert real.client.topic(topic)
 
 
-def test_console_backs_up_deletes_and_restores_a_topic(real: Real, large: str) -> None:
+def test_console_can_back_up_a_topic_and_restore_it_after_deletion(real: Real, large: str) -> None:
     before = contents(real, large)
     command = ktui("-b", real.cluster.bootstrap_servers, "--screen", "topics")
     steps = (

@@ -177,7 +177,7 @@ def test_balancing_pauses_and_then_completes_if_the_controller_broker_is_killed_
 
 
 @pytest.mark.zookeeper
-def test_reassignment_on_kafka_2_4_reports_being_blocked_until_a_stopped_broker_restarts(
+def test_reassignment_on_kafka_2_4_is_reported_as_blocked_while_a_broker_is_down(
     tmp_path: Path,
 ) -> None:
     pace = ("--throttle", "1M", "--max-moves", "1")

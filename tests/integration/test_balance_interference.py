@@ -91,7 +91,7 @@ def test_original_replica_order_is_restored_when_another_user_cancels_a_batched_
     assert (throttles(own), journals(own)) == ({}, [])
 
 
-def test_balancing_reports_and_preserves_an_existing_replication_throttle(own: Real) -> None:
+def test_balancing_warns_about_an_existing_replication_throttle_and_leaves_it_in_place(own: Real) -> None:
     create(own, "skewed", *[[1]] * 4)
     own.done("config", "set", "--broker", "1", *(f"{key}=20000" for key in RATE_CONFIGS))
     own.done("config", "set", "--topic", "skewed", *(f"{key}=*" for key in REPLICA_CONFIGS))

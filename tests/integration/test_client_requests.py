@@ -184,7 +184,7 @@ async def test_metadata_decoder_reports_only_the_topics_that_changed_since_the_p
     assert other not in {state.name for state in (await whole(pool, decoder)).changed}
 
 
-async def test_metadata_request_returns_authorized_operations_or_an_error_code_per_requested_topic(
+async def test_metadata_has_authorized_operations_for_a_known_topic_and_an_error_for_an_unknown_one(
     pool: BrokerPool, topic: str
 ) -> None:
     absent = f"{topic}-absent"
@@ -196,7 +196,7 @@ async def test_metadata_request_returns_authorized_operations_or_an_error_code_p
 
 
 @pytest.mark.both_kinds
-async def test_client_detects_the_brokers_the_metadata_mode_and_the_kafka_version(
+async def test_client_discovers_the_brokers_and_detects_their_kafka_version_and_metadata_mode(
     cluster: Sandbox, pool: BrokerPool
 ) -> None:
     response = await describe_cluster(any_broker(pool), include_operations=True)
@@ -262,7 +262,7 @@ async def test_kraft_only_requests_raise_a_not_supported_error_on_a_zookeeper_cl
 
 
 @pytest.mark.kraft
-async def test_describe_topic_partitions_returns_the_same_leaders_replicas_and_isrs_as_librdkafka(
+async def test_describe_topic_partitions_returns_the_same_partition_states_as_librdkafka(
     cluster: Sandbox, pool: BrokerPool, topic: str
 ) -> None:
     response = await describe_topic_partitions(any_broker(pool), topic)

@@ -164,7 +164,7 @@ def _up(spec: SandboxSpec) -> Iterator[Sandbox]:
         cluster.down(deletes_data=True)
 
 
-def test_broker_certificate_expiry_is_a_warning_20_days_ahead_and_critical_3_days_ahead(
+def test_expiring_broker_certificate_is_a_warning_with_20_days_left_and_critical_with_3(
     secured: Secured, tmp_path: Path, report: Report
 ) -> None:
     cluster, listener = secured.sandbox, "ENDING"

@@ -53,7 +53,7 @@ async def typed(app: ConnectApp, pilot: Pilot[Choice], address: str) -> None:
     await pilot.press(*address, "enter")
 
 
-async def test_connect_form_needs_only_the_address_of_a_plaintext_listener(
+async def test_connection_form_asks_only_for_the_address_if_the_listener_is_plaintext(
     secured: Secured, app: ConnectApp
 ) -> None:
     """The same applies to a ZooKeeper address."""
@@ -64,7 +64,7 @@ async def test_connect_form_needs_only_the_address_of_a_plaintext_listener(
     assert address == (target.zookeeper or ",".join(map(str, target.bootstrap_servers)))
 
 
-async def test_connect_form_asks_for_a_ca_and_then_credentials_on_a_sasl_ssl_listener(
+async def test_connection_form_asks_for_a_ca_and_credentials_if_the_listener_uses_sasl_ssl(
     secured: Secured, app: ConnectApp
 ) -> None:
     async with app.run_test(size=(80, 24)) as pilot:
@@ -82,7 +82,7 @@ async def test_connect_form_asks_for_a_ca_and_then_credentials_on_a_sasl_ssl_lis
     assert security.protocol is SecurityProtocol.SASL_SSL
 
 
-async def test_connect_form_asks_for_a_client_certificate_on_an_mtls_listener(
+async def test_connection_form_asks_for_a_client_certificate_if_the_listener_uses_mtls(
     secured: Secured, app: ConnectApp
 ) -> None:
     async with app.run_test(size=(80, 24)) as pilot:

@@ -205,7 +205,7 @@ def test_tiered_storage_metadata_topic_is_protected_from_changes(real: Real) -> 
         assert ("every tiered topic" in warnings, "blocked" in warnings) == (True, False), change
 
 
-def test_topic_deletion_lists_a_group_without_members_as_active_if_it_committed_recently(
+def test_topic_deletion_plan_treats_an_empty_group_with_a_recent_commit_as_active(
     real: Real, topic: str
 ) -> None:
     writer, job, left = Writer(real), f"job-{topic}", f"left-{topic}"

@@ -65,7 +65,7 @@ def fill(real: Real, dlq: str, target: str, count: int) -> list[Written]:
     return due
 
 
-def test_dlq_redrive_returns_spring_quarkus_and_streams_dead_letters_to_their_source_topics(
+def test_dlq_redrive_finds_the_source_topic_in_spring_or_quarkus_or_kafka_streams_headers(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq = real.cluster.bootstrap_servers, new_topic(2)
@@ -225,7 +225,7 @@ def test_dlq_redrive_requires_an_explicit_destination_if_headers_name_several_so
 
 
 @pytest.mark.matrix
-def test_dlq_redrive_sends_records_to_their_original_partitions_if_none_were_added_to_the_topic(
+def test_dlq_redrive_uses_the_original_partitions_if_the_partition_count_is_unchanged(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(12)

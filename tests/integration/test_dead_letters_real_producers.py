@@ -165,7 +165,7 @@ def test_share_group_dead_letters_are_redriven_at_most_twice(connect: WithConnec
     assert sorted(named) == [*range(8), *range(9, 13)]
 
 
-def test_dlq_redrive_plan_warns_of_duplicates_if_write_on_the_transactional_id_is_denied(
+def test_dlq_redrive_plan_warns_of_duplicates_if_it_lacks_permission_to_use_transactions(
     secured: Secured,
 ) -> None:
     servers = secured.at(PLAINTEXT)

@@ -79,7 +79,7 @@ def plan(real: Real, topic: str, ends: dict[int, int]) -> tuple[dict[str, Any], 
 
 
 @pytest.mark.parametrize("mode", SandboxMode)
-def test_unclean_election_plan_recommends_the_replica_with_newer_records_over_a_longer_log(
+def test_unclean_election_plan_prefers_the_most_recent_log_to_the_longest_log(
     sandboxes: SharedSandboxes, tmp_path: Path, mode: SandboxMode
 ) -> None:
     """Broker 2 keeps a tail that the next leader never had. An earlier election stages that without a race."""

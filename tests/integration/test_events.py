@@ -111,7 +111,7 @@ def _takes_from(line: Document, broker: int, name: str) -> bool:
     return line["kind"] == "isr-shrank" and broker in line["from"] and broker not in line["to"]
 
 
-def test_events_command_reports_topic_creation_added_partitions_and_deletion(cluster: Sandbox) -> None:
+def test_events_command_reports_each_change_to_a_topic_from_creation_to_deletion(cluster: Sandbox) -> None:
     client = AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
     name = f"life-{uuid.uuid4().hex[:8]}"
     with watching(cluster, client) as reader:

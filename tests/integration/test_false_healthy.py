@@ -37,7 +37,7 @@ def test_status_fails_when_the_advertised_port_is_closed(node: SingleNode) -> No
 
 
 @pytest.mark.parametrize("command", ["status", "doctor"])
-def test_suggested_address_mapping_lets_ktui_reach_a_broker_that_advertises_a_closed_port(
+def test_address_override_suggested_by_ktui_works_around_a_wrong_advertised_port(
     node: SingleNode, command: str, tmp_path: Path
 ) -> None:
     bootstrap = f"{HOST}:{node.outer_port}"
@@ -52,7 +52,7 @@ def test_suggested_address_mapping_lets_ktui_reach_a_broker_that_advertises_a_cl
 
 
 @pytest.mark.parametrize("command", ["status --strict", "doctor", "group why app"])
-def test_commands_report_an_offsets_topic_replication_factor_above_the_broker_count(
+def test_commands_fail_with_an_explanation_if_there_are_too_few_brokers_for_the_offsets_topic(
     node: SingleNode, command: str
 ) -> None:
     done = ktui(*command.split(), "-b", node.inner, "--timeout", "30")
@@ -60,7 +60,7 @@ def test_commands_report_an_offsets_topic_replication_factor_above_the_broker_co
     assert "offsets.topic.replication.factor is 3, but the cluster has 1 broker" in done.stdout + done.stderr
 
 
-async def test_producer_error_names_the_transaction_log_replication_factor_if_brokers_are_too_few(
+async def test_producer_error_explains_that_there_are_too_few_brokers_for_the_transaction_log(
     node: SingleNode,
 ) -> None:
     target = ConnectionConfig(

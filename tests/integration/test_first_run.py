@@ -38,7 +38,7 @@ def shell(tmp_path: Path) -> Iterator[Terminal]:
         yield terminal
 
 
-def test_new_user_can_clone_ktui_and_create_tail_and_delete_a_topic_within_three_minutes(
+def test_new_user_can_clone_ktui_and_complete_the_basic_topic_tasks_within_three_minutes(
     shell: Terminal, report: Report
 ) -> None:
     assert "\n    python3 dev.py run " in (ROOT / "README.md").read_text()

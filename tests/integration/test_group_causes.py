@@ -129,7 +129,7 @@ def test_lag_diagnosis_names_the_right_cause_for_each_kind_of_unhealthy_consumer
 
 
 @pytest.mark.matrix
-def test_lag_diagnosis_detects_a_stuck_first_record_a_killed_member_and_imminent_record_loss(
+def test_lag_diagnosis_detects_stuck_or_killed_consumers_and_imminent_record_loss(
     cluster: Sandbox,
 ) -> None:
     kind = KINDS[0]

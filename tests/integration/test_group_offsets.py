@@ -43,7 +43,7 @@ def write_transactions(group: Group, *are_committed: bool) -> None:
         (producer.commit_transaction if is_committed else producer.abort_transaction)(WITHIN_S)
 
 
-def test_skip_record_option_moves_the_group_past_aborted_records_and_one_committed_record(
+def test_skip_record_option_skips_the_next_committed_record_even_if_aborted_ones_come_first(
     group: Group,
 ) -> None:
     write_transactions(group, False, True)

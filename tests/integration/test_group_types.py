@@ -254,7 +254,9 @@ def test_each_share_and_streams_group_command_needs_exactly_its_documented_acls(
 
 
 @kraft
-def test_group_why_reports_a_missing_streams_source_topic_until_the_topic_is_created(real: Real) -> None:
+def test_lag_diagnosis_of_a_streams_group_reports_a_missing_source_topic_until_it_is_created(
+    real: Real,
+) -> None:
     member = StreamsMember(port(real), "counter", "words", ["counter-counts-changelog"])
     group = described(real, "counter")
     assert (group["state"], group["source_topics"]) == ("NotReady", ["words"])

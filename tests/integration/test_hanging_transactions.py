@@ -317,7 +317,9 @@ def test_hanging_transaction_can_be_listed_and_aborted_from_the_command_line(kaf
     assert kafka.first_committed_value(topic) == b"later"
 
 
-def test_aborting_a_hanging_transaction_spares_the_same_producers_live_transaction(kafka: Cluster) -> None:
+def test_aborting_a_hanging_transaction_does_not_abort_a_live_one_from_the_same_producer(
+    kafka: Cluster,
+) -> None:
     topic = kafka.topic()
     producer = kafka.hang(topic)
     kafka.begin(topic, 1, producer)
@@ -368,7 +370,7 @@ def test_a_live_transaction_cannot_be_aborted_but_its_producer_can_be_fenced(kaf
     assert [kafka.first_committed_value(topic, partition) for partition in (0, 1)] == [b"later", b"later"]
 
 
-def test_fencing_a_producer_spares_a_new_instance_that_starts_with_the_same_transactional_id(
+def test_fencing_a_producer_does_not_fence_its_successor_with_the_same_transactional_id(
     kafka: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic, producers, pause = kafka.topic([1]), list[Producer](), WaitPolicy.pause
@@ -394,7 +396,7 @@ def test_fencing_a_producer_spares_a_new_instance_that_starts_with_the_same_tran
     assert kafka.first_committed_value(topic, 0) == b"new"
 
 
-def test_open_transaction_has_unknown_status_if_describe_on_its_transactional_id_is_denied(
+def test_transaction_status_is_unknown_without_describe_permission_on_the_transactional_id(
     kafka: Cluster,
 ) -> None:
     topic = kafka.topic()
@@ -416,7 +418,9 @@ def test_open_transaction_has_unknown_status_if_describe_on_its_transactional_id
     assert kafka.first_committed_value(topic) == b"open"
 
 
-def test_alter_on_cluster_is_sufficient_to_abort_a_transaction_only_since_kafka_3_8(kafka: Cluster) -> None:
+def test_alter_permission_on_the_cluster_allows_aborting_a_transaction_only_since_kafka_3_8(
+    kafka: Cluster,
+) -> None:
     topic = kafka.topic()
     kafka.allow(
         ("Read", "Topic", topic),

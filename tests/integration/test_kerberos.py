@@ -122,7 +122,7 @@ def test_kerberos_authentication_succeeds_with_a_librdkafka_style_config_file(
     assert centre.logins("kcat", "ISSUE")
 
 
-def test_kerberos_error_identifies_a_missing_keytab_a_missing_key_or_a_wrong_broker_principal(
+def test_kerberos_error_explains_what_is_wrong_with_the_keytab_or_the_broker_principal(
     centre: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     def error(client: Path) -> str:

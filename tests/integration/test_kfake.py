@@ -68,7 +68,7 @@ def shell(program: Path, name: str) -> Iterator[Shell]:
         yield shell
 
 
-def test_status_shows_data_that_the_server_does_not_report_as_unknown(shell: Shell, name: str) -> None:
+def test_status_shows_values_as_unknown_if_the_server_does_not_provide_them(shell: Shell, name: str) -> None:
     status, variant = shell.json("status"), VARIANTS[name]
     assert [(broker["state"], broker["version"]) for broker in status["brokers"]] == [("up", None)] * 3
     assert status["unsupported"] == ["controller", *variant.unsupported]
@@ -98,7 +98,7 @@ def test_tail_finds_a_record_by_key_on_kfake(shell: Shell) -> None:
     assert "3 partitions" in shell.run("topic describe orders").stdout
 
 
-def test_group_list_and_describe_show_the_lag_on_kfake(shell: Shell) -> None:
+def test_group_commands_show_consumer_lag_on_kfake(shell: Shell) -> None:
     assert GROUP in shell.run("group list --lag").stdout
     assert "lag 3 " in shell.run(f"group describe {GROUP}").stdout
 
@@ -107,7 +107,9 @@ def test_safe_to_stop_check_answers_unknown_for_a_kfake_broker(shell: Shell) -> 
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
 
-async def test_every_screen_on_kfake_opens_and_names_any_unsupported_feature(shell: Shell, name: str) -> None:
+async def test_every_screen_opens_on_kfake_and_says_which_features_are_unsupported(
+    shell: Shell, name: str
+) -> None:
     screens = await visit_every_screen(shell.address, 1, VARIANTS[name].screens)
     assert "OK so far (unknown: " in screens["overview"]
     if name != "confluent":  # A denied request is a failure, because an ACL could allow it.

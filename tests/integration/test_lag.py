@@ -76,7 +76,7 @@ def resume_consuming(cluster: Sandbox, group: str, topic: str, partitions: int) 
     return dict(found)
 
 
-def test_reported_lag_and_lost_records_match_what_a_consumer_finds_after_a_record_deletion(
+def test_lag_and_lost_record_count_are_accurate_after_unread_records_are_deleted(
     cluster: Sandbox, topic: str
 ) -> None:
     group = f"late-{topic}"

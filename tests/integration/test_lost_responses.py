@@ -137,7 +137,7 @@ def test_topic_delete_reports_an_unknown_outcome_if_the_cluster_becomes_unreacha
     assert changed(cut) == {"delete"}
 
 
-def test_console_reports_a_topic_as_deleted_only_after_reconnecting_if_the_response_was_lost(
+def test_console_verifies_a_topic_deletion_before_reporting_success_if_the_response_is_lost(
     cut: Cut,
 ) -> None:
     command = ktui("-b", cut.real.cluster.bootstrap_servers, "--topic", cut.kept)

@@ -270,7 +270,7 @@ def test_mirror_status_reports_the_number_of_lost_records_as_unknown_if_a_topic_
     assert outage.stopped.topic("recreated", "recreated", "lag", "lost") == (True, 10, None)
 
 
-def test_mirror_status_lists_partition_count_and_config_differences_between_source_and_target(
+def test_mirror_status_shows_how_each_mirrored_topic_differs_from_its_source(
     outage: Outage,
 ) -> None:
     weaker = {

@@ -159,7 +159,7 @@ def test_acl_check_reports_allowed_and_denied_operations(guarded: Sandbox) -> No
     assert "Super users bypass ACLs" in why
 
 
-def test_acl_delete_succeeds_only_if_the_principal_is_confirmed_and_read_only_mode_is_off(
+def test_deleting_acls_is_refused_in_read_only_mode_or_with_the_wrong_confirmation(
     guarded: Sandbox,
 ) -> None:
     words = ("--allow-principal", "User:alice", "--operation", "read", "--operation", "Describe-Configs",
@@ -211,7 +211,7 @@ def set_quota(sandbox: Sandbox, user: str, bytes_per_s: float) -> None:
 
 
 @pytest.mark.thorough
-def test_console_shows_creates_and_deletes_acls(guarded: Sandbox) -> None:
+def test_acls_can_be_created_and_deleted_in_the_console(guarded: Sandbox) -> None:
     with Terminal(
         ktui("-b", guarded.bootstrap_servers, "--topic", GUARDED), columns=120, rows=34
     ) as terminal:
@@ -258,7 +258,7 @@ def change(terminal: Terminal, plan: str, typed: str, end: str) -> None:
     terminal.wait_gone("╭", 20)
 
 
-def test_group_history_names_the_required_acl_if_read_on_consumer_offsets_is_denied(guarded: Sandbox) -> None:
+def test_group_history_reports_a_missing_read_permission_on_the_offsets_topic(guarded: Sandbox) -> None:
     consumer = Consumer({"bootstrap.servers": guarded.bootstrap_servers, "group.id": "reader"})
     consumer.commit(offsets=[TopicPartition(GUARDED, 0, 0)], asynchronous=False)
     consumer.close()

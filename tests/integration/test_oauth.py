@@ -84,7 +84,7 @@ def use_up_retries(watch: WatchProcess) -> None:
     wait_until(has_stopped, SERVER_PATIENCE_S, "the last automatic attempt")
 
 
-def test_oauth_error_identifies_a_rejected_token_an_expired_token_or_an_invalid_scope(
+def test_oauth_error_explains_what_is_wrong_with_the_token_or_the_scope(
     broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     token = tmp_path / "token"

@@ -119,7 +119,7 @@ def test_hanging_transaction_is_detected_while_its_producer_is_active_on_another
     assert statuses(broker, topic) == ["hanging", "live"]
 
 
-def test_open_transaction_is_reported_as_hanging_if_its_state_on_the_coordinator_is_empty(
+def test_open_transaction_is_hanging_if_the_coordinator_has_no_transaction_for_the_producer(
     broker: Secured, topic: str
 ) -> None:
     """In the state Empty, the coordinator reports a start time of -1."""
@@ -127,7 +127,7 @@ def test_open_transaction_is_reported_as_hanging_if_its_state_on_the_coordinator
     assert statuses(broker, topic) == ["hanging"]
 
 
-def test_orphaned_transaction_is_reported_as_hanging_only_with_describe_on_all_transactional_ids(
+def test_orphaned_transaction_has_unknown_status_if_acls_may_hide_some_transactional_ids(
     broker: Secured, topic: str
 ) -> None:
     def wait_for_guest(status: str, reason: str = "") -> None:

@@ -238,7 +238,7 @@ def test_producing_keyed_records_needs_read_permission_only_with_the_auto_partit
     assert (code, "requires Read" in errors) == (2, True), errors
 
 
-def test_group_lag_is_reported_as_unknown_if_describe_on_the_consumed_topic_is_denied(guest: Guest) -> None:
+def test_group_lag_is_unknown_without_describe_permission_on_the_consumed_topic(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_GROUP})
     code, out, err = guest.run("group", "describe", GROUP, "--json")
     (described,) = json.loads(out)["groups"]
@@ -499,7 +499,7 @@ def test_doctor_lists_each_missing_permission_with_the_features_that_require_it(
     )
 
 
-def test_status_has_no_permission_errors_after_the_acl_commands_from_the_manual_are_run(guest: Guest) -> None:
+def test_acls_from_the_manual_are_sufficient_for_the_status_command(guest: Guest) -> None:
     """The test runs the commands in docs/permissions.md for the guest principal."""
     guest.rights.set(())
     manual = (Path(__file__).parents[2] / "docs" / "permissions.md").read_text()

@@ -85,7 +85,7 @@ def test_killed_broker_is_reported_as_critical_if_it_leaves_partitions_offline(
 
 
 @pytest.mark.matrix
-def test_missing_broker_problems_are_replaced_by_cluster_unreachable_when_the_last_broker_dies(
+def test_only_problem_reported_after_all_brokers_die_is_that_the_cluster_is_unreachable(
     watcher: Watcher, alone: str
 ) -> None:
     cluster = watcher.real.cluster

@@ -72,7 +72,9 @@ def test_produce_assigns_keys_to_the_same_partitions_as_the_java_producer(own_to
 
 
 @pytest.mark.thorough
-def test_produce_from_json_preserves_null_empty_and_binary_keys_and_values(own_topic: OwnTopic) -> None:
+def test_producing_from_json_preserves_keys_and_values_that_are_null_or_empty_or_binary(
+    own_topic: OwnTopic,
+) -> None:
     lines = [
         {"partition": 3, "timestamp": 1_000, "key": None, "value": None, "headers": []},
         {"partition": 3, "timestamp": 2_000, "key": "", "value": "", "headers": [["a", None], ["a", "x"]]},
@@ -96,7 +98,7 @@ def test_produce_from_json_preserves_null_empty_and_binary_keys_and_values(own_t
 
 
 @pytest.mark.thorough
-def test_produce_fails_with_a_specific_message_if_the_topic_partition_or_record_is_invalid(
+def test_produce_fails_with_a_specific_message_for_each_kind_of_invalid_input(
     own_topic: OwnTopic,
 ) -> None:
     cases = [
@@ -220,7 +222,7 @@ def test_auto_partitioner_sends_tombstones_to_the_partitions_where_librdkafka_wr
     assert (inferred.returncode, inferred.stderr, live_keys()) == (0, "", 0)
 
 
-def test_produce_from_json_warns_if_records_are_past_retention_or_would_change_partition(
+def test_producing_from_json_warns_if_records_would_expire_or_land_in_a_different_partition(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     topic = OwnTopic(cluster, f"restored-{random.randrange(10**9)}", tmp_path)

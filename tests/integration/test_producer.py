@@ -106,7 +106,7 @@ def test_produce_compresses_a_record_that_would_otherwise_exceed_max_message_byt
 
 
 @pytest.mark.kraft
-def test_console_can_resend_a_record_that_exceeds_max_message_bytes_unless_compressed(
+def test_console_can_resend_a_record_that_fits_in_max_message_bytes_only_when_compressed(
     real: Real, new_topic: NewTopic
 ) -> None:
     servers, topic = real.cluster.bootstrap_servers, new_topic(max_message_bytes="20000")

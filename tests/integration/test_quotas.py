@@ -42,7 +42,7 @@ def limits(real: Real, **entity: str | None) -> dict[str, float]:
     return next((one["limits"] for one in listed(real) if one["entity"] == named), {})
 
 
-def test_quota_list_reflects_each_quota_set_and_quota_delete_command(real: Real) -> None:
+def test_quotas_are_listed_after_being_set_and_disappear_after_being_deleted(real: Real) -> None:
     ann = ("--user", "ann", "--client-defaults")
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")
     tried = real.done("quota", "set", *ann, *words, "--validate-only")

@@ -122,9 +122,7 @@ def set_secrets(sandbox: Sandbox, mark: str = "") -> None:
 
 
 @pytest.mark.thorough
-def test_recording_replays_up_to_the_last_cluster_state_after_the_recording_process_is_killed(
-    healed: Sandbox, tmp_path: Path
-) -> None:
+def test_recording_stays_intact_if_the_recorder_is_killed(healed: Sandbox, tmp_path: Path) -> None:
     client = plant(healed, tmp_path)
     path = tmp_path / "real.ktui"
     more = ["-c", str(client)] + ([] if healed.zookeeper else ["--live-log"])

@@ -143,7 +143,7 @@ def test_group_commands_batch_their_requests_instead_of_sending_one_per_group(co
     assert lags == [(RECORDS - 1, True)] * COUNT
 
 
-def test_tail_produce_and_topic_create_each_send_only_a_few_requests(counted: Counted) -> None:
+def test_commands_on_a_single_topic_send_only_a_few_requests(counted: Counted) -> None:
     topic, new_topic = counted.names[0], f"{counted.names[0]}-new"
     limits = {"Metadata": 2, "ListOffsets": 3, "Fetch": 2}
     assert counted.run("tail", topic, "--from", "-2", limits=limits).count("value") == 2

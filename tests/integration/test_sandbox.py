@@ -65,7 +65,7 @@ def test_sandbox_nodes_listen_only_on_loopback(cluster: Sandbox) -> None:
 
 
 @pytest.mark.matrix
-def test_sandbox_can_hang_kill_restart_and_stop_a_broker_without_restarting_other_nodes(
+def test_injecting_faults_into_one_sandbox_broker_does_not_restart_other_nodes(
     healed: Sandbox,
 ) -> None:
     def fault(action: FaultAction) -> NodeState:
@@ -122,7 +122,7 @@ def test_sandbox_up_fails_if_the_data_directory_was_created_for_a_different_brok
     assert ", 3 brokers, " in result.stderr
 
 
-def test_sandbox_traffic_has_keys_headers_transactions_and_consumer_groups(cluster: Sandbox) -> None:
+def test_sandbox_traffic_populates_the_sample_topics_and_consumer_groups(cluster: Sandbox) -> None:
     write_burst(cluster.bootstrap_servers, 3)
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers})
     try:

@@ -187,9 +187,7 @@ def test_sandbox_command_prints_the_cluster_status_and_shuts_down_if_there_is_no
 @pytest.mark.matrix
 @pytest.mark.zookeeper
 @pytest.mark.parametrize("end", ["left", "console killed", "terminal lost"])
-def test_sandbox_servers_stop_when_the_console_quits_is_killed_or_loses_its_terminal(
-    end: str, folder: Path
-) -> None:
+def test_sandbox_servers_stop_regardless_of_how_the_console_exits(end: str, folder: Path) -> None:
     words = ["--mode", "zookeeper", "--brokers", "1", "--data-dir", str(folder)]
     with Terminal(ktui("sandbox", *words)) as terminal:
         terminal.wait_for("1/1 brokers", WAIT_S)

@@ -46,7 +46,7 @@ def registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Apicurio]:
         yield running
 
 
-def test_tail_decodes_avro_protobuf_and_json_schema_records(
+def test_tail_decodes_records_of_every_schema_type_using_a_real_registry(
     cluster: Sandbox, new_topic: Callable[..., str], registry: Apicurio
 ) -> None:
     registry.register("item", ITEM)
@@ -95,7 +95,7 @@ def set_compatibility(registry: Apicurio, rule: str) -> None:
         pass
 
 
-def test_schema_commands_list_subjects_diff_versions_and_check_compatibility(
+def test_schemas_in_a_real_registry_can_be_compared_and_checked_for_compatibility(
     registry: Apicurio, tmp_path: Path
 ) -> None:
     item = {"name": "shop.Item", "subject": "item", "version": 1}

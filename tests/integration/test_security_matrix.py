@@ -49,14 +49,14 @@ PAUSE_S: Final = 0.5
 
 @MATRIX
 @pytest.mark.parametrize("way", WAYS)
-def test_managing_topics_producing_and_tailing_work_with_every_authentication_method(
+def test_topic_and_record_commands_succeed_with_every_authentication_method(
     secured: Secured, way: str
 ) -> None:
     check_main_features(secured, WAYS[way], secured.way(way), f"by-{way}")
 
 
 @MATRIX
-def test_managing_topics_producing_and_tailing_work_with_scram_over_sasl_plaintext(secured: Secured) -> None:
+def test_topic_and_record_commands_succeed_with_scram_over_sasl_plaintext(secured: Secured) -> None:
     config = secured.changed("scram-sha-512", (SASL_TLS, "security.protocol=SASL_PLAINTEXT"))
     check_main_features(secured, "SCRAM", config, "by-scram-alone")
 

@@ -67,7 +67,7 @@ def classes(snapshot: ClusterSnapshot, name: str) -> dict[int, PartitionClass]:
 
 
 @pytest.mark.both_kinds
-def test_brokers_and_partitions_match_librdkafka_before_during_and_after_a_broker_outage(
+def test_cluster_state_matches_what_librdkafka_reports_throughout_a_broker_outage(
     healed: Sandbox, topic: str
 ) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
@@ -84,7 +84,7 @@ def test_brokers_and_partitions_match_librdkafka_before_during_and_after_a_broke
 
 @pytest.mark.both_kinds
 @pytest.mark.parametrize("way", ["brokers", "zookeeper"])
-def test_cluster_state_matches_librdkafka_whether_bootstrapped_from_brokers_or_from_znodes(
+def test_cluster_state_read_from_brokers_or_zookeeper_matches_what_librdkafka_reports(
     cluster: Sandbox, topic: str, way: str
 ) -> None:
     if way == "zookeeper" and cluster.zookeeper is None:

@@ -72,7 +72,7 @@ def test_tail_json_prints_all_records_unchanged_and_a_summary_on_stderr(
 
 @pytest.mark.thorough
 @pytest.mark.kraft
-def test_tail_exits_130_on_an_interrupt_and_1_on_a_deleted_or_unknown_topic(
+def test_tail_exit_code_is_130_if_interrupted_and_1_if_the_topic_does_not_exist(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(2)

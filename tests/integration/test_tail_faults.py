@@ -136,7 +136,7 @@ def test_tail_skips_aborted_records_and_holds_back_open_transactions(
         watched.wait(lambda view: view.counts.matched == len(committed) + 1 and view.counts.held_back == 0)
 
 
-def test_tail_reads_a_20_mb_record_and_truncates_it_only_while_following(
+def test_tail_reads_a_20_mb_record_in_full_but_buffers_only_64_kib_for_display(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(1, 1, max_message_bytes="30000000")

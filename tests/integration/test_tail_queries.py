@@ -116,7 +116,7 @@ def test_record_count_includes_only_committed_records_by_default(
 
 
 @pytest.mark.matrix
-def test_latest_per_key_query_is_the_same_before_and_after_compaction(
+def test_query_for_the_latest_record_per_key_gives_the_same_result_after_compaction(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     topic = Topic(
@@ -208,7 +208,7 @@ def test_count_by_field_gives_the_same_counts_for_json_avro_and_protobuf_records
     assert topic.json(avro.name, proto.name, "--count") == {"count": 9, "complete": True}
 
 
-def test_count_by_and_fields_options_never_print_the_value_of_a_masked_field(
+def test_masked_field_stays_hidden_when_records_are_counted_or_fields_are_selected(
     topic: Topic, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     use_profile(topic, 'masks = { "*" = [".card.number"] }', tmp_path, monkeypatch)
@@ -228,7 +228,7 @@ def test_tail_escapes_formulas_in_csv_and_control_characters_in_tables(topic: To
     assert (len(table.splitlines()), "\x1b" in table) == (5, False)
 
 
-def test_latest_per_key_query_and_counts_match_sqlite_on_random_updates(topic: Topic) -> None:
+def test_record_queries_give_the_same_results_as_sqlite_on_random_data(topic: Topic) -> None:
     rng, now = random.Random(5), round(time.time() * 1000)
     for _ in range(5_000):
         value = None if rng.random() < 0.1 else b'{"n":%d}' % rng.randrange(9)

@@ -261,7 +261,9 @@ async def test_backup_from_a_time_starts_at_the_first_record_at_or_after_the_tim
         await logs.compare(look_up, 8)
 
 
-async def test_topic_review_time_lookup_finds_the_first_record_at_or_after_the_timestamp(logs: Logs) -> None:
+async def test_offset_lookup_for_topic_review_finds_the_first_record_at_or_after_the_timestamp(
+    logs: Logs,
+) -> None:
     async def look_up(name: str, at_ms: int) -> Offsets:
         reader = OffsetReader(KafkaClient(cluster.pool), [TopicFacts(snapshot.topics.get(name), False)])
         return {

@@ -55,7 +55,7 @@ def diff(pair: TwoProfiles, patterns: str = "") -> tuple[int, list[tuple[Any, ..
     return ran.returncode, [tuple(one.values()) for one in document["differences"]], document["not_checked"]
 
 
-def test_topic_diff_lists_missing_and_extra_topics_and_differing_partitions_and_configs(
+def test_topic_diff_shows_topics_that_differ_or_exist_in_only_one_cluster(
     pair: TwoProfiles,
 ) -> None:
     expected = [
@@ -68,7 +68,7 @@ def test_topic_diff_lists_missing_and_extra_topics_and_differing_partitions_and_
     assert pair.ktui("topic diff old").stdout.split()[-4:] == ["old", "topic", "exists", "missing"]
 
 
-def test_topic_diff_ignores_throttles_and_config_sources_and_the_order_of_list_values(
+def test_topic_diff_ignores_irrelevant_config_differences_such_as_throttles(
     pair: TwoProfiles,
 ) -> None:
     assert diff(pair, "sa*") == (0, [], [])
@@ -109,7 +109,7 @@ def test_topic_diff_lists_topics_and_configs_hidden_by_acls_as_not_checked(pair:
     ]
 
 
-def test_topic_diff_rejects_an_unknown_target_or_an_additional_profile_option(pair: TwoProfiles) -> None:
+def test_topic_diff_rejects_an_unknown_or_ambiguous_profile(pair: TwoProfiles) -> None:
     misspelt, third = pair.ktui("topic diff", target="stanby"), pair.ktui("topic diff -p prod")
     assert (misspelt.returncode, third.returncode) == (2, 2)
     assert "--target stanby" in misspelt.stderr

@@ -59,7 +59,7 @@ def test_key_sampling_finds_a_hot_key_and_its_partition(real: Real, new_topic: N
 
 
 @pytest.mark.parametrize(("count", "cause"), [(10_000, "none"), (5, "few-keys")])
-def test_key_sampling_reports_too_few_keys_for_5_distinct_keys_but_not_for_10000(
+def test_key_sampling_blames_low_key_cardinality_only_if_there_are_few_distinct_keys(
     real: Real, new_topic: NewTopic, count: int, cause: str
 ) -> None:
     topic = new_topic(12, 1)
@@ -89,7 +89,9 @@ def test_key_sampling_attributes_skew_to_null_keys_if_most_records_have_no_key(
     assert [(key["key"], key["share"]) for key in found["keys"]] == [("", 0.25)]
 
 
-def test_key_sampling_counts_only_committed_records_with_every_codec(real: Real, new_topic: NewTopic) -> None:
+def test_key_sampling_reads_every_compression_codec_and_skips_aborted_records(
+    real: Real, new_topic: NewTopic
+) -> None:
     topic = new_topic(2, 1)
     for codec in CODECS:
         write(real, topic, [codec.encode()] * 100, **{"compression.type": codec})

@@ -194,9 +194,7 @@ def test_topic_review_reports_exactly_the_expected_findings_for_each_fixture_top
     assert (review["complete"], review["unknown"], review["faults"]) == (True, [], [])
 
 
-def test_topic_review_size_of_a_topic_equals_the_disk_usage_of_all_its_replicas(
-    kafka: Cluster, review: Json
-) -> None:
+def test_topic_size_in_the_review_equals_the_disk_usage_of_all_replicas(kafka: Cluster, review: Json) -> None:
     sizes = [finding["bytes"] for finding in review["findings"]]
     assert sizes == sorted(sizes, reverse=True)
     on_disk = kafka.real.cluster.status().data_dir.glob("**/idle-0/*.log")
@@ -239,7 +237,7 @@ def test_partition_skew_findings_distinguish_a_hot_key_from_few_keys(review: Jso
     assert hot["skew"] == pytest.approx(7.6, abs=0.2)
 
 
-def test_finding_that_segments_outlast_retention_clears_after_the_suggested_fix_is_run(
+def test_suggested_fix_resolves_the_finding_about_records_kept_past_retention(
     kafka: Cluster, review: Json
 ) -> None:
     finding = findings(review, "outlasting")["long-segments"]
@@ -310,7 +308,7 @@ def test_topic_review_reports_usage_as_unknown_when_acls_hide_groups(kafka: Clus
 
 
 @pytest.mark.usefixtures("review")
-def test_topic_review_reports_a_topic_on_a_killed_broker_as_unknown(kafka: Cluster) -> None:
+def test_topic_review_is_incomplete_if_a_partition_is_on_a_dead_broker(kafka: Cluster) -> None:
     client = kafka.real.client
     client.create("on-broker-2", assignment=[[1], [2]])
     assert findings(kafka.review("on-broker-2"), "on-broker-2").keys() == {"never-written"}

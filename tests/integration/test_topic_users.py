@@ -128,7 +128,7 @@ class TestRunningApplication:
         assert f"input of Kafka Streams application {protocol}-app." in addition
 
 
-def test_offset_reset_of_a_streams_application_warns_that_its_changelog_keeps_its_state(
+def test_resetting_the_offsets_of_a_streams_application_warns_that_its_state_is_not_reset(
     source: Real, tmp_path: Path
 ) -> None:
     with word_counts(source, tmp_path):
@@ -143,7 +143,9 @@ def test_offset_reset_of_a_streams_application_warns_that_its_changelog_keeps_it
         assert users(source, changelog) == {("kafka-streams", "owner", group, is_guess)}
 
 
-def test_deletion_plans_count_the_records_not_yet_mirrored(source: Real, target: Real) -> None:
+def test_plan_to_delete_a_topic_or_records_says_how_many_records_may_not_be_mirrored_yet(
+    source: Real, target: Real
+) -> None:
     assert target.bounds("a.orders") == (0, RECORDS)
     assert f"cluster b. Up to {UNCOPIED} records may not have been copied" in plan(
         source, "topic delete orders"

@@ -64,9 +64,7 @@ def assert_reports_the_election(console: Live) -> None:
     assert times == sorted(times, reverse=True)
 
 
-def test_unclean_election_is_reported_whether_metadata_is_polled_or_pushed(
-    healed: Sandbox, tmp_path: Path
-) -> None:
+def test_unclean_election_is_reported_with_every_metadata_source(healed: Sandbox, tmp_path: Path) -> None:
     real, polled = Real.of(healed, tmp_path), target(healed.bootstrap_servers)
     pushed = replace(polled, zookeeper=healed.zookeeper, live_log=not healed.zookeeper)
     for name, min_isr in ((LOSSY, "1"), (SAFE, "2")):

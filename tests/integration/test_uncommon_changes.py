@@ -22,7 +22,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
     return Real.of(cluster, tmp_path)
 
 
-def test_console_creates_a_topic_with_the_settings_of_another(real: Real) -> None:
+def test_console_creates_a_topic_by_copying_the_settings_of_an_existing_topic(real: Real) -> None:
     real.client.create("model", 2, 2, settings={"retention.ms": "7200000", "max.message.bytes": "2000"})
     command = ktui("-b", real.cluster.bootstrap_servers, "--topic", "model")
     with Terminal(command, columns=100, rows=34, env=real.env) as terminal:
@@ -36,7 +36,7 @@ def test_console_creates_a_topic_with_the_settings_of_another(real: Real) -> Non
     real.client.delete("model")
 
 
-def test_console_edits_broker_configs_drains_a_broker_and_deletes_records_by_time(real: Real) -> None:
+def test_console_can_reconfigure_and_drain_a_broker_and_delete_records_by_time(real: Real) -> None:
     """The drain moves one topic off the broker."""
     real.client.create("leaving", assignment=[[2, 1], [3, 2]])
     real.produce("leaving", 5)
@@ -81,7 +81,7 @@ def test_console_edits_broker_configs_drains_a_broker_and_deletes_records_by_tim
     real.client.delete("leaving")
 
 
-def test_commands_assign_replicas_drain_a_broker_and_elect_all_preferred_leaders(real: Real) -> None:
+def test_cli_can_drain_a_broker_and_elect_all_preferred_leaders(real: Real) -> None:
     real.done("topic", "create", "placed", "--replica-assignment", "2:1,3:2")
     assert {index: one.replicas for index, one in real.client.topic("placed").items()} == {
         0: (2, 1),

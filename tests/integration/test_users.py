@@ -51,7 +51,7 @@ def users(secured: Secured) -> dict[str, list[tuple[str, int]]]:
     return {one["name"]: [(m["name"], m["iterations"]) for m in one["mechanisms"]] for one in found}
 
 
-def test_scram_user_is_created_listed_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:
+def test_scram_user_can_be_created_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:
     real, name = Real.of(cluster, tmp_path), tmp_path.name
     password = ("--password-command", "echo secret")
     assert real.done("user", "set", name, *password) == f"Created user {name}.\n"

@@ -75,7 +75,7 @@ def test_status_reports_the_kafka_version_and_the_metadata_mode(real: Real) -> N
     assert all(minor in version.split("-") for version in versions.values()), versions
 
 
-def test_topic_is_created_altered_and_deleted_on_each_kafka_version(real: Real, topic: str) -> None:
+def test_topic_admin_commands_take_effect_on_each_kafka_version(real: Real, topic: str) -> None:
     layout = ("--partitions", "2", "--replication-factor", "2")
     real.done("topic", "create", topic, *layout, "--config", "retention.ms=3600000")
     real.client.wait_for_settings(topic, {"retention.ms": "3600000"})
@@ -104,7 +104,7 @@ def tailed(real: Real, *words: str) -> set[str]:
     return {json.loads(line)["value"] for line in real.done("tail", *words, "--json").splitlines()}
 
 
-def test_group_list_reset_and_delete_commands_work_on_each_kafka_version(real: Real, topic: str) -> None:
+def test_consumer_group_can_be_reset_and_deleted_on_each_kafka_version(real: Real, topic: str) -> None:
     group = f"readers-of-{topic}"
     real.client.create(topic)
     real.produce(topic, 10)

@@ -53,7 +53,7 @@ def wait_for(pager: Webhook, status: str, key: str) -> None:
     wait_until(lambda: (status, key) in pager.alerts, SERVER_PATIENCE_S, f"the pager gets {status} {key}")
 
 
-async def test_alertmanager_pages_separately_for_a_second_missing_broker(tmp_path: Path) -> None:
+async def test_alertmanager_sends_a_separate_notification_for_each_missing_broker(tmp_path: Path) -> None:
     with Webhook() as pager, alertmanager_with(documented_config(pager), tmp_path) as url:
         outage = Outage(url)
         await outage.deliver("broker-missing:3")

@@ -329,7 +329,7 @@ def test_console_shows_a_cluster_id_mismatch_and_refuses_changes(crossed: Cluste
     assert [line["phase"] for line in audit_log()] == ["refused", "refused"]
 
 
-def test_produce_and_create_topic_forms_are_refused_on_a_cluster_id_mismatch(
+def test_console_refuses_to_produce_a_record_or_create_a_topic_on_a_cluster_id_mismatch(
     crossed: Clusters,
 ) -> None:
     with Terminal(ktui("-b", crossed.servers, "--topic", "orders"), columns=200, rows=45) as terminal:

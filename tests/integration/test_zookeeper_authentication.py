@@ -60,7 +60,9 @@ async def test_rejected_authentication_is_reported_without_the_password(server: 
     assert all("mistaken" not in reason for reason in found.faults.values())
 
 
-async def test_missing_client_certificate_and_tls_on_a_plaintext_port_are_reported(server: Server) -> None:
+async def test_zookeeper_tls_error_points_to_a_missing_client_certificate_or_a_plaintext_port(
+    server: Server,
+) -> None:
     alone = "".join(line for line in TLS.splitlines(keepends=True) if "keystore" not in line)
     await run_source(server, alone, tls=True, wants="client certificate")
     await run_source(server, TLS, wants="perhaps the port does not use TLS")

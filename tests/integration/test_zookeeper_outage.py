@@ -87,7 +87,7 @@ def run(state: dict[str, str], *words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize("has_zookeeper_address", [True, False], ids=["with-z", "without-z"])
-def test_polling_during_the_outage_blocks_at_most_one_request_handler_per_broker(
+def test_polling_during_a_zookeeper_outage_blocks_at_most_one_request_handler_per_broker(
     sandbox: Sandbox,
     tmp_path: Path,
     has_zookeeper_address: bool,

@@ -29,7 +29,7 @@ async def test_brokers_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> 
         await ui.until(lambda: "cordoned" in ui.text)
 
 
-async def test_cordoned_state_is_not_truncated_when_the_response_time_column_is_shown() -> None:
+async def test_brokers_table_has_room_for_both_the_cordoned_label_and_the_response_time() -> None:
     async with console(SNAPSHOT, first_screen="brokers") as ui:
         ui.feed.publish(latency=LatencySnapshot({1: BrokerLatency(1)}))
         await ui.until(lambda: "RESPONSE" in ui.text)

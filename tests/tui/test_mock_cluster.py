@@ -23,7 +23,7 @@ def shell() -> Iterator[Shell]:
         yield shell
 
 
-def test_status_shows_unsupported_data_as_unknown_on_a_mock_cluster(shell: Shell) -> None:
+def test_status_shows_values_as_unknown_if_the_mock_cluster_cannot_provide_them(shell: Shell) -> None:
     status = shell.json("status")
     assert [(broker["state"], broker["version"]) for broker in status["brokers"]] == [("up", None)] * 3
     assert status["unsupported"] == ["controller", "min.insync.replicas", "reassignments"]

@@ -74,7 +74,7 @@ def described_states(snapshot: ClusterSnapshot) -> list[str]:
     return [re.split(" {2,}", row)[-1] for row in rows]
 
 
-async def test_every_screen_shows_the_same_under_replicated_partition_total() -> None:
+async def test_screens_agree_on_the_number_of_under_replicated_partitions() -> None:
     async with console(broker_2_down()) as ui:
         for keys in (["1"], ["2"], ["5"]):
             await ui.press(*keys)
@@ -126,13 +126,13 @@ async def test_healthy_reassignment_is_never_shown_as_under_replicated() -> None
         assert ui.line_with("clicks").endswith("reassigning")
 
 
-def test_isr_of_a_moving_partition_is_highlighted_only_if_an_original_replica_is_out_of_sync() -> None:
+def test_isr_is_highlighted_during_a_reassignment_only_if_an_original_replica_is_lagging() -> None:
     topics = (moving(isr=(1, 2)), moving(isr=(1,)))
     tones = [isr_cell(partition_at(one.table, 0), topic=one).tone for one in topics]
     assert tones == [Tone.MUTED, Tone.WARN]
 
 
-def test_moving_partition_counts_as_under_replicated_if_an_original_replica_is_out_of_sync() -> None:
+def test_partition_being_reassigned_is_under_replicated_if_an_original_replica_is_lagging() -> None:
     clicks = replace(moving(isr=(1,)), adding=((0, (3,)),))
     snapshot = kraft([clicks])
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
@@ -165,7 +165,7 @@ def test_a_topic_that_is_being_deleted_is_neither_offline_nor_stalled() -> None:
     assert (counts["offline"], counts["stalled"]) == (0, 0)
 
 
-async def test_problems_screen_returns_to_its_all_tab_when_reopened() -> None:
+async def test_problems_screen_reopens_on_its_first_tab() -> None:
     brokers = (broker(1), broker(2, silent_since=NOW - 20), broker(3))
     async with console(kraft([topic("a", [partition(0, (1, 3))])], brokers=brokers)) as ui:
         await ui.press("5", "tab", "tab")

@@ -75,7 +75,7 @@ def test_every_screen_name_constant_belongs_to_a_registered_screen() -> None:
     assert set(ScreenName) <= {screen.name for kind in KINDS for screen in kind.screens}
 
 
-def test_delete_and_edit_keys_run_the_command_specific_to_the_selected_group_or_connector() -> None:
+def test_delete_shortcut_resolves_to_the_command_for_the_selected_resource_type() -> None:
     delete, edit = BY_NAME["delete"], BY_NAME["edit-config"]
     assert resolve_command(delete, None) is delete
     assert resolve_command(delete, SelectedGroup("billing")).name == "delete-group"

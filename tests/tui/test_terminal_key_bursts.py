@@ -30,7 +30,7 @@ def test_keys_sent_in_one_burst_take_effect_in_order(terminal: Terminal) -> None
 
 
 @pytest.mark.thorough
-def test_a_burst_of_keys_fills_a_form(terminal: Terminal) -> None:
+def test_rapidly_typed_text_reaches_the_intended_form_fields(terminal: Terminal) -> None:
     terminal.send(b"nwrong\x15hello\r4\r")
     terminal.wait_for("> hello")
     terminal.wait_for("> 4")

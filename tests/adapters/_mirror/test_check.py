@@ -26,7 +26,7 @@ from ktui.adapters.records.decoding._mirror_records import Heartbeat
         pytest.param(600, False, ("a-mm2",), False, id="clock-ahead-and-workers-have-left"),
     ],
 )
-async def test_mirror_status_distinguishes_a_stopped_flow_from_a_running_flow_with_a_skewed_clock(
+async def test_mirror_status_detects_whether_a_flow_is_running_despite_clock_skew(
     offset_s, is_arriving, idle_workers, expected, monkeypatch
 ):
     now = round(time.time())

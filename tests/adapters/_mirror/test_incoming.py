@@ -54,7 +54,7 @@ def test_mirror_maker_flow_is_running_while_heartbeats_arrive(timestamps, is_run
 
 
 @pytest.mark.parametrize(("age_s", "severity"), [(6 * DAY_S, Severity.AMBER), (8 * DAY_S, Severity.NOTE)])
-def test_stopped_mirror_maker_flow_is_a_warning_for_a_week_and_then_informational(age_s, severity):
+def test_warning_about_a_stopped_mirror_flow_becomes_a_notice_after_a_week(age_s, severity):
     assert check(after(-age_s, -age_s)) == ([("mirror-stopped:eu", severity)], False)
 
 
@@ -74,7 +74,7 @@ def test_mirror_flow_health_is_reported_as_unknown_if_the_heartbeats_are_unreada
         pytest.param([], ("eu.heartbeats",), False, id="hidden-by-an-acl"),
     ],
 )
-def test_stopped_flow_alert_resolves_only_when_that_flows_heartbeats_resume_or_are_deleted(
+def test_alert_for_a_stopped_mirror_flow_resolves_only_if_heartbeats_resume_or_are_deleted(
     later, hidden, is_resolved
 ):
     detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []

@@ -81,7 +81,7 @@ def test_offset_gap_in_a_compacted_mirrored_topic_is_not_data_loss():
     )
 
 
-def test_source_topic_counts_as_recreated_if_mirror_makers_offset_is_beyond_the_end_offset():
+def test_source_topic_is_considered_recreated_if_the_mirrored_offset_is_past_the_log_end():
     partition = state(49, [(49, 49)], (0, 10), 50)
     assert (partition.is_recreated, partition.uncopied) == (True, range(10))
     assert count_overlap(partition, 5, 50, None) is None
@@ -138,7 +138,7 @@ def test_failover_readiness_is_unknown_if_the_target_clusters_group_list_is_inco
     assert forecast(None, is_complete=False) == (Readiness.UNKNOWN, None, None)
 
 
-def test_failover_forecast_reports_a_group_with_members_on_the_target_cluster_as_already_active():
+def test_failover_status_is_active_if_the_group_has_members_on_the_target_cluster():
     assert forecast(GroupOffsets({("a.t", 0): 40}, True)) == (Readiness.ACTIVE, 10, 0)
     assert forecast(GroupOffsets({("a.t", 0): 90}, True)) == (Readiness.ACTIVE, None, None)
 
@@ -179,7 +179,7 @@ COPIED = state(99, [(0, 0)], (0, 100), 100)
 UNKNOWN = (Readiness.UNKNOWN, None, None, None)
 
 
-def test_failover_forecast_still_counts_duplicates_if_the_source_cluster_is_unreachable():
+def test_failover_forecast_counts_duplicates_even_if_the_source_cluster_is_unreachable():
     partitions = {KEY: state(99, [], None, 100)}
     assert judge(partitions, None, {COPY: 40}) == (Readiness.SYNCED, None, 10, None)
     assert judge(partitions, None, {COPY: 90}) == (Readiness.AHEAD, False, 0, 40)
@@ -207,14 +207,14 @@ def test_group_is_not_ready_for_failover_if_its_offset_is_out_of_range_on_the_ta
     assert judge(partitions, {KEY: committed}, {COPY: 40})[0] is expected
 
 
-def test_failover_readiness_is_unknown_if_a_source_topic_is_unreadable_but_not_if_it_was_deleted():
+def test_failover_readiness_is_unknown_if_an_existing_source_topic_is_unreadable():
     partitions = {KEY: COPIED, ("secret", 0): COPIED._replace(source=None)}
     assert judge(partitions, {KEY: 50}, {COPY: 40}) == judge(partitions, {}, {COPY: 40}) == UNKNOWN
     deleted = (MirroredTopic("secret", "a.secret", is_deleted=True),)
     assert judge(partitions, {KEY: 50}, {COPY: 40}, topics=deleted) == (Readiness.READY, True, 10, 0)
 
 
-def test_failover_readiness_is_unknown_if_a_target_topic_is_unreadable_but_not_if_it_is_missing():
+def test_failover_readiness_is_unknown_if_an_existing_target_topic_is_unreadable():
     partitions = {KEY: COPIED._replace(copy=None)}
     assert judge(partitions, {KEY: 50}, {}) == UNKNOWN
     missing = (MirroredTopic("t", "a.t", weaknesses=(Difference("t", DifferenceKind.MISSING),)),)

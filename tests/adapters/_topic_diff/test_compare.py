@@ -19,7 +19,7 @@ def side_without_topics(name: str, hidden: str) -> Any:
     return SimpleNamespace(name=name, topics={}, configs=configs, doubts_about_absence=doubts_about_absence)
 
 
-async def test_topic_diff_distinguishes_a_deleted_topic_from_one_that_it_is_not_allowed_to_describe():
+async def test_topic_diff_does_not_report_a_topic_as_deleted_if_describe_is_denied():
     sides = side_without_topics("prod", "secret"), side_without_topics("standby", "a.secret")
     unchecked = Unchecked()
     comparison = await compare_topics(*sides, {"secret": "a.secret", "old": "a.old"}, unchecked)

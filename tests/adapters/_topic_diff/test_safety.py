@@ -20,9 +20,7 @@ from ktui.adapters._topic_diff.unchecked import Unchecked
         (DifferenceKind.CONFIG, "unclean.leader.election.enable", "false", "true"),
     ],
 )
-def test_topic_diff_flags_lower_durability_or_retention_on_the_target_as_weaker(
-    kind, config, stronger, weaker
-):
+def test_topic_diff_flags_a_target_topic_with_lower_durability_or_retention(kind, config, stronger, weaker):
     assert is_weaker(Difference("t", kind, config, stronger, weaker))
     assert not is_weaker(Difference("t", kind, config, weaker, stronger))
 

@@ -58,7 +58,7 @@ def test_literal_prefixed_and_wildcard_acls_allow_access(entry: AclEntry) -> Non
     assert entry.text in verdict.explanation
 
 
-def test_topic_matches_neither_a_prefixed_acl_for_an_asterisk_nor_a_literal_acl_for_its_prefix() -> None:
+def test_prefixed_acls_do_not_expand_wildcards_and_literal_acls_do_not_match_by_prefix() -> None:
     assert (
         decision([make_acl(AclOperation.READ, name="*", pattern=AclPatternType.PREFIXED)], AclOperation.READ)
         is AccessDecision.NO_RULE

@@ -115,7 +115,7 @@ def test_cidr_acl_support_is_unknown_on_a_kafka_compatible_server(mode: Mode) ->
     assert cluster_supports_cidr(snapshot) is None
 
 
-def test_acl_for_a_cidr_range_gets_a_warning_only_if_the_brokers_lack_cidr_support() -> None:
+def test_warning_says_that_a_cidr_acl_matches_no_client_if_brokers_lack_cidr_support() -> None:
     for host in ("10.0.0.0/8", "2001:db8::/32", "2001:db8:0:0:0:0:0:1", "10.0.0.1"):
         assert not list(ineffective_acl_warnings(make_acl(READ, host=host), has_cidr=True))
     (warning,) = ineffective_acl_warnings(make_acl(READ, host="10.0.0.0/8"), has_cidr=False)

@@ -37,7 +37,7 @@ def test_quotas_of_other_entities_or_keys_do_not_affect_precedence() -> None:
     assert list(overriding_quotas({"ip": None}, KEY, others)) == [others[1]]
 
 
-def test_list_of_fallback_quotas_stops_at_the_first_quota_that_covers_all_affected_clients() -> None:
+def test_search_for_fallback_quotas_stops_once_all_affected_clients_are_covered() -> None:
     chain = [quota(entity) for entity in CLOSEST_FIRST]
     assert list(fallback_quotas({"user": "ann", "client-id": "app"}, KEY, chain)) == chain[1:2]
     assert list(fallback_quotas({"user": "ann"}, KEY, chain)) == chain[:2]
@@ -58,7 +58,7 @@ def test_quota_values_are_formatted_with_their_unit_and_without_rounding(
     assert value_text(key, value) == text
 
 
-def test_quota_text_lists_user_before_client_id_and_byte_rate_before_request_percentage() -> None:
+def test_quota_entities_and_limits_are_formatted_in_a_fixed_order() -> None:
     assert entity_text({"client-id": None, "user": "ann "}) == 'user "ann ", client-id (default)'
     limits = {"request_percentage": 50.0, "newer": 1.0, KEY: 5e6}
     assert limits_text(limits) == "producer rate 5 MB/s, request percentage 50%, newer 1"

@@ -46,13 +46,13 @@ def test_critical_alert_fires_only_after_writes_have_been_rejected_for_thirty_se
     assert alerts(200, lambda at: REJECTING if 100 <= at < 120 else LAGGING) == []
 
 
-def test_intermittent_write_rejections_add_up_toward_the_alert_pending_period() -> None:
+def test_critical_alert_fires_even_if_writes_are_rejected_only_intermittently() -> None:
     ((second, alert),) = alerts(100, lambda at: REJECTING if at % 30 < 20 else LAGGING)
 
     assert (alert, 40 <= second <= 42) == ("red broker-catching-up:3", True)
 
 
-def test_critical_broker_catch_up_alert_is_downgraded_when_writes_succeed_again() -> None:
+def test_critical_alert_for_a_lagging_broker_becomes_a_warning_when_writes_succeed_again() -> None:
     changes = alerts(200, lambda at: REJECTING if at < 50 else LAGGING)
 
     assert changes[1:] == [(110, "resolved broker-catching-up:3"), (110, "amber broker-catching-up:3")]
@@ -68,7 +68,7 @@ def test_repeated_short_outages_of_a_broker_raise_a_single_flapping_alert() -> N
     assert changes == [(430, "amber broker-flapping:3"), (1_330, "resolved broker-flapping:3")]
 
 
-def test_broker_cut_off_from_the_quorum_raises_one_alert_across_stale_and_fresh_metadata() -> None:
+def test_broker_cut_off_from_the_quorum_raises_no_second_alert_when_it_is_fenced() -> None:
     faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
     stale = cluster(with_isr("a"), faults=faults)
     fresh = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.FENCED}, faults=faults)
@@ -76,7 +76,7 @@ def test_broker_cut_off_from_the_quorum_raises_one_alert_across_stale_and_fresh_
     assert alerts(300, lambda at: stale if at < 100 else fresh) == [(60, "red broker-cut-off:3")]
 
 
-def test_lagging_broker_raises_one_alert_if_one_topic_lags_constantly_and_another_at_times() -> None:
+def test_lagging_broker_raises_one_alert_even_if_the_number_of_affected_topics_varies() -> None:
     changes = alerts(600, lambda at: LAGGING if at % 120 >= 110 else ONE_LAGGING)
 
     assert changes == [(410, "amber broker-catching-up:3")]

@@ -179,7 +179,7 @@ def test_group_lag_alert_stays_active_while_the_time_lag_is_unknown(behind_s: fl
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, LONG_S) is (behind_s is not None)
 
 
-def test_alert_of_an_unlisted_group_stays_active_while_a_coordinator_is_unresponsive() -> None:
+def test_stuck_group_alert_stays_active_while_a_coordinator_is_unresponsive() -> None:
     silent = cluster_state(small(), view(stale_coordinators=frozenset({1})))
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "unlisted", silent, LONG_S)
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", silent, LONG_S)
@@ -220,7 +220,7 @@ def test_no_alert_is_raised_if_a_kafka_compatible_server_does_not_report_min_isr
     assert not list(partly_blind_sightings(healthy))
 
 
-def test_broker_outage_suppresses_the_alert_for_unreadable_groups_but_not_for_hidden_topics() -> None:
+def test_broker_outage_suppresses_the_alert_about_unreadable_groups() -> None:
     snapshot = replace(
         without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
     )

@@ -61,7 +61,7 @@ def test_resolved_alert_fires_again_if_the_problem_recurs() -> None:
     ] * 2
 
 
-def test_pending_period_starts_only_once_a_problem_is_no_longer_attributed_to_another_problem() -> None:
+def test_alert_pending_period_does_not_start_while_the_problem_is_a_symptom_of_another_problem() -> None:
     old = replace(GONE, held_from=BEGIN - 3_600)
     assert alert_changes((replace(old, is_explained=True), 500), (old, 100)) == [(560, "amber")]
 
@@ -81,7 +81,7 @@ def test_warning_alert_and_later_critical_alert_resolve_together_when_the_proble
     ]  # fmt: skip
 
 
-def test_new_critical_alert_fires_each_time_an_ongoing_warning_becomes_critical() -> None:
+def test_critical_alert_fires_again_if_a_problem_escalates_a_second_time() -> None:
     assert alert_changes((GONE, 100), (RED, 40), (GONE, 160), (RED, 100), (HEALTHY, 100)) == [
         (60, "amber"), (130, "red"), (200, "red over"), (330, "red"), (460, "amber over"), (460, "red over"),
     ]  # fmt: skip
@@ -126,7 +126,7 @@ def test_alert_resolves_if_the_problem_ended_while_ktui_watch_was_stopped() -> N
 
 
 @pytest.mark.parametrize("seed", range(10))
-def test_restarting_ktui_watch_shifts_alert_times_by_only_a_few_seconds(seed: int) -> None:
+def test_alerts_fire_and_resolve_on_time_even_if_ktui_watch_is_restarted(seed: int) -> None:
     chance = random.Random(seed)
     course = [(state, chance.choice((25, 45, 130))) for state in (GONE, HEALTHY) * 4]
     broken: list[tuple[Sighting | str, int]] = []
@@ -138,7 +138,7 @@ def test_restarting_ktui_watch_shifts_alert_times_by_only_a_few_seconds(seed: in
     assert [at for at, _ in restarted] == pytest.approx([at for at, _ in plain], abs=7)
 
 
-def test_resolved_alert_is_kept_for_a_day_if_a_receiver_has_not_been_notified() -> None:
+def test_undelivered_alert_resolution_is_discarded_after_a_day() -> None:
     tracker = AlertTracker("prod")
     for now in range(BEGIN, BEGIN + 200):
         tracker.update([GONE] if now < BEGIN + 100 else [], lambda *_: True, now)

@@ -70,7 +70,7 @@ def test_parsing_a_corrupt_certificate_never_raises() -> None:
         (9, -1, True),
     ],
 )
-def test_certificate_is_near_expiry_in_its_last_30_days_or_last_quarter_whichever_is_shorter(
+def test_certificate_expiry_warning_period_is_shorter_for_short_lived_certificates(
     days: float, left: float, is_near: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
@@ -81,7 +81,7 @@ def test_certificate_is_near_expiry_in_its_last_30_days_or_last_quarter_whicheve
 @pytest.mark.parametrize(
     ("days", "left", "is_urgent"), [(365, 8, False), (365, 6, True), (1, 0.2, False), (1, 0.05, True)]
 )
-def test_certificate_expiry_is_urgent_in_the_last_week_or_the_last_hours_of_a_one_day_certificate(
+def test_threshold_for_urgent_certificate_expiry_depends_on_the_certificate_lifetime(
     days: float, left: float, is_urgent: bool
 ) -> None:
     life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)

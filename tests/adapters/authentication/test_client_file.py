@@ -38,7 +38,7 @@ def written(text: str) -> str:
     return "client"
 
 
-def test_credentials_missing_from_a_client_config_are_taken_from_kafka_opts_with_a_notice() -> None:
+def test_credentials_are_taken_from_kafka_opts_if_the_client_config_has_none() -> None:
     path = written(SASL + "sasl.mechanism=plain")
     assert read_security(path).login.password.reveal() == '};//"'
     assert list(ClientFile(path).notes()) == ["Authenticating as ops, from my jaas (KAFKA_OPTS)."]
@@ -92,7 +92,7 @@ def test_librdkafka_kerberos_settings_are_accepted(text: str, login: KerberosLog
         ("tls: true", "no Kafka client properties"),
     ],
 )
-def test_wrong_kind_of_client_config_file_gets_a_notice_that_plaintext_will_be_used(
+def test_notice_says_that_plaintext_is_used_if_the_file_is_not_a_valid_client_config(
     text: str, cause: str
 ) -> None:
     (note,) = ClientFile(written(text)).notes()

@@ -54,7 +54,7 @@ def test_properties_without_a_security_protocol_mean_plaintext() -> None:
     )
 
 
-def test_client_properties_file_is_loaded_if_it_exists_and_named_in_an_error_otherwise(
+def test_existing_properties_file_is_loaded_and_a_missing_file_is_a_config_error(
     tmp_path: Path,
 ) -> None:
     file = tmp_path / "client.properties"

@@ -98,7 +98,7 @@ def test_mtls_authentication_succeeds_with_every_java_keystore_variant(
 
 
 @pytest.mark.parametrize("name", ["rsa.jks", "rsa.p12"])
-def test_keystore_used_as_a_truststore_trusts_its_own_certificate_but_not_its_ca(name: str) -> None:
+def test_only_the_leaf_certificate_is_trusted_if_a_keystore_is_used_as_a_truststore(name: str) -> None:
     trusted = settings(truststore(STORES / name)).trusted or ""
     assert trusted.count("BEGIN") == 1
     assert trusted != CA
@@ -219,7 +219,9 @@ LOCKED_KEY: Final = "has a private key that cannot be decrypted"
     ],
     ids=lambda text: re.sub(r".*/|\W+", " ", text)[:40],
 )
-def test_keystore_error_reports_the_setting_to_fix(properties: str, message: str) -> None:
+def test_error_for_a_wrong_or_missing_keystore_password_says_which_setting_to_fix(
+    properties: str, message: str
+) -> None:
     error = error_of(properties)
     assert re.match(r"client.properties: line 2: ssl.\w+.location: /", error)
     assert message in error

@@ -20,7 +20,7 @@ from ktui.adapters.authentication.security import KerberosLogin
         (None, "Client's credentials have been revoked", False),
     ],
 )
-async def test_kerberos_error_counts_as_rejected_credentials_only_if_keytab_preauthentication_failed(
+async def test_kerberos_distinguishes_a_rejected_keytab_from_other_ticket_errors(
     keytab: str | None, says: str, is_refusal: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def talk(*_: object) -> Generator[tuple[bytes, bool], bytes | None, None]:

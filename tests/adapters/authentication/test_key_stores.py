@@ -25,7 +25,7 @@ def openssl(*words: str, given: bytes) -> bytes:
     return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
 
 
-def test_truststore_certificates_are_read_the_same_in_any_encoding_and_line_ending(tmp_path: Path) -> None:
+def test_pem_truststore_is_loaded_regardless_of_encoding_and_line_endings(tmp_path: Path) -> None:
     chance = random.Random(3)
     file = tmp_path / "ca.cer"
     for _ in range(60):

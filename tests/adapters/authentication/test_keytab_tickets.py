@@ -48,7 +48,7 @@ def test_connections_share_a_kerberos_ticket_that_is_replaced_before_it_expires(
     assert realm.attempts == 2
 
 
-def test_a_rejected_keytab_is_retried_only_on_request_or_when_its_content_changes(realm: Realm) -> None:
+def test_rejected_keytab_is_not_used_again_until_the_file_changes_or_the_user_retries(realm: Realm) -> None:
     first = realm.connect(0)
     realm.key = "second"
     assert (realm.connect(900), realm.attempts) == (first, 2)

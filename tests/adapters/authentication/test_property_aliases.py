@@ -70,7 +70,7 @@ def test_a_quoted_jaas_config_is_rejected() -> None:
         '"security_protocol": "PLAINTEXT",',
     ],
 )
-def test_broker_and_connect_worker_config_files_without_client_security_are_read_as_plaintext(
+def test_protocol_defaults_to_plaintext_if_a_server_config_has_no_client_security_settings(
     text: str,
 ) -> None:
     assert parse_security(text, "server.properties") == PLAINTEXT

@@ -31,7 +31,7 @@ async def token(endpoint: type[TokenEndpoint], *lines: str) -> str:
     ("options", "setting"),
     [(f' ssl.truststore.type="PEM" ssl.truststore.location="{CA_FILE}"', ""), ("", CA_FILE)],
 )
-async def test_oauth_token_is_fetched_from_an_endpoint_whose_private_ca_is_in_a_truststore(
+async def test_oauth_token_endpoint_is_verified_with_the_configured_truststore(
     options: str, setting: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The CA is set in the JAAS options, as in Java, or in the truststore for brokers."""

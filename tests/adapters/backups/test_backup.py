@@ -195,7 +195,7 @@ async def test_backup_fails_if_the_topic_is_recreated_midway_on_a_cluster_withou
     assert files(path) == [path.name]
 
 
-async def test_saving_newer_group_offsets_into_a_finished_backup_replaces_the_earlier_offsets(
+async def test_newer_group_offsets_can_be_merged_into_a_finished_backup(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     earlier = TopicGroups({"stopped": {0: 1}, "moving": {0: 1}, "unread": {0: 2}}, active=["stopped"])

@@ -77,7 +77,7 @@ def test_suggested_repair_command_makes_a_recompressed_or_reformatted_backup_rea
     assert asyncio.run(verify_backup(next(tmp_path.glob("repaired*")))).record_count == 4
 
 
-def test_suggested_repair_command_preserves_a_backup_that_has_the_default_output_name(
+def test_suggested_repair_command_does_not_overwrite_the_original_backup(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -89,7 +89,7 @@ def test_suggested_repair_command_preserves_a_backup_that_has_the_default_output
     assert path.read_bytes() == data
 
 
-def test_backup_verification_explains_the_mistake_if_given_a_topic_definition_or_a_directory(
+def test_backup_verification_rejects_a_directory_or_a_topic_definition_file(
     tmp_path: Path,
 ) -> None:
     save_definition(TopicDefinition("orders", None, ((1,),), {}), tmp_path, cluster_id="c", recreate="")

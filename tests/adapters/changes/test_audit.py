@@ -22,7 +22,7 @@ def lines(path: Path) -> list[dict[str, object]]:
     return [json.loads(line) for line in path.read_text("utf-8").splitlines()]
 
 
-def test_audit_log_records_who_made_a_change_before_it_starts_and_the_result_afterwards(
+def test_audit_log_gets_one_entry_before_a_change_and_one_entry_with_the_result(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("SUDO_USER", "ada")
@@ -58,7 +58,7 @@ def test_audit_log_is_append_only(tmp_path: Path) -> None:
     assert [line.get("kept") for line in lines(path)] == [1, None]
 
 
-def test_audit_entry_starts_on_a_new_line_if_the_previous_line_was_truncated(tmp_path: Path) -> None:
+def test_audit_entry_starts_on_a_new_line_after_a_half_written_entry(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
     path.write_text('{"phase":"int')
     AuditLog(path).write_intent(INTENT)

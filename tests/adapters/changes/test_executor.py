@@ -34,7 +34,7 @@ def impact_of(plan: ChangePlan) -> TopicImpact:
     return plan.impact
 
 
-async def test_topic_creation_plan_shows_the_request_and_equivalent_commands_without_sending_it(
+async def test_topic_creation_plan_shows_the_request_and_the_equivalent_shell_commands(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     target = ConnectionConfig(
@@ -123,7 +123,7 @@ async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmi
         await operator.apply(plan)
 
 
-async def test_topic_creation_and_deletion_report_that_some_brokers_do_not_show_the_change_yet(
+async def test_outcome_mentions_if_a_topic_change_has_not_yet_reached_all_brokers(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     operator = operator_of()
@@ -222,7 +222,7 @@ async def test_create_topics_errors_are_explained_the_same_way_in_dry_runs_and_r
     assert phases(paths) == [("intent", None), ("result", "refused")]
 
 
-async def test_dry_run_reports_that_the_change_cannot_be_validated_if_the_request_times_out(
+async def test_dry_run_fails_with_an_explanation_if_the_validation_request_times_out(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def time_out(*_: object, **__: object) -> ChangeResult:
@@ -233,7 +233,7 @@ async def test_dry_run_reports_that_the_change_cannot_be_validated_if_the_reques
         await operator_of().validate(CreateTopic("orders", 1, 1))
 
 
-async def test_topic_creation_dry_run_returns_the_partition_and_replica_counts_without_creating_it(
+async def test_dry_run_returns_the_partition_and_replica_counts_without_creating_the_topic(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.answer = ChangeResult(partitions=6, replication_factor=3)
@@ -337,7 +337,7 @@ async def test_topic_recreated_after_planning_is_not_deleted(
     assert list(paths.definitions.iterdir()) == []
 
 
-async def test_topic_deletion_reports_a_new_topic_that_immediately_appears_under_the_same_name(
+async def test_deletion_succeeds_with_a_notice_if_the_topic_is_immediately_recreated(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     admin.put("orders", ((1, 2),))
@@ -379,7 +379,7 @@ async def test_failed_topic_deletion_explains_the_brokers_error_code(
 
 
 @pytest.mark.parametrize("mark", [True, None])
-async def test_zookeeper_topic_deletion_is_queued_until_the_delete_topic_znode_is_gone(
+async def test_topic_deletion_is_reported_as_queued_if_a_broker_is_down_in_zookeeper_mode(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths, mark: bool | None
 ) -> None:
     admin.mode = Mode.ZOOKEEPER
@@ -418,7 +418,7 @@ async def test_zookeeper_topic_deletion_is_done_once_the_delete_topic_znode_is_g
         (("payments.*",), False),
     ],
 )
-async def test_deletion_plan_warns_if_a_protected_topic_pattern_would_match_only_as_a_regex(
+async def test_deletion_plan_warns_if_a_protected_topic_glob_was_mistakenly_written_as_a_regex(
     admin: FakeAdmin, operator_of: Make, patterns: tuple[str, ...], warns: bool
 ) -> None:
     admin.put("orders", ((1, 2),))

@@ -67,7 +67,7 @@ async def test_finalize_upgrade_is_refused_while_a_migration_from_zookeeper_is_i
     assert "cannot be undone" in plan.undo
 
 
-async def test_finalize_upgrade_is_refused_if_a_node_runs_a_newer_release_than_ktui_knows(
+async def test_finalizing_an_upgrade_is_refused_if_a_node_runs_a_release_too_new_for_ktui(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.other_apis[ApiKey.FETCH] = VersionRange(0, 99)
@@ -75,7 +75,7 @@ async def test_finalize_upgrade_is_refused_if_a_node_runs_a_newer_release_than_k
     assert "newer than this version of ktui" in plan.refusals[0].sentence
 
 
-async def test_finalize_upgrade_planned_while_a_broker_was_down_is_refused_even_after_it_returns(
+async def test_upgrade_plan_made_during_a_broker_outage_is_refused_even_after_the_outage_ends(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.admin.dead.add(2)
@@ -94,7 +94,7 @@ async def test_finalize_upgrade_reports_a_controller_validation_error(
         await executor.plan(FinalizeUpgrade("4.4"))
 
 
-async def test_finalize_upgrade_is_refused_if_the_target_release_is_newer_than_ktui_knows(
+async def test_finalizing_an_upgrade_is_refused_if_the_target_release_is_too_new_for_ktui(
     executor: ChangeExecutor,
 ) -> None:
     with pytest.raises(ConfigError, match="newer than this version of ktui"):

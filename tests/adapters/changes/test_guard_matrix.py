@@ -101,7 +101,7 @@ def test_every_command_that_changes_the_cluster_maps_to_a_registered_operation()
 
 
 @EVERY
-async def test_every_operations_plan_describes_the_request_and_its_undo_without_sending_anything(
+async def test_every_operation_can_be_planned_without_changing_the_cluster(
     gate: Gate,
 ) -> None:
     plan = await gate.plan()
@@ -176,7 +176,7 @@ async def test_operation_on_a_protected_topic_is_refused(gate: Gate) -> None:
 
 
 @ABOUT_TOPICS
-async def test_operation_on_consumer_offsets_is_refused_unless_it_is_allowed_on_internal_topics(
+async def test_consumer_offsets_topic_is_protected_from_all_but_explicitly_exempt_operations(
     gate: Gate,
 ) -> None:
     change = gate.example.internal

@@ -160,7 +160,7 @@ async def test_pending_topic_deletion_is_looked_up_in_zookeeper_if_zookeeper_is_
     assert context.sent == []
 
 
-async def test_pending_topic_deletion_is_detected_by_a_dry_run_creation_if_zookeeper_is_unreadable(
+async def test_check_for_a_pending_deletion_falls_back_to_a_broker_if_zookeeper_is_unreadable(
     context: FakeResponses,
 ) -> None:
     async def pending() -> None:
@@ -178,7 +178,7 @@ async def test_looking_up_a_topic_with_an_invalid_name_returns_none(
     assert await BrokerAdmin(context.pool).topic(name) is None
 
 
-async def test_describing_a_topic_on_each_broker_omits_unresponsive_brokers(
+async def test_per_broker_topic_lookup_skips_unresponsive_brokers(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic = topic_with_leaders(1)
@@ -194,7 +194,7 @@ async def test_describing_a_topic_on_each_broker_omits_unresponsive_brokers(
     assert await BrokerAdmin(context.pool).describe_on_brokers("a") == [topic, None]
 
 
-async def test_describing_a_topic_on_each_broker_queries_the_controller_first(
+async def test_per_broker_topic_lookup_queries_the_controller_first(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     queried: list[Any] = []
@@ -247,7 +247,7 @@ async def test_cluster_permissions_are_unknown_if_the_broker_reports_no_authoriz
     assert await BrokerAdmin(context.pool).authorized_operations(SubjectKind.CLUSTER, "") == (told or None)
 
 
-async def test_describing_a_topic_on_each_broker_propagates_an_authorization_error(
+async def test_per_broker_topic_lookup_propagates_an_authorization_error(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def topic_at(
@@ -306,7 +306,7 @@ def topic_with_leaders(*leaders: int) -> TopicDescription:
     return TopicDescription("orders", None, False, rows)
 
 
-async def test_topic_size_is_the_sum_of_the_leader_replicas_if_all_their_sizes_are_known(
+async def test_topic_size_is_the_total_size_of_the_leader_replicas(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = {1: {"orders": {0: 10, 1: 99}}, 2: {"orders": {1: 5}}}

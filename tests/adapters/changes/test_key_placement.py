@@ -30,7 +30,7 @@ def tombstones(partitioner: str | None = None) -> Produce:
         (len, "No known partitioner"),
     ],
 )
-async def test_produce_plan_warns_if_keys_would_land_in_other_partitions_than_their_earlier_records(
+async def test_produce_plan_warns_if_existing_keys_would_go_to_different_partitions(
     admin: FakeAdmin, operator_of: Make, place: Callable[[bytes], int], advice: str
 ) -> None:
     fill(admin, place)
@@ -40,7 +40,7 @@ async def test_produce_plan_warns_if_keys_would_land_in_other_partitions_than_th
 
 
 @pytest.mark.parametrize("partitioner", ["auto", "crc32"])
-async def test_produce_keeps_keys_in_their_crc32_partitions_with_the_auto_or_crc32_partitioner(
+async def test_produce_uses_the_crc32_partitioner_when_it_is_specified_or_auto_detected(
     admin: FakeAdmin, operator_of: Make, partitioner: str
 ) -> None:
     fill(admin, crc32)

@@ -15,7 +15,7 @@ def test_production_cluster_starts_locked_unless_writes_are_allowed() -> None:
 @pytest.mark.parametrize(
     "word", ["Production", "PRODUCTION", " prod ", "Prd", "LIVE", "eu-prod", "prod_2", "EUprod", "usprd1"]
 )
-def test_cluster_starts_locked_if_its_environment_is_named_like_prod_prd_or_live(word: str) -> None:
+def test_cluster_starts_locked_if_its_environment_name_suggests_production(word: str) -> None:
     assert WriteLock.from_config(ConnectionConfig(environment=word)).is_locked
 
 

@@ -58,7 +58,7 @@ async def test_record_deletion_and_offset_reset_refuse_an_offset_that_looks_like
     [DeleteRecords("orders", time_ms=99), ResetOffsets("billing", ResetTarget.TIME, 99)],
     ids=["delete", "reset"],
 )
-async def test_deletion_and_reset_by_time_are_refused_if_the_broker_cannot_look_up_timestamps(
+async def test_timestamp_based_change_is_refused_if_the_broker_cannot_look_up_timestamps(
     stage: Stage, change: Change
 ) -> None:
     InMemoryCluster(stage.admin, has_times=False)
@@ -67,6 +67,6 @@ async def test_deletion_and_reset_by_time_are_refused_if_the_broker_cannot_look_
     assert caught.value.code == ErrorCode.INVALID_TIMESTAMP
 
 
-async def test_record_deletion_up_to_long_max_value_is_planned_up_to_the_end_offsets(stage: Stage) -> None:
+async def test_record_deletion_clamps_the_largest_int64_offset_to_the_log_end(stage: Stage) -> None:
     plan = await stage.plan(DeleteRecords("orders", 2**63 - 1))
     assert plan.change.before == {0: 10, 1: 10}  # type: ignore[attr-defined]

@@ -245,7 +245,7 @@ async def test_bulk_deletion_deletes_nothing_if_one_topic_was_recreated(stage: S
 
 @pytest.mark.parametrize("owner", [ConfigOwner.broker(1), ConfigOwner.all_brokers()])
 @pytest.mark.parametrize("key", ["log.retention.ms", "log.retention.bytes", "log.cleanup.policy"])
-async def test_broker_retention_change_warns_of_permanent_deletion(
+async def test_plan_warns_that_changing_broker_retention_can_permanently_delete_records(
     stage: Stage, owner: ConfigOwner, key: str
 ) -> None:
     plan = await stage.operator.plan(AlterConfig(owner, {key: "5"}))
@@ -428,7 +428,7 @@ async def test_private_key_appears_in_neither_the_outcome_nor_the_audit_log(stag
 
 
 @pytest.mark.parametrize("before", [{}, {LEADER_RATE: "1000000"}])
-async def test_throttle_rate_can_be_changed_although_brokers_report_it_read_only(
+async def test_throttle_rate_can_be_changed_even_if_the_broker_marks_the_config_as_read_only(
     stage: Stage, before: dict[str, str]
 ) -> None:
     fake_cluster = InMemoryCluster(stage.admin, brokers={"1": before}, read_only={LEADER_RATE, "node.id"})

@@ -38,7 +38,7 @@ async def run_check(*descriptions: Sequence[TopicDescription | None]) -> int:
     return brokers.requests
 
 
-async def test_check_for_a_recreated_topic_passes_at_once_if_all_brokers_report_the_expected_id() -> None:
+async def test_topic_id_check_passes_without_a_retry_if_all_brokers_report_the_expected_id() -> None:
     assert await run_check([OLD, OLD, OLD]) == 1
 
 
@@ -57,7 +57,7 @@ async def test_check_for_a_recreated_topic_retries_until_the_brokers_agree_on_th
     assert await run_check([OLD, NEW], [OLD, OLD]) == 2
 
 
-async def test_check_for_a_recreated_topic_fails_if_only_some_brokers_ever_report_the_topic() -> None:
+async def test_topic_id_check_fails_if_the_topic_stays_missing_on_some_brokers() -> None:
     with pytest.raises(RequestError, match="Only some brokers report topic orders"):
         await run_check([OLD, None])
 

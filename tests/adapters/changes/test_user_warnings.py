@@ -111,7 +111,7 @@ async def test_deletion_plan_warns_how_many_records_mirror_maker_may_not_have_co
     )
 
 
-async def test_deletion_plan_counts_a_partition_as_unmirrored_if_its_offset_sync_is_past_the_log_end(
+async def test_deletion_plan_ignores_a_mirror_maker_offset_sync_beyond_the_log_end(
     cluster: Cluster,
 ) -> None:
     cluster.sync(0, 9)
@@ -119,7 +119,7 @@ async def test_deletion_plan_counts_a_partition_as_unmirrored_if_its_offset_sync
     assert "Up to 10 records may not" in await cluster.warnings(DeleteTopic("orders"))
 
 
-async def test_deletion_plan_confirms_from_the_records_that_a_topic_holds_mirror_makers_offsets(
+async def test_deletion_plan_recognizes_a_mirror_maker_offsets_topic_by_its_records(
     cluster: Cluster,
 ) -> None:
     positions = "mm2-offsets.a.internal"
@@ -239,7 +239,7 @@ async def test_topic_deletion_plan_lists_the_schema_subjects_that_will_be_left_b
     assert "will keep subject orders-value," in await cluster.warnings(DeleteTopic("orders"))
 
 
-async def test_adding_partitions_names_the_groups_that_may_skip_records(cluster: Cluster) -> None:
+async def test_plan_to_add_partitions_warns_about_groups_that_may_skip_records(cluster: Cluster) -> None:
     assert "group billing. With auto.offset.reset=latest" in await cluster.warnings(
         AddPartitions("orders", 3)
     )

@@ -87,7 +87,7 @@ async def test_voter_change_is_refused_if_the_voters_change_after_planning(
         await executor.apply(plan, typed="yes")
 
 
-async def test_removing_the_only_voter_and_adding_a_lagging_observer_are_refused(
+async def test_voter_change_is_refused_if_it_removes_the_only_voter_or_adds_a_lagging_observer(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.voters, cluster.silent_ms = {101}, {104: DOWN_MS}
@@ -97,7 +97,7 @@ async def test_removing_the_only_voter_and_adding_a_lagging_observer_are_refused
             await executor.apply(await executor.plan(change), typed="yes")
 
 
-async def test_voter_removal_plan_warns_if_the_voter_is_the_leader_and_the_only_bootstrap_controller(
+async def test_plan_warns_about_removing_the_quorum_leader_or_the_only_bootstrap_controller(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.bootstrap_servers = "c101:9093"
@@ -122,7 +122,7 @@ async def test_voter_removal_plan_warns_if_the_only_other_bootstrap_controller_i
     [(DOWN_MS, 0, True), (0, DOWN_MS, False), (0, 0, False)],
     ids=["new disk", "previous disk", "two processes"],
 )
-async def test_adding_a_duplicate_voter_suggests_removing_the_old_entry_if_the_disk_was_replaced(
+async def test_duplicate_voter_error_suggests_removing_the_voter_if_its_disk_was_replaced(
     cluster: InMemoryQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
 ) -> None:
     cluster.silent_ms, cluster.other_disks = {103: voter_ms}, {103: observer_ms}
@@ -176,7 +176,7 @@ async def test_voter_addition_sends_the_registered_listener_and_the_observers_di
         (RemoveVoter(103, OLD_DISK), f"not {OLD_DISK}"),
     ],
 )
-async def test_voter_change_is_refused_for_a_wrong_node_id_directory_id_or_listener(
+async def test_voter_change_is_refused_if_the_given_node_details_do_not_match_the_quorum(
     executor: ChangeExecutor, change: Change, reason: str
 ) -> None:
     with pytest.raises(RequestError, match=reason):
@@ -215,7 +215,7 @@ async def test_voter_removal_plan_warns_that_a_running_controller_will_rejoin_if
     assert ("will rejoin" in " ".join((await executor.plan(RemoveVoter(103))).warnings)) is rejoins
 
 
-async def test_voter_removal_is_refused_while_another_voter_is_still_listed_with_its_old_disk(
+async def test_removing_a_healthy_voter_is_refused_while_another_voter_has_a_replaced_disk(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
     cluster.silent_ms, cluster.other_disks = {103: DOWN_MS}, {103: 0}

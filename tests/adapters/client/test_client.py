@@ -158,7 +158,9 @@ async def test_unresponsive_broker_does_not_delay_client_retries_to_other_broker
     listing.cancel()
 
 
-async def test_client_fails_only_the_partitions_of_an_unresponsive_broker(cluster: FakeCluster) -> None:
+async def test_offset_lookup_fails_only_for_partitions_whose_leader_is_unresponsive(
+    cluster: FakeCluster,
+) -> None:
     cluster.silent = {2}
     found = await KafkaClient(cluster, timeout_s=0.01).list_offsets(ORDERS, OffsetSpec.LATEST)
     assert known_values(found) == {("orders", 0): 100, ("orders", 2): 102}
@@ -175,7 +177,7 @@ async def test_client_retries_on_the_new_leader_even_if_a_timeout_used_up_the_re
     assert await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders) == ENDS
 
 
-async def test_offset_lookup_errors_distinguish_a_missing_leader_partition_and_topic(
+async def test_offset_lookup_explains_why_each_partition_is_unavailable(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     cluster.leaders["orders"][0] = -1

@@ -299,7 +299,7 @@ def test_every_record_reader_waits_out_a_brief_throttle(name: str, monkeypatch: 
 
 
 @every_reader
-def test_record_readers_either_wait_or_give_up_when_throttled_for_a_minute(
+def test_only_streaming_readers_wait_out_a_one_minute_throttle(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()
@@ -374,7 +374,7 @@ def test_record_readers_do_not_decode_all_compressed_batches_at_once(
 
 @pytest.mark.parametrize("name", sorted(STREAMING))
 @pytest.mark.parametrize(("local_start", "ends"), [(0, True), (10, False)])
-def test_empty_fetch_ends_a_stream_if_the_offsets_were_compacted_but_not_if_they_are_tiered(
+def test_streaming_readers_skip_compacted_offsets_but_wait_for_offsets_in_tiered_storage(
     name: str, local_start: int, ends: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()

@@ -137,7 +137,7 @@ def test_producer_error_names_min_insync_replicas_if_too_few_replicas_stay_in_sy
 
 
 @pytest.mark.parametrize("error", [ConnectError, NoResponseError])
-def test_producer_writes_the_other_partitions_and_fails_if_one_leader_is_unavailable(
+def test_producer_writes_to_healthy_partitions_before_failing_on_an_unavailable_leader(
     cluster: Cluster, error: type[AdapterError]
 ) -> None:
     cluster.admin.dead.add(2)

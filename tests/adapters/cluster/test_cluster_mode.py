@@ -13,7 +13,7 @@ def identified(
     return ClusterIdentified(Stamp(source, 1.0), None, mode, migration=migration)
 
 
-def test_mode_stays_migrating_if_brokers_report_zookeeper_mode_during_a_kraft_migration() -> None:
+def test_migration_state_from_zookeeper_overrides_the_cluster_mode_reported_by_brokers() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     snapshot = kinds.take(snapshot, identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, identified(SourceName.POLL, Mode.ZOOKEEPER))

@@ -20,7 +20,7 @@ def test_failure_classification_prefers_the_error_code_to_the_server_message() -
     assert (violation.is_denied, violation.broker) == (False, 7)
 
 
-def test_failure_in_an_old_recording_is_classified_by_its_message() -> None:
+def test_recorded_failure_without_an_error_category_is_classified_by_its_message() -> None:
     stored = {"what": "log dirs", "where": "broker 2", "reason": "needs Describe on Cluster", "since": 0}
     failure = from_plain(stored, ReadFailure)
     assert (failure.is_denied, failure.is_authentication, failure.broker) == (True, False, 2)

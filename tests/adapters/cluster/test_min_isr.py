@@ -33,7 +33,7 @@ ONE_REPLICA = build_table([partition(0, replicas=(1,), isr=(1,))])
         ("3.7", False), ("3.7-3.8", False), ("4.4", False), ("newer than 4.4", False), (None, False),
     ],
 )  # fmt: skip
-def test_min_isr_above_the_replication_factor_is_enforced_only_before_kafka_3_7(
+def test_only_releases_before_3_7_enforce_a_min_isr_above_the_replication_factor(
     release: str | None, expected: bool
 ) -> None:
     assert has_strict_min_isr(release) is expected
@@ -78,7 +78,7 @@ def test_topic_with_fewer_replicas_than_min_isr_becomes_healthy_once_no_broker_p
     assert after.topics.health.troubled == 0
 
 
-def test_under_min_isr_count_on_old_brokers_is_updated_when_topics_change() -> None:
+def test_partitions_under_min_isr_are_recounted_when_topics_change_on_kafka_3_6() -> None:
     reducer = cluster("3.6", "3.6", "3.6")
     reducer.apply([SettingsChanged(stamp(), {"b": TopicSettings(min_isr=4)})])
     assert reducer.snapshot.topics.health.under_min_isr == 2
@@ -88,6 +88,6 @@ def test_under_min_isr_count_on_old_brokers_is_updated_when_topics_change() -> N
     assert again.topics.health.under_min_isr == 1
 
 
-def test_exit_code_is_unhealthy_if_min_isr_exceeds_the_replication_factor_before_kafka_3_7() -> None:
+def test_min_isr_above_the_replication_factor_fails_the_health_check_before_kafka_3_7() -> None:
     assert health_exit_code(cluster("3.6", "3.6", "3.6").snapshot) is ExitCode.UNHEALTHY
     assert health_exit_code(cluster("3.7", "3.7", "3.7").snapshot) is ExitCode.DONE

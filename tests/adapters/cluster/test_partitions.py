@@ -9,7 +9,7 @@ from ktui.adapters.cluster import partitions as p
 from tests.adapters.cluster.clusters import partition, table
 
 
-def test_partition_table_returns_shuffled_rows_in_partition_order() -> None:
+def test_partition_table_sorts_rows_by_partition_number() -> None:
     rows = [partition(i, i % 4, replicas=(i, i + 1), isr=(i,), epoch=i * 2) for i in range(50)]
     shuffled = rows[:]
     random.Random(1).shuffle(shuffled)

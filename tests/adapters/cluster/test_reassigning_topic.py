@@ -27,7 +27,7 @@ from tests.tui.builders import kraft, partition, topic
         ((1,), 2, "1 under min ISR"),
     ],
 )
-def test_reassigning_partition_is_unhealthy_only_if_an_original_replica_is_missing(
+def test_partition_being_reassigned_is_unhealthy_only_if_an_original_replica_is_out_of_sync(
     isr: tuple[int, ...], min_isr: int, label: str
 ) -> None:
     rows = [partition(0, (1, 3, 2), isr=isr), partition(1, (1, 2))]
@@ -36,7 +36,7 @@ def test_reassigning_partition_is_unhealthy_only_if_an_original_replica_is_missi
 
 
 @pytest.mark.parametrize(("isr", "factor"), [((1, 2), 2), ((1,), None)])
-def test_replication_factor_is_inferred_from_the_isr_if_possible_while_all_partitions_move(
+def test_replication_factor_is_inferred_from_the_isr_during_a_reassignment(
     isr: tuple[int, ...], factor: int | None
 ) -> None:
     assert topic("clicks", [partition(0, (1, 3, 2), isr=isr)], moving=(0,)).replication_factor == factor
@@ -46,7 +46,7 @@ def test_replication_factor_is_inferred_from_the_isr_if_possible_while_all_parti
     ("isr", "offline", "label"),
     [((1, 2, 3), None, "1 reassigning"), ((1, 2), (3,), "1 under-replicated"), ((1,), (), "1 at min ISR")],
 )
-def test_reassigning_topic_with_an_unknown_replication_factor_still_reports_unhealthy_partitions(
+def test_unhealthy_partition_is_reported_even_if_a_reassignment_hides_the_replication_factor(
     isr: tuple[int, ...], offline: tuple[int, ...] | None, label: str
 ) -> None:
     row = replace(partition(0, (1, 4, 5, 2, 3), isr=isr), offline=offline)
@@ -54,7 +54,7 @@ def test_reassigning_topic_with_an_unknown_replication_factor_still_reports_unhe
     assert topic_health_text(moving.health).text == label
 
 
-def test_topic_json_has_a_replication_factor_while_every_partition_is_reassigning() -> None:
+def test_topic_json_includes_the_replication_factor_even_during_a_reassignment() -> None:
     growing = topic("clicks", [partition(0, (1, 2, 3), isr=(1,))], moving=(0,))
     assert topic_document(kraft([growing]), growing)["replication_factor"] == 3
 
@@ -62,7 +62,7 @@ def test_topic_json_has_a_replication_factor_while_every_partition_is_reassignin
 @pytest.mark.parametrize(
     ("isr", "under_replicated"), [((1, 2), 0), ((1, 2, 3), 0), ((1, 3), 0), ((1,), 1), ((3,), 1)]
 )
-def test_reassigning_partition_is_under_replicated_only_below_its_original_replica_count(
+def test_under_replication_during_a_reassignment_is_based_on_the_original_replica_count(
     isr: tuple[int, ...], under_replicated: int
 ) -> None:
     growing = topic("clicks", [partition(0, (3, 4, 1, 2), isr=isr)], moving=(0,), settings=TopicSettings(1))
@@ -82,7 +82,7 @@ def test_lagging_new_replica_counts_as_under_replication_only_after_the_reassign
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.under_replicated == 1
 
 
-def test_adding_replicas_of_a_reassignment_round_trip_through_a_recording() -> None:
+def test_recording_preserves_the_list_of_replicas_being_added() -> None:
     state = TopicState("clicks", None, False, topic("clicks", 1).table, (0,), adding=((0, (3,)),))
     blobs: list[bytes] = []
     written = json.loads(json.dumps(encode_topics([state], blobs)))

@@ -39,7 +39,7 @@ def test_metadata_log_topics_take_precedence_over_polled_topics() -> None:
     assert names(polled_then_logged("logged").snapshot) == ["logged"]
 
 
-def test_topics_from_the_metadata_log_are_kept_after_a_read_failure_until_the_next_full_poll() -> None:
+def test_topic_list_does_not_revert_to_an_outdated_poll_if_the_metadata_log_becomes_unreadable() -> None:
     """A poll from before the log became available is out of date."""
     reducer = polled_then_logged("logged")
     assert names(reducer.apply([lost()])) == ["logged"]

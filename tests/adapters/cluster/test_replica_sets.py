@@ -59,7 +59,7 @@ def test_interning_replica_sets_in_bulk_gives_the_same_ids_as_one_at_a_time() ->
 
 
 @pytest.mark.parametrize("sets", [[(1, 2, 3, 4)], [(2,), (2 + 256,)], [(70_000,)], [(-7,)]])
-def test_bulk_interning_returns_none_for_large_replica_sets_or_unusual_broker_ids(
+def test_bulk_interning_returns_none_for_unsupported_replica_sets(
     sets: list[tuple[int, ...]],
 ) -> None:
     rows = b"".join(struct.pack(f">{len(each)}i", *each) for each in sets)
@@ -77,7 +77,7 @@ def test_replica_set_interning_supports_more_than_256_brokers() -> None:
     )
 
 
-def test_single_replica_check_detects_a_one_replica_set_with_any_broker_id() -> None:
+def test_single_replica_partition_is_detected_regardless_of_its_broker_id() -> None:
     several = [intern_replicas(each) for each in SETS if 2 <= len(each) <= 3 and max(each) < 1_000]
     assert not may_have_single_replica(memoryview(array("i", several)))
     for one in ((7,), (70_000,), (-1,)):
@@ -97,13 +97,13 @@ def test_threads_that_intern_the_same_replica_set_concurrently_get_the_same_id()
     assert [lookup_replicas(number) for number in results[0]] == met
 
 
-def test_filter_by_broker_keeps_matching_replica_sets_and_all_sets_of_more_than_three() -> None:
+def test_broker_filter_selects_every_replica_set_that_may_contain_the_broker() -> None:
     column = array("i", map(intern_replicas, SETS)).tobytes()
     marks = membership_mask(column, {1, 9})
     assert [bool(mark) for mark in marks] == [len(each) > 3 or 1 in each or 70_000 in each for each in SETS]
 
 
-def test_bulk_interning_returns_no_wrong_id_while_another_thread_interns_replica_sets() -> None:
+def test_bulk_interning_of_replica_sets_is_thread_safe() -> None:
     """A trace function simulates another thread running between any two lines."""
     rows, number = struct.pack(">i", TWINS[0]) * 9, intern_replicas(TWINS[:1])
     turns = random.Random(1)

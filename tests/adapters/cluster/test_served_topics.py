@@ -13,7 +13,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from tests.adapters.cluster.clusters import partition, topic
 
 
-def test_down_broker_is_removed_from_leaders_and_isrs():
+def test_down_broker_is_not_shown_as_a_leader_or_an_isr_member():
     reported = TopicMap.of([topic("orders", 2), topic("elsewhere", isr=(2, 3))])
     served = ServedTopics().follow(reported, {1})
     row = partition_at(served.get("orders").table, 1)

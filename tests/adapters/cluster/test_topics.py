@@ -62,7 +62,7 @@ def test_topic_map_matches_a_plain_dict_after_any_sequence_of_changes(seed: int)
         assert max((len(chunk.topics) for chunk in topics.chunks), default=0) <= 2 * CHUNK_SIZE
 
 
-def test_topic_map_counts_leaders_replicas_and_in_sync_replicas_per_broker() -> None:
+def test_topic_map_counts_leaders_and_replicas_per_broker() -> None:
     topics = TopicMap.of([topic("a", 4), topic("b", 2, isr=(1, 3))])
     assert dict(topics.shares) == {
         1: BrokerShare(6, 6, 6),

@@ -7,7 +7,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 
-def test_parse_addresses_accepts_hosts_ipv6_and_listener_prefixes() -> None:
+def test_parse_addresses_accepts_ipv6_addresses_and_listener_prefixes() -> None:
     text = "a:9092, b.example:9093,[::1]:9094,PLAINTEXT://c:9095"
     assert parse_addresses(text, "-b") == (
         Address("a", 9092), Address("b.example", 9093), Address("::1", 9094), Address("c", 9095),

@@ -41,7 +41,7 @@ def test_failed_atomic_write_leaves_the_old_content_and_no_temporary_file(tmp_pa
     assert list(tmp_path.glob("*state*")) == [path]
 
 
-def test_atomic_write_works_on_a_file_system_that_refuses_chmod(tmp_path, monkeypatch):
+def test_atomic_write_replaces_the_file_even_if_chmod_fails(tmp_path, monkeypatch):
     def refuse(descriptor, mode):
         raise OSError(errno.EPERM, "Operation not permitted")
 

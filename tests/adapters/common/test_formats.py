@@ -41,6 +41,6 @@ def test_size_limit_is_formatted_without_rounding(text):
     assert format_limit(parse_size_bytes(text)) == text
 
 
-def test_throughput_just_below_one_megabyte_is_rounded_up_unless_exact_output_is_requested():
+def test_formatted_throughput_is_rounded_unless_exact_output_is_requested():
     assert format_throughput(999_900, is_exact=True) == "999.9 kB/s"
     assert format_throughput(999_900) == "1 MB/s"

@@ -42,7 +42,7 @@ def test_parse_properties_follows_java_syntax(text: str, expected: dict[str, str
     assert {key: entry.value for key, entry in parse_properties(text, "x").items()} == expected
 
 
-def test_parsed_property_has_the_number_of_its_first_line() -> None:
+def test_line_number_of_a_multiline_property_is_the_line_where_it_starts() -> None:
     entries = parse_properties("# one\na=1\\\n  2\n\nb=3", "x")
     assert (entries["a"].line, entries["b"].line) == (2, 5)
 
@@ -77,7 +77,7 @@ def test_an_unreadable_properties_file_is_reported_with_the_reason(tmp_path: Pat
 CLEAN = (("security.protocol", "SASL_SSL"), ("ssl.key.password", "a=b:c #1"), ("empty", ""), ("name", "grün"))
 
 
-def test_properties_are_the_same_in_any_encoding_and_line_ending(tmp_path: Path) -> None:
+def test_properties_are_parsed_identically_regardless_of_encoding_and_line_endings(tmp_path: Path) -> None:
     chance = random.Random(11)
     file = tmp_path / "client.properties"
     for _ in range(200):

@@ -15,7 +15,7 @@ from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_te
 LETTERS = 'ab=" {}\tü€😀\n'
 
 
-def test_text_is_decoded_the_same_in_any_encoding_and_line_ending() -> None:
+def test_text_is_decoded_identically_regardless_of_encoding_and_line_endings() -> None:
     chance = random.Random(7)
     for _ in range(300):
         text = "x" + "".join(chance.choices(LETTERS, k=chance.randrange(40)))

@@ -18,7 +18,7 @@ async def receiver(link: Any) -> tuple[int, Lane]:
     return link.broker, link.lane
 
 
-async def test_legacy_broker_admin_sends_requests_to_the_chosen_broker_and_connection() -> None:
+async def test_legacy_broker_admin_routes_each_request_to_the_specified_broker() -> None:
     admin = released("changes.broker_admin").BrokerAdmin(pool=FakeCluster(is_kraft=False, controllers=[3]))
     assert await admin.at_any(ask=receiver, lane=Lane.BULK) == (1, Lane.BULK)
     assert await admin.at_broker(broker=2, send=receiver) == (2, Lane.ADMIN)

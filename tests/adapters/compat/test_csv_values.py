@@ -5,6 +5,6 @@ from __future__ import annotations
 from ktui.tui.exports import csv_table
 
 
-def test_csv_export_converts_only_a_negative_integer_to_a_number() -> None:
+def test_csv_export_writes_negative_config_values_as_numbers() -> None:
     convert = csv_table.config_csv_value  # type: ignore[attr-defined]
     assert [convert(value) for value in ("-1", "1", "-x", None)] == [-1, "1", "-x", None]

@@ -62,7 +62,7 @@ def test_a_replication_factor_of_zero_or_above_the_broker_count_is_rejected() ->
         assign_replication_factor(rows(row(1)), 0, brokers())
 
 
-def test_a_replacement_replica_takes_the_position_of_the_drained_broker() -> None:
+def test_replacement_broker_takes_the_place_of_the_drained_broker_in_the_replica_list() -> None:
     moves = assign_off_broker(rows(row(1, 2, 3), row(4, 2, 3), row(2, 1)), 1, brokers(b4=3))
     assert moves == {("t", 0): (4, 2, 3), ("t", 2): (2, 3)}
 

@@ -84,7 +84,7 @@ async def test_legacy_readers_skip_aborted_records_when_reading_backwards_from_a
     assert run.cursors[1].position == 2
 
 
-async def test_legacy_topic_log_returns_raw_batches_or_none_beyond_the_log_end(
+async def test_legacy_topic_log_returns_the_raw_batch_if_the_offset_is_in_range(
     cluster: LogCluster,
 ) -> None:
     log = await released("dead_letters.logs").TopicLog.of(BrokerAdmin(cluster.pool, timeout_s=1), "t")

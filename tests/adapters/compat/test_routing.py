@@ -60,5 +60,5 @@ def test_legacy_topic_description_class_exposes_its_id_and_partitions() -> None:
     assert (topic.id, topic.partitions) == (b"id", ())
 
 
-async def test_legacy_function_named_asked_first_returns_the_result_of_its_awaitable() -> None:
+async def test_legacy_await_helper_returns_the_result_of_its_awaitable() -> None:
     assert await released("changes.extras").asked_first(question=asyncio.sleep(0, "read")) == "read"

@@ -86,7 +86,7 @@ def reported_by(url: str, reason: str | None = None, **places: str) -> Connector
     ],
     ids=["its connectors went to the other", "nothing is where it was", "it tells of a new one first"],
 )
-def test_workers_of_one_connect_cluster_stay_grouped_if_their_responses_briefly_differ(
+def test_connectors_are_not_listed_twice_if_workers_of_one_cluster_briefly_disagree(
     first: ConnectorsSnapshot,
 ) -> None:
     pairs = WorkerGrouping()
@@ -139,7 +139,7 @@ async def test_connectors_of_other_clusters_are_listed_if_one_connect_worker_fai
         await list_all_connectors(create_workers(target(*two)))
 
 
-async def test_connector_lookup_succeeds_only_if_exactly_one_connect_cluster_has_the_name(
+async def test_connector_lookup_fails_if_the_name_is_unknown_or_exists_in_two_connect_clusters(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     workers = create_workers(target(*two))

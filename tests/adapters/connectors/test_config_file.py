@@ -27,7 +27,7 @@ def test_numbers_in_a_connector_config_keep_their_digits(file: Path) -> None:
     }
 
 
-def test_connector_initial_state_must_be_running_paused_or_stopped(file: Path) -> None:
+def test_initial_state_in_a_connector_file_must_be_a_valid_connector_state(file: Path) -> None:
     file.write_text('{"name": "a", "initial_state": "stopped", "config": {"connector.class": "A"}}')
     assert read_initial_state(file) == "STOPPED"
     file.write_text('{"name": "a", "initial_state": "idle", "config": {"connector.class": "A"}}')
@@ -44,7 +44,7 @@ def test_connector_json_is_rejected_if_a_comment_or_code_fence_precedes_it(file:
         read_config(file)
 
 
-def test_strimzi_manifest_is_rejected_as_kubernetes_yaml(file: Path) -> None:
+def test_strimzi_manifest_is_not_accepted_as_a_connector_config(file: Path) -> None:
     file.write_text("apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nspec:\n  class: A\n")
     with pytest.raises(ConfigError, match="is a Kubernetes YAML manifest"):
         read_settings(file)

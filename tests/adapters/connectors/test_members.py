@@ -67,7 +67,7 @@ async def test_connector_states_are_unchanged_if_the_group_of_the_connect_worker
     assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
 
 
-async def test_connector_counts_as_failed_after_its_worker_leaves_until_its_tasks_run_again() -> None:
+async def test_connector_is_reported_as_failed_while_its_worker_is_gone() -> None:
     pool, detector = Pool(), ConnectorChangeDetector()
     pool.broker.responses |= connect_group("one:8083")
     assert list(detector.update(FOUND)) == []

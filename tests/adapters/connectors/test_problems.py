@@ -99,7 +99,7 @@ def test_consumer_group_of_a_sink_connector_is_linked_to_the_problems_of_that_co
     assert keys == {"connect-files": ("connector-failed:files", "task-failed:files")}
 
 
-def test_connectors_are_unknown_while_workers_do_not_respond() -> None:
+def test_connector_states_are_unknown_while_the_workers_are_unreachable() -> None:
     assert are_connectors_known(CONNECT_NOT_CONFIGURED)
     assert are_connectors_known(ConnectorsSnapshot(()))
     assert not are_connectors_known(ConnectorsSnapshot())

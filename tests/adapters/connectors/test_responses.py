@@ -12,7 +12,7 @@ from ktui.adapters.connectors.responses import parse_connector
         ("io.confluent.connect.jdbc.JdbcSourceConnector", "shopping", "my-shop"),
     ],
 )
-def test_topic_prefix_must_be_followed_by_a_dot_for_debezium_but_not_for_jdbc(
+def test_topic_prefix_matching_requires_a_dot_separator_only_for_debezium_connectors(
     kind: str, written: str, other: str
 ) -> None:
     config = {"connector.class": kind, "topic.prefix": "shop"}

@@ -17,7 +17,7 @@ def since(times: StateTimes, found: Connector, now: float) -> list[float | None]
     return [dated.since, *(task.since for task in dated.tasks)]
 
 
-def test_connector_state_change_gets_the_time_of_the_poll_that_detects_it() -> None:
+def test_connector_state_change_is_timestamped_when_it_is_first_observed() -> None:
     times = StateTimes()
     assert since(times, sink("RUNNING", "RUNNING"), 10) == [None, None, None]
     assert since(times, sink("RUNNING", "FAILED"), 12) == [None, None, 12]
@@ -27,7 +27,7 @@ def test_connector_state_change_gets_the_time_of_the_poll_that_detects_it() -> N
     assert since(times, sink("RUNNING"), 20) == [20, 20]
 
 
-def test_task_failure_time_is_backfilled_only_if_the_failure_predates_the_first_poll() -> None:
+def test_backfilling_task_failure_times_does_not_overwrite_times_observed_by_polling() -> None:
     times = StateTimes()
     since(times, sink("FAILED", "RUNNING"), 10)
     since(times, sink("FAILED", "FAILED"), 12)

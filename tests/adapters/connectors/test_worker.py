@@ -68,7 +68,7 @@ async def test_listing_connectors_takes_one_request_plus_one_per_new_connector_c
     assert stub.received == [everything, f"GET /connector-plugins/{KIND}/config", everything]
 
 
-async def test_connectors_sort_by_worst_state_first(stub: StubWorker) -> None:
+async def test_connectors_are_sorted_with_the_least_healthy_first(stub: StubWorker) -> None:
     stub.put("a", "RUNNING")
     stub.put("b", state="STOPPED")
     stub.put("c", "PAUSED", state="PAUSED")
@@ -156,7 +156,7 @@ async def test_request_to_a_hanging_connect_worker_times_out(stub: StubWorker) -
     assert time.monotonic() - began < 2
 
 
-async def test_connect_worker_error_distinguishes_a_refused_connection_from_a_port_without_tls(
+async def test_refused_connection_and_missing_tls_support_give_different_connect_worker_errors(
     stub: StubWorker,
 ) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
@@ -240,7 +240,7 @@ async def test_all_connectors_are_listed_even_if_the_plugin_of_one_is_missing(st
     assert await client(stub.url).connector("old-one") == found["old-one"]
 
 
-async def test_connector_named_with_a_slash_is_found_even_if_the_worker_rejects_its_url(
+async def test_connector_with_a_slash_in_its_name_is_found_even_if_the_worker_rejects_such_urls(
     stub: StubWorker,
 ) -> None:
     stub.put("team/orders", "RUNNING", bucket="b")
@@ -269,7 +269,7 @@ async def test_error_for_an_unsupported_connect_operation_names_the_required_rel
     ("message", "said"),
     [("It is not stopped", "It is not stopped"), ("Ambiguous URI path separator", "rejects /")],
 )
-async def test_http_400_is_blamed_on_a_slash_in_the_connector_name_only_for_a_uri_error(
+async def test_unrelated_http_400_is_not_blamed_on_a_slash_in_the_connector_name(
     stub: StubWorker, message: str, said: str
 ) -> None:
     stub.refuses["DELETE /connectors/team/orders/offsets"] = (400, {"message": message})

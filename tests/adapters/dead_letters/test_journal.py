@@ -22,7 +22,7 @@ from tests.adapters.dead_letters.old_journals import FORMAT_1
 IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]
 
 
-def test_redrive_journal_keeps_the_target_topic_of_each_record_after_compaction(tmp_path: Path) -> None:
+def test_pruning_the_dlq_journal_preserves_the_target_topics_of_the_remaining_entries(tmp_path: Path) -> None:
     path = tmp_path / "journal"
     journal = Journal(path)
     for batch in (
@@ -39,7 +39,7 @@ def test_redrive_journal_keeps_the_target_topic_of_each_record_after_compaction(
     assert sent.last == JournalBatch((IDS[5],), None, ("c",))
 
 
-def test_redrive_journal_in_the_old_format_is_readable_before_and_after_compaction(tmp_path: Path) -> None:
+def test_version_1_dlq_journal_can_be_read_and_rewritten_without_losing_entries(tmp_path: Path) -> None:
     path = tmp_path / "journal"
     path.write_bytes(FORMAT_1.read_bytes())
     for _ in range(2):

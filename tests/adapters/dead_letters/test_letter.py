@@ -73,7 +73,7 @@ def test_dead_letter_is_partly_parsed_if_its_framework_omits_the_offset_or_error
     assert application_headers(tuple(headers.items())) == ()
 
 
-def test_dead_letter_origin_comes_from_the_first_failure_and_cause_from_the_last() -> None:
+def test_twice_failed_dead_letter_reports_the_original_topic_and_the_latest_error() -> None:
     for second in (connect_headers, spring_headers):
         headers = (*connect_headers("orders", 1, 2, "A", "first"), *second("orders-dlq", 0, 9, "B", "second"))
         assert letter(headers).origin == ("orders", 1, 2)
@@ -103,7 +103,7 @@ def with_trace(headers_of: Callable[..., Headers], *lines: str) -> DeadLetter:
 @pytest.mark.parametrize(
     "headers_of", [connect_headers, spring_headers, retry_headers, cloud_stream_headers, streams_headers]
 )
-def test_dead_letters_with_the_same_wrapper_exception_are_grouped_by_root_cause(
+def test_dead_letters_with_the_same_outer_exception_are_grouped_by_root_cause(
     headers_of: Callable[..., Headers],
 ) -> None:
     roots = ("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid")
@@ -183,7 +183,7 @@ def test_dead_letter_topics_are_recognized_by_name() -> None:
     assert all(map(may_be_dead_letter_topic, ("error.orders.billing", "a-parking-lot", "a-poison")))
 
 
-def test_quarkus_record_that_failed_twice_gets_its_first_origin_and_latest_cause() -> None:
+def test_twice_failed_quarkus_record_reports_the_original_topic_and_the_latest_error() -> None:
     second, first = (
         quarkus_headers("orders-dlq", 0, 9, "B", "second"),
         quarkus_headers("orders", 1, 2, "A", "first"),

@@ -16,7 +16,7 @@ from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
     ("is_open", "why"),
     [(True, "the original record could not be read (a transaction is still open)"), (False, ORIGINAL_GONE)],
 )
-async def test_lookup_of_the_original_record_distinguishes_an_open_transaction_from_a_deletion(
+async def test_original_record_in_an_open_transaction_is_not_reported_as_deleted(
     is_open: bool, why: str
 ) -> None:
     fake_cluster = with_dead_letters(FakeAdmin(), 1)

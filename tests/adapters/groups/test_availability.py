@@ -101,7 +101,7 @@ async def test_group_list_command_reports_an_incomplete_list_while_an_offsets_pa
     [([STORED_ONLINE], 0), (["c"], 1), ([STORED_OFFLINE], 2), ([STORED_ONLINE, STORED_OFFLINE], 2)],
     ids=["online", "absent", "offline", "online and offline"],
 )
-async def test_group_describe_exits_2_only_if_the_offsets_partition_of_a_named_group_is_offline(
+async def test_describing_a_group_exits_2_if_its_offsets_partition_is_offline(
     monkeypatch: pytest.MonkeyPatch, names: list[str], code: int
 ) -> None:
     broker = Coordinator([STORED_ONLINE])

@@ -49,7 +49,7 @@ def test_group_that_keeps_up_is_healthy_despite_future_timestamps(monkeypatch: p
 
 
 @pytest.mark.parametrize(("watched_s", "causes"), [(0, []), (40, [LagCause.STUCK_RECORD])])
-def test_stuck_record_with_a_future_timestamp_is_diagnosed_after_40_seconds_of_watching(
+def test_consumer_stuck_on_a_future_dated_record_is_detected_within_40_seconds(
     watched_s: int, causes: list[LagCause]
 ) -> None:
     stuck = fact_builders.part(

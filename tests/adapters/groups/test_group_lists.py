@@ -47,7 +47,7 @@ def test_groups_of_a_silent_coordinator_are_kept_and_marked_stale() -> None:
     assert (book.view.stale_coordinators, book.view.faults) == (frozenset(), ())
 
 
-def test_groups_of_a_lost_coordinator_are_kept_until_the_other_brokers_list_their_groups() -> None:
+def test_groups_of_a_dead_coordinator_stay_listed_until_all_other_brokers_have_responded() -> None:
     book, now = GroupStore(), time.monotonic()
     for broker, groups in ((1, (listed("g"), listed("h"))), (2, ()), (3, ())):
         book.take_list(broker, groups, [1, 2, 3], now)
@@ -88,7 +88,7 @@ def test_vanished_group_is_dropped_after_a_timeout_even_if_one_broker_never_resp
 
 
 @pytest.mark.parametrize("steps_before", range(6))
-def test_group_list_of_one_broker_is_fully_merged_even_if_another_broker_fails_meanwhile(
+def test_broker_failure_during_a_group_list_merge_loses_no_groups(
     steps_before: int,
 ) -> None:
     book = GroupStore()

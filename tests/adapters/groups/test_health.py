@@ -40,7 +40,7 @@ def test_group_that_stalled_before_ktui_started_is_reported_with_its_real_stall_
     assert observed[0][1].since == pytest.approx(100_000 - 900, abs=1)
 
 
-def test_stall_time_restarts_if_a_stuck_group_skips_one_record_and_stalls_again(
+def test_stall_duration_is_reset_when_a_stuck_group_skips_a_record(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The time does not count from when the first unread record was written."""
@@ -129,7 +129,7 @@ def test_commit_history_is_read_only_once_for_a_group_that_commits_every_five_mi
 
 
 @pytest.mark.parametrize("has_log", [False, True])
-def test_one_off_status_check_is_inconclusive_for_a_group_that_commits_every_five_minutes(
+def test_single_status_check_is_inconclusive_if_the_group_commits_infrequently(
     monkeypatch: pytest.MonkeyPatch, *, has_log: bool
 ) -> None:
     """Nothing was committed for four minutes."""
@@ -156,7 +156,7 @@ def test_status_of_a_slow_group_that_stops_goes_from_warning_to_unknown_to_stall
     assert {status for at, status in observed if at > 370} == {LagStatus.STALLED}
 
 
-def test_a_slow_group_is_a_warning_at_five_minutes_of_lag(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_slow_group_gets_a_warning_once_it_is_five_minutes_behind(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + round(PER_S / 2 * (at // 5 * 5)))
     observed = list(group.watch(1_200.0))
     assert not any(problems for at, problems in observed if at < 590)
@@ -168,7 +168,7 @@ def test_a_slow_group_is_a_warning_at_five_minutes_of_lag(monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_group_with_an_hour_of_lag_stays_a_warning_when_its_lag_dips(
+def test_small_dips_in_lag_do_not_clear_the_warning_for_a_group_that_is_an_hour_behind(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600) + 20 * (at // 20 % 2 == 1))
@@ -194,7 +194,7 @@ def test_long_consumer_stall_does_not_raise_the_threshold_for_the_next_stall(
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
-def test_second_stall_is_reported_in_about_ten_minutes_if_regular_commits_were_never_seen(
+def test_group_that_commits_once_after_a_long_stall_is_reported_as_stuck_ten_minutes_later(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + (at >= 1_500))

@@ -38,7 +38,7 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
         ([], True, None),
     ],
 )
-def test_lag_samples_are_classified_as_ok_warning_stalled_stopped_or_rewind(
+def test_partition_status_is_derived_from_the_sequence_of_lag_samples(
     told: list[Sample], is_held: bool, status: LagStatus | None
 ) -> None:
     assert evaluate_samples(told, is_held=is_held) is status
@@ -71,7 +71,7 @@ def test_commit_beyond_the_log_end_is_reported_immediately(is_held: bool) -> Non
     assert evaluate_samples(samples((12, 10), (12, 11), (12, 12)), is_held=is_held) is LagStatus.OK
 
 
-def test_deleted_records_are_not_lag_when_the_log_start_is_known() -> None:
+def test_lag_excludes_records_below_the_log_start_offset() -> None:
     assert [Committed(3).lag(10, first) for first in (0, 3, 8)] == [7, 7, 2]
 
 
@@ -88,7 +88,7 @@ def overtaken(committed: int, start: int, at: float) -> Sample:
     return Sample(at, committed, 100, Committed(committed).lag(100, start), start)
 
 
-def test_records_are_lost_when_the_log_start_stays_beyond_the_commit() -> None:
+def test_records_count_as_lost_if_the_committed_offset_stays_below_the_log_start() -> None:
     assert count_lost_records(Samples.of([overtaken(5, 5, 0)])) == 0
     assert count_lost_records(Samples.of([overtaken(5, 20, 0)])) is None
     assert count_lost_records(Samples.of([overtaken(5, 20, 0), overtaken(5, 30, 5)])) == 25

@@ -87,7 +87,7 @@ def test_consumer_that_always_commits_one_offset_short_gets_only_a_notice(
     assert group.ever == NOTE
 
 
-def test_consumer_that_commits_one_offset_short_is_reported_as_stuck_if_its_lag_stays_at_two(
+def test_consumer_with_off_by_one_commits_is_reported_as_stuck_once_it_stops_advancing(
     group: Group,
 ) -> None:
     group.stay(5, [(3, 4)] * 2)
@@ -96,7 +96,7 @@ def test_consumer_that_commits_one_offset_short_is_reported_as_stuck_if_its_lag_
 
 
 @pytest.mark.parametrize(("committed_s", "expected"), [(1, NOTE), (-60, STUCK)])
-def test_lag_of_one_is_informational_only_if_the_commit_came_after_the_last_record(
+def test_lag_of_one_is_harmless_if_the_group_committed_after_the_last_record_was_written(
     group: Group, committed_s: int, expected: set[tuple[str, str]]
 ) -> None:
     written_at = group.clock.now
@@ -118,14 +118,14 @@ def test_a_group_that_is_stuck_on_its_last_record_is_critical(
 
 
 @pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
-def test_unexplained_lag_of_one_is_a_warning_until_new_offsets_reveal_the_cause(
+def test_warning_about_a_lag_of_one_is_reevaluated_when_the_offsets_change(
     group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
 ) -> None:
     assert group.stay(600, [(4, 5)]) == MAYBE_STUCK
     assert group.stay(600, [then]) == expected
 
 
-def test_group_is_still_reported_as_stuck_after_skipping_one_of_its_last_two_records(group: Group) -> None:
+def test_stuck_group_that_skips_a_record_is_not_mistaken_for_an_off_by_one_committer(group: Group) -> None:
     group.stay(5, [(4, 4)])
     group.stay(300, [(4, 5)])
     group.stay(300, [(4, 6)])

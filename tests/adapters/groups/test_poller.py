@@ -41,7 +41,7 @@ def names(first: int, count: int) -> list[str]:
     return [f"group-{number:05d}" for number in range(first, first + count)]
 
 
-async def test_only_the_groups_on_screen_are_described_among_ten_thousand() -> None:
+async def test_group_poller_describes_only_the_visible_groups() -> None:
     one, two = Coordinator(names(0, 5_000)), Coordinator(names(5_000, 5_000))
     async with watching(one, two) as watch:
         await asyncio.sleep(0)
@@ -220,7 +220,7 @@ async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
         await until(lambda: watch.view.readers is None)
 
 
-async def test_group_reader_returns_the_group_list_the_lag_and_the_consumers_of_a_topic() -> None:
+async def test_group_reader_returns_the_groups_of_all_reachable_coordinators_and_their_lag() -> None:
     readers = frozenset(names(1, 2))
     one, two = Coordinator(names(0, 3), readers=readers), Coordinator(names(3, 2), readers=frozenset())
     async with running(one, two):

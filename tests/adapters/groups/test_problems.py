@@ -46,7 +46,7 @@ def test_stall_is_dated_from_the_oldest_unread_record_if_no_commit_was_observed(
     assert problem.since == NOW - 700
 
 
-def test_stalls_and_lost_records_are_critical_but_high_lag_and_open_transactions_are_warnings() -> None:
+def test_severity_of_a_group_problem_depends_on_its_kind() -> None:
     amber, red = Severity.AMBER, Severity.RED
     assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(ProblemKind.OPEN_TRANSACTION, amber)]
     assert kinds(part(lost=7)) == [(ProblemKind.GROUP_LOSING_RECORDS, red), (ProblemKind.GROUP_STUCK, red)]
@@ -114,7 +114,7 @@ def test_newly_listed_group_does_not_make_overall_group_health_unknown() -> None
     assert is_known(before, new)
 
 
-def test_group_health_is_unknown_if_any_group_data_is_denied_or_stale() -> None:
+def test_overall_group_health_is_unknown_if_any_group_is_unreadable_or_stale() -> None:
     well = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
     hidden = replace(detail("hidden"), is_partial=True, reason="needs Describe on Topic")
     assert is_known(view(well))

@@ -96,7 +96,7 @@ async def test_total_group_lag_is_unknown_if_describe_is_denied_on_one_of_its_to
         assert known[1:] == [("secret", None, None, True)]
 
 
-async def test_group_without_commits_is_not_marked_incomplete_if_no_topic_is_hidden_by_acls() -> None:
+async def test_group_without_commits_is_not_mistaken_for_a_group_with_topics_hidden_by_acls() -> None:
     of_nothing = await Coordinator(GroupType.CLASSIC, set(), visible={OFFSETS}).detail()
     assert (of_nothing.is_partial, of_nothing.reason, of_nothing.lag) == (False, None, None)
     new = await Coordinator(GroupType.CLASSIC, set(), {"orders"}, {"orders"}).detail()

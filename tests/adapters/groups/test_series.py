@@ -45,7 +45,7 @@ def test_consume_and_produce_rates_are_known_after_50_seconds_of_samples_but_not
     assert shown((0, 100, 600), (50, 50, 600)).pace is None
 
 
-def test_a_trailing_transaction_marker_gives_no_lag_or_trend() -> None:
+def test_lag_and_lag_trend_are_zero_if_only_a_transaction_marker_is_unread() -> None:
     series = LagSeries()
     for at in (0, 30, 60):
         series.add(Sample(at, 5, 6, 1, 0))
@@ -85,7 +85,7 @@ def test_producer_timestamps_do_not_change_the_observed_age_of_an_unread_record(
     [(6, 6, LagStatus.OK), (5, 6, LagStatus.STALLED), (7, 7, LagStatus.STALLED)],
     ids=["maybe a marker", "it once reached the end", "more than a marker"],
 )
-def test_lag_of_one_is_ok_if_it_may_be_a_transaction_marker_and_fetching_is_denied(
+def test_unreadable_last_offset_is_not_reported_as_a_stall_if_it_may_be_a_transaction_marker(
     first_end: int, end: int, status: LagStatus
 ) -> None:
     series = LagSeries()

@@ -59,7 +59,7 @@ def test_group_becomes_critical_five_minutes_after_all_its_consumers_crash(
     } == {(("group g has no consumers", Severity.RED, 100_080),)}
 
 
-def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_stop(
+def test_memberless_group_becomes_critical_only_after_it_stops_committing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A job moves to `assign()`, as Flink uses it, and works through a backlog with a checkpoint every minute."""
@@ -129,7 +129,7 @@ def test_offsets_on_a_topic_that_the_members_no_longer_read_raise_no_problem() -
     ("left_s", "behind_s", "is_problem"),
     [(HOUR_S, HOUR_S, False), (DAY_S, HOUR_S, False), (HOUR_S, DAY_S, False), (DAY_S, DAY_S, True)],
 )
-def test_stopped_group_is_a_problem_only_if_both_downtime_and_time_lag_exceed_its_limit(
+def test_stopped_group_is_reported_once_downtime_and_time_lag_both_exceed_the_configured_limit(
     left_s: float, behind_s: float, is_problem: bool
 ) -> None:
     watch = ProblemDetector()
@@ -149,7 +149,7 @@ def test_group_without_members_is_not_a_problem_if_it_committed_seconds_ago() ->
     assert not found(replace(empty(None), stopped_at=NOW - 9))
 
 
-def test_commit_history_is_read_for_stuck_groups_before_empty_groups() -> None:
+def test_commit_history_queue_prioritizes_stuck_groups_over_empty_groups() -> None:
     turns, order = CommitPatternQueue(), []
     for _ in range(3):
         turns.offer([empty(None), detail("stuck", part())])
@@ -165,7 +165,7 @@ def test_queued_commit_history_reads_are_dropped_for_deleted_groups() -> None:
     assert [turns.next(), turns.next()] == ["g", None]
 
 
-def test_group_listed_without_a_state_is_not_assumed_to_have_had_members() -> None:
+def test_last_active_time_is_unknown_for_an_empty_group_if_list_groups_omits_its_state() -> None:
     listed = replace(view(empty(None)).listed[0], state=None)
     assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
     described = GroupReport(GroupDescription("g", "Empty", (), ""), {})

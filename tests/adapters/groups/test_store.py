@@ -316,7 +316,7 @@ def test_time_lag_includes_the_time_that_the_host_was_asleep(monkeypatch: pytest
     assert book.view.details["g"].trend is None
 
 
-def test_consumer_of_a_topic_stays_listed_after_its_coordinator_dies_until_the_next_search() -> None:
+def test_consumer_search_keeps_the_results_from_a_dead_coordinator_until_the_next_pass() -> None:
     readers = TopicConsumerSearch("t")
     for broker, name in ((1, "a"), (2, "b")):
         readers.begin(broker)

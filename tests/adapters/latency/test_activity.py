@@ -43,7 +43,7 @@ def test_produce_latency_is_parsed_from_every_metrics_exporter_format(
     assert (activity.produce_requests, activity.produce_ms) == (0, {})
 
 
-def test_produce_latency_falls_back_to_the_median_if_the_exporter_has_no_totals() -> None:
+def test_produce_latency_falls_back_to_the_median_if_the_mean_cannot_be_computed() -> None:
     activity = activity_between(recorded("jmx-strimzi-rules.txt"), recorded("jmx-example-rules.txt"), 200)
     assert (activity.uses_medians, activity.produce_ms[Phase.TOTAL]) == (True, 34)
     assert (activity.client_shares, activity.throttled_clients) == ((("shop", 1.0),), ())

@@ -44,7 +44,7 @@ CASES = {
 
 
 @pytest.mark.parametrize(("brokers", "expected"), CASES.values(), ids=CASES)
-def test_broker_is_diagnosed_as_slow_only_if_its_response_times_or_metrics_show_it(
+def test_slow_brokers_are_identified_from_response_times_and_metrics(
     brokers: Any, expected: list[bool | None]
 ) -> None:
     verdicts = diagnosed(*brokers).values()
@@ -76,17 +76,17 @@ def test_latency_diagnosis_lists_the_checks_skipped_for_lack_of_traffic_or_metri
     assert not_exported.startswith("GC, request handlers, network threads, quotas on broker 1")
 
 
-def test_rare_long_broker_stalls_dominate_the_measured_response_delay() -> None:
+def test_measured_response_delay_is_high_even_if_long_stalls_are_rare() -> None:
     assert responses(((2.0,) * 10 + (1_500.0,)) * 3, period_s=0.15).delay_ms > 500
 
 
-def test_slow_broker_warning_starts_after_a_full_minute_and_survives_a_brief_recovery() -> None:
+def test_slow_broker_warning_ignores_brief_slowdowns_and_brief_recoveries() -> None:
     tracker, slow, fast = SlowBrokerTracker(), diagnosed(FAST, STALLING), diagnosed(FAST, FAST)
     steps = {0: slow, 58: fast, 60: slow, 119: slow, 120: slow, 125: fast, 130: slow, 150: fast}
     warnings = [tracker.update(verdicts, clock, 1_000 + clock) for clock, verdicts in steps.items()]
     assert warnings == [()] * 4 + [(SlowBroker(2, 1_060, Cause.STALLS),)] * 3 + [()]
 
 
-def test_broker_counts_as_recovered_only_if_it_was_measured_and_does_not_stall() -> None:
+def test_broker_is_not_considered_recovered_if_it_stalls_or_has_no_latency_samples() -> None:
     snapshot = LatencySnapshot(diagnosed(FAST, (), STALLING, FAR))
     assert [*map(snapshot.has_recovered, range(1, 6))] == [True, False, False, True, False]

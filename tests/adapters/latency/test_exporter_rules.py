@@ -75,7 +75,7 @@ def test_latency_metric_without_a_suffix_or_quantile_is_read_as_the_request_coun
     ],
     ids=["counters", "rates", "explicit-counter"],
 )
-def test_bytes_in_metric_without_a_suffix_is_read_as_a_counter_only_if_its_values_are_integers(
+def test_ambiguous_throughput_metric_is_treated_as_a_counter_only_if_its_values_are_integers(
     lines: list[str], expected: int | None
 ) -> None:
     assert parse_prometheus(lines).bytes_in == expected

@@ -57,7 +57,7 @@ def test_latency_measurements_are_discarded_after_the_host_wakes_from_sleep(
 
 
 @pytest.mark.parametrize(("times_ms", "gc_share", "recovers"), [(STALLING, 0, True), (FAST, 0.5, False)])
-def test_stall_warning_can_clear_while_metrics_are_unavailable_but_a_gc_warning_cannot(
+def test_gc_pause_warning_does_not_clear_while_broker_metrics_are_unavailable(
     monkeypatch: pytest.MonkeyPatch, times_ms: tuple[float, ...], gc_share: float, recovers: bool
 ) -> None:
     simulation = Simulation(monkeypatch)

@@ -88,7 +88,7 @@ def test_connection_advice_is_appended_to_the_error_message() -> None:
         (ConnectStep.SASL, "authentication failed: the username or password is wrong", "--zk-config"),
     ],
 )
-def test_advice_for_a_zookeeper_connection_error_names_zookeeper_rather_than_kafka_settings(
+def test_zookeeper_connection_error_gets_zookeeper_specific_advice(
     step: ConnectStep, reason: str, words: str
 ) -> None:
     message = with_advice(ZooKeeperConnectError("zk:2181", step, reason))

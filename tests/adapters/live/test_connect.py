@@ -43,7 +43,7 @@ async def test_refused_zookeeper_connection_gives_one_error_that_suggests_checki
     assert message.count("refused") == 1
 
 
-async def test_error_for_an_acl_protected_brokers_znode_suggests_zookeeper_authentication() -> None:
+async def test_error_suggests_zookeeper_authentication_if_an_acl_hides_the_broker_list() -> None:
     tree = Tree()
     tree.cluster()
     tree.hidden.add("/brokers/ids")

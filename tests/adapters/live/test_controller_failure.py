@@ -20,7 +20,7 @@ from ktui.adapters.recordings.event_codec import decode_event, encode_event
         ("the server does not support DescribeQuorum", None, (False, True)),
     ],
 )
-def test_controller_lookup_error_is_classified_by_its_text_only_if_its_kind_is_missing(
+def test_controller_failure_without_an_error_category_is_classified_by_its_message(
     reason: str, kind: FailureKind | None, expected: tuple[bool, bool]
 ) -> None:
     event = ControllerChanged(Stamp(SourceName.POLL, 1.0), None, reason, kind=kind)

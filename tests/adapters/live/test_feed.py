@@ -31,7 +31,7 @@ async def refuse(cluster: LiveCluster) -> str:
     raise LookupError("no")
 
 
-def test_work_submitted_before_the_cluster_monitor_starts_runs_after_the_start(feed: Feed) -> None:
+def test_submitted_work_is_deferred_until_the_cluster_monitor_starts(feed: Feed) -> None:
     succeeding, failing = feed.submit(name_of), feed.submit(refuse)
     assert not succeeding.done()
     feed.start(lambda snapshot: None)
@@ -40,7 +40,7 @@ def test_work_submitted_before_the_cluster_monitor_starts_runs_after_the_start(f
         failing.result(20)
 
 
-def test_groups_requested_before_the_cluster_monitor_starts_are_polled_after_the_start(feed: Feed) -> None:
+def test_cluster_monitor_remembers_groups_requested_before_it_started(feed: Feed) -> None:
     wanted = GroupInterest(has_list=True)
     feed.look_at_groups(wanted)
     feed.start(lambda snapshot: None)

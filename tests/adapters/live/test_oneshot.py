@@ -71,7 +71,7 @@ def opened_by_hand(cluster: Any) -> OpenCluster:
     return OpenCluster(cluster, changed)
 
 
-async def test_cluster_snapshot_waits_for_the_controller_that_zookeeper_reports() -> None:
+async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -> None:
     zookeeper = SlowZooKeeper()
 
     async def nothing() -> None: ...

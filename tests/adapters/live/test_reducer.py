@@ -79,7 +79,7 @@ def test_lower_leader_epoch_is_accepted_if_the_topic_was_recreated() -> None:
     assert partition_at(topic.table, 0).leader == 1
 
 
-def test_leaders_come_from_zookeeper_while_it_responds_and_from_brokers_otherwise() -> None:
+def test_partition_leaders_are_read_from_brokers_only_while_zookeeper_is_unresponsive() -> None:
     reducer = loaded("a")
     reducer.apply([TopicsReplaced(stamp(source=ZK), [state("a", table(leader=3))], is_complete=True)])
 
@@ -99,7 +99,7 @@ def test_leaders_come_from_zookeeper_while_it_responds_and_from_brokers_otherwis
     assert reducer.snapshot.faults == ()
 
 
-def test_polled_topics_are_kept_while_the_topic_list_from_zookeeper_is_incomplete() -> None:
+def test_incomplete_topic_list_from_zookeeper_does_not_replace_the_list_from_the_brokers() -> None:
     reducer = loaded("a", "b")
     reducer.apply([TopicsReplaced(stamp(source=ZK), [state("a")])])
     assert len(reducer.snapshot.topics) == 2
@@ -163,7 +163,7 @@ def test_problems_in_the_first_snapshot_have_no_start_time() -> None:
     assert reducer.snapshot.problem_since.get(("a", 0)) is None
 
 
-def test_under_min_isr_problem_has_no_start_time_if_found_when_the_config_is_first_read() -> None:
+def test_preexisting_under_min_isr_problem_has_no_start_time() -> None:
     reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, isr=(1,)))], is_complete=True)])
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(1, leader=-1, isr=(1,))])])
@@ -187,13 +187,13 @@ def test_quorum_leader_overrides_the_controller_in_the_metadata_response() -> No
     assert (after.controller, after.controller_reason) == (None, "no quorum leader")
 
 
-def test_reassigning_partition_count_is_updated_when_a_reassignment_starts_and_ends() -> None:
+def test_partition_counts_as_moving_only_while_its_reassignment_is_running() -> None:
     reducer = loaded("a")
     assert reducer.apply([MovingChanged(stamp(), {"a": (0,)})]).topics.health.moving == 1
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.moving == 0
 
 
-def test_cluster_id_and_mode_are_kept_if_a_later_response_omits_them() -> None:
+def test_response_without_a_cluster_id_or_mode_does_not_erase_the_known_values() -> None:
     reducer = loaded()
     reducer.apply([ClusterIdentified(stamp(), "id", Mode.KRAFT, "4.4-IV2")])
     after = reducer.apply([ClusterIdentified(stamp(), None, None)])
@@ -284,7 +284,7 @@ def test_unregistered_broker_is_dropped_from_the_broker_list_only_if_it_has_no_r
     assert [(b.id, b.state) for b in after.brokers] == [(1, BrokerState.UP), (2, BrokerState.MISSING)]
 
 
-def test_missing_broker_can_be_removed_from_the_cluster_state_on_request() -> None:
+def test_missing_broker_stays_listed_until_it_is_explicitly_removed() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2), broker(3)])])
     two = [BrokersChanged(stamp(200), [broker(1), broker(2)])]
@@ -293,7 +293,7 @@ def test_missing_broker_can_be_removed_from_the_cluster_state_on_request() -> No
     assert [b.id for b in reducer.apply(two).brokers] == [1, 2]
 
 
-def test_broker_known_only_from_replica_lists_is_removed_with_its_last_replica() -> None:
+def test_broker_inferred_from_replica_lists_is_removed_once_it_has_no_replicas() -> None:
     reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2)])])
     reducer.apply([TopicsReplaced(stamp(), [state("a")], is_complete=True)])

@@ -142,7 +142,7 @@ def test_only_off_screen_idle_topics_are_polled_less_often(
 @pytest.mark.thorough_except("2-False-0", "3-True-0")
 @pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
 @pytest.mark.parametrize(("broker", "is_fenced"), [(1, False), (2, False), (3, True)])
-def test_slower_polling_of_an_idle_cluster_detects_a_hung_or_fenced_broker_just_as_soon(
+def test_reduced_polling_of_an_idle_cluster_does_not_delay_broker_failure_detection(
     monkeypatch: pytest.MonkeyPatch, broker: int, is_fenced: bool, phase: int
 ) -> None:
     def detection_s(*, rests: bool) -> float:

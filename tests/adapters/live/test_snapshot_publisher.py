@@ -17,7 +17,7 @@ from tests.adapters.cluster.histories import history, snapshot_content
 
 
 @pytest.mark.parametrize("seed", range(5))
-async def test_cli_and_console_build_the_same_cluster_snapshot_except_for_unclean_elections(
+async def test_cli_and_console_build_equivalent_snapshots_from_the_same_events(
     seed: int,
 ) -> None:
     maker, reducer = SnapshotPublisher(), TimelineReducer()

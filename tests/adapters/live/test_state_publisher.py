@@ -60,7 +60,7 @@ async def test_first_cluster_event_is_published_at_once_and_later_ones_are_batch
     assert later - at >= BATCH_S / 2
 
 
-async def test_cluster_state_is_published_only_after_publishing_is_resumed() -> None:
+async def test_cluster_state_is_not_published_while_publishing_is_paused() -> None:
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait)
     held = iter([True, True, False])
@@ -177,7 +177,7 @@ async def test_cluster_state_is_rebuilt_later_if_no_thread_can_start(
             assert len((await states.get()).snapshot.brokers) == 1
 
 
-def test_cluster_state_resyncs_back_off_after_repeated_failures(
+def test_failed_resync_of_the_cluster_state_is_retried_with_backoff(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """A full resync of a large cluster transfers many megabytes."""
@@ -201,7 +201,7 @@ def test_cluster_state_resyncs_back_off_after_repeated_failures(
         assert 60 <= run_virtual(an_hour(), monkeypatch) <= 70
 
 
-async def test_large_topic_updates_exempt_no_further_objects_from_garbage_collection() -> None:
+async def test_repeated_large_updates_do_not_increase_the_gc_freeze_count() -> None:
     """Frozen objects are never collected, whichever thread created them."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
@@ -284,7 +284,7 @@ def test_cluster_totals_are_precomputed_before_the_state_is_published() -> None:
 
 
 @pytest.mark.parametrize(("is_console", "expected"), [(True, [2, 4]), (False, [1, 2, 3, 4])])
-def test_console_publishes_unchanged_rates_only_on_every_second_update(
+def test_console_skips_every_other_rate_update_if_the_rates_are_unchanged(
     monkeypatch: pytest.MonkeyPatch, is_console: bool, expected: list[int]
 ) -> None:
     revisions: list[int] = []

@@ -107,7 +107,7 @@ async def test_topic_creation_is_refused_and_audited_if_one_address_belongs_to_a
 
 
 @pytest.mark.parametrize("is_advertised", [True, False])
-async def test_doctor_reports_the_address_and_both_cluster_ids_of_a_mismatch(
+async def test_doctor_reports_an_address_that_belongs_to_another_cluster(
     ours: Foreign, other: Foreign, is_advertised: bool
 ) -> None:
     ours.elsewhere = {3: other.address.port} if is_advertised else {}

@@ -154,7 +154,7 @@ async def test_metadata_snapshot_is_loaded_whatever_the_fetch_chunk_size() -> No
 
 
 @pytest.mark.parametrize("cut", [1, 40, 200])
-async def test_truncated_metadata_snapshot_is_rejected(cut: int) -> None:
+async def test_incomplete_metadata_snapshot_is_rejected(cut: int) -> None:
     quorum = Quorum()
     whole = EMPTY + batch_of([topic(), *(partition(index) for index in range(5))]) + END
     quorum.snapshot = (100, 1, whole[:-cut])
@@ -162,7 +162,7 @@ async def test_truncated_metadata_snapshot_is_rejected(cut: int) -> None:
         await Following(quorum).load()
 
 
-async def test_follower_loads_a_snapshot_and_reports_a_gap_if_it_falls_behind_the_log_start() -> None:
+async def test_metadata_log_reader_loads_a_snapshot_after_falling_behind_the_log_start() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
@@ -179,7 +179,7 @@ async def test_follower_loads_a_snapshot_and_reports_a_gap_if_it_falls_behind_th
     assert of(await following.follow(), Gap) == []
 
 
-async def test_follower_reloads_and_reports_a_gap_if_the_metadata_log_was_replaced() -> None:
+async def test_metadata_log_is_reloaded_if_it_diverges_from_the_records_already_applied() -> None:
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum

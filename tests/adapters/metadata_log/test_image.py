@@ -56,7 +56,7 @@ def config(kind: int, resource: str, name: str, value: str | None) -> Record:
     return Record(4, {"type": kind, "resource": resource, "name": name, "value": value})
 
 
-def test_metadata_log_events_are_stamped_with_offset_batch_and_time() -> None:
+def test_metadata_log_event_carries_its_log_position_and_timestamp() -> None:
     log = Log()
     log.append(Record(20, {}))
     event = only(log.append(topic(), partition(), at_ms=5_500), TopicsReplaced)
@@ -113,7 +113,7 @@ def test_reassignments_and_unclean_elections_are_reported_from_the_metadata_log(
     assert only(log.append(change(1, recovery=0)), TopicsReplaced).unclean == []
 
 
-def test_broker_fencing_shutdown_and_unregistration_are_reported_from_the_metadata_log() -> None:
+def test_broker_lifecycle_records_emit_events_with_the_new_broker_state() -> None:
     """Offline replicas are derived from broker state, so no topic is replaced."""
     log = Log()
     reported = only(log.append(broker(1), broker(2), broker(3, fenced=True)), BrokersChanged).brokers

@@ -30,7 +30,7 @@ def test_uncommitted_metadata_log_batches_are_held_back() -> None:
     assert committed_ranges(tail, 5) == [(3, 4)]
 
 
-def test_already_read_and_truncated_batches_in_a_fetch_response_are_skipped() -> None:
+def test_duplicate_and_incomplete_batches_in_a_fetch_response_are_skipped() -> None:
     tail = LogTail(3, 1)
     tail.read(batch(0, 3) + batch(3) + batch(4)[:-1])
     assert committed_ranges(tail, 10) == [(3, 3)]
@@ -40,7 +40,7 @@ def test_already_read_and_truncated_batches_in_a_fetch_response_are_skipped() ->
 @pytest.mark.parametrize(
     "records", [batch(5), batch(2, 3), batch(4, epoch=0)], ids=["hole", "overlap", "epoch"]
 )
-def test_non_contiguous_metadata_log_batch_is_corruption(records: bytes) -> None:
+def test_out_of_sequence_metadata_log_batch_is_rejected_as_corrupt(records: bytes) -> None:
     with pytest.raises(CorruptLogBatchError, match="does not follow offset 4"):
         LogTail(4, 1).read(records)
 

@@ -66,7 +66,7 @@ async def test_brokers_need_not_be_polled_while_the_metadata_log_is_being_follow
         assert made.source.heard_at() is not None
 
 
-async def test_brokers_are_polled_instead_if_fetching_the_metadata_log_is_denied() -> None:
+async def test_ktui_falls_back_to_polling_if_access_to_the_metadata_log_is_denied() -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = 31
     async with running(quorum) as made:
@@ -152,7 +152,9 @@ async def test_live_log_skips_unknown_record_types_but_stops_at_an_unreadable_pa
         assert "contains records that this version of ktui cannot read" in (made.fault() or "")
 
 
-async def test_unreadable_metadata_log_is_reloaded_only_on_upgrade_or_refresh(monkeypatch: Any) -> None:
+async def test_undecodable_metadata_log_is_retried_only_after_a_cluster_upgrade_or_manual_refresh(
+    monkeypatch: Any,
+) -> None:
     monkeypatch.setattr(source_module, "REFUSED_BACKOFF_S", 0.001)
     quorum = sample_log_batches()
     quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 3), 1)
@@ -189,7 +191,7 @@ async def test_topics_without_config_overrides_use_the_static_broker_defaults() 
         await until(lambda: "later" in cast(SettingsChanged, made.told.last(SettingsChanged)).settings)
 
 
-async def test_broker_defaults_that_arrive_during_metadata_log_loading_are_kept() -> None:
+async def test_broker_defaults_received_while_the_metadata_log_loads_are_applied_to_topics() -> None:
     quorum = sample_log_batches()
     made = Running(quorum)
     fresh, defaults = made.source._follower._create_image, TopicSettings(min_isr=2, cleanup_policy="delete")

@@ -106,7 +106,7 @@ def test_metrics_keep_their_names_when_partitions_are_summed_per_topic() -> None
     assert not [series for series in found if "partition=" in series or "partition_leader{" in series]
 
 
-def test_per_topic_isr_replica_and_preferred_leader_metrics_report_the_worst_partition() -> None:
+def test_per_topic_replication_metrics_use_the_values_of_the_least_healthy_partition() -> None:
     partitions = [partition(0, (1, 2), (2,)), *(partition(index, (1, 2, 3)) for index in range(1, 12))]
     found = read(page(each=False, of=kraft([topic("orders", partitions)])))
     names = ("in_sync_replica", "replicas", "leader_is_preferred")
@@ -247,7 +247,7 @@ async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_
         assert lines == [line for line in before if deleted not in line] != before
 
 
-def test_exporter_reports_everything_as_unknown_before_the_first_poll() -> None:
+def test_exporter_reports_the_cluster_state_as_unknown_before_the_first_poll() -> None:
     found = read(WatcherHealth().page())
     assert (found['ktui_not_known{what="everything"}'], found.get("ktui_alerts_firing")) == (1, None)
 

@@ -16,6 +16,6 @@ def test_parse_byte_rate_accepts_unit_suffixes(text: str, value: int) -> None:
 
 
 @pytest.mark.parametrize("text", ["0", "-1", "x", "M", "1kk", "²"])
-def test_byte_rate_is_rejected_if_zero_negative_or_malformed(text: str) -> None:
+def test_non_positive_or_malformed_byte_rate_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="expected bytes per second"):
         parse_byte_rate(text, NOW)

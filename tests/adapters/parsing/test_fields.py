@@ -85,7 +85,7 @@ def test_a_repeatable_field_parses_to_a_tuple() -> None:
         ("", []),
     ],
 )
-def test_topic_list_is_split_between_topics_but_not_between_partition_numbers(
+def test_splitting_a_topic_list_keeps_partition_numbers_with_their_topic(
     typed: str, names: list[str]
 ) -> None:
     assert list(split_names(typed)) == names

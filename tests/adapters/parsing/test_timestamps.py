@@ -108,7 +108,7 @@ def test_error_for_an_invalid_timestamp_suggests_a_valid_form(text: str, advice:
         parse_timestamp_ms(text, NOW, NEW_YORK)
 
 
-def test_a_date_means_the_start_of_the_day_if_midnight_is_skipped_or_repeated() -> None:
+def test_date_is_parsed_as_the_start_of_the_day_even_if_dst_changes_at_midnight() -> None:
     assert parse_timestamp_ms("2026-03-08", NOW, HAVANA) == ms("2026-03-08T05:00:00Z")
     assert parse_timestamp_ms("2026-11-01", NOW, HAVANA) == ms("2026-11-01T04:00:00Z")
 

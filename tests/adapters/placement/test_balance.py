@@ -111,7 +111,7 @@ def test_balance_plan_relieves_a_nearly_full_disk_even_if_a_fuller_one_cannot_be
     assert not plan_balance(applied(layout, plan), EVEN).moves
 
 
-def test_balance_plan_notes_that_a_broker_stays_above_the_mean_disk_usage() -> None:
+def test_balance_plan_has_a_notice_if_it_leaves_a_broker_above_the_mean_disk_usage() -> None:
     layout = parse("800@1 300@2 200@2 100@2", 4)
     plan = plan_balance(layout, EVEN)
     assert not plan.moves
@@ -137,7 +137,7 @@ def test_balance_plan_moves_just_enough_data_to_get_below_the_target_disk_usage(
     assert not plan_balance(layout, BalanceGoal(below=0.9)).moves
 
 
-def test_balance_plan_gets_other_brokers_below_the_target_usage_even_if_one_stays_above() -> None:
+def test_balance_plan_relieves_other_brokers_even_if_one_cannot_reach_the_target_disk_usage() -> None:
     plan = plan_balance(parse("90@1 50@2 33@2 1@3", 3, 100), BalanceGoal(below=0.8))
     assert (after_bytes(plan), plan.reachable) == ([90, 50, 34], False)
 
@@ -199,14 +199,14 @@ def test_balance_planner_moves_only_healthy_partitions(state: PartitionState) ->
     assert plan.notes == (f"The plan leaves out 1 partition: 1 {state.value}.",)
 
 
-def test_balance_plan_counts_unlisted_partitions_and_incoming_replicas_as_disk_usage() -> None:
+def test_balance_plan_allows_for_disk_space_taken_by_other_data_and_incoming_replicas() -> None:
     layout = parse("10@1 " * 6, 2)
     assert after_bytes(plan_balance(with_broker(layout, 2, stored_bytes=40), EVEN)) == [50, 50]
     receiving = plan_balance(with_broker(layout, 2, arriving_bytes=40), EVEN).brokers[1]
     assert (receiving.before_bytes, receiving.peak_bytes, receiving.after_bytes) == (0, 50, 50)
 
 
-def test_balance_plan_has_no_notice_for_a_few_empty_partitions() -> None:
+def test_balance_plan_does_not_warn_about_a_single_empty_partition() -> None:
     assert plan_balance(parse("10@1 10@1 0@1", 2), EVEN).notes == ()
 
 

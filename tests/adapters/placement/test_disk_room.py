@@ -15,7 +15,7 @@ def test_placed_replica_must_fit_in_a_single_log_directory() -> None:
     assert room.largest == 30
 
 
-def test_overfull_log_directory_reduces_the_space_available_on_the_rest_of_its_broker() -> None:
+def test_overfull_log_directory_reduces_the_space_available_in_its_sibling_directory() -> None:
     assert DiskRoom((disk(100, 99, "/a"), disk(100, 65, "/b")), 0.85).largest == 6
 
 

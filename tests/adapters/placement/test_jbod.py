@@ -59,7 +59,7 @@ def test_drain_spreads_replicas_over_all_disks_of_an_empty_target_broker() -> No
     assert [move.log_dirs for move in plan.moves] == [{2: "/0"}, {2: "/1"}]
 
 
-def test_reassignment_plans_warn_about_a_full_disk_even_if_its_broker_has_an_empty_one() -> None:
+def test_reassignment_plans_warn_about_a_full_disk_even_if_the_broker_also_has_an_empty_disk() -> None:
     disks = disk(1_000, 950, "/a"), disk(1_000, 0, "/b")
     layout = with_broker(parse("10@1 " * 95 + "1@2", 2), 1, directories=disks)
     plans = [plan_balance(layout, goal) for goal in (BalanceGoal(), BalanceGoal(0.8), BalanceGoal(limit=1))]

@@ -39,7 +39,9 @@ def check_safety(layout: ClusterLayout, plan: PlacementPlan, limit: float) -> No
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_balance_plan_keeps_the_disk_limit_and_rack_spread_on_nearly_full_disks(seed: int) -> None:
+def test_balance_plan_respects_the_disk_limit_and_rack_awareness_when_disks_are_nearly_full(
+    seed: int,
+) -> None:
     layout, random = layout_for(seed, fullness=0.95), Random(seed)
     targets = frozenset(random.sample(range(1, 5), random.choice((0, 0, 2))))
     goal = BalanceGoal(random.choice((None, 0.8)), random.choice((0.6, 0.85)), targets)

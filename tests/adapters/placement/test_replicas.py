@@ -30,7 +30,7 @@ def unreadable(layout: ClusterLayout, *brokers: int) -> ClusterLayout:
     return layout
 
 
-def test_drain_also_moves_a_partition_between_the_remaining_brokers_to_keep_them_even() -> None:
+def test_drain_moves_an_additional_partition_to_keep_the_remaining_brokers_balanced() -> None:
     plan = plan_drain(OFF_3, 3)
     assert (after_bytes(plan), plan.moved_bytes, len(plan.moves)) == ([17, 16, 0, 17], 20, 4)
     assert plan.notes == (
@@ -149,7 +149,7 @@ def test_raising_the_replication_factor_spreads_new_replicas_across_racks() -> N
     ],
     ids=["crowded rack", "leader stays", "out of sync", "dead leader", "last in sync"],
 )
-def test_lowering_the_replication_factor_drops_out_of_sync_down_and_same_rack_replicas_first(
+def test_lowering_the_replication_factor_prefers_to_keep_healthy_replicas_in_different_racks(
     isr: Replicas, is_up: bool, factor: int, left: Replicas
 ) -> None:
     layout = with_broker(with_partition(parse("5@1,2,3", 3, racks="aab"), 0, isr=isr), 1, is_up=is_up)

@@ -134,7 +134,7 @@ def test_balance_plan_lists_partitions_whose_replicas_are_already_all_in_one_rac
     assert not plan_balance(parse("5@1,2,3", 3, racks="aab"), EVEN).notes
 
 
-def test_raising_the_replication_factor_changes_leaders_only_to_even_out_the_topic() -> None:
+def test_raising_the_replication_factor_changes_preferred_leaders_only_if_they_are_skewed() -> None:
     layout = parse("5@1 " * 4, 2)
     assert [usage.after_leaders for usage in plan_replication_factor(layout, 2).brokers] == [2, 2]
     (move,) = plan_replication_factor(with_partition(layout, 0, partition=("u", 0)), 2, {("u", 0)}).moves

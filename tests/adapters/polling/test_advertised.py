@@ -55,7 +55,7 @@ async def test_console_header_shows_an_unreachable_advertised_address(server: Fo
         (ConnectError, FailureKind.SERVICE_PRINCIPAL, SuggestedAction.CHECK_LISTENERS),
     ],
 )
-async def test_advertised_listeners_are_not_blamed_for_expired_credentials(
+async def test_authentication_failure_is_not_blamed_on_the_advertised_listeners(
     server: Foreign,
     monkeypatch: pytest.MonkeyPatch,
     error_class: type[ConnectError],
@@ -87,7 +87,7 @@ async def test_reachability_check_opens_no_extra_connections_to_slow_brokers(
     connect.assert_not_called()
 
 
-def test_cluster_list_reports_an_unreachable_advertised_address_until_a_broker_responds(
+def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address_responds(
     server: Foreign, make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The new address alone must trigger a probe: the one that a refresh starts can still use the old address.

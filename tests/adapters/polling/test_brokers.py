@@ -119,7 +119,7 @@ async def test_broker_that_refuses_connections_is_marked_missing_while_the_quoru
     assert shared.up == [1, 2, 3]
 
 
-async def test_unreachable_but_unfenced_broker_counts_as_up_once_the_quorum_is_back(
+async def test_unfenced_broker_that_refuses_connections_counts_as_up_only_while_there_is_a_quorum(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Broker 2 is alive, but its advertised address refuses our connections, as with a missing port-forward."""
@@ -228,7 +228,7 @@ async def test_other_pollers_are_notified_once_when_the_network_returns(
         ("cluster", "zk", [1, 2, 3]),
     ],
 )
-async def test_broker_that_refuses_connections_is_marked_missing_if_zookeeper_seems_to_be_down(
+async def test_broker_that_refuses_connections_is_missing_during_a_suspected_zookeeper_outage(
     monkeypatch: pytest.MonkeyPatch, failed_at: str | None, zookeeper: str | None, up: list[int]
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:

@@ -114,7 +114,7 @@ async def test_new_quorum_leader_is_found_by_querying_other_nodes_after_the_old_
     assert controller(events) == (101, 8)
 
 
-async def test_controller_is_still_shown_after_one_timeout_even_if_the_last_poll_was_long_ago(
+async def test_single_timeout_after_a_long_polling_pause_does_not_make_the_controller_unknown(
     quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
@@ -310,7 +310,7 @@ async def test_controller_of_another_cluster_is_ignored_until_it_reports_the_exp
     assert bool(question.foreign) == bool(room.fault_locations("controllers")) == is_foreign
 
 
-async def test_cluster_id_mismatch_of_a_quorum_leader_is_cleared_when_another_controller_leads(
+async def test_cluster_id_mismatch_error_is_cleared_when_the_quorum_leader_changes(
     quorum_nodes: QuorumNodes,
 ) -> None:
     room, _ = state()

@@ -69,7 +69,7 @@ def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
     return Brokers(monkeypatch)
 
 
-def test_brokers_are_not_probed_for_quorum_access_while_they_all_fetch_metadata(brokers: Brokers) -> None:
+def test_no_broker_is_probed_while_all_brokers_fetch_from_the_quorum_leader(brokers: Brokers) -> None:
     assert not any(brokers.reported(lambda at: FOLLOWED))
     assert brokers.requests == 0
 
@@ -99,7 +99,7 @@ def test_unresponsive_broker_is_not_reported_as_cut_off_from_the_quorum(brokers:
     assert not any(brokers.reported(lambda at: STALE_3))
 
 
-def test_broker_missing_from_the_observers_is_not_cut_off_if_it_can_forward_requests(
+def test_broker_is_not_reported_as_cut_off_if_it_can_forward_requests_to_the_quorum(
     brokers: Brokers,
 ) -> None:
     brokers.forwards = True

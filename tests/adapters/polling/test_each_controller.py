@@ -237,7 +237,7 @@ def test_controller_that_rejects_a_request_counts_as_responding(
 
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
-def test_controller_probe_timeout_reason_omits_the_duration(seconds: str) -> None:
+def test_controller_probe_timeout_is_summarized_as_no_response(seconds: str) -> None:
     assert (
         short_failure_reason(ConnectError("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s"))
         == "no response"
@@ -259,7 +259,7 @@ async def test_controllers_are_probed_when_the_quorum_leader_has_not_heard_from_
 
 
 @pytest.mark.parametrize(("down", "has_majority"), [(1, True), (2, False), (3, None)])
-async def test_quorum_majority_is_lost_if_two_of_three_voters_are_unreachable_but_unknown_if_all_are(
+async def test_quorum_majority_is_reported_as_lost_only_if_most_but_not_all_voters_are_unreachable(
     controllers: Controllers, down: int, has_majority: bool | None
 ) -> None:
     shared, _ = state()
@@ -289,7 +289,7 @@ async def test_voter_with_a_replaced_disk_does_not_count_toward_the_majority(
 
 
 @pytest.mark.parametrize(("fetch_age_s", "queries"), [(60.0, 1), (0.25, 2), (None, 2)])
-async def test_unresponsive_voter_is_not_retried_if_it_also_stopped_fetching_from_the_leader(
+async def test_timed_out_probe_is_not_retried_if_the_voter_has_stopped_fetching_from_the_leader(
     controllers: Controllers, fetch_age_s: float | None, queries: int
 ) -> None:
     poll_state, events = state()
@@ -303,7 +303,7 @@ async def test_unresponsive_voter_is_not_retried_if_it_also_stopped_fetching_fro
     assert last_probes(events)[103].answers is False
 
 
-async def test_outage_of_a_firewalled_controller_is_dated_from_its_latest_contact_with_the_leader(
+async def test_unreachable_controller_is_reported_as_down_since_its_last_fetch_from_the_leader(
     controllers: Controllers,
 ) -> None:
     poll_state, events = state()

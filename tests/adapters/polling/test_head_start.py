@@ -31,7 +31,7 @@ asyncio.run(ask())
 """
 
 
-async def test_metadata_prefetch_returns_while_the_metadata_request_is_in_flight() -> None:
+async def test_metadata_prefetch_sends_its_request_without_waiting_for_the_response() -> None:
     request_seen = asyncio.Event()
     stub = Stub(
         {METADATA: lambda request: NO_TOPICS if request.version == ID_VERSION else request_seen.set()}

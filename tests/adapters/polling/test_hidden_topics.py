@@ -112,7 +112,9 @@ async def test_topic_is_reported_as_hidden_rather_than_deleted_after_describe_is
     assert login.reported == ["topic-deleted orders"]
 
 
-async def test_a_topic_is_kept_until_a_broker_confirms_its_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_topic_stays_listed_until_a_broker_confirms_that_it_was_deleted(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
     login = PrincipalView(brokers, monkeypatch)
     await login.poll()
@@ -220,7 +222,7 @@ async def test_check_for_hidden_topics_reuses_log_dirs_that_were_already_polled(
     assert brokers.asked_disks == []
 
 
-async def test_large_cluster_is_checked_for_hidden_topics_only_on_request_and_only_once(
+async def test_large_cluster_is_not_checked_for_hidden_topics_unless_the_check_is_forced(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     login = PrincipalView(Brokers({"a", "orders"}, {"orders"}), monkeypatch)

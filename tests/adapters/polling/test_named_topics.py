@@ -36,7 +36,7 @@ class Broker:
     ("version", "name", "is_named"),
     [(12, OFFSETS, True), (9, OFFSETS, False), (9, "orders", True), (3, "orders", False)],
 )
-async def test_metadata_request_lists_a_topic_by_name_only_if_that_cannot_auto_create_it(
+async def test_all_topics_are_requested_if_requesting_a_topic_by_name_could_auto_create_it(
     version: int, name: str, is_named: bool
 ) -> None:
     polled, _ = state(brokers=(1, 2, 3, 4))

@@ -54,14 +54,14 @@ async def test_poller_reports_a_failure_only_after_two_consecutive_timeouts() ->
     assert events.reasons("the weather") == ["silent", None]
 
 
-async def test_poller_failure_is_reported_again_when_it_becomes_urgent() -> None:
+async def test_repeated_poller_failure_is_reported_again_only_if_its_urgency_changes() -> None:
     room, events = state()
     for is_urgent in (False, False, True, True):
         room.set_fault("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
     assert events.reasons("certificate") == ["ends in 7 days"] * 2
 
 
-async def test_poll_errors_are_cleared_for_all_brokers_except_the_given_ones() -> None:
+async def test_clearing_poll_errors_keeps_the_errors_of_excluded_brokers() -> None:
     room, events = state()
     room.set_fault("log dirs", "broker 1", "no answer")
     room.set_fault("log dirs", "broker 2", "no answer")

@@ -65,12 +65,12 @@ def test_kafka_3_0_to_3_2_is_recognized_even_if_the_broker_does_not_offer_descri
     assert infer_release(without(ranges(release, "broker"), 55, 27)) == KAFKA_COMPATIBLE
 
 
-def test_release_is_detected_when_an_old_message_format_hides_the_transaction_apis() -> None:
+def test_kafka_release_is_detected_even_if_the_broker_does_not_offer_the_transaction_apis() -> None:
     assert infer_release(without(ranges("3.9", "zookeeper"), 22, 24, 25, 26, 27, 28)) == "3.9"
 
 
 @pytest.mark.parametrize(("broker", "controller"), [("3.9", "3.3"), ("4.0", "3.7"), ("4.4", "3.9")])
-def test_broker_release_is_detected_when_an_older_controller_limits_the_forwarded_apis(
+def test_kafka_release_of_a_broker_is_detected_even_if_the_controller_runs_an_older_release(
     broker: str, controller: str
 ) -> None:
     forwarded = ranges("4.4", "controller").keys() - {1, 17, 18, 32, 36, 60}

@@ -89,7 +89,7 @@ async def test_configs_of_on_screen_and_under_replicated_topics_are_requested_fi
     assert broker.keys == {TOPIC_NAMES}
 
 
-async def test_zookeeper_mode_brokers_get_small_describe_configs_batches(broker: Broker) -> None:
+async def test_topic_configs_are_requested_in_smaller_batches_in_zookeeper_mode(broker: Broker) -> None:
     poll_state, _ = state()
     poll_state.mode = Mode.ZOOKEEPER
     poller = SettingsPoller(poll_state)
@@ -171,7 +171,7 @@ async def test_cli_splits_topic_config_requests_over_two_connections(broker: Bro
     assert not question.has_unrequested_topics
 
 
-async def test_configs_of_other_topics_are_published_if_one_describe_configs_batch_fails(
+async def test_failed_describe_configs_batch_does_not_discard_the_results_of_other_batches(
     broker: Broker,
 ) -> None:
     room, events = state()

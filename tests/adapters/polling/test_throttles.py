@@ -72,7 +72,7 @@ async def test_replication_throttle_is_reported_as_left_over_once_no_reassignmen
     assert events.reasons(THROTTLE) == [LEFTOVER_THROTTLE_MESSAGE, None]
 
 
-def test_running_reassignments_are_detected_from_the_metadata_log_while_it_is_followed() -> None:
+def test_running_reassignments_are_detected_from_the_metadata_log_without_polling() -> None:
     """Reassignments are not polled in that case."""
     room, _ = state(live_log=True)
     room.log.set_state(LogState.LIVE)

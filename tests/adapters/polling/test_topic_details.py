@@ -49,7 +49,9 @@ async def details(cluster: FakeCluster) -> TopicDetails:
     return await fetch_topic_details(cluster, TOPIC, timeout_s=1)
 
 
-async def test_topic_details_request_offsets_from_the_partition_leaders(cluster: FakeCluster) -> None:
+async def test_offsets_in_the_topic_details_are_requested_from_the_partition_leaders(
+    cluster: FakeCluster,
+) -> None:
     result = await details(cluster)
     assert sorted(cluster.receivers(ApiKey.LIST_OFFSETS)) == [1, 1, 2, 2]
     assert result.earliest == {0: 0, 1: 1, 2: 2}
@@ -79,7 +81,7 @@ async def test_topic_details_include_all_offsets_even_if_a_leader_has_just_moved
     assert (details_now.latest, details_now.faults) == ({0: 100, 1: 101, 2: 102}, ())
 
 
-async def test_topic_details_name_the_missing_permission_if_list_offsets_is_denied(
+async def test_topic_details_include_the_missing_permission_if_list_offsets_is_denied(
     cluster: FakeCluster,
 ) -> None:
     cluster.denied = {"orders"}

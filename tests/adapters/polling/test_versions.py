@@ -12,7 +12,7 @@ from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 
-async def test_version_poll_served_from_the_cache_does_not_update_the_last_response_time(
+async def test_using_cached_api_versions_does_not_count_as_a_broker_response(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     is_up = True

@@ -81,7 +81,7 @@ async def test_on_screen_topic_is_published_again_only_if_its_metadata_changed(
     assert await harness.see(leader=2) == 1
 
 
-async def test_on_screen_topic_is_published_again_after_a_full_poll_overwrote_it(
+async def test_on_screen_topic_is_republished_if_its_leader_differs_from_the_last_full_poll(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     harness = Harness(monkeypatch)
@@ -99,7 +99,7 @@ ALL = (topic("orders", 3), topic("other", 3))
     [T("orders", error=3, id=None), topic("orders", 3, isr=(1,))],
     ids=["not heard of yet", "short ISR"],
 )
-async def test_full_poll_corrects_the_state_of_a_topic_that_has_left_the_screen(
+async def test_full_metadata_poll_corrects_the_stale_state_of_a_topic_that_is_no_longer_on_screen(
     monkeypatch: pytest.MonkeyPatch, said: T
 ) -> None:
     """The full Metadata response is unchanged, and would not be published by itself."""

@@ -35,7 +35,7 @@ def test_group_lag_is_reported_as_a_problem_only_above_the_configured_threshold(
     assert LIMITS.filter_problems([late], NOW) == ([late] if is_told else [])
 
 
-def test_ignoring_a_problem_kind_ignores_all_of_its_problems() -> None:
+def test_problems_of_an_ignored_kind_are_filtered_out() -> None:
     alone, late = (
         Problem(kind, ProblemSubject(topic="audit"), Severity.NOTE)
         for kind in (ProblemKind.ONE_COPY, ProblemKind.UNDER_REPLICATED)
@@ -44,7 +44,7 @@ def test_ignoring_a_problem_kind_ignores_all_of_its_problems() -> None:
 
 
 @pytest.mark.parametrize(("kind", "in_sync"), [("one-copy", (1,)), ("under-replicated", (1, 2))])
-def test_overflow_count_of_a_truncated_problem_list_excludes_ignored_problems(
+def test_ignored_problems_are_not_counted_in_the_summary_row_of_a_long_problem_list(
     kind: str, in_sync: tuple[int, ...]
 ) -> None:
     replicas = (1, 2, 3) if len(in_sync) > 1 else in_sync
@@ -68,7 +68,7 @@ async def test_problem_list_omits_the_problems_that_the_profile_ignores() -> Non
     assert [problem.key for problem in problems] == ["one-copy:audit"]
 
 
-def test_topic_under_min_isr_counts_as_a_problem_if_its_missing_broker_is_ignored() -> None:
+def test_ignoring_a_missing_broker_does_not_hide_a_topic_under_min_isr() -> None:
     topics = [
         topic("audit", [partition(0, (1, 2, 3), isr=(1, 2))]),
         topic("orders", [partition(0, (1, 2, 3), isr=(1,))]),

@@ -15,7 +15,7 @@ STUCK = Problem(
 )
 
 
-def test_a_problem_key_names_the_kind_and_subject():
+def test_problem_key_consists_of_the_problem_kind_and_the_affected_resource():
     full = Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=2, place="/var/kafka"), Severity.RED)
     assert (BROKER.key, STUCK.key, full.key) == (
         "broker-missing:3",

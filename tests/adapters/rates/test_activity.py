@@ -29,7 +29,7 @@ def test_sporadic_topic_is_not_reported_as_stopped() -> None:
     assert Script().play(*[1, 0, 0, 0, 0] * 9).stopped() == ()
 
 
-def test_topic_with_frequent_pauses_is_reported_as_stopped_only_after_a_much_longer_pause() -> None:
+def test_bursty_topic_is_reported_as_stopped_only_after_an_unusually_long_pause() -> None:
     script = Script()
     every_other_second = [1, 0, 1, 0, 0, 1, 0, 1, 0, 0, 0] * 4
     assert script.play(*every_other_second).stopped() == ()
@@ -53,7 +53,7 @@ def test_topic_that_was_active_at_the_first_poll_is_not_reported_as_started() ->
     assert Script().play(5, 5, 0, 0, 5).began() == ()
 
 
-def test_newest_hundred_topic_activity_changes_are_kept() -> None:
+def test_activity_tracker_keeps_only_the_latest_100_changes() -> None:
     changes = ActivityTracker()
     for number in range(130):
         Script(f"t{number}", changes).play(*[0] * 11, 5)

@@ -18,7 +18,7 @@ def tier(frames: FrameHistory, number: int, slot: int = 0) -> list[float | None]
     return [frame.value(slot) for frame in frames.snapshot()[number]]
 
 
-def test_coarse_rate_history_points_are_means_of_the_fine_points() -> None:
+def test_rate_history_is_downsampled_by_averaging() -> None:
     frames = FrameHistory()
     for second in range(601):
         pushed(frames, second, [second, 7.0])
@@ -48,7 +48,7 @@ def test_downsampled_rate_is_unknown_if_more_than_half_of_its_samples_are_missin
     assert tier(frames, 1, slot=1) == [None, None]
 
 
-def test_rate_history_of_a_new_series_is_unknown_for_earlier_times() -> None:
+def test_rate_history_is_unknown_before_the_first_sample_of_a_series() -> None:
     frames = FrameHistory()
     for second in range(11):
         pushed(frames, second, [1.0] if second < 4 else [1.0, 6.0])
@@ -84,7 +84,7 @@ def test_coarsest_rate_history_is_shortened_first_when_memory_is_low() -> None:
     assert tier_limits(TIERS, 10**9, 0) == (1, 0, 0)
 
 
-def test_rate_history_is_trimmed_to_the_reduced_point_limit_of_each_resolution() -> None:
+def test_rate_history_respects_a_custom_point_limit_for_each_resolution() -> None:
     frames = FrameHistory()
     for second in range(40):
         pushed(frames, second, [1.0], (20, 2, 0))

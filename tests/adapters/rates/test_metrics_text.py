@@ -36,7 +36,9 @@ def test_broker_counters_are_parsed_from_strimzi_and_plain_jmx_exporter_output()
         "kafka_server_kafkarequesthandlerpool_{}requesthandleravgidle_percent",
     ],
 )
-def test_controller_handler_pools_are_ignored_for_broker_idle_time(line: str, is_reversed: bool) -> None:
+def test_handler_idle_ratio_is_read_from_the_broker_pool_and_not_the_controller_pool(
+    line: str, is_reversed: bool
+) -> None:
     """Kafka 4.2 and later report each pool and their total."""
     pools = {"": 0.55, "Broker": 0.11, "Controller": 0.99}
     lines = [
@@ -46,7 +48,7 @@ def test_controller_handler_pools_are_ignored_for_broker_idle_time(line: str, is
     assert parse_prometheus(text).handler_idle == 0.11
 
 
-def test_handler_idle_mean_and_counter_metrics_are_both_parsed() -> None:
+def test_request_handler_idle_time_is_parsed_both_as_a_ratio_and_as_a_counter() -> None:
     text = """\
 kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent 0.97
 kafka_server_kafkarequesthandlerpool_requesthandleravgidle_total 4e15

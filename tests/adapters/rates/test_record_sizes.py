@@ -74,7 +74,7 @@ def test_record_size_estimate_counts_only_partitions_that_grew() -> None:
     assert script.sample((20_000, 200), (1_000, 900)) == 100
 
 
-def test_record_size_estimate_counts_only_the_leader_log() -> None:
+def test_record_size_estimate_ignores_the_log_size_of_followers() -> None:
     script = Script()
     script.sample((1000, 10))
     script.sample((2000, 20))

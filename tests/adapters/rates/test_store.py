@@ -101,7 +101,7 @@ def test_topic_rate_history_has_a_gap_if_one_partition_was_not_sampled() -> None
     assert view.spark(2, 1) == (None,)
 
 
-def test_truncation_recreation_and_added_partitions_cause_no_negative_rate_or_spike() -> None:
+def test_rate_neither_spikes_nor_goes_negative_after_log_truncation_or_topic_changes() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 1000, 1010, 1020, 300, 310, 320)
     assert cluster.view.spark("t", 6) == (None, 10, 10, None, 10, 10)
@@ -133,7 +133,7 @@ def test_cluster_rate_stays_known_if_a_missing_broker_leads_no_partitions() -> N
     assert view.per_s(3) is None
 
 
-def test_rate_history_is_backfilled_for_topics_sampled_round_robin() -> None:
+def test_rate_history_has_no_gaps_if_a_topic_is_sampled_only_every_third_poll() -> None:
     cluster = Cluster(topic(), patience_s=4.0)
     view = cluster.ticks("t", 0, None, None, 30, None, None, 60)
     assert view.spark("t", 6) == (10, 10, 10, 10, 10, 10)
@@ -141,7 +141,7 @@ def test_rate_history_is_backfilled_for_topics_sampled_round_robin() -> None:
     assert view.per_s("t") == view.per_s(CLUSTER) == 10
 
 
-def test_idle_topics_have_a_zero_rate_until_marked_unknown() -> None:
+def test_rate_store_distinguishes_an_idle_topic_from_a_topic_with_an_unknown_rate() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20, 20)
     track = cluster.tracks.pop("t")
@@ -217,7 +217,7 @@ def test_rate_history_is_shortened_with_a_notice_at_the_memory_limit() -> None:
     assert Cluster(topic()).ticks("t", 0, 1).shortened is None
 
 
-def test_longer_rate_history_is_coarser_but_still_ends_at_the_latest_sample() -> None:
+def test_rate_history_ends_at_the_latest_sample_at_both_fine_and_coarse_resolution() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", *range(0, 4000, 10))
     minute = view.history("t", 60)
@@ -269,13 +269,13 @@ def test_total_rates_are_lower_bounds_while_one_partition_is_unreadable() -> Non
     assert (view.with_lower_bounds.per_s(CLUSTER), view.unmeasured) == (15, None)
 
 
-def test_rate_has_no_lower_bound_if_no_partition_was_sampled() -> None:
+def test_rate_is_unknown_rather_than_a_partial_total_if_no_partition_was_sampled() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", 0, 10, 20, None, None)
     assert [view.with_lower_bounds.per_s(key) for key in (CLUSTER, 1, "t")] == [None] * 3
 
 
-def test_topic_found_idle_after_a_sampling_gap_gets_a_stop_time_after_the_gap() -> None:
+def test_topic_is_not_reported_as_having_gone_idle_during_a_sampling_gap() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", *range(0, 100, 10))
     for _ in range(120):
@@ -284,7 +284,7 @@ def test_topic_found_idle_after_a_sampling_gap_gets_a_stop_time_after_the_gap() 
     assert stop.at >= gap_end
 
 
-def test_idle_rate_snapshots_count_as_unchanged_only_once_the_chart_shows_no_traffic() -> None:
+def test_rate_snapshots_of_an_idle_cluster_stop_changing_once_past_traffic_leaves_the_chart() -> None:
     cluster = Cluster(topic())
     before = cluster.ticks("t", 0, *[10] * 100)
     assert not cluster.ticks("t", 10).is_like(before)

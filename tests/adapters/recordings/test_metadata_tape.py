@@ -135,7 +135,7 @@ def test_metadata_log_without_brokers_is_replayed_from_its_start(tmp_path: Path)
     assert len(player.snapshot.topics) == 1
 
 
-def test_metadata_log_replay_groups_an_isr_shrink_under_the_fencing_of_its_broker(
+def test_metadata_log_replay_attributes_an_isr_shrink_to_the_fenced_broker(
     log_dir: LogDirectory,
 ) -> None:
     player = Player(MetadataLogTape(log_dir.path))
@@ -259,7 +259,9 @@ def test_replay_does_not_modify_the_metadata_log(log_dir: LogDirectory) -> None:
     assert seen() == before
 
 
-def test_random_metadata_log_corruption_raises_only_adapter_errors(log_dir: LogDirectory) -> None:
+def test_replaying_a_corrupt_metadata_log_either_succeeds_or_raises_adapter_error(
+    log_dir: LogDirectory,
+) -> None:
     rng = random.Random(11)
     whole: dict[Path, bytes] = {path: path.read_bytes() for path in log_dir.path.iterdir()}
     for _ in range(150):

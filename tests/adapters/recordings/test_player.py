@@ -69,7 +69,7 @@ def test_seeking_outside_a_recording_stops_at_its_start_or_end(studio: Studio, p
     assert not player.step()
 
 
-def test_playing_a_replay_up_to_a_given_time_shows_the_state_at_that_time(
+def test_player_shows_the_recorded_state_after_playing_up_to_a_given_time(
     studio: Studio, player: Player
 ) -> None:
     at, lived = studio.lived[10]
@@ -172,7 +172,7 @@ def test_stepping_back_in_a_replay_finds_the_previous_change_across_a_long_idle_
     assert player.at == left
 
 
-def test_jumping_to_the_next_problem_in_a_replay_skips_ongoing_problems(
+def test_jumping_to_the_next_problem_in_a_replay_stops_only_where_a_new_problem_begins(
     quiet_cluster: QuietCluster, path: Path
 ) -> None:
     quiet_cluster.brokers(1, 2, 3)

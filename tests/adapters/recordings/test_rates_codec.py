@@ -112,7 +112,7 @@ def test_idle_topics_take_almost_no_space_in_a_recording() -> None:
     assert busy < 10_000
 
 
-def test_sampling_period_and_traffic_generated_by_ktui_round_trip_through_a_recording() -> None:
+def test_rate_sampling_statistics_round_trip_through_a_recording() -> None:
     cluster = Cluster(topic("a"))
     cluster.tick({"a": [1]})
     view = cluster.store.snapshot(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
@@ -122,7 +122,7 @@ def test_sampling_period_and_traffic_generated_by_ktui_round_trip_through_a_reco
     assert (state.view().own, state.view().active_period_s) == (OwnTraffic(1.5, 2.5), 3.0)
 
 
-def test_corrupt_recorded_rates_raise_only_protocol_errors() -> None:
+def test_decoding_corrupt_rates_either_succeeds_or_raises_protocol_error() -> None:
     rng = random.Random(3)
     cluster = Cluster(topic("a", (1, 2)), topic("b", (3,)))
     before = cluster.view

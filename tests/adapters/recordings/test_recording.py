@@ -175,7 +175,7 @@ def test_replay_resumes_at_the_next_full_snapshot_after_a_corrupt_section(
 
 
 @pytest.mark.thorough
-def test_randomly_corrupted_recording_replays_only_correct_states(
+def test_replay_of_a_corrupt_recording_never_shows_a_state_that_was_not_recorded(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
     studio = studio_of(path)

@@ -106,7 +106,7 @@ def test_a_paused_replay_can_seek_and_step(watch: Callable[..., Watched], studio
     assert watched.said == ["There are no later changes."]
 
 
-def test_relative_seeks_in_quick_succession_move_the_replay_by_their_sum(
+def test_consecutive_relative_seeks_in_a_replay_are_cumulative(
     watch: Callable[..., Watched], studio: Studio
 ) -> None:
     watched = watch(is_running=False)
@@ -177,7 +177,7 @@ def test_cluster_requests_are_rejected_in_a_replay(watch: Callable[..., Watched]
         watch(is_running=False).feed.submit(work).result(1)
 
 
-def test_replay_reports_the_recorded_time_since_the_last_cluster_response(
+def test_age_of_the_last_cluster_response_in_a_replay_comes_from_the_recording(
     watch: Callable[..., Watched],
 ) -> None:
     watched = watch(is_running=False)

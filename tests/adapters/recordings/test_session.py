@@ -36,7 +36,7 @@ async def test_a_finished_recorder_receives_no_more_updates(
     assert reported == [EMPTY_RATES]
 
 
-async def test_recording_keeps_its_requested_duration_when_the_clock_is_set_back(
+async def test_recording_stops_after_the_requested_duration_even_if_the_clock_is_set_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.session.FRAME_INTERVAL_S", 0.01)

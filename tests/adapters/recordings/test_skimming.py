@@ -51,7 +51,7 @@ def assert_jumps_arrive(tape: Recording) -> None:
     assert len(played.timeline().stories) > 2
 
 
-def test_seeking_in_old_and_new_recordings_gives_the_same_state_as_playing_through(
+def test_seeking_gives_the_same_state_as_playback_in_both_the_old_and_new_recording_format(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert_jumps_arrive(Recording(FIRST_RELEASE))

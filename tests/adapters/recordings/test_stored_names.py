@@ -64,7 +64,7 @@ def test_every_event_type_has_a_fixed_name_in_the_recording_format():
     assert set(STORED_NAMES) == set(get_args(ClusterEvent))
 
 
-def test_every_class_field_and_enum_value_stored_in_recordings_still_exists():
+def test_every_python_name_stored_in_recordings_still_exists_in_the_code():
     current = current_schema()
     pinned = json.loads(PINNED.read_text(encoding="utf-8"))
 

@@ -88,7 +88,7 @@ def summary(view: TailSnapshot) -> tuple[bool, list[tuple[str, list[int]]]]:
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("query", [RecordQuery(), COUNT], ids=["search", "count"])
 @pytest.mark.parametrize("topics", ["t", "t*"])
-def test_search_or_count_is_incomplete_and_names_the_partition_that_could_not_be_read(
+def test_unreadable_partition_is_reported_and_makes_a_search_or_count_incomplete(
     kind: str, query: RecordQuery, topics: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     view = read(cluster_with(FAULTS[kind]), replace(SEARCH, topic=topics, query=query), monkeypatch)
@@ -100,7 +100,7 @@ def test_search_or_count_is_incomplete_and_names_the_partition_that_could_not_be
 
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("text", ["", "key=k"])
-def test_empty_record_list_names_the_partition_that_could_not_be_read(
+def test_message_for_an_empty_tail_mentions_the_partition_that_could_not_be_read(
     kind: str, text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     view = follow(cluster_with(FAULTS[kind]), replace(SEARCH, filter=parse_filter(text, 0)), monkeypatch)
@@ -142,7 +142,7 @@ def test_tail_summary_reports_both_a_denied_read_and_an_offline_partition(
     assert summary(follow(cluster, SEARCH, monkeypatch)) == (False, [("unavailable", [1]), ("failed", [])])
 
 
-def test_tail_with_undecodable_records_becomes_complete_once_the_field_filter_is_removed(
+def test_undecodable_records_make_a_tail_incomplete_only_while_a_field_filter_is_set(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def run() -> list[bool]:
@@ -157,7 +157,7 @@ def test_tail_with_undecodable_records_becomes_complete_once_the_field_filter_is
     assert run_virtual(run(), monkeypatch) == [False, True]
 
 
-def test_record_limit_leaves_a_search_complete_but_makes_a_count_incomplete(
+def test_reaching_max_records_marks_a_count_but_not_a_search_as_incomplete(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster = cluster_with(lambda log: log.append([(b"k", b"value")] * 5))

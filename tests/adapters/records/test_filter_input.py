@@ -234,7 +234,7 @@ def made(chance: random.Random, depth: int) -> tuple[str, bool]:
     return f"({left}{chance.choice([' ', ' and ', ' AND ', '&&'])}{right})", holds and holds_too
 
 
-def test_random_boolean_filter_expressions_evaluate_correctly() -> None:
+def test_random_boolean_filter_expressions_evaluate_to_their_known_truth_values() -> None:
     chance = random.Random(5)
     one = record(key=b"k", value=b'{"n": 5, "s": "x y"}')
     answers = set()
@@ -245,7 +245,7 @@ def test_random_boolean_filter_expressions_evaluate_correctly() -> None:
     assert answers == {True, False}
 
 
-def test_filter_precedence_is_explicit_conjunction_then_disjunction_then_whitespace() -> None:
+def test_disjunction_in_a_filter_binds_tighter_than_implicit_but_not_explicit_conjunction() -> None:
     one = record(value=VALUE)
     assert parse_filter("amount=294 or amount=1 and amount=2", NOW).matches(one)
     assert not parse_filter("amount=294 or amount=1 amount=2", NOW).matches(one)

@@ -21,7 +21,7 @@ def test_buffered_records_can_be_looked_up_by_their_position_in_the_tail() -> No
     assert (RecordWindow().first, RecordWindow().end, len(RecordWindow())) == (0, 0, 0)
 
 
-def test_record_size_includes_key_value_headers_and_truncated_bytes() -> None:
+def test_record_size_counts_all_bytes_even_if_part_of_the_value_was_discarded() -> None:
     assert record(1).size == 3 + 5 + 1 + 1 + 1
     assert record(1)._replace(value=None, cut=7).size == 3 + 7 + 3
     assert record(1).kept_bytes() > record(1).size

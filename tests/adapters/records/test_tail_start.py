@@ -27,7 +27,7 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         ("2025-11-23T14:00:00.5+01:00", Since(NOW + 500, "2025-11-23 13:00:00.500 UTC")),
     ],
 )
-def test_tail_start_accepts_earliest_latest_a_count_an_offset_or_a_time(text: str, start: Start) -> None:
+def test_every_form_of_tail_start_position_is_parsed(text: str, start: Start) -> None:
     assert parse_start(text, NOW) == start
 
 

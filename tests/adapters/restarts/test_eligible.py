@@ -16,7 +16,7 @@ def blocks(nodes: tuple[int, ...] | None, *answering: int) -> tuple[UnsafeReason
     return found.blocks
 
 
-def test_stop_check_predicts_rejected_writes_instead_of_offline_if_an_elr_member_can_lead() -> None:
+def test_stop_check_does_not_predict_an_offline_partition_if_an_elr_member_can_take_over() -> None:
     assert blocks((1,), 1, 2, 3) == (
         UnsafeReason(ReasonKind.OFFLINE, 1, (("orders", (1,)),), (2, 3)),
         UnsafeReason(ReasonKind.REFUSES_WRITES, 2, (("orders", (0, 2)),), (2, 3)),

@@ -38,7 +38,7 @@ from tests.tui.builders import broker, kraft, partition, topic, zookeeper
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],
 )
-def test_stop_check_objects_if_a_partition_would_go_offline_or_below_min_isr(
+def test_stop_check_warns_or_refuses_if_a_partition_would_go_offline_or_below_min_isr(
     replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
 ) -> None:
     brokers = tuple(map(broker, range(1, 6)))
@@ -57,7 +57,7 @@ def test_stop_check_objects_if_a_partition_would_go_offline_or_below_min_isr(
         ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
     ],
 )
-def test_stop_check_demands_a_margin_above_min_isr_only_if_the_replication_factor_allows(
+def test_safety_margin_of_the_stop_check_is_capped_by_the_replication_factor(
     replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
@@ -115,7 +115,7 @@ def test_stop_check_lists_every_partition_that_would_fall_below_min_isr() -> Non
     assert list(block.partitions) == [("a", 1), ("a", 3), ("a", 5), ("b", 1)]
 
 
-def test_safe_to_stop_verdict_counts_partitions_left_at_min_isr_or_with_one_replica() -> None:
+def test_stop_check_reports_how_many_partitions_could_not_tolerate_one_more_failure() -> None:
     two = TopicSettings(min_isr=1)
     snapshot = kraft([topic("a", 6), topic("b", [partition(0, (1, 2))], settings=two)])
     found = verdict(snapshot)
@@ -148,7 +148,7 @@ def test_broker_is_not_safe_to_stop_before_topic_metadata_is_loaded() -> None:
         ((0,), 101, ("warning no-majority",)),
     ],
 )
-def test_stop_check_objects_if_the_controller_quorum_would_lose_its_majority(
+def test_stop_check_warns_or_refuses_if_the_quorum_would_lose_its_majority(
     ages: tuple[float, ...], stopped: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
@@ -161,7 +161,7 @@ def test_two_of_three_controllers_are_never_safe_to_stop_together() -> None:
 
 
 @pytest.mark.parametrize(("margin", "minimum", "kind"), [(0, 2, "refuses-writes"), (1, 1, "no-margin")])
-def test_stop_check_names_a_broker_to_wait_for_only_if_its_catching_up_makes_the_stop_safe(
+def test_stop_check_suggests_waiting_for_a_lagging_broker_only_if_waiting_would_help(
     margin: int, minimum: int, kind: str
 ) -> None:
     """Of four replicas, two are stopped and one is out of sync."""
@@ -229,7 +229,7 @@ def test_stop_check_marks_which_broker_is_the_controller_in_zookeeper_mode() -> 
     assert [each.id for each in assess_stop(zookeeper([])).verdicts if each.is_active] == [2]
 
 
-def test_stop_check_names_no_broker_to_wait_for_if_waiting_would_help_only_some_partitions() -> None:
+def test_stop_check_does_not_suggest_waiting_if_some_partitions_would_remain_unsafe() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     assert reason_summary(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)

@@ -39,7 +39,7 @@ def combined(*, missing: Collection[int], dead: Collection[int] = ()) -> Cluster
     )
 
 
-def test_preconditions_of_the_stop_check_depend_on_the_node_role_and_cluster_mode() -> None:
+def test_stop_check_verifies_only_the_preconditions_that_apply_to_the_node() -> None:
     of_a_broker = {
         "metadata",
         "controller",
@@ -107,7 +107,7 @@ def test_broker_is_not_safe_to_stop_if_metadata_has_empty_replica_lists() -> Non
     assert (found.answer, found.unverified) == ("unknown", ("replica-lists", "partitions"))
 
 
-def test_failure_to_list_reassignments_blocks_stopping_only_brokers_with_out_of_sync_replicas() -> None:
+def test_broker_with_an_out_of_sync_replica_is_not_safe_to_stop_if_reassignments_are_unknown() -> None:
     unread = ReadFailure("reassignments", "cluster", "timed out", NOW)
     snapshot = kraft([orders((2, 3, 1), (2, 3), 1)], faults=(unread,))
     assert not verdict(snapshot).may_stop
@@ -117,9 +117,7 @@ def test_failure_to_list_reassignments_blocks_stopping_only_brokers_with_out_of_
 
 @pytest.mark.parametrize("nodes", [(1,), (1, 2)])
 @pytest.mark.parametrize("factor", [1, 2, 3, 4])
-def test_broker_is_safe_to_stop_with_unknown_min_isr_only_if_every_value_would_be_safe(
-    factor: int, nodes: tuple[int, ...]
-) -> None:
+def test_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(factor: int, nodes: tuple[int, ...]) -> None:
     """Any partition that the real value would put in a warning must be in a warning too."""
     replicas, brokers = range(1, factor + 1), tuple(map(broker, range(1, 5)))
     isrs = [isr for size in replicas for isr in combinations(replicas, size)]

@@ -48,7 +48,7 @@ class PolledRestart:
         return None if self.round.next is None else self.round.next.node.id
 
 
-def test_rolling_restart_orders_brokers_first_and_the_active_controller_last() -> None:
+def test_rolling_restart_begins_with_the_brokers_and_ends_with_the_active_controller() -> None:
     polls = PolledRestart(*VOTERS, THREE, ONE, TWO)
     went = []
     while polls.round.advice is RestartAdvice.STOP:
@@ -107,7 +107,7 @@ def test_broker_start_time_that_moves_backwards_does_not_count_as_a_restart() ->
     assert polls.poll(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
 
-def test_active_controller_counts_as_restarted_if_it_loses_leadership_during_its_turn() -> None:
+def test_loss_of_leadership_counts_as_a_restart_if_the_active_controller_is_next_to_restart() -> None:
     polls = PolledRestart(*VOTERS)
     polls.restart(VOTERS[0])
     polls.restart(VOTERS[2])
@@ -140,7 +140,7 @@ def test_new_rolling_restart_begins_if_a_broker_restarts_after_all_nodes_are_don
     assert polls.restart(TWO).advice is RestartAdvice.DONE
 
 
-def test_rolling_restart_continues_if_a_preexisting_problem_returns_with_the_restarted_broker() -> None:
+def test_rolling_restart_is_not_paused_by_the_recurrence_of_a_preexisting_problem() -> None:
     polls = PolledRestart(ONE, TWO, wrong=["disk-full:1"])
     polls.restart(ONE)
     assert polls.poll(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
@@ -183,7 +183,7 @@ def test_active_controller_stays_last_even_if_a_standby_controller_is_not_safe_t
     assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 101)
 
 
-def test_rolling_restart_advises_no_stop_until_the_stop_check_has_a_result() -> None:
+def test_rolling_restart_waits_for_the_result_of_the_stop_check() -> None:
     assert PolledRestart(replace(ONE, may_stop=None)).round.advice is RestartAdvice.LOOKING
     assert RollingRestart().advice is RestartAdvice.LOOKING
 
@@ -225,5 +225,5 @@ def test_node_must_wait_while_another_is_down_unless_both_are_being_restarted_to
     assert polls.poll(ONE).should_hold({1, 3})
 
 
-def test_active_controller_must_wait_its_turn_even_if_the_other_broker_is_not_safe_to_stop() -> None:
+def test_active_controller_is_not_restarted_ahead_of_a_broker_that_is_unsafe_to_stop() -> None:
     assert PolledRestart(replace(ONE, may_stop=False), replace(THREE, is_active=True)).round.should_hold({3})

@@ -84,7 +84,7 @@ async def test_stop_check_detects_a_lagging_voter_with_a_fresh_describe_quorum_r
     assert blocks(found, 103) == []
 
 
-async def test_stop_check_trusts_a_responding_quorum_leader_over_cached_state_with_no_controller() -> None:
+async def test_stop_check_ignores_a_stale_controller_outage_if_the_quorum_leader_responds() -> None:
     known = replace(snapshot(), has_no_controller=True)
     assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
 
@@ -146,7 +146,7 @@ async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
     return brokers.received.count((1, ApiKey.METADATA))
 
 
-async def test_repeated_stop_check_polls_only_once_unless_the_previous_check_failed_or_is_stale(
+async def test_stop_check_polls_once_instead_of_twice_after_a_recent_successful_check(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
@@ -161,7 +161,7 @@ async def test_repeated_stop_check_polls_only_once_unless_the_previous_check_fai
     assert await count_polls(checker, brokers) == 2
 
 
-async def test_refusal_to_stop_a_voter_names_the_combined_node_that_is_only_an_observer(
+async def test_refusal_to_stop_a_voter_lists_the_combined_nodes_that_are_not_voters(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     fresh = Quorum(1, 7, 5_000, (replica(1), replica(2)), (replica(3),))

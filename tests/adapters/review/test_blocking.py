@@ -32,7 +32,7 @@ from tests.tui.builders import GIB, NOW
         pytest.param("live", 3_600, 0, 1_000, [2, 5], None, id="advances"),
     ],
 )
-async def test_topic_review_says_compaction_is_blocked_only_for_a_hanging_old_or_large_transaction(
+async def test_open_transaction_is_reported_as_blocking_compaction_only_if_hanging_or_old_or_large(
     monkeypatch: pytest.MonkeyPatch,
     status: str,
     open_s: int | None,

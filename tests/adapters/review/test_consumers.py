@@ -47,7 +47,7 @@ class Endpoint:
         ({}, None, None, []),
     ],
 )
-async def test_topic_review_reports_zero_bytes_out_only_if_every_broker_provides_metrics(
+async def test_topic_review_concludes_that_a_topic_is_unread_only_with_metrics_from_every_broker(
     monkeypatch: pytest.MonkeyPatch,
     urls: Mapping[int, str],
     read: Traffic | None,

@@ -141,7 +141,7 @@ async def test_healthy_topic_has_no_review_finding(case: str) -> None:
 
 
 @pytest.mark.parametrize("case", WASTEFUL)
-async def test_each_kind_of_wasteful_topic_gets_one_finding_and_a_fix_command_if_one_exists(
+async def test_each_kind_of_wasteful_topic_gets_exactly_one_finding_with_the_expected_fix(
     case: str,
 ) -> None:
     topic, kind, command = WASTEFUL[case]
@@ -161,7 +161,7 @@ async def test_each_kind_of_wasteful_topic_gets_one_finding_and_a_fix_command_if
         ([*OLD, AHEAD, *OLD], True, "Expired records are being kept"),
     ],
 )
-async def test_future_dated_record_counts_as_wasting_space_only_if_expired_records_are_being_kept(
+async def test_future_timestamp_counts_as_wasting_space_only_if_it_blocks_deleting_expired_records(
     ages_ms: list[int], is_reclaimable: bool, advice: str
 ) -> None:
     (finding,) = await Simulated([Log(ages_ms)]).findings()
@@ -185,7 +185,7 @@ def test_every_topic_review_finding_kind_has_a_test_case() -> None:
     assert {kind for _, kind, _ in WASTEFUL.values()} == set(FindingKind) - {FindingKind.COMPACTION_BLOCKED}
 
 
-async def test_reclaimable_bytes_count_a_topic_with_two_findings_only_once() -> None:
+async def test_topic_with_two_findings_is_counted_only_once_in_the_reclaimable_bytes() -> None:
     findings = await Simulated(
         [Log([MINUTE_MS, AHEAD], sizes=1_000), Log(FRESH, sizes=100)], groups=()
     ).findings()
@@ -232,7 +232,7 @@ async def test_topic_review_reports_a_future_timestamp_even_if_fetching_is_denie
 @pytest.mark.parametrize(
     ("start", "is_denied", "is_unverified"), [(7, True, True), (0, True, False), (7, False, False)]
 )
-async def test_idle_finding_is_uncertain_on_old_kafka_if_records_were_deleted_and_fetch_is_denied(
+async def test_idle_topic_finding_is_uncertain_if_records_were_deleted_and_fetching_is_denied(
     start: int, is_denied: bool, is_unverified: bool
 ) -> None:
     error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED") if is_denied else None
@@ -259,7 +259,7 @@ async def test_topic_review_does_not_search_a_busy_topic_for_old_records() -> No
     ("ages_ms", "configs", "offsets"),
     [([DAY_MS, AHEAD, 0], {}, [1]), ([MINUTE_MS, AHEAD], ONE_HOUR, [1]), ([MINUTE_MS, AHEAD], {}, [])],
 )
-async def test_review_of_a_large_cluster_still_finds_future_timestamps_that_delay_retention(
+async def test_future_timestamp_that_delays_retention_is_found_even_after_the_lookup_limit_is_hit(
     monkeypatch: pytest.MonkeyPatch, ages_ms: list[int], configs: dict[str, int], offsets: list[int]
 ) -> None:
     monkeypatch.setattr("ktui.adapters.review.offsets.MAX_FUTURE_SEARCHES", 0)

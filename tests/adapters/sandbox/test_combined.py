@@ -34,7 +34,7 @@ def test_static_voter_list_uses_the_controller_port_of_a_combined_sandbox_node()
     assert settings["controller.quorum.voters"] == "1@127.0.0.1:20001"
 
 
-def test_combined_sandbox_stays_combined_when_resumed_with_default_options(tmp_path: Path) -> None:
+def test_existing_sandbox_keeps_kraft_combined_mode_when_started_without_options(tmp_path: Path) -> None:
     state = state_of(SandboxMode.KRAFT, brokers=4, is_combined=True)
     save_state(tmp_path, state)
     assert load_state(tmp_path) == state

@@ -34,7 +34,7 @@ def test_sandbox_connect_worker_is_configured_with_every_broker_address(tmp_path
     assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, state).kafka_connect == "http://127.0.0.1:20003"
 
 
-def test_connect_worker_added_to_an_existing_sandbox_is_kept_on_later_starts(
+def test_sandbox_keeps_its_connect_worker_when_restarted_without_the_connect_option(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def no_java() -> Path:

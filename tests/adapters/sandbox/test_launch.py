@@ -22,7 +22,7 @@ def runtime(version: int = 17, mode: SandboxMode = SandboxMode.KRAFT) -> Runtime
     return Runtime(Java("/java", version, f"java {version}"), mode, (Path("/a.jar"), Path("/b.jar")))
 
 
-def test_sandbox_java_command_names_the_directory_class_path_and_config_file(tmp_path: Path) -> None:
+def test_sandbox_broker_is_launched_with_its_classpath_and_properties_file(tmp_path: Path) -> None:
     words = server_command(runtime(), tmp_path, BROKER)
     assert words[0] == "/java"
     assert words[-5:] == [
@@ -65,7 +65,7 @@ def test_inherited_jvm_options_are_removed_from_the_sandbox_environment(
     assert not {"JAVA_TOOL_OPTIONS", "KAFKA_OPTS"} & server_environment().keys()
 
 
-def test_jvm_class_archive_written_by_one_sandbox_server_is_reused_by_the_next(tmp_path: Path) -> None:
+def test_jvm_startup_cache_written_by_one_sandbox_server_is_reused_by_the_next(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     assert not archives.is_recording(temporary)
@@ -83,7 +83,7 @@ def value_of(flag: str, words: list[str]) -> str:
     return next(word for word in words if word.startswith(flag)).removeprefix(flag)
 
 
-def test_sandbox_creates_a_base_class_archive_for_a_java_that_lacks_one(tmp_path: Path) -> None:
+def test_sandbox_creates_a_jvm_startup_cache_only_if_java_ships_without_one(tmp_path: Path) -> None:
     program = tmp_path / "java" / "bin" / "java"
     program.parent.mkdir(parents=True)
     program.write_text(
@@ -98,7 +98,7 @@ def test_sandbox_creates_a_base_class_archive_for_a_java_that_lacks_one(tmp_path
     assert not [word for word in server_command(bare, tmp_path, BROKER) if "Archive" in word]
 
 
-def test_no_jvm_class_archive_is_used_if_the_previous_server_died_before_writing_one(tmp_path: Path) -> None:
+def test_no_jvm_startup_cache_is_used_if_the_previous_server_did_not_write_one(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     server_command(runtime(), tmp_path, BROKER, may_record=True)
@@ -107,7 +107,7 @@ def test_no_jvm_class_archive_is_used_if_the_previous_server_died_before_writing
     assert not [word for word in again if "Archive" in word]
 
 
-def test_jvm_class_archive_is_not_used_by_another_java_version(tmp_path: Path) -> None:
+def test_jvm_startup_cache_is_not_shared_between_java_versions(tmp_path: Path) -> None:
     temporary = node_temp_dir(tmp_path, BROKER)
     temporary.mkdir(parents=True)
     server_command(runtime(), tmp_path, BROKER, may_record=True)

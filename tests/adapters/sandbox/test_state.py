@@ -35,7 +35,7 @@ def test_sandbox_state_is_unchanged_after_saving_and_loading(tmp_path: Path, sta
     assert list(tmp_path.iterdir()) == [tmp_path / STATE_FILE]
 
 
-def test_sandbox_state_keeps_the_requested_mode_node_counts_and_properties(
+def test_original_sandbox_options_can_be_recovered_from_the_sandbox_state(
     tmp_path: Path, state: SandboxState
 ) -> None:
     spec = state.spec(tmp_path)

@@ -22,7 +22,7 @@ def values(state: SandboxState, key: str) -> list[str | None]:
     return [read(server_properties(FOLDER, state, node)).get(key) for node in nodes]
 
 
-def test_sandbox_broker_and_controller_properties_apply_only_to_their_role(tmp_path: Path) -> None:
+def test_role_specific_sandbox_properties_apply_only_to_nodes_with_that_role(tmp_path: Path) -> None:
     roles = {
         "properties": {"a": "all"},
         "broker_properties": {"a": "broker"},

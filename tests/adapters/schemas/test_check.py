@@ -86,7 +86,7 @@ def test_compatibility_check_covers_all_versions_if_the_level_is_transitive() ->
         assert found == SchemaCheck("FULL_TRANSITIVE", (3, 2, 1), 1, "id was removed and had no default")
 
 
-def test_compatibility_check_finds_the_conflicting_older_version_if_karapace_does_not_name_it() -> None:
+def test_incompatible_schema_version_is_identified_even_if_karapace_does_not_report_it() -> None:
     shop = {"name": "shop", "type": "string"}
     with StubRegistry(KARAPACE) as stub:
         stub.add_subject(
@@ -146,7 +146,7 @@ def test_incompatibility_in_a_referenced_schema_is_reported() -> None:
         assert found == SchemaCheck("BACKWARD", (1,), 1, "first.size is new and has no default")
 
 
-def test_schema_reference_is_parsed_as_name_subject_and_optional_version() -> None:
+def test_schema_reference_is_parsed_with_or_without_a_version() -> None:
     with StatefulRegistry() as server:
         server.add("item", '"int"')
         server.add("item", '"long"')

@@ -23,7 +23,7 @@ def record(*fields: object) -> object:
     return {"type": "record", "name": "Order", "fields": fields}
 
 
-def test_an_avro_diff_lists_added_changed_and_removed_fields() -> None:
+def test_avro_diff_shows_every_field_that_differs() -> None:
     item = {"type": "record", "name": "Item", "fields": [{"name": "sku", "type": "string"}]}
     colour = {"type": "enum", "name": "Colour", "symbols": ["RED"]}
     old = record(
@@ -56,7 +56,7 @@ def test_an_avro_diff_lists_added_changed_and_removed_fields() -> None:
     assert changes("AVRO", '"string"', '"bytes"') == ["~ (whole): string → bytes"]
 
 
-def test_a_json_schema_diff_lists_added_changed_and_removed_fields() -> None:
+def test_json_schema_diff_shows_every_field_that_differs() -> None:
     old = {"type": "object", "properties": {"id": {"type": "integer"}, "note": {}}}
     new = {
         "type": "object",
@@ -73,7 +73,7 @@ def test_a_json_schema_diff_lists_added_changed_and_removed_fields() -> None:
     ]
 
 
-def test_a_protobuf_diff_lists_added_changed_and_removed_fields() -> None:
+def test_protobuf_diff_shows_every_field_that_differs() -> None:
     old = 'syntax = "proto3"; message Order { string id = 1; string note = 2; }'
     new = """syntax = "proto3";
     message Order {
@@ -121,7 +121,7 @@ def test_an_invalid_schema_is_rejected_with_the_reason(kind: str, text: str, tol
         parse_schema_fields(kind, text)
 
 
-def test_avro_diff_works_on_a_schema_that_contains_comments() -> None:
+def test_avro_diff_ignores_comments_in_a_schema() -> None:
     old = '{ // an order\n"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}]}'
     assert changes("AVRO", old, record({"name": "id", "type": "int"})) == ["~ id: long → int"]
 

@@ -59,7 +59,7 @@ async def test_subject_details_are_requested_only_for_subjects_on_screen() -> No
         ]  # fmt: skip
 
 
-async def test_schema_version_lists_the_versions_that_reference_it() -> None:
+async def test_details_of_a_schema_include_the_schemas_that_reference_it() -> None:
     with StatefulRegistry() as server:
         server.add("item", ORDER)
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
@@ -103,7 +103,7 @@ async def test_schema_id_used_in_two_contexts_resolves_to_the_subject_named_afte
         }
 
 
-async def test_schema_id_is_resolved_through_the_topic_subjects_on_an_older_registry() -> None:
+async def test_schema_id_resolves_to_its_subject_and_version_on_confluent_registry_5_4() -> None:
     with StatefulRegistry(CONFLUENT_5_4) as server:
         server.add("orders-value", '"int"')
         met = (server.add("orders-value", ORDER), "orders")

@@ -72,7 +72,7 @@ def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() 
     assert [story.head is not None for story in scripted.event_groups] == [True]
 
 
-def test_isr_shrink_event_is_not_delayed_by_changes_that_involve_another_broker() -> None:
+def test_isr_shrink_event_for_one_broker_is_not_delayed_by_later_shrinks_for_a_second_broker() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
     scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))))
@@ -93,7 +93,7 @@ def test_broker_fencing_is_reported_before_its_effects_in_the_same_batch() -> No
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
 
 
-def test_isr_shrink_without_a_known_cause_is_shown_at_once_but_streamed_after_a_delay() -> None:
+def test_unexplained_isr_shrink_appears_in_the_timeline_at_once_and_in_the_event_stream_later() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))

@@ -39,7 +39,7 @@ def test_connector_failure_present_at_the_first_poll_is_not_an_event() -> None:
     assert scripted.see(sink("to-s3", "FAILED", "RUNNING")) == ["task 1 of to-s3  running again"]
 
 
-def test_existing_failures_create_no_events_when_a_second_connect_cluster_first_responds() -> None:
+def test_preexisting_failures_in_a_newly_seen_connect_cluster_create_no_events() -> None:
     here, there = sink("a", "RUNNING"), replace(sink("b", "FAILED"), connect="http://there")
     scripted = Watched(here)
     assert scripted.see(here, there) == []

@@ -87,7 +87,7 @@ def elect_uncleanly(cluster: ScriptedCluster, before: int, after: int, epoch: in
         pytest.param(1, None, 2, 6, CLEAN, id="min ISR 1 and the last leader"),
     ],
 )
-def test_election_from_an_empty_isr_is_unclean_only_if_the_leader_was_provably_ineligible(
+def test_election_with_an_empty_isr_is_unclean_only_if_the_winner_is_known_to_be_ineligible(
     min_isr: int, candidates: LeaderCandidates | None, leader: int, epoch: int, expected: str
 ) -> None:
     cluster = led_by_2(min_isr=min_isr)
@@ -108,7 +108,7 @@ def test_election_from_an_empty_isr_is_unclean_only_if_the_leader_was_provably_i
         (True, (3,), (3,), CLEAN),
     ],
 )
-def test_leader_from_outside_the_polled_isr_gets_a_warning_only_if_unclean_election_is_enabled(
+def test_election_is_reported_as_possibly_unclean_only_if_the_topic_allows_unclean_elections(
     allows_unclean: bool, eligible: tuple[int, ...], isr: tuple[int, ...], expected: str
 ) -> None:
     cluster = led_by_2(allows_unclean=allows_unclean)
@@ -236,7 +236,7 @@ def test_reassignment_that_completes_between_two_polls_is_not_an_unclean_electio
     assert not unclean(problems(cluster))
 
 
-def test_election_counts_as_clean_if_skipped_leader_epochs_show_the_last_seen_isr_is_outdated() -> None:
+def test_election_is_not_reported_as_unclean_if_polling_missed_some_leader_epochs() -> None:
     cluster = led_by_2(min_isr=1)
     change(cluster, -1, (), 5)
     change(cluster, -1, (), 8)  # meanwhile, 2 returned, 3 caught up and took over, and both stopped

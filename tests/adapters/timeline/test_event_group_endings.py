@@ -96,7 +96,7 @@ def test_cluster_id_change_adds_a_timeline_gap_and_drops_the_old_brokers() -> No
     assert not any(story.is_open for story in scripted.event_groups)
 
 
-def test_controller_reported_just_before_a_cluster_id_change_is_kept() -> None:
+def test_cluster_id_change_does_not_clear_a_controller_that_was_just_reported() -> None:
     scripted = ScriptedCluster(mode=Mode.ZOOKEEPER)
     scripted.load(A)
     scripted.apply(ControllerChanged(scripted.stamp(), Controller(2, None, "metadata")))

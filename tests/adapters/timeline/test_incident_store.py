@@ -5,7 +5,7 @@ from tests.adapters.timeline.scripted_cluster import ScriptedCluster, counts, to
 from tests.adapters.timeline.small_store import small_memory
 
 
-def test_timeline_drops_and_counts_its_oldest_events_at_the_memory_limit() -> None:
+def test_timeline_drops_its_oldest_events_at_the_memory_limit_and_reports_how_many() -> None:
     scripted = small_memory()
     scripted.load(topic("a"))
     for number in range(200):
@@ -22,7 +22,7 @@ def test_timeline_drops_and_counts_its_oldest_events_at_the_memory_limit() -> No
     assert view.since <= view.stories[0].started_at
 
 
-def test_ongoing_outage_above_the_timeline_memory_limit_keeps_only_its_cause_and_counts() -> None:
+def test_outage_that_exceeds_the_timeline_memory_limit_is_reduced_to_a_summary() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
@@ -44,7 +44,7 @@ def test_timeline_snapshot_is_not_rebuilt_if_a_poll_finds_no_changes() -> None:
     assert scripted.reducer.timeline.due is None
 
 
-def test_event_group_above_the_memory_limit_is_dropped_entirely_if_it_has_no_known_cause() -> None:
+def test_event_group_without_a_known_cause_is_dropped_if_it_exceeds_the_memory_limit() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)

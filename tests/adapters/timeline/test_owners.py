@@ -187,7 +187,7 @@ def test_topic_marked_for_deletion_is_reported_as_deleted_only_once_zookeeper_co
 
 
 @pytest.mark.parametrize("is_queued_at_start", [True, False])
-def test_topic_queued_for_deletion_counts_as_neither_out_of_sync_nor_single_replica(
+def test_topic_queued_for_deletion_is_not_reported_as_having_replication_problems(
     is_queued_at_start: bool,
 ) -> None:
     doomed = topic("doomed", partition(0, 1), replace(partition(1, 2), replicas=(2,), isr=(2,)))

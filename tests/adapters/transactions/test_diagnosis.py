@@ -129,14 +129,14 @@ async def test_transaction_that_ends_during_the_check_gets_no_hanging_diagnosis(
     assert await verdict(Broker(open_offset=40), Broker()) is None
 
 
-async def test_transaction_state_is_unknown_if_the_producer_wrote_after_the_coordinators_responded() -> None:
+async def test_transaction_status_is_unknown_if_the_producer_writes_during_the_check() -> None:
     """It may have added the partition to a live transaction, which a marker would abort too."""
     found = await verdict(Broker(last_sequence=3), Broker())
     assert found is not None
     assert found.status is TransactionStatus.UNKNOWN
 
 
-async def test_transaction_is_live_if_the_coordinator_lists_it_only_on_the_second_request() -> None:
+async def test_transaction_is_live_even_if_missing_from_the_first_list_transactions_response() -> None:
     """The coordinator took over, or an ACL was added, just after the first ListTransactions."""
     assert await verdict(Broker(), Broker(empty_lists=1)) == TransactionVerdict(TransactionStatus.LIVE)
 

@@ -131,7 +131,7 @@ async def test_transaction_scan_raises_no_alert_if_describe_is_denied_on_a_topic
     assert not scanner.has_recovered("orders")
 
 
-async def test_transaction_poller_sends_a_leader_two_requests_however_many_partitions_it_leads() -> None:
+async def test_transaction_scan_of_5000_partitions_on_one_leader_needs_only_two_requests() -> None:
     scanner = Scanner(cluster(5_001))
     scanner.fake.open.clear()
     assert await scanner.background() == []
@@ -139,7 +139,7 @@ async def test_transaction_poller_sends_a_leader_two_requests_however_many_parti
 
 
 @pytest.mark.parametrize("reorders", [False, True])
-async def test_scans_after_the_first_examine_a_transaction_only_if_the_last_stable_offset_is_stuck(
+async def test_new_transaction_is_examined_only_after_two_scans_find_the_same_last_stable_offset(
     reorders: bool,
 ) -> None:
     scanner = Scanner()
@@ -219,7 +219,7 @@ def groups(**committed: int | None) -> GroupsSnapshot:
     return GroupsSnapshot(1, True, tuple(listed.values()), listed, details)
 
 
-async def test_group_is_listed_as_blocked_unless_its_offset_is_past_the_hanging_transaction() -> None:
+async def test_hanging_transaction_is_reported_as_blocking_the_groups_that_have_not_read_past_it() -> None:
     scanner, waiting = Scanner(), WaitingGroups()
     scan, known = await scanner.poller.scan(), groups(at=12, before=11, new=None, past=13)
 

@@ -41,7 +41,7 @@ def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> Coordinato
         (CoordinatorReport(), "unknown"),
     ],
 )
-def test_transaction_is_hanging_only_if_still_open_and_provably_untracked_by_its_coordinator(
+def test_open_transaction_is_hanging_only_if_the_coordinator_is_known_not_to_track_it(
     coordinators: CoordinatorReport, status: str
 ) -> None:
     verdict = judge_transaction(HERE, PRODUCER, coordinators, is_still_open=True)

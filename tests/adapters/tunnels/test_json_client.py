@@ -50,7 +50,7 @@ def test_http_connection_through_a_proxy_is_reused() -> None:
         assert len(proxy.received) == 1
 
 
-def test_http_client_still_works_after_a_truncated_response() -> None:
+def test_next_http_request_succeeds_after_an_incomplete_response() -> None:
     with serving() as server:
 
         class Half(bytes):

@@ -129,7 +129,7 @@ async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
         connection.abort()
 
 
-async def test_connection_error_names_a_dead_ssh_host_once_instead_of_once_per_broker(server: Sshd) -> None:
+async def test_connection_error_mentions_an_unreachable_ssh_host_only_once(server: Sshd) -> None:
     """The error is not repeated for each broker, even during the backoff."""
     server.end()
     pool = BrokerPool([Address(name, 9092) for name in NAMES], Security(via=parse_via(server.via)))
@@ -250,7 +250,7 @@ def test_an_invalid_ssh_destination_is_rejected(text: str) -> None:
         parse_via(text)
 
 
-def test_ssh_destinations_accept_user_port_and_ipv6_forms() -> None:
+def test_every_valid_form_of_ssh_destination_is_accepted() -> None:
     for text in (
         "ssh:bastion",
         "ssh:ops@bastion.example.org:2222",

@@ -132,7 +132,7 @@ async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks 
 
 
 @pytest.mark.parametrize("scheme", ["socks5", "http"])
-async def test_proxy_error_distinguishes_a_refused_connection_a_timeout_and_a_wrong_protocol(
+async def test_error_explains_why_the_connection_to_the_proxy_failed(
     scheme: str,
 ) -> None:
     broker = Address("b.invalid", 9092)

@@ -23,7 +23,7 @@ class DroppingTunnel(Tunnel):
         return f"bastion cannot reach {address}"
 
 
-def test_http_request_fails_with_the_tunnel_error_if_the_tunnel_closes_before_sending() -> None:
+def test_http_request_raises_tunnel_error_if_the_tunnel_closes_before_the_request_is_sent() -> None:
     with pytest.raises(TunnelError, match=r"bastion cannot reach 127\.0\.0\.1:1") as raised:
         create_opener(DroppingTunnel("bastion")).open("http://127.0.0.1:1/", None, 5)
     assert isinstance(raised.value, URLError), "callers must still see that nothing was sent"

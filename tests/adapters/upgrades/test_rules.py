@@ -119,7 +119,7 @@ def test_every_upgrade_check_cites_a_reference_and_has_a_test_case() -> None:
     assert "avoid-4.2.0" in ids(kraft(), "4.2") - ids(kraft(), "4.3")
 
 
-def test_healthy_cluster_gets_only_the_upgrade_findings_that_apply_to_every_cluster() -> None:
+def test_healthy_cluster_is_ready_to_upgrade_and_gets_only_general_advice() -> None:
     assert ids(zookeeper(snapshot=ClusterSnapshot(topics=TopicMap.of([ORDERS])))) == UNCONDITIONAL
     assert report(zookeeper()).is_ready is report(kraft()).is_ready is True
 
@@ -215,7 +215,7 @@ def test_upgrade_check_asks_the_user_to_choose_when_brokers_differ_in_min_isr() 
     assert report(given).findings[0].fix.startswith("Choose one value")
 
 
-def test_upgrade_check_flags_an_oauth_listener_if_only_another_listener_has_expected_claims() -> None:
+def test_upgrade_check_requires_expected_oauth_claims_to_be_configured_for_each_listener() -> None:
     assert "oauth-claims" in ids(kraft(JWKS | claims("listener.name.b.")))
 
 
@@ -254,7 +254,7 @@ def test_upgrade_readiness_is_unknown_until_the_controllers_confirm_the_migratio
         (True, 3, -1, False),
     ],
 )
-def test_migration_znode_is_flagged_as_a_leftover_if_the_current_quorum_cannot_have_written_it(
+def test_migration_znode_from_an_earlier_quorum_is_reported_as_a_leftover(
     is_claimed: bool, epoch: int, offset: int, is_leftover: bool
 ) -> None:
     quorum = Quorum(101, epoch, offset, (), ())

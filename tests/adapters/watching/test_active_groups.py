@@ -54,7 +54,7 @@ def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: 
     ],
     ids=["deleted", "moving", "not listed yet", "coordinator down", "empty", "abandoned"],
 )
-def test_watcher_forgets_that_a_group_had_members_only_once_it_is_deleted_or_long_empty(
+def test_watcher_remembers_an_active_group_until_the_group_is_deleted_or_abandoned(
     memory: WatchStateStore, groups: GroupsSnapshot, later_s: float, is_kept: bool
 ) -> None:
     active = ActiveGroups(memory)

@@ -128,7 +128,7 @@ async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterat
         os.close(watcher.lock)
 
 
-async def test_restarted_watcher_repeats_neither_a_rejected_login_nor_the_resulting_alert(
+async def test_restarted_watcher_does_not_retry_rejected_credentials_or_resend_the_alert(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)

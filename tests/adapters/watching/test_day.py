@@ -41,7 +41,7 @@ def test_health_history_drops_periods_that_ended_more_than_a_day_ago() -> None:
 
 
 @pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
-def test_health_history_is_saved_inside_the_state_directory_for_any_profile_name(
+def test_profile_name_cannot_make_the_health_history_file_escape_the_state_directory(
     name: str, tmp_path: Path
 ) -> None:
     memory, day = (

@@ -51,7 +51,7 @@ def rows(alerts: Iterable[Alert]) -> list[str]:
     return [f"{'resolved' if one.ends_at else 'firing'} {one.severity} {one.key}" for one in alerts]
 
 
-def test_downgraded_missing_broker_alert_turns_critical_again_when_the_isr_drops_below_min_isr() -> None:
+def test_missing_broker_alert_escalates_to_critical_each_time_the_isr_drops_below_min_isr() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(without_broker_3(1, 2), 120)
         watcher.show(without_broker_3(1), 40)
@@ -123,7 +123,7 @@ def test_summary_alert_for_stuck_groups_stays_critical_while_one_group_has_unkno
         assert rows(watcher.show(ambers, 100)) == ["resolved red group-stuck:*", "firing amber group-stuck:*"]
 
 
-def test_connector_alert_stays_critical_until_the_lag_of_its_consumer_group_is_known() -> None:
+def test_restarted_watcher_does_not_downgrade_a_connector_alert_while_group_lag_is_unknown() -> None:
     """A stuck group turns its connector's alert red, and takes minutes to find again after a restart."""
 
     def sink(severity: Severity, status: LagStatus | None) -> ClusterState:

@@ -62,7 +62,7 @@ async def settled(tree: Tree, start: Callable[..., Watched]) -> Watched:
     return watched
 
 
-async def test_change_to_a_topic_config_znode_emits_an_event_with_the_set_and_removed_configs(
+async def test_change_to_a_topic_config_znode_emits_an_event_with_the_changed_configs(
     settled: Watched,
 ) -> None:
     config(settled.tree, "topics/orders", {"retention.ms": "6", "cleanup.policy": "compact"}, 9_006)

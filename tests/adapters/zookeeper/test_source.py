@@ -36,7 +36,7 @@ def controllers(watched: Watched) -> list[tuple[int, int | None, str | None] | N
     return [named and (named.id, named.epoch, named.endpoint) for named in reported]
 
 
-async def test_initial_zookeeper_read_reports_the_cluster_id_brokers_controller_and_partitions(
+async def test_zookeeper_source_reports_the_full_cluster_state_at_startup(
     watched: Watched,
 ) -> None:
     assert [(event.cluster_id, event.mode) for event in watched.of(ClusterIdentified)] == [
@@ -179,7 +179,7 @@ async def test_error_suggests_the_right_chroot_if_the_cluster_is_not_at_the_zook
     await watched.until(lambda: not watched.faults and watched.of(BrokersChanged))
 
 
-async def test_broker_list_is_updated_when_a_broker_leaves_zookeeper_and_registers_again(
+async def test_broker_is_listed_only_while_it_is_registered_in_zookeeper(
     watched: Watched,
 ) -> None:
     watched.tree.delete("/brokers/ids/2")
@@ -208,7 +208,7 @@ async def test_broker_keeps_its_last_known_address_if_its_znode_becomes_malforme
     assert watched.of(BrokersChanged)[-1].brokers[1].host == "b2"
 
 
-async def test_broker_endpoint_matches_the_client_security_protocol(
+async def test_zookeeper_source_picks_the_broker_endpoint_with_the_security_protocol_of_the_client(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     endpoints = ["PLAINTEXT://inner:1", "SSL://outer:2"]
@@ -221,7 +221,7 @@ async def test_broker_endpoint_matches_the_client_security_protocol(
     assert controllers(watched)[0] == (1, 7, "outer:2")
 
 
-async def test_no_controller_is_reported_from_the_deletion_of_its_znode_until_the_next_election(
+async def test_cluster_is_reported_as_having_no_controller_while_the_controller_znode_is_missing(
     watched: Watched,
 ) -> None:
     watched.tree.delete("/controller")
@@ -249,7 +249,7 @@ async def test_kraft_controller_in_zookeeper_means_the_cluster_is_migrating(watc
     assert next(event.blocks for event in watched.of(SourceState) if event.what == "authority")
 
 
-async def test_advancing_offset_in_the_migration_znode_means_the_cluster_is_migrating(
+async def test_cluster_is_reported_as_migrating_once_the_offset_in_the_migration_znode_advances(
     watched: Watched,
 ) -> None:
     request_count = watched.session.received["/migration"]

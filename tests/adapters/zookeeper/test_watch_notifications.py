@@ -105,7 +105,7 @@ async def test_topic_changes_are_reported_in_the_order_they_were_written_to_zook
     assert len(set(positions)) == 3
 
 
-async def test_zookeeper_watches_track_created_expanded_and_deleted_topics(big: Watched) -> None:
+async def test_topic_is_tracked_through_zookeeper_watches_from_creation_to_deletion(big: Watched) -> None:
     big.tree.topic("fresh", [(1,), (2,)])
     await big.until(lambda: [row.leader for row in big.rows("fresh")] == [1, 2])
     big.tree.put("/brokers/topics/fresh", {"partitions": {"0": [1], "1": [2], "2": [3]}})
@@ -151,7 +151,7 @@ def offline_reports(watched: Watched, name: str) -> list[bool]:
     return [state.is_deleting for state in states if next(iter(partitions(state.table))).leader == -1]
 
 
-async def test_leaderless_topic_is_marked_as_being_deleted_if_deletion_began_during_a_pending_read(
+async def test_pending_deletion_of_a_topic_is_reported_no_later_than_the_resulting_leader_loss(
     big: Watched,
 ) -> None:
     big.tree.state("t001", 0, 2, [2, 3], epoch=1)

@@ -38,7 +38,7 @@ def note(proxy: RecordingProxy, server: LocalServer, sizes: list[int]) -> None:
         assert [ask(connection, size) for size in sizes] == sizes
 
 
-def test_replaying_recorded_requests_downloads_the_large_responses_again() -> None:
+def test_traffic_replay_measures_the_time_to_download_the_large_responses() -> None:
     with LocalServer(answering) as server, RecordingProxy() as proxy:
         note(proxy, server, [7, 3 * LARGE, 20, LARGE])
         seconds, received = proxy.time_replay()

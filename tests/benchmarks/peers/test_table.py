@@ -63,7 +63,7 @@ def test_benchmark_table_marks_the_best_result_and_explains_failures() -> None:
         ({"ktui": "no", "kaskade": "no"}, "first_row", None),
     ],
 )
-def test_benchmark_winner_is_the_tool_with_the_best_result_if_there_is_a_competitor(
+def test_best_tool_is_declared_the_winner_only_if_at_least_two_tools_were_benchmarked(
     told: dict[str, Any], row: str, first: str | None
 ) -> None:
     assert best(told, ROWS[row]) == first

@@ -7,7 +7,7 @@ from ktui.tui.views.help.view import help_lines
 from ktui.widgets.text.cells import plain
 
 
-def test_console_command_names_keys_and_aliases_are_unique() -> None:
+def test_no_two_console_commands_share_a_name_or_a_shortcut() -> None:
     assert len(BY_NAME) == len(COMMANDS)
     keys = Counter(key for command in COMMANDS for key in command.keys.split(",") if key)
     assert [key for key, times in keys.items() if times > 1] == []

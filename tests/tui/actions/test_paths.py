@@ -19,7 +19,7 @@ from ktui.tui.actions.screens import SCREENS
         ("/tail/orders", Location("tail", "orders")),
     ],
 )
-def test_url_path_converts_to_a_console_screen_and_back(path: str, place: Location) -> None:
+def test_screen_location_round_trips_through_its_url_path(path: str, place: Location) -> None:
     assert (parse_location(path), location_path(place)) == (place, path)
 
 

@@ -63,7 +63,7 @@ def test_every_cluster_command_has_documented_permissions() -> None:
 
 
 @pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
-def test_change_operations_need_no_more_permissions_than_documented(name: str) -> None:
+def test_every_permission_required_by_an_operation_is_documented(name: str) -> None:
     documented = {grant.text for use in OPERATIONS_BY_NAME[name].documented_changes for grant in use.rights}
     for need in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change):
         enough = [f"{right.operation} on {right.kind.resource_type}" for right in need.any_of]

@@ -46,7 +46,7 @@ def test_colon_commands_from_earlier_releases_keep_their_meaning() -> None:
         assert BY_WORD[word].name == (name or word)
 
 
-def test_key_binding_config_accepts_command_names_from_earlier_releases_and_aliases(tmp_path: Path) -> None:
+def test_key_bindings_accept_command_names_from_earlier_releases(tmp_path: Path) -> None:
     for name in NAMES.split():
         assert keymap_of(tmp_path, f'{name} = "f9"') == {name: "f9"}
         assert keymap_of(tmp_path, f'{BY_NAME[name].aliases[0]} = "f9"') == {name: "f9"}

@@ -17,7 +17,7 @@ async def test_header_truncates_a_long_topic_name_only_in_a_narrow_terminal() ->
         await ui.until(lambda: "…" in ui.header and "is offline" in ui.header)
 
 
-async def test_cluster_name_and_read_only_label_stay_in_the_header_beside_a_long_problem() -> None:
+async def test_long_problem_message_does_not_push_the_cluster_name_out_of_the_header() -> None:
     snapshot = without_broker_2(kraft([topic("team-payments.settlement-events.v2", [partition(0, (2,))])]))
     async with console(snapshot, name="payments-eu-west", is_read_only=True) as ui:
         assert all(part in ui.header for part in ("payments-eu-west", "read-only", "2/3 brokers", "✕"))

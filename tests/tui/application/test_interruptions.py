@@ -90,7 +90,7 @@ def test_quitting_reports_all_interrupted_operations_and_removes_partial_files(
 
 
 @pytest.mark.thorough
-def test_operation_interrupted_by_a_terminal_hangup_is_reported_on_the_next_attempt(tmp_path: Path) -> None:
+def test_retried_operation_reports_that_it_was_interrupted_by_a_terminal_hangup(tmp_path: Path) -> None:
     with start(tmp_path, "console") as terminal:
         terminal.wait_for("Overview")
         terminal.hang_up()

@@ -70,7 +70,7 @@ async def _choose(ui: Console, words: str) -> None:
 
 
 @pytest.mark.thorough
-async def test_palette_refuses_a_command_if_the_selected_topic_is_deleted_before_enter() -> None:
+async def test_palette_refuses_a_command_if_the_selected_topic_no_longer_exists() -> None:
     async with console(small()) as ui:
         await _choose(ui, "produce")
         await ui.publish(kraft([]))

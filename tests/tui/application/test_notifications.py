@@ -29,7 +29,7 @@ async def test_only_the_latest_notification_is_shown_after_several_commands_are_
         assert [standing.message for standing in ui.app._notifications] == ["The second."]
 
 
-async def test_notification_of_a_failed_change_stays_after_a_key_press_or_a_refused_command() -> None:
+async def test_key_press_does_not_dismiss_the_notification_that_an_operation_failed() -> None:
     async with console(small()) as ui:
         ui.app.notify("It was not deleted.", severity="error", timeout=60)
         ui.app.say("Copied.")

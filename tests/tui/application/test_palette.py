@@ -48,7 +48,7 @@ async def test_choosing_reset_offsets_in_the_palette_switches_to_the_groups_scre
         assert not shown.app.has_dialog
 
 
-async def test_palette_finds_a_change_command_in_read_only_mode_but_refuses_to_run_it() -> None:
+async def test_palette_refuses_to_delete_records_in_read_only_mode() -> None:
     async with console(small(), is_read_only=True) as shown:
         await shown.press("3", "ctrl+p", *"purge")
         await shown.until(lambda: "(this console is read-only)" in shown.text)
@@ -102,7 +102,7 @@ async def test_selected_palette_entry_is_underlined_when_no_color_is_set(
         await shown.until(has_mark)
 
 
-def test_palette_topic_search_puts_prefix_matches_first_and_is_capped() -> None:
+def test_palette_lists_topics_that_start_with_the_query_before_other_matches() -> None:
     names = ("a.orders", "orders", "orders.dead", "payments", "x\x1borders")
     assert search_topics(kraft(map(topic, names)), "orders") == [
         "orders",

@@ -60,7 +60,9 @@ async def test_preview_drawn_during_startup_has_the_same_header_and_rows_as_the_
     assert early[4:8] == later[4:8]
 
 
-def test_startup_preview_shows_only_the_header_unless_the_first_screen_is_topics(drawn: list[str]) -> None:
+def test_startup_preview_shows_only_the_header_unless_ktui_opens_on_the_topics_screen(
+    drawn: list[str],
+) -> None:
     take(small(), (80, 24), has_topics=False)
     lines = shown(drawn[0], (80, 24))
     assert "OK" in lines[0]

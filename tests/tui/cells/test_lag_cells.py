@@ -8,7 +8,7 @@ from tests.tui.group_builders import detail, part
 
 
 @pytest.mark.parametrize(("behind_s", "words"), [(3.0, ("keeping up", NONE)), (90.0, ("lagging", "never"))])
-def test_group_with_growing_lag_is_shown_as_never_catching_up_only_if_its_time_lag_is_high(
+def test_group_with_growing_lag_is_labelled_as_lagging_only_if_it_is_far_behind(
     behind_s: float, words: tuple[str, str]
 ) -> None:
     group = detail("billing", part(0, 900, 1_000, trend=2.0, status=LagStatus.OK, behind_s=behind_s))
@@ -16,7 +16,7 @@ def test_group_with_growing_lag_is_shown_as_never_catching_up_only_if_its_time_l
 
 
 @pytest.mark.parametrize("committed", [995, 1_000])
-def test_status_of_an_empty_group_is_no_members_even_with_zero_lag(committed: int) -> None:
+def test_group_status_reports_the_lack_of_members_even_if_the_lag_is_zero(committed: int) -> None:
     group = detail("billing", part(0, committed, 1_000, status=LagStatus.OK, behind_s=1.0), members=())
     assert status_cell(group).text == "no members"
 
@@ -25,6 +25,6 @@ def test_group_status_is_an_ellipsis_while_the_time_lag_is_unknown() -> None:
     assert status_cell(detail("billing", part(0, 5, 1_000, status=LagStatus.OK, trend=2.0))).text == "…"
 
 
-def test_group_status_is_records_lost_if_all_unconsumed_records_were_deleted() -> None:
+def test_group_status_reports_lost_records_if_they_were_deleted_before_being_consumed() -> None:
     overtaken = part(0, 5, 1_000, status=LagStatus.OK, lag=0, lost=995, behind_s=0.0)
     assert status_cell(detail("billing", overtaken)).text == "RECORDS LOST"

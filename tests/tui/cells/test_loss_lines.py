@@ -7,7 +7,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.cluster.clusters import table, topic
 
 
-def test_impact_of_offline_partitions_says_that_they_cannot_be_read_or_written() -> None:
+def test_offline_partitions_are_described_as_unavailable_for_reads_and_writes() -> None:
     offline = topic("orders").with_table(table(isr=(2,), leader=-1), None)
     damage = run_steps_sync(ImpactScanner().find(TopicMap.of([offline])))
     assert loss_line(damage, ImpactLevel.OFFLINE, 160)[-1].text.strip() == "cannot be read or written"

@@ -10,12 +10,12 @@ from ktui.widgets.text.cells import as_line, plain
 from tests.adapters.rates.samples import Cluster, topic
 
 
-def test_partly_measured_rate_is_shown_with_an_at_least_sign_in_five_characters() -> None:
+def test_partly_measured_rate_is_prefixed_with_a_greater_than_or_equal_sign() -> None:
     shown = [rate(LowerBound(value)) for value in (0.02, 3.4, 104, 1_500, 12_900, 250_000)]
     assert shown == ["≥0", "≥3.4", "≥104", "≥1.5k", "≥12k", "≥250k"]
 
 
-def test_last_write_time_is_now_if_one_partition_has_traffic_and_another_is_unmeasured() -> None:
+def test_topic_is_shown_as_just_written_to_if_any_partition_has_traffic() -> None:
     orders = topic("orders", (1, 2))
     cluster = Cluster(orders)
     for second in range(5):

@@ -24,7 +24,7 @@ STATES: Final = BrokerStates(frozenset({1, 2, 3}))
         ((1, 2, 3, 4), (2, 4), "1 2✕ 3! 4✕", "4 down, 2 offline, 3 lagging"),
     ],
 )
-def test_under_replication_cause_distinguishes_offline_and_lagging_replicas_from_down_brokers(
+def test_under_replicated_partition_shows_why_each_replica_is_out_of_sync(
     replicas: tuple[int, ...], offline: tuple[int, ...] | None, marked: str, cause: str
 ) -> None:
     row = replace(partition(0, replicas, (1,)), offline=offline)
@@ -32,7 +32,7 @@ def test_under_replication_cause_distinguishes_offline_and_lagging_replicas_from
     assert describe_cause(row, PartitionClass.UNDER_REPLICATED, STATES) == cause
 
 
-def test_offline_partition_cause_does_not_list_a_replica_in_a_failed_log_dir_as_up() -> None:
+def test_replica_in_a_failed_log_dir_is_not_described_as_available() -> None:
     row = replace(partition(0, (4, 2, 3), (4,), leader=-1), offline=(4, 2))
     assert describe_cause(row, PartitionClass.OFFLINE, STATES) == "needs broker 4; 3 is up but out of sync"
 

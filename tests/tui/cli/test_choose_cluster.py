@@ -46,7 +46,7 @@ def picker_for(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker |
     return started
 
 
-def test_read_only_and_expect_cluster_id_apply_to_a_cluster_entered_in_the_connect_form(
+def test_safety_options_such_as_read_only_apply_to_a_cluster_entered_in_the_connect_form(
     picker_for: Callable[..., ClusterPicker | None],
 ) -> None:
     ask = picker_for("--read-only", "--expect-cluster-id", "abc")

@@ -86,7 +86,7 @@ async def test_status_gives_a_reason_for_each_unavailable_api(how: int | None) -
 
 
 @each_way
-async def test_failure_to_list_acls_or_users_or_quotas_names_the_missing_api_or_permission(
+async def test_rejected_admin_request_reports_which_api_or_permission_is_missing(
     how: int | None,
 ) -> None:
     with refusing(how) as server:
@@ -106,7 +106,7 @@ async def test_failure_to_list_acls_or_users_or_quotas_names_the_missing_api_or_
                 assert exit_code_for(caught.value) == ExitCode.REFUSED
 
 
-async def test_error_names_describe_topic_partitions_if_the_server_does_not_support_that_api() -> None:
+async def test_describing_partitions_raises_not_supported_error_if_the_server_lacks_the_api() -> None:
     with refusing(UNSUPPORTED_VERSION) as server:
         async with open_cluster(target(server)) as cluster:
             link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=10)
@@ -126,14 +126,14 @@ async def test_doctor_reaches_every_broker_when_all_share_one_address(how: int |
     assert all(finding.is_ok for finding in found)
 
 
-async def test_only_log_dirs_and_hidden_topics_are_unknown_if_describe_log_dirs_is_denied() -> None:
+async def test_lack_of_permission_to_describe_log_dirs_does_not_affect_unrelated_data() -> None:
     """Hidden topics can be detected only from the log directories. Nothing else depends on them."""
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await read_snapshot(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_hidden_topics_become_unknown_if_describe_log_dirs_is_denied_after_the_first_check(
+async def test_check_for_hidden_topics_is_inconclusive_once_access_to_log_dirs_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     ask, counted = LogDirsPoller.poll, asyncio.Event()

@@ -18,7 +18,7 @@ LIST_COMMANDS = [
 ]
 
 
-def test_list_commands_collected_for_the_csv_tests_include_topic_schema_and_quota_list() -> None:
+def test_csv_tests_cover_the_main_listing_commands() -> None:
     assert {"topic list", "topic producers", "schema list", "quota list"} <= set(LIST_COMMANDS)
 
 

@@ -48,7 +48,7 @@ def invocations(line: str) -> list[list[str]]:
     return list(map(shlex.split, found))
 
 
-def test_help_examples_exist_for_exactly_the_runnable_commands() -> None:
+def test_every_runnable_command_has_a_help_example() -> None:
     assert set(EXAMPLES) == {
         path for path, page in PAGES.items() if getattr(page.command, "invoke_without_command", True)
     }
@@ -103,7 +103,7 @@ def test_top_level_help_lists_each_command_with_its_summary_under_a_category() -
             assert f"\n  {path:<11}  {command_summary(page.command)}\n" in text
 
 
-def test_command_group_without_a_subcommand_prints_its_help() -> None:
+def test_topic_command_prints_its_help_if_no_subcommand_is_given() -> None:
     done = ktui("topic")
     assert (done.returncode, done.stdout) == (2, "")
     assert "\nCommands:\n  list " in done.stderr

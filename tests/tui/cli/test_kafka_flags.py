@@ -49,7 +49,7 @@ def parsed(line: str) -> dict[str, Any]:
         ("status", "--groups 5 --broker-list h:1", "--groups 5 -b h:1"),
     ],
 )  # fmt: skip
-def test_flags_of_kafkas_cli_tools_mean_the_same_as_native_arguments(
+def test_kafka_cli_flags_are_translated_to_their_ktui_equivalents(
     command: str, kafka: str, native: str
 ) -> None:
     assert parsed(f"{command} {kafka}") == parsed(f"{command} {native}")

@@ -19,7 +19,9 @@ from ktui.tui.cli.metrics_option import with_metrics
         ),
     ],
 )
-def test_metrics_option_replaces_the_metrics_urls_of_the_profile(text: str, urls: dict[int, str]) -> None:
+def test_metrics_urls_on_the_command_line_override_those_in_the_profile(
+    text: str, urls: dict[int, str]
+) -> None:
     target = with_metrics(ConnectionConfig(metrics_urls={2: "http://localhost/old"}), text)
     assert target.metrics_urls_for({1: "localhost", 2: "::1", 3: None}) == urls
 

@@ -7,7 +7,7 @@ from ktui.tui.cli.param_types import Bytes, Seconds, Speed
 
 
 @pytest.mark.parametrize(("text", "seconds"), [("20", 20.0), ("0.5", 0.5), ("20s", 20.0), ("2h", 7_200.0)])
-def test_duration_option_accepts_a_unit_and_defaults_to_seconds(text: str, seconds: float) -> None:
+def test_duration_is_parsed_as_seconds_unless_a_unit_is_given(text: str, seconds: float) -> None:
     assert Seconds(min=0.1, max=7_200).convert(text, None, None) == seconds
 
 
@@ -21,7 +21,7 @@ def test_invalid_or_out_of_range_duration_is_refused(text: str, why: str) -> Non
 
 
 @pytest.mark.parametrize(("text", "size"), [("1000", 1_000), ("20M", 20_000_000), ("1 GiB", 1_073_741_824)])
-def test_size_option_accepts_a_unit_and_defaults_to_bytes(text: str, size: int) -> None:
+def test_size_is_parsed_as_bytes_unless_a_unit_is_given(text: str, size: int) -> None:
     assert Bytes(min=1).convert(text, None, None) == size
 
 

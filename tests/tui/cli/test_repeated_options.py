@@ -59,7 +59,7 @@ COMMANDS: Final = dict(commands(command_line()))
 TOP_LEVEL: Final = {name.split()[0] for name in COMMANDS}
 
 
-def test_every_command_exempt_from_the_repeated_option_check_exists() -> None:
+def test_allowlist_for_repeated_options_contains_only_existing_commands() -> None:
     assert COMMANDS.keys() >= NOT_STRICT
 
 

@@ -108,7 +108,7 @@ def test_topic_describe_takes_six_round_trips_including_the_consumer_group_looku
     }
 
 
-def test_topic_describe_takes_seven_round_trips_if_a_coordinator_has_many_groups(
+def test_topic_describe_takes_seven_round_trips_if_there_are_many_consumer_groups(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("ktui.adapters._topic_users.groups._MAX_GROUPS_READ_WHOLE", 0)
@@ -195,7 +195,7 @@ def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_n
 
 @pytest.mark.usefixtures("one_input_line")
 @pytest.mark.parametrize("command", ["describe", "produce"])
-def test_broker_of_another_cluster_receives_only_api_versions_and_metadata_requests(
+def test_broker_with_the_wrong_cluster_id_is_asked_only_for_api_versions_and_metadata(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],

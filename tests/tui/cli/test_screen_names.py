@@ -19,7 +19,7 @@ def test_screen_option_accepts_every_top_level_screen() -> None:
     assert list(SYNONYMS) == [word for screen in TOP_LEVEL for word in screen.words]
 
 
-def test_reassignments_and_records_are_accepted_as_names_of_the_moves_and_tail_screens() -> None:
+def test_screen_name_aliases_resolve_to_the_corresponding_screens() -> None:
     assert ConsoleSettings("test", first_screen="reassignments").initial_location == Location("moves")
     assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
     assert parse_location("/reassignments") == Location("moves")

@@ -128,7 +128,7 @@ def test_serve_refuses_to_start_if_textual_serve_lacks_a_method_that_ktui_overri
         ConsoleServer("true", host="127.0.0.1").serve()
 
 
-async def test_websocket_handler_returns_403_if_the_host_header_check_has_not_run() -> None:
+async def test_websocket_request_that_bypasses_host_validation_is_rejected_with_403() -> None:
     """This holds however a newer textual-serve reaches the handler."""
     server = pytest.importorskip("textual_serve.server")
     from aiohttp import web
@@ -172,7 +172,7 @@ async def test_serve_starts_a_read_only_console_on_the_screen_named_in_the_url(
     await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
-async def test_served_console_uses_the_via_proxy_without_its_password_in_the_process_list() -> None:
+async def test_serve_keeps_the_proxy_password_out_of_the_process_list() -> None:
     """The password must not appear in the process list either."""
     import aiohttp
 
@@ -310,7 +310,7 @@ async def test_serve_opens_no_console_for_cross_origin_pages(
         ("0.0.0.0", "kafka.example:8000", True), ("::", "kafka.example:8000", True),
     ],
 )  # fmt: skip
-def test_serve_host_check_accepts_only_names_of_the_listening_address(
+def test_host_header_is_accepted_only_if_it_matches_the_bind_address(
     listens: str, asked: str, expected: bool
 ) -> None:
     pytest.importorskip("textual_serve")

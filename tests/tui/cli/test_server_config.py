@@ -102,7 +102,7 @@ def test_bootstrap_address_is_derived_from_the_inter_broker_listener(settings: s
         ("zookeeper.metadata.migration.enable=true", (True, True)),
     ],
 )
-def test_server_config_yields_both_zookeeper_and_controller_addresses_only_during_migration(
+def test_zookeeper_and_controller_addresses_are_used_together_only_during_a_kraft_migration(
     settings: str, expected: tuple[bool, bool]
 ) -> None:
     quorum = "controller.quorum.voters=1@[::1]:2 controller.listener.names=C"
@@ -136,7 +136,7 @@ def test_client_properties_passed_as_server_config_are_rejected_with_a_hint() ->
         target("--server-config", "client.properties")
 
 
-def test_cluster_switcher_treats_server_config_as_an_option_for_a_single_cluster() -> None:
+def test_cluster_switcher_detects_that_the_server_config_option_was_given() -> None:
     command = click.command("test")(add_connection_options(lambda **given: ClusterSwitcher(given, target)))
     assert command.main(SERVER, standalone_mode=False)._has_options
     assert not command.main((), standalone_mode=False)._has_options
@@ -177,7 +177,7 @@ def test_zookeeper_sasl_is_skipped_if_its_optional_library_is_not_installed(
     assert sum("zookeeper-sasl" in note for note in connection_notes(found)) == notes
 
 
-def test_sasl_plain_uses_the_scram_modules_credentials_if_the_plain_module_has_no_username() -> None:
+def test_sasl_plain_falls_back_to_the_scram_credentials_in_the_jaas_file() -> None:
     Path("kafka_server_jaas.conf").write_text(
         f"KafkaServer {{ {MODULES}.scram.ScramLoginModule required username=admin password=secret; "
         f"{MODULES}.plain.PlainLoginModule required user_admin=secret; }};"
@@ -214,7 +214,7 @@ def test_error_for_an_unusable_server_property_suggests_a_client_properties_file
     assert not any(edit in message for edit in ("Set config.providers", "remove the property"))
 
 
-def test_broker_config_passed_as_client_properties_suggests_the_server_config_option() -> None:
+def test_server_config_option_is_suggested_if_a_broker_config_is_passed_as_a_client_config() -> None:
     Path("server.properties").write_text("node.id=1\nconfluent.metrics.reporter.security.protocol=SASL_SSL")
     with pytest.raises(ConfigError, match="--server-config"):
         target("-c", "server.properties").security_for_brokers()
@@ -232,7 +232,7 @@ def test_server_config_with_a_keystore_password_generator_is_rejected() -> None:
     ("content", "is_own", "expected"),
     [("node.id=1", True, "kafka"), ("acks=all", True, "server"), ("node.id=1", False, "server")],
 )
-def test_generated_kafka_properties_is_preferred_if_it_is_a_broker_config_owned_by_the_user(
+def test_config_discovery_prefers_a_generated_broker_config_if_the_user_owns_the_file(
     content: str, is_own: bool, expected: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     Path("kafka.properties").write_text(content)

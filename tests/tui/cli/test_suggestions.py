@@ -62,7 +62,7 @@ def test_mistyped_ordinary_option_gets_a_suggestion() -> None:
     assert "--json" in usage_error("status --jsno")
 
 
-def test_did_you_mean_search_caps_the_number_of_names_compared_on_a_large_cluster(
+def test_mistyped_name_is_compared_with_a_limited_number_of_candidates(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     compared: list[int] = []

@@ -78,7 +78,7 @@ def test_profile_option_overrides_addresses_from_environment_variables() -> None
     assert resolved.zookeeper == "zk:2181"
 
 
-def test_address_environment_variable_overrides_the_profile_environment_variable() -> None:
+def test_bootstrap_server_variable_overrides_a_profile_selected_through_the_environment() -> None:
     resolved = target(KTUI_PROFILE="prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1")
     assert resolved.bootstrap_servers == (Address("elsewhere", 1),)
     assert resolved.name == "prod"
@@ -97,7 +97,7 @@ def test_client_rack_of_the_profile_is_ignored_if_a_command_config_is_given() ->
     assert target("-p", "prod").rack is None
 
 
-def test_read_only_and_allow_writes_options_apply_to_a_profile() -> None:
+def test_write_access_of_a_profile_can_be_set_on_the_command_line() -> None:
     assert target("-p", "prod", "--read-only").is_read_only
     assert target("-p", "prod", "--allow-writes").allows_writes
 
@@ -108,7 +108,7 @@ def test_expected_cluster_id_ignores_a_trailing_line_ending() -> None:
     )
 
 
-def test_via_proxy_comes_from_the_option_profile_or_environment() -> None:
+def test_proxy_given_on_the_command_line_overrides_the_proxy_in_the_profile() -> None:
     """The option overrides the profile, and the password is never shown."""
     resolved = target("-p", "far")
     assert resolved.via is not None
@@ -137,7 +137,7 @@ def test_via_proxy_comes_from_the_option_profile_or_environment() -> None:
         ("addresses = { b1 = 3 }", "profiles.x.addresses.b1: must be a non-empty string"),
     ],
 )
-def test_invalid_via_proxy_or_addresses_in_a_profile_are_refused(
+def test_profile_is_rejected_if_its_proxy_url_or_address_mapping_is_invalid(
     config: Path, setting: str, reason: str
 ) -> None:
     config.write_text(f'[profiles.x]\nbootstrap_servers = "a:1"\n{setting}\n')
@@ -148,7 +148,7 @@ def test_invalid_via_proxy_or_addresses_in_a_profile_are_refused(
     assert str(error).count(str(config)) == 1
 
 
-def test_equivalent_cli_command_includes_both_the_profile_and_an_overriding_address() -> None:
+def test_generated_command_line_includes_the_options_that_override_the_profile() -> None:
     typed = target("-p", "far", "-b", "staging:9092", "-c", "staging.properties")
     assert format_ktui_command(["topic", "list"], typed) == (
         "ktui topic list --profile far --bootstrap-server staging:9092 --command-config staging.properties"

@@ -70,5 +70,5 @@ async def test_topic_list_text_includes_the_measured_rates(
 @pytest.mark.parametrize(
     "given", [["--rates", "0"], ["--rates", "x"], ["--rates", "1", "--unavailable-partitions"]]
 )
-def test_invalid_rates_option_is_a_usage_error(given: list[str]) -> None:
+def test_topic_list_exits_2_if_the_rates_option_is_used_incorrectly(given: list[str]) -> None:
     assert CliRunner().invoke(topic, ["list", "-b", "h:1", *given]).exit_code == 2

@@ -49,6 +49,6 @@ def test_time_argument_without_a_zone_is_parsed_as_utc(read: Callable[[str], int
 
 
 @pytest.mark.usefixtures("in_new_york")
-def test_filter_time_without_a_zone_is_utc() -> None:
+def test_record_filter_interprets_a_timestamp_without_a_time_zone_as_utc() -> None:
     since = parse_filter(f"time>={AT}", AT_MS)
     assert [since.matches(record(timestamp=at)) for at in (AT_MS - 1, AT_MS)] == [False, True]

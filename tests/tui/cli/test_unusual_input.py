@@ -117,7 +117,7 @@ def test_produce_reports_why_a_json_line_is_invalid(line: bytes, message: str) -
         JsonLineParser().parse_line(line, 1)
 
 
-def test_produce_warns_only_once_about_each_missing_json_field_or_timestamp_in_seconds(
+def test_produce_prints_each_kind_of_input_warning_only_once(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     parser = build_line_parser(
@@ -157,7 +157,7 @@ async def test_produce_shows_the_number_of_lines_read_if_stderr_is_a_terminal(
     assert capsys.readouterr().err.isspace(), "the line is erased"
 
 
-def test_file_parse_errors_point_out_a_quoted_version_number_and_a_no_break_space(tmp_path: Path) -> None:
+def test_parse_errors_explain_subtle_mistakes_such_as_a_non_breaking_space(tmp_path: Path) -> None:
     (file := tmp_path / "plan.json").write_text('{"version": "1", "partitions": []}')
     with pytest.raises(ConfigError, match="Write 1 without quotes"):
         read_reassignment_file(file)

@@ -51,7 +51,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
 
 
 @pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])
-def test_startup_asks_for_a_profile_if_allow_writes_or_via_is_given_without_a_cluster(
+def test_ktui_asks_which_profile_to_use_if_connection_options_are_given_without_a_cluster(
     starting: Starting, words: tuple[str, ...]
 ) -> None:
     assert starting(*words)[0].choose_first() is BY_NAME

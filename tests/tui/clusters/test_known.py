@@ -89,7 +89,7 @@ def test_cluster_list_keeps_the_last_known_brokers_of_a_cluster_that_stops_respo
     assert (gone.is_answering, gone.worst, len(gone.picture.snapshot.brokers)) == (False, None, 3)
 
 
-def test_cluster_unlocked_in_a_console_is_locked_again_on_return_to_the_cluster_list(
+def test_write_protection_is_restored_when_the_user_returns_to_the_cluster_list(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     with Foreign() as server:
@@ -117,7 +117,7 @@ def test_allow_writes_option_is_revoked_when_another_cluster_is_opened(
         assert feed_of(make_known_clusters(*profiles), "prod").lock.is_locked
 
 
-def test_profile_opened_at_another_address_gets_its_own_row_in_the_cluster_list(
+def test_overriding_the_address_of_a_profile_adds_a_separate_row_to_the_cluster_list(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     with Foreign() as server, Foreign() as other:
@@ -138,7 +138,9 @@ def test_health_history_keeps_recording_an_outage_while_the_cluster_is_unreachab
     becomes(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
 
 
-def test_read_only_overrides_allow_writes_in_a_profile(make_known_clusters: KnownClustersFactory) -> None:
+def test_read_only_flag_applies_even_if_the_profile_allows_writes(
+    make_known_clusters: KnownClustersFactory,
+) -> None:
     known = make_known_clusters(profile("a", closed_port(), "allow_writes = true"), is_read_only=True)
     assert feed_of(known, "a").cluster.target.is_read_only
 
@@ -194,7 +196,7 @@ async def test_cluster_list_retries_rejected_credentials_only_when_the_user_asks
             cluster.refresh(with_login=tries == 1)
 
 
-def test_refreshing_a_cluster_resets_only_its_own_kafka_connect_authentication_backoff(
+def test_refresh_resets_the_kafka_connect_login_backoff_only_for_the_refreshed_cluster(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     known = make_known_clusters(
@@ -209,7 +211,7 @@ def test_refreshing_a_cluster_resets_only_its_own_kafka_connect_authentication_b
     assert other.wait_s == float("inf")
 
 
-def test_ad_hoc_address_opened_with_allow_writes_leaves_the_list_after_switching_clusters(
+def test_writable_ad_hoc_cluster_is_removed_from_the_list_when_the_user_switches_away(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     known = make_known_clusters(profile("a", closed_port(), 'environment = "production"'))

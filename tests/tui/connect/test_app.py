@@ -32,7 +32,7 @@ def underlined(app: App[Any]) -> str:
     return next((each.text.strip() for each in segments if each.style and each.style.underline), "")
 
 
-async def test_start_screen_lists_profiles_first_and_enter_selects_one(tmp_path: Path) -> None:
+async def test_pressing_enter_on_the_start_screen_selects_the_first_profile(tmp_path: Path) -> None:
     app = make_connect_app(
         tmp_path, "[profiles.prod]\nbootstrap_servers = 'p:1'\nenvironment = 'production'\nread_only = true"
     )
@@ -43,7 +43,7 @@ async def test_start_screen_lists_profiles_first_and_enter_selects_one(tmp_path:
     assert app.return_value == UseProfile("prod")
 
 
-async def test_selected_start_screen_entry_is_underlined_when_no_color_is_set(
+async def test_start_screen_underlines_the_selected_entry_if_colours_are_disabled(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("NO_COLOR", "1")

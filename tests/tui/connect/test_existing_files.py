@@ -47,7 +47,7 @@ def test_pasting_an_address_with_unrelated_or_unusable_settings_fills_only_the_a
 
 
 @pytest.mark.parametrize("text", ["server.properties", "broker.id=1\nlog.dirs=/data"])
-def test_broker_config_without_an_address_suggests_the_server_config_option(text: str) -> None:
+def test_server_config_option_is_suggested_if_a_pasted_broker_config_has_no_address(text: str) -> None:
     with pytest.raises(ConfigError, match="--server-config"):
         parse_connection_text(text)
 

@@ -35,7 +35,7 @@ def test_connect_form_builds_a_connection_config_and_a_profile_from_an_address_a
     assert result.settings == {"bootstrap_servers": ["a:1", "b:2"]}
 
 
-def test_profile_stores_the_entered_zookeeper_address_instead_of_the_discovered_brokers() -> None:
+def test_connect_form_saves_the_zookeeper_address_rather_than_the_discovered_brokers() -> None:
     result = build_entered_cluster({"address": "z:3/kafka"}, DetectedSecurity(BROKERS, zookeeper="z:3/kafka"))
     assert (result.target.bootstrap_servers, result.target.zookeeper) == ((), "z:3/kafka")
     assert result.settings == {"zookeeper": "z:3/kafka"}
@@ -66,7 +66,7 @@ def test_connect_form_omits_credentials_that_the_cluster_does_not_require() -> N
     assert result.target.security.login is None
 
 
-def test_relative_certificate_paths_still_work_from_a_profile_saved_in_another_directory(
+def test_saved_profile_finds_certificates_that_were_entered_as_relative_paths(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     here, file = tmp_path / "here", tmp_path / "elsewhere" / "config.toml"

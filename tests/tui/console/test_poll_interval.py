@@ -20,7 +20,7 @@ class PacingFeed(ScriptedFeed):
         self.cluster.set_pace(factor)
 
 
-async def test_slower_command_doubles_the_poll_interval_and_faster_command_halves_it() -> None:
+async def test_poll_interval_can_be_doubled_and_halved() -> None:
     feed = PacingFeed(cluster=make_cluster(target("127.0.0.1:1")))
     console = ConsoleState(feed, ConsoleSettings("x"))
     usual_s = feed.cluster.period_s()

@@ -162,7 +162,7 @@ def test_events_of_other_sessions_still_load_if_one_session_file_is_corrupt(tmp_
     assert summary(run.groups) == ["kept"]
 
 
-async def test_console_works_without_a_writable_state_directory():
+async def test_console_shows_no_error_if_its_state_directory_is_not_writable():
     # A file in the directory's place fails for root too, unlike a permission.
     default_state_folder().mkdir(parents=True, exist_ok=True)
     (default_state_folder() / "consoles").touch()
@@ -183,13 +183,13 @@ def test_event_saved_by_two_concurrent_consoles_is_listed_only_once(tmp_path):
     assert summary(history) == ["seen-by-one", "seen-by-both", "ktui was not running for 5m"]
 
 
-def test_event_seen_only_by_the_shorter_of_two_overlapping_sessions_is_kept():
+def test_merged_history_of_two_overlapping_sessions_contains_the_events_of_both():
     longer = run_that_created("later", NOW, NOW + 200, created_at=NOW + 90)
     shorter = run_that_created("earlier", NOW + 10, NOW + 100, created_at=NOW + 20)
     assert summary(join_runs([longer, shorter], NOW + 200)) == ["earlier", "later"]
 
 
-def test_restored_events_list_a_broker_rejoining_after_the_events_during_its_outage():
+def test_saved_events_are_restored_in_chronological_order():
     scripted = cluster(NOW, loses_broker=True)
     scripted.wait(60)
     scripted.apply(scripted.topics(topic("between")))
@@ -207,7 +207,7 @@ async def test_partition_name_typed_as_a_command_is_saved_in_the_command_history
         assert running.app.state._memory.commands == ["partitions orders-3"]
 
 
-def test_event_history_says_no_events_were_saved_for_the_time_after_a_console_was_killed():
+def test_event_history_shows_a_gap_if_the_previous_console_was_killed():
     killed = run_that_created("a", NOW, NOW + 100, has_ended=False)
     assert summary(join_runs([killed], NOW + 400)) == ["a", "no events were saved for 5m"]
 

@@ -78,7 +78,7 @@ def test_a_corrupt_snooze_file_hides_no_problem(tmp_path: Path) -> None:
         assert len(counted_keys(SnoozedProblems(path), BOTH)) == 2
 
 
-def test_snooze_from_an_earlier_session_does_not_apply_to_a_problem_first_seen_much_later(
+def test_old_snooze_does_not_hide_a_problem_that_may_have_recurred_between_sessions(
     tmp_path: Path,
 ) -> None:
     """The next console cannot tell since when the broker is missing."""

@@ -69,14 +69,14 @@ def test_offset_reset_form_shows_only_the_input_needed_by_the_chosen_strategy() 
     }  # fmt: skip
 
 
-def test_acl_form_creates_both_acls_if_a_topic_and_the_cluster_are_selected() -> None:
+def test_acl_form_creates_one_acl_for_each_selected_resource() -> None:
     rules = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
     change = rules.build_change(parse_form(rules, {**texts, "topic": "payments"}, NOW))
     assert [entry.name for entry in change.entries] == ["payments", "kafka-cluster"]
 
 
-def test_acl_form_splits_the_hosts_at_commas_but_not_the_principal() -> None:
+def test_acl_form_treats_commas_as_separators_in_hosts_but_not_in_principals() -> None:
     acls = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Deny", "who principal": "User:CN=a, O=b", "operations": "Read", "topic": "payments"}
     change = acls.build_change(parse_form(acls, {**texts, "allow_host": "10.0.0.1, ::1"}, NOW))

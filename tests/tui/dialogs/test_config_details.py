@@ -25,7 +25,7 @@ def details(value: ConfigValue) -> list[str]:
     return [" ".join(plain(line).split()) for line in config_detail_lines(value, value)]
 
 
-def test_config_without_a_value_shows_not_set_unless_its_source_is_unknown() -> None:
+def test_unset_config_is_displayed_differently_from_a_config_with_an_unknown_value() -> None:
     assert value_text(UNSET) == "(not set)"
     assert value_text(replace(UNSET, source=ConfigSource.UNKNOWN)) == "?"
 

@@ -32,7 +32,7 @@ def test_config_help_shows_the_current_value_with_its_type_and_documentation() -
     assert config_help_text("a.password", KNOWN) == "a.password is *** (static), a password. Secret."
 
 
-def test_config_help_lists_the_names_that_match_a_prefix() -> None:
+def test_typing_the_start_of_a_config_name_shows_the_matching_names() -> None:
     assert config_help_text("ret", KNOWN) == "retention.ms, retention.bytes"
     assert config_help_text("zzz", KNOWN) == "No config name starts with zzz."
     assert config_help_text("", KNOWN) == ""

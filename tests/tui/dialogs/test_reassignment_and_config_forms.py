@@ -73,7 +73,7 @@ def test_config_form_rejects_a_duplicate_or_malformed_additional_config(more: st
     )
 
 
-def test_config_form_rejects_a_value_when_resetting_a_config() -> None:
+def test_config_form_requires_the_value_field_to_be_empty_when_resetting_a_config() -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
     assert "value" in form.validation_errors({"key": "retention.ms", "what": RESET, "value": "5"})
     assert form.validation_errors({"key": "retention.ms", "what": RESET, "value": ""}) == {}

@@ -134,7 +134,7 @@ def sorted_fields(content: Any) -> Any:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.matrix)])
-async def test_copy_to_a_reordered_avro_schema_keeps_the_content_unless_a_union_is_ambiguous(
+async def test_copying_never_corrupts_a_record_if_the_target_avro_schema_is_ordered_differently(
     stub: StubRegistry, count: int
 ) -> None:
     """A union value that is ambiguous in the new schema is refused."""
@@ -203,7 +203,7 @@ def proto(*names: str) -> Made:
     return Made("PROTOBUF", PROTO.format(*names), random.Random.randbytes)  # type: ignore[arg-type]
 
 
-async def test_a_schema_encoded_null_is_not_copied_as_a_tombstone(stub: StubRegistry) -> None:
+async def test_copying_does_not_turn_an_avro_or_json_null_into_a_tombstone(stub: StubRegistry) -> None:
     """A tombstone would delete the key from a compacted topic."""
     assert await copied(stub, avro(["null", "string"]), avro(["null", "string"]), b"\0") == b"\0"
     by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
@@ -221,7 +221,7 @@ async def test_copied_record_keeps_its_avro_union_branch_or_protobuf_message_typ
     assert await copied(stub, messages, proto("Refund", "Charge"), b"\x02\x02\x08\x07") == b"\0\x08\x07"
 
 
-async def test_copy_is_refused_if_the_records_type_name_differs_from_that_of_the_target_schema(
+async def test_copying_a_record_fails_if_the_target_schema_describes_a_different_type(
     stub: StubRegistry,
 ) -> None:
     message = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to use"
@@ -238,7 +238,9 @@ async def test_copy_is_refused_if_the_records_type_name_differs_from_that_of_the
     assert await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e", without_type) == b"\x0e"
 
 
-async def test_copy_applies_an_edited_field_but_restores_a_long_that_jq_rounded(stub: StubRegistry) -> None:
+async def test_large_integer_keeps_its_precision_when_an_exported_record_is_edited_with_jq(
+    stub: StubRegistry,
+) -> None:
     """jq before 1.7 rounds a large ID to the precision of a float."""
     fields = [{"name": "id", "type": "long"}, {"name": "name", "type": "string"}]
     order = avro({"type": "record", "name": "Order", "fields": fields})
@@ -298,7 +300,7 @@ async def test_produce_refuses_a_json_line_with_a_missing_or_conflicting_decoded
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", other)
 
 
-async def test_record_exports_of_older_releases_without_type_names_can_be_produced(
+async def test_produce_accepts_records_exported_by_earlier_ktui_releases(
     stub: StubRegistry,
 ) -> None:
     """The original bytes identify the message type, and the schema if it is unchanged."""

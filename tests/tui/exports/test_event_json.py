@@ -14,7 +14,7 @@ def dead_broker(scripted: ScriptedCluster) -> list[dict[str, object]]:
     return [json.loads(entry_line(entry)) for entry in scripted.entries]
 
 
-def test_event_json_includes_when_the_event_happened_and_was_seen_and_what_caused_it() -> None:
+def test_event_json_includes_the_timestamps_and_the_cause() -> None:
     cause, lost, shrank = dead_broker(ScriptedCluster(LOG))
     assert cause == {
         "seq": 1,
@@ -37,7 +37,7 @@ def test_event_json_includes_when_the_event_happened_and_was_seen_and_what_cause
     assert (shrank["from"], shrank["to"]) == ([1, 2, 3], [1, 3])
 
 
-def test_json_of_an_event_found_by_polling_has_no_exact_time_and_is_marked_as_observed() -> None:
+def test_event_json_omits_the_exact_time_if_the_event_was_detected_by_polling() -> None:
     cause, lost, _ = dead_broker(ScriptedCluster(POLL))
     assert "at" not in cause
     assert (cause["detail"], lost["detail"]) == ("observed", "epoch 1, observed")

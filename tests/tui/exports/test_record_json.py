@@ -12,7 +12,7 @@ from ktui.tui.exports.record_json import record_document, record_line
 from tests.support.records import record
 
 
-def test_record_json_has_the_metadata_key_value_and_headers() -> None:
+def test_record_is_serialized_to_json_together_with_its_metadata() -> None:
     assert json.loads(record_line(record())) == {
         "topic": "orders",
         "partition": 4,

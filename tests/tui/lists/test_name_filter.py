@@ -30,9 +30,7 @@ from ktui.widgets.text.cells import plain
         ("~[[p]ay", "payments", "orders"),
     ],
 )
-def test_a_name_filter_supports_substrings_negation_wildcards_and_regex(
-    text: str, matching: str, other: str
-) -> None:
+def test_each_filter_syntax_matches_only_the_intended_names(text: str, matching: str, other: str) -> None:
     shown = NameFilter(text)
     assert shown.matches(matching)
     assert not shown.matches(other)

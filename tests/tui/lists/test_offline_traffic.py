@@ -28,7 +28,7 @@ RATES = rates(
 )
 
 
-def test_topic_traffic_is_reported_as_interrupted_if_it_stopped_when_the_topic_went_offline() -> None:
+def test_traffic_that_stops_when_a_topic_goes_offline_is_reported_as_interrupted() -> None:
     assert find_interrupted_topics(TopicMap.of(TOPICS), RATES) == [("audit", NOW - 2, 2.0)]
     assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
 

@@ -28,7 +28,7 @@ class Counted:
         return self._holds(one)
 
 
-def test_topic_filter_rechecks_only_256_of_2000_topics_after_one_topic_changes() -> None:
+def test_topic_filter_does_not_recheck_every_topic_after_a_single_change() -> None:
     topics = large(2_000, 3).topics
     condition = Counted(lambda one: one.name.endswith("7"))
     kept = TopicSelector(condition)
@@ -66,7 +66,7 @@ def test_filtered_partition_list_maps_row_numbers_to_partitions_and_back() -> No
         assert index.row_of(absent) is None
 
 
-def test_partition_filter_skips_blocks_of_topics_that_a_precheck_rules_out() -> None:
+def test_partition_filter_skips_topics_that_cannot_contain_a_match() -> None:
     requested: list[str] = []
 
     def pick(one: Topic) -> Iterable[int]:

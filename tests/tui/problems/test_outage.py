@@ -74,14 +74,14 @@ def test_outage_summary_advises_starting_zookeeper_if_zookeeper_is_not_respondin
     assert following == "   Next       start ZooKeeper. Do not stop any broker: it would not rejoin."
 
 
-def test_outage_summary_suggests_a_broker_address_if_zookeeper_has_never_responded() -> None:
+def test_outage_summary_suggests_connecting_directly_to_a_broker_if_zookeeper_is_unreachable() -> None:
     silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
     _, goes_on, _, following = outage_lines(ClusterSnapshot(faults=(silence,)))
     assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
     assert "-b HOST:PORT" in following
 
 
-def test_outage_summary_says_all_requests_are_blocked_when_only_zookeeper_responds() -> None:
+def test_outage_summary_says_that_kafka_is_unusable_if_zookeeper_is_up_but_no_broker_is() -> None:
     seen = zookeeper([], brokers=(), controller=None, has_no_controller=True, sources=("zookeeper",))
     assert outage_lines(seen)[:3] == [
         "No broker is responding.",

@@ -55,7 +55,7 @@ def test_next_step_is_to_start_a_down_broker_even_if_another_broker_is_catching_
     assert plain(line) == "Next: start broker 4"
 
 
-def test_advice_gives_no_start_order_if_each_down_broker_is_the_last_in_some_isr() -> None:
+def test_no_restart_order_is_advised_if_both_failed_brokers_hold_a_last_in_sync_replica() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
     parts = [partition(0, (2, 3), (3,), leader=-1), partition(1, (2, 3), (2,), leader=-1)]
     found = problems(kraft([topic("orders", parts)], brokers=brokers))
@@ -66,9 +66,7 @@ def test_advice_gives_no_start_order_if_each_down_broker_is_the_last_in_some_isr
 
 
 @pytest.mark.parametrize(("epochs_ago", "step"), [(0, "start broker 3 first"), (1, "start broker 2")])
-def test_advice_is_to_start_the_eligible_leader_replica_first_unless_the_elr_is_outdated(
-    epochs_ago: int, step: str
-) -> None:
+def test_advice_is_to_start_the_broker_in_the_current_elr_first(epochs_ago: int, step: str) -> None:
     snapshot = two_brokers_down(isr=())
     orders = snapshot.topics.get("orders")
     assert orders is not None

@@ -98,7 +98,7 @@ def health(snapshot: ClusterSnapshot, name: str) -> str:
 @pytest.mark.parametrize(
     ("lose", "needed"), [(without_quorum, "a controller"), (without_zookeeper, "ZooKeeper")]
 )
-def test_offline_partition_with_a_live_replica_is_blamed_on_the_lost_quorum_or_zookeeper(
+def test_offline_partition_is_blamed_on_the_control_plane_outage_if_a_replica_is_alive(
     lose, needed: str
 ) -> None:
     snapshot = lose(1, 2)
@@ -173,7 +173,7 @@ def test_advice_is_to_start_zookeeper_or_the_controllers_before_the_brokers(
     assert shell_step(found.by_key["broker-missing:3"]) == own_step
 
 
-def test_advice_for_a_lost_quorum_is_to_start_the_combined_node_with_the_newest_data_first() -> None:
+def test_advice_after_quorum_loss_is_to_start_the_most_up_to_date_node_first() -> None:
     found = problems(without_quorum(1, voters=(1, 2, 3))).by_key
     assert shell_step(found["no-controller"]) == "start broker 3, then broker 2"
     assert shell_step(found["controller-missing:2"]) == "start broker 3 first"
@@ -261,7 +261,7 @@ def test_advice_is_to_check_dedicated_controllers_first_if_every_node_is_down(
 
 
 @pytest.mark.parametrize("is_ignored", [False, True], ids=["snoozed", "ignored"])
-def test_advice_is_to_start_the_broker_with_newer_data_first_even_if_its_outage_is_snoozed(
+def test_snoozing_a_broker_outage_does_not_change_the_recommended_restart_order(
     is_ignored: bool,
 ) -> None:
     snapshot = cluster(1).reducer.snapshot

@@ -74,7 +74,7 @@ def test_header_says_stale_if_data_is_old_and_not_connected_if_the_connection_fa
     assert verdict_for(ClusterSnapshot(), error="127.0.0.1:1: connect: refused").words == "NOT CONNECTED"
 
 
-def test_header_says_since_when_all_brokers_have_been_unreachable() -> None:
+def test_header_shows_the_time_at_which_all_brokers_became_unreachable() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     verdict = verdict_for(replace(small(), faults=(silence,)), silence_s=61.0)
     assert (verdict.words, verdict.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
@@ -112,7 +112,7 @@ def no_problems_text(snapshot: ClusterSnapshot) -> str:
     return no_problems_message(snapshot, ProblemDetector().check(snapshot, now=NOW))
 
 
-def test_no_problems_message_gives_the_topic_and_partition_counts_of_a_healthy_cluster() -> None:
+def test_summary_of_a_healthy_cluster_gives_the_number_of_topics_and_partitions() -> None:
     assert no_problems_text(small()) == "No problems found: 5 topics, 30 partitions, all in sync."
     assert no_problems_text(kraft([])) == "No problems found: the cluster has no topics yet."
     strayed = kraft([topic("a", [partition(0, [2, 1], leader=1), partition(1, [1, 2])])])
@@ -123,7 +123,7 @@ def test_no_problems_message_gives_the_topic_and_partition_counts_of_a_healthy_c
     assert no_problems_text(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
 
 
-def test_no_problems_message_lists_zookeeper_as_unknown_if_zookeeper_is_unreachable() -> None:
+def test_health_summary_shows_the_state_of_an_unreachable_zookeeper_as_unknown() -> None:
     lost = ReadFailure("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
     assert no_problems_text(replace(small(), faults=(lost,))) == (
         "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."

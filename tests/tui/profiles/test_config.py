@@ -46,7 +46,7 @@ def test_rate_history_backfill_is_on_unless_the_profile_turns_it_off(file: Path)
     assert not profile_connection_config(profile(file, "backfill = false")).backfills
 
 
-def test_config_file_top_level_and_profile_settings_are_loaded(file: Path) -> None:
+def test_global_settings_and_profiles_are_loaded_from_the_config_file(file: Path) -> None:
     config = read(
         file,
         """
@@ -227,7 +227,7 @@ def test_an_unavailable_secret_is_reported_with_the_reason(file: Path, source: s
     assert sentence in str(raised.value)
 
 
-def test_a_file_of_secrets_that_others_may_read_is_refused(file: Path, tmp_path: Path) -> None:
+def test_password_file_is_rejected_if_other_users_can_read_it(file: Path, tmp_path: Path) -> None:
     (tmp_path / "password").write_text("x")
     (tmp_path / "password").chmod(0o640)
     with pytest.raises(ConfigError, match=r"is accessible to other users.*chmod 600"):
@@ -301,9 +301,7 @@ def test_protected_topics_can_be_a_string_or_a_list(file: Path, written: str) ->
     ["'pay*, orders*' = ['.card.number']", "' pay*' = [' .card.number']", "'pay*' = ['.card . number ']",
      "'pay*' = ['.sum, .card.number']", "'pay*' = ['$.card.number']", "'pay*' = ['.']"],
 )  # fmt: skip
-def test_field_mask_still_applies_if_its_pattern_or_path_contains_spaces_or_commas(
-    file: Path, written: str
-) -> None:
+def test_field_is_masked_even_if_the_masking_rule_contains_spaces_or_commas(file: Path, written: str) -> None:
     decoder = Decoder(masks=Masks(profile(file, f"masks = {{ {written} }}").mask_rules))
     assert "4711" not in decoder.read(b'{"card":{"number":"4711"}}', "payments", RecordPart.VALUE).text
 
@@ -355,7 +353,7 @@ client.rack = "eu-1a"
     [("Ctrl+N", "ctrl+n"), ("ctrl-n", "ctrl+n"), ("^n", "ctrl+n"), ("C-n", "ctrl+n"), ("%", "%"), ("F5", "f5"),
      ("shift+n", "N"), ("N, %", "N,%"), ("Esc", "escape"), ("percent_sign", "percent_sign"), (",", "comma")],
 )  # fmt: skip
-def test_key_notations_such_as_caret_n_and_c_n_are_normalized(typed: str, key: str) -> None:
+def test_different_spellings_of_a_keyboard_shortcut_are_normalized(typed: str, key: str) -> None:
     assert (
         ",".join(str(normalize_key_name(one)) for one in ([typed] if typed == "," else typed.split(",")))
         == key
@@ -375,7 +373,7 @@ def test_key_can_be_bound_under_either_the_old_or_the_new_command_name_but_not_b
 
 
 @pytest.mark.parametrize("key", [*"gjkGHIJOVYZ*#-", "asterisk", "ctrl+k", "ctrl+r", "shift+tab", "backspace"])
-def test_user_can_still_bind_every_key_that_had_no_default_binding_in_the_first_release(
+def test_keys_that_were_unbound_in_the_first_release_remain_available_for_custom_shortcuts(
     file: Path, key: str
 ) -> None:
     keymap = read(file, f"[keys]\ncopy = '{key}'").keymap

@@ -36,7 +36,7 @@ def random_mask(chance: random.Random) -> str:
     return f'"{blank}{topic}" = ["{blank}{path}{blank}"]'
 
 
-def test_field_is_masked_for_random_spellings_of_the_topic_pattern_and_field_path(tmp_path: Path) -> None:
+def test_field_is_masked_regardless_of_how_the_masking_rule_is_written(tmp_path: Path) -> None:
     chance = random.Random(4711)
     for _ in range(150):
         masks = random_mask(chance)
@@ -53,9 +53,7 @@ def test_field_is_masked_for_random_spellings_of_the_topic_pattern_and_field_pat
         "value.items.cardNumber", "$.value.items[*].cardNumber", "$['items'][0]['cardNumber'], note2",
     ],
 )  # fmt: skip
-def test_field_mask_accepts_lists_of_paths_and_syntaxes_such_as_jsonpath_and_json_pointer(
-    tmp_path: Path, path: str
-) -> None:
+def test_masking_rule_accepts_common_path_syntaxes_such_as_jsonpath(tmp_path: Path, path: str) -> None:
     text = shown(tmp_path / "config.toml", f'"pay*" = ["{path}"]')
     assert SECRET not in text
     assert "open" in text

@@ -49,9 +49,7 @@ async def test_filter_on_an_existing_field_gets_no_key_search_suggestion() -> No
         ("name~(a", "regular expression"),
     ],
 )
-def test_error_for_an_invalid_filter_also_shows_how_to_search_for_the_text_as_a_key(
-    text: str, advice: str
-) -> None:
+def test_error_for_an_invalid_filter_suggests_searching_by_key(text: str, advice: str) -> None:
     with pytest.raises(ValueError, match=advice) as raised:
         parse_filter(tail_filter(text), 0)
     assert parse_filter(str(raised.value).rpartition(" ")[2], 0).exact_key == text.encode()

@@ -27,7 +27,7 @@ def test_message_rate_in_the_header_excludes_internal_topics() -> None:
     )
 
 
-def test_rate_excluding_internal_topics_is_zero_if_only_a_rounding_error_remains() -> None:
+def test_application_message_rate_is_zero_if_only_internal_topics_have_traffic() -> None:
     still = rates({CLUSTER: (20.01,), "__consumer_offsets": (20.0,)})
     assert split_produce_rate(still) == (0.0, 20.0)
     assert [value for _, value in application_history(still, 300)] == [0.0]

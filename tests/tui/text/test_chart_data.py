@@ -43,7 +43,7 @@ def test_chart_has_one_series_per_requested_topic_or_broker() -> None:
     assert [s.name for s in chart_data(ChartQuery(2), busy(), small(), NOW).series] == ["broker 2"]
 
 
-def test_chart_has_one_series_for_each_topic_or_partition_that_the_user_marked() -> None:
+def test_chart_has_one_series_for_each_selected_partition() -> None:
     assert make_chart_subject(("a", "b"), {}) == "a b"
     assert (
         make_chart_subject(("orders",), {"orders": (0, 1), "payments": (3,)})

@@ -26,7 +26,7 @@ def draw(brokers: Sequence[BrokerUsage], width: int = 65, limit: float = 0.85) -
     return [plain(line).translate(TABLE).rstrip() for line in disk_chart(brokers, limit, width)]
 
 
-def test_disk_chart_draws_usage_before_during_and_after_a_reassignment_to_scale() -> None:
+def test_disk_chart_shows_how_a_reassignment_would_change_the_usage_of_each_broker() -> None:
     assert draw([usage(2, 0, 50, 40), usage(1, 80, 80, 40, other=10)]) == [
         "BROKER  DISK                      BEFORE        PEAK       AFTER",
         "     1  ::########-------|-..  80Gi  90%!  80Gi  90%!  40Gi  50%",

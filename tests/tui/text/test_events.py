@@ -54,7 +54,7 @@ def test_a_resolved_outage_summary_includes_its_duration() -> None:
     assert event_group_tone(story) is Tone.NORMAL
 
 
-def test_outage_summary_counts_a_leader_that_moves_away_and_back_only_once() -> None:
+def test_outage_summary_counts_a_partition_once_even_if_its_leader_changes_twice() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.apply(scripted.topics(without(topic("a"), 2)))
@@ -109,7 +109,7 @@ def test_reassignment_started_event_omits_the_target_replicas_if_they_are_unknow
     assert lines == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
 
 
-def test_event_summary_counts_topics_created_together_and_lists_the_first_names() -> None:
+def test_topics_created_at_the_same_time_are_summarized_in_one_line() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load()
     scripted.apply(scripted.topics(*(topic(f"t{number}") for number in range(5))))

@@ -24,7 +24,7 @@ def test_formatted_sizes_fit_into_five_characters(value: int | None, shown: str)
     assert len(shown) <= 5
 
 
-def test_long_size_format_uses_full_units_such_as_byte_and_gib() -> None:
+def test_size_is_formatted_with_a_unit_such_as_gib() -> None:
     assert formats.size_with_unit(None) == formats.size_with_unit(-1) == "?"
     assert formats.size_with_unit(1) == "1 byte"
     assert formats.size_with_unit(41 * 1024**3) == "41 GiB"
@@ -42,7 +42,9 @@ def test_ages_are_formatted_with_a_single_unit(seconds: float, shown: str) -> No
     ("milliseconds", "shown"),
     [(None, "?"), (-1, "forever"), (604_800_000, "7d"), (129_600_000, "36h"), (250, "250ms"), (0, "0ms")],
 )
-def test_a_configured_duration_uses_the_largest_exact_unit(milliseconds: int | None, shown: str) -> None:
+def test_duration_is_formatted_in_the_largest_unit_that_needs_no_rounding(
+    milliseconds: int | None, shown: str
+) -> None:
     assert formats.duration_ms(milliseconds) == shown
 
 

@@ -42,7 +42,7 @@ def test_header_reports_all_brokers_unreachable_if_only_the_controllers_respond(
     }
 
 
-def test_header_of_a_healthy_cluster_shows_ok_with_broker_topic_and_partition_counts() -> None:
+def test_header_shows_the_status_and_size_of_a_healthy_cluster() -> None:
     assert shown(small()) == (
         "local  ● OK                         3/3 brokers  5 topics  30 partitions  ● live"
     )
@@ -61,7 +61,7 @@ def test_header_shows_the_worst_problem_and_the_broker_count_at_every_width(widt
         assert part in line
 
 
-def test_narrow_header_drops_the_partition_count_then_the_topic_count_then_the_environment() -> None:
+def test_narrow_header_drops_its_least_important_details_first() -> None:
     wide = shown(small(), 120, environment="production", is_read_only=True)
     whole = "local production ● OK read-only 3/3 brokers 5 topics 30 partitions ● live"
     assert " ".join(wide.split()) == whole
@@ -98,7 +98,7 @@ def test_an_unknown_broker_count_is_not_shown_as_zero() -> None:
     assert "? brokers" in shown(replace(small(), brokers=(), brokers_loaded=False))
 
 
-def test_header_replaces_live_with_the_data_age_after_two_poll_intervals() -> None:
+def test_header_shows_the_age_of_the_data_after_two_missed_polls() -> None:
     assert [plain(age_line(s, 1.0)) for s in (0.0, 1.9, 2.0, 14.0)] == [
         "● live",
         "● live",

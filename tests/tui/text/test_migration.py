@@ -64,6 +64,6 @@ def test_status_reports_the_migration_in_text_and_json() -> None:
     assert "migration" not in status_document(small(), limit=10)
 
 
-def test_age_of_the_last_dual_write_is_unknown_if_the_controllers_clock_is_ahead() -> None:
+def test_age_of_the_last_zookeeper_write_is_unknown_if_its_timestamp_is_in_the_future() -> None:
     lines = list(migration_lines(migrating(replace(MIGRATION, copied_at=NOW + 600)), NOW))
     assert plain(lines[2]).endswith("4,981 of 4,999, age unknown: the controller's clock is ahead")

@@ -24,7 +24,7 @@ def test_mirror_flow_without_mirrored_topics_is_shown_as_a_warning():
     assert (flow_tone(FLOW), flow_tone(empty)) == (Tone.GOOD, Tone.WARN)
 
 
-def test_duplicates_after_failover_are_marked_as_estimated_if_the_source_is_not_connected():
+def test_number_of_duplicates_is_shown_as_an_estimate_without_access_to_the_source_cluster():
     alone = replace(FLOW, has_source=False)
     assert group_figures(FLOW, BILLING) == ("1,200", "0")
     assert group_figures(alone, replace(BILLING, missed=None)) == ("~1,200", "?")

@@ -22,17 +22,17 @@ def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
     return printed
 
 
-def test_source_line_is_omitted_if_metadata_comes_only_from_polling() -> None:
+def test_data_source_is_not_displayed_if_ktui_only_polls_the_brokers() -> None:
     assert not any("Source " in line for line in lines_of(small()))
 
 
-def test_source_line_names_the_metadata_log_and_the_permission_needed_to_read_it() -> None:
+def test_metadata_log_is_displayed_as_the_data_source_along_with_the_required_permission() -> None:
     followed = replace(small(), sources=("metadata-log", "poll"))
     assert FOLLOWED in lines_of(followed)
     assert len(FOLLOWED) <= 80
 
 
-def test_source_line_in_a_replay_names_the_metadata_log_but_no_permission() -> None:
+def test_replay_displays_the_data_source_without_mentioning_permissions() -> None:
     played = replace(small(), sources=("metadata-log",))
     assert "Source      the metadata log" in lines_of(played, is_replay=True)
 

@@ -85,7 +85,7 @@ async def test_error_warning_and_success_text_use_the_colours_of_the_active_them
             assert drawn == Color.parse(made[variable]).rich_color
 
 
-def test_an_unknown_theme_is_rejected_with_its_line_and_the_valid_names(tmp_path: Path) -> None:
+def test_error_for_an_unknown_theme_gives_the_line_number_and_the_valid_themes(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text("utc = true\ntheme = 'pink'")
     with pytest.raises(ConfigError, match=r"toml: line 2: theme: 'pink' is not one of ktui-dark, ktui-light"):

@@ -62,7 +62,7 @@ def test_every_symbol_and_its_ascii_replacement_is_one_cell_wide() -> None:
         assert (len(plain), text_width(sign)) == (1, 1), sign
 
 
-def test_eight_sparkline_levels_have_distinct_ascii_replacements() -> None:
+def test_each_sparkline_height_maps_to_a_different_ascii_character() -> None:
     drawn = "▁▂▃▄▅▆▇█·".translate(TABLE)
     assert drawn.isascii()
     assert len(set(drawn[:-1])) == 8
@@ -79,7 +79,7 @@ async def test_screens_contain_only_ascii_in_ascii_mode() -> None:
 
 
 @pytest.mark.thorough
-def test_console_writes_only_uncoloured_ascii_if_ktui_ascii_and_no_color_are_set() -> None:
+def test_console_writes_plain_ascii_if_unicode_and_colours_are_disabled() -> None:
     command = (sys.executable, "-m", "tests.tui.scripted_console")
     env = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "KTUI_ASCII": "1", "NO_COLOR": "1"}
     with Terminal(command, columns=100, rows=30, env=env, keeps_bytes=True) as terminal:
@@ -94,7 +94,7 @@ def test_console_writes_only_uncoloured_ascii_if_ktui_ascii_and_no_color_are_set
     assert re.search(rb"\x1b\[(?:[0-9;]*;)?(?:3[0-8]|4[0-8]|9[0-7]|10[0-7])(?:;[0-9;]*)?m", drawn) is None
 
 
-async def test_ascii_symbol_mode_keeps_non_ascii_letters_in_topic_names_but_escapes_an_arrow() -> None:
+async def test_non_ascii_letters_are_displayed_even_if_unicode_symbols_are_disabled() -> None:
     names = ("zahlungen-für-größe", "注文", "a→b")
     snapshot = kraft([topic(name) for name in names])
     async with console(

@@ -17,7 +17,7 @@ def started(**variables):
     )
 
 
-def test_ctrl_l_redraws_the_screen_over_text_written_by_another_program():
+def test_ctrl_l_erases_text_that_another_program_wrote_to_the_terminal():
     with started() as terminal:
         terminal.wait_for("Topics  4")
         terminal.broadcast("\x1b[15;1HBroadcast message from root")
@@ -34,7 +34,7 @@ def test_console_uses_the_real_terminal_size_even_if_environment_variables_disag
         terminal.wait_for(lambda lines: "q quit" in lines[24] and "Topics  4" in lines[2])
 
 
-def test_numeric_keypad_keys_open_and_fill_the_filter():
+def test_filter_can_be_typed_using_the_numeric_keypad():
     slash, minus = b"\x1b[57410u", b"\x1b[57412u"
     with started() as terminal:
         terminal.wait_for("Topics  4")

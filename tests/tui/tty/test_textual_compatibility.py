@@ -29,7 +29,7 @@ PATHS = f"{ROOT / 'src'}:{ROOT}"
         "textual._xterm_parser:XTermParser",
     ],
 )
-def test_console_still_works_if_a_private_textual_api_cannot_be_imported(part: str) -> None:
+def test_console_does_not_crash_if_a_private_textual_api_cannot_be_imported(part: str) -> None:
     command = [sys.executable, "-m", "tests.tui.tty.patched_textual", part]
     with Terminal(command, columns=80, rows=24, env={"PYTHONPATH": PATHS}) as terminal:
         terminal.wait_for("payments", 30)
@@ -52,7 +52,7 @@ def test_console_still_works_if_a_private_textual_api_cannot_be_imported(part: s
         (Screen, "_compositor"),
     ],
 )
-async def test_console_still_works_if_a_private_textual_attribute_is_missing(
+async def test_console_does_not_crash_if_a_private_textual_attribute_is_missing(
     of: type, name: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.chdir(tmp_path)

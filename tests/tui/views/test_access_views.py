@@ -77,7 +77,7 @@ async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(set_res
         ((), "No ACLs. Only super users have access, unless allow.everyone"),
     ],
 )
-async def test_empty_acl_screen_distinguishes_no_authorizer_denied_access_and_no_acls(
+async def test_acl_screen_explains_why_it_is_empty(
     set_response: SetResponse, response: Any, message: str
 ) -> None:
     set_response(response)

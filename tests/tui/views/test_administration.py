@@ -109,7 +109,7 @@ async def test_config_edit_shows_the_documentation_and_the_old_and_new_values(st
         assert stage.little.topics["payments"]["retention.ms"] == "5000"
 
 
-async def test_keys_typed_while_a_confirmed_change_is_being_applied_reach_the_topics_screen(
+async def test_console_responds_to_keystrokes_while_a_config_change_is_being_applied(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     may_apply, apply = asyncio.Event(), stage.cluster.operator.apply
@@ -275,7 +275,7 @@ async def test_leader_election_covers_all_topics_when_none_is_selected(stage: St
 
 
 @pytest.mark.thorough
-async def test_leader_election_covers_only_partitions_whose_preferred_leader_is_the_selected_broker(
+async def test_leader_election_is_limited_to_partitions_that_prefer_the_selected_broker(
     stage: Stage,
 ) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1), leader=1)]
@@ -399,7 +399,7 @@ async def test_reassignments_are_listed_and_can_be_cancelled(stage: Stage) -> No
         assert list(stage.little.moving) == [("payments", 1)]
 
 
-async def test_users_mark_on_a_partition_is_cleared_when_its_reassignment_finishes(stage: Stage) -> None:
+async def test_partition_is_deselected_when_its_reassignment_finishes(stage: Stage) -> None:
     stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")

@@ -62,7 +62,7 @@ async def test_tunnel_error_is_shown_when_all_brokers_are_unreachable() -> None:
         assert "bastion" not in ui.text
 
 
-async def test_refresh_switches_clusters_only_if_the_address_now_belongs_to_another_cluster() -> None:
+async def test_manual_refresh_accepts_the_new_cluster_after_a_cluster_id_mismatch() -> None:
     cluster = Mock(switch_to_replacement=AsyncMock())
     async with console(small(), cluster=cluster) as ui:
         ui.feed.error = "b1:9092 belongs to cluster B, not A"
@@ -109,7 +109,7 @@ async def test_repeated_message_shows_one_toast() -> None:
         assert ui.text.count("Refreshing.") == 1
 
 
-async def test_retry_zookeeper_command_lifts_the_block_on_requests_that_need_zookeeper() -> None:
+async def test_user_can_unblock_requests_that_were_suspended_after_a_zookeeper_timeout() -> None:
     async with console(small()) as ui:
         cluster_id = ui.app.state.snapshot.cluster_id
         slot = ClusterSlots(cluster_id).for_broker(1)
@@ -131,7 +131,7 @@ async def test_only_the_latest_toast_is_shown_after_several_shortcuts_are_presse
         assert "Times are shown" not in ui.text
 
 
-async def test_header_changes_from_live_to_the_data_age_to_stale_when_updates_stop() -> None:
+async def test_header_flags_the_data_as_stale_when_updates_stop() -> None:
     async with console(small()) as ui:
         assert ui.header.endswith("live")
         await ui.pass_time(1.5)
@@ -169,7 +169,7 @@ async def test_console_shows_the_newest_of_many_queued_snapshots() -> None:
         assert "2/3 brokers" in ui.header
 
 
-async def test_digits_open_screens_and_escape_or_q_goes_back() -> None:
+async def test_user_can_switch_screens_with_the_number_keys_and_go_back_with_escape() -> None:
     async with console(small()) as ui:
         for key, title in (
             ("2", "Brokers  3"),
@@ -204,7 +204,7 @@ async def test_ctrl_c_exits_with_code_130() -> None:
     assert ui.feed.stopped
 
 
-async def test_command_bar_opens_a_screen_for_the_given_filter_broker_or_topic() -> None:
+async def test_command_bar_passes_the_typed_argument_to_the_screen_that_it_opens() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
         await ui.type("topics pay")
@@ -273,7 +273,7 @@ async def test_times_toggle_between_utc_and_local_time() -> None:
         await ui.until(lambda: "Times are shown in local time." in ui.text)
 
 
-async def test_shortcuts_refresh_the_console_and_change_its_refresh_rate() -> None:
+async def test_refresh_interval_can_be_changed_from_the_keyboard() -> None:
     async with console(small()) as ui:
         await ui.press("r", "less_than_sign", "less_than_sign", "greater_than_sign", "greater_than_sign")
         await ui.press("greater_than_sign")
@@ -306,7 +306,7 @@ async def test_topics_stay_listed_with_a_warning_if_reading_log_dirs_times_out()
         assert "log dirs" not in ui.text
 
 
-async def test_custom_key_binding_for_the_topics_screen_works_and_appears_in_the_tab_bar() -> None:
+async def test_custom_shortcut_opens_its_screen_and_is_shown_in_the_tab_bar() -> None:
     async with console(small(), keymap={"topics": "f3"}) as ui:
         assert "f3 Topic" in ui.lines[1]
         await ui.press("f3")

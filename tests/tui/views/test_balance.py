@@ -112,7 +112,7 @@ async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.
 
 
 @pytest.mark.parametrize("is_running", [True, False], ids=["running", "idle"])
-async def test_quitting_a_replay_needs_confirmation_only_while_a_disk_balance_is_running(
+async def test_quitting_from_a_replay_needs_confirmation_if_a_background_operation_is_running(
     is_running: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     incident(tmp_path / "r")
@@ -203,7 +203,7 @@ async def test_balance_form_prefills_the_marked_brokers_as_destinations() -> Non
         assert ui.line_with("To brokers").split()[4] == "4"
 
 
-async def test_broker_drain_plan_charts_disk_usage_before_and_after_the_drain() -> None:
+async def test_plan_for_draining_a_broker_shows_the_change_in_disk_usage() -> None:
     async with on_brokers(UnevenCluster(), size=(160, 45)) as ui:
         await ui.press("M")
         await see(ui, "Review plan")

@@ -79,7 +79,7 @@ async def test_lag_diagnosis_has_shortcuts_to_view_and_skip_the_record_a_group_i
         assert "billing, at orders-1 @ 7" in ui.text
 
 
-async def test_diagnose_shortcut_on_the_overview_works_even_if_lag_is_not_the_worst_problem(
+async def test_lag_diagnosis_can_be_opened_from_the_overview_during_a_broker_outage(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     late = detail("billing", lagging(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
@@ -106,7 +106,7 @@ async def test_lag_diagnosis_discards_an_expired_result_when_reopened(
 
 
 @pytest.mark.thorough
-async def test_lag_diagnosis_still_offers_to_skip_the_blocking_record_after_another_group_is_viewed(
+async def test_lag_diagnosis_remembers_the_blocking_record_while_the_user_views_another_group(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
@@ -151,7 +151,7 @@ async def test_enter_opens_the_events_screen_if_the_diagnosed_lag_cause_is_a_bro
         assert ui.app.page_stack.here.screen == "events"
 
 
-async def test_lag_diagnosis_reports_no_lag_once_a_rebalancing_group_turns_out_to_be_caught_up(
+async def test_lag_diagnosis_waits_for_a_rebalance_to_finish_before_giving_a_result(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     moving = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 2)
@@ -190,7 +190,7 @@ async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(
     ("seen_at", "said"),
     [(7, "stuck on one record"), (6, "43 records are waiting. The diagnosis will be ready")],
 )
-async def test_stuck_group_is_diagnosed_at_once_if_it_was_already_seen_stuck_at_the_same_offset(
+async def test_lag_diagnosis_is_immediate_if_the_group_is_already_known_to_be_stuck(
     responses: list[GroupFacts | AdapterError], seen_at: int, said: str
 ) -> None:
     responses[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]

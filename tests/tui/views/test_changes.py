@@ -113,7 +113,9 @@ async def test_create_topic_form_offers_rf_2_and_says_why_if_only_two_brokers_ar
         assert admin.sent == [CreateTopic("fresh", 1, 2, {})]
 
 
-async def test_new_topic_is_validated_created_and_opened(cluster: Any, admin: FakeAdmin) -> None:
+async def test_submitting_the_form_creates_the_topic_and_opens_its_page(
+    cluster: Any, admin: FakeAdmin
+) -> None:
     async with topics(cluster) as ui:
         admin.on_change = lambda: ui.feed.publish(_with("fresh"))
         await opened(ui, "n")
@@ -188,7 +190,7 @@ async def test_create_topic_form_says_nothing_was_created_if_the_preliminary_che
         assert admin.sent == []
 
 
-async def test_cloning_a_topic_copies_the_selected_topics_partitions_and_configs(
+async def test_cloned_topic_has_the_same_partition_count_and_configs_as_the_original(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     async with topics(cluster) as ui:
@@ -224,7 +226,7 @@ async def test_create_topic_form_can_copy_the_equivalent_cli_command(cluster: An
 
 
 @pytest.mark.thorough
-async def test_very_long_topic_name_leaves_the_other_fields_visible(cluster: Any) -> None:
+async def test_very_long_topic_name_does_not_push_form_fields_off_the_screen(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("x" * 5_000)
@@ -359,7 +361,7 @@ async def test_confirmed_topic_deletion_is_sent_even_if_the_dialog_is_closed_at_
         assert len(admin.sent) == 1
 
 
-async def test_delete_command_reports_an_unknown_or_omitted_topic(cluster: Any) -> None:
+async def test_delete_command_shows_an_error_unless_it_is_given_an_existing_topic(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await ui.press("colon")
         await ui.type("delete nothing")

@@ -25,7 +25,7 @@ async def test_chart_shortcut_charts_the_selected_topic() -> None:
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_chart_shows_the_cluster_a_broker_or_named_topics() -> None:
+async def test_chart_title_says_whose_message_rate_is_plotted() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c")
@@ -43,7 +43,7 @@ async def test_chart_shows_the_cluster_a_broker_or_named_topics() -> None:
         assert "Topic nope does not exist in this cluster." in ui.text
 
 
-async def test_marked_topics_keep_their_rate_history_and_are_charted_together() -> None:
+async def test_marked_topics_are_plotted_in_the_same_chart() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
@@ -87,7 +87,7 @@ async def test_chart_shortcut_charts_the_marked_partitions() -> None:
         assert ui.feed.pinned == ("payments",)
 
 
-async def test_console_warns_once_if_there_are_too_many_partitions_to_keep_rate_history_for() -> None:
+async def test_console_warns_only_once_that_some_partitions_have_no_rate_history() -> None:
     async with console(small()) as ui:
         await ui.move(busy(pins_left_out=7_000))
         await ui.until(lambda: "no history for 7,000 partitions" in ui.text)
@@ -96,7 +96,7 @@ async def test_console_warns_once_if_there_are_too_many_partitions_to_keep_rate_
         assert len(ui.app._notifications) == 1
 
 
-async def test_keys_switch_the_chart_metric_and_time_range() -> None:
+async def test_metric_and_time_range_of_a_chart_can_be_changed_from_the_keyboard() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c", "tab")

@@ -184,9 +184,7 @@ async def test_pausing_a_connector_needs_no_confirmation_but_deleting_it_does(
     await ui.until(lambda: set(stub.connectors) == {"good"})
 
 
-async def test_failed_connector_is_opened_and_restarted_with_two_keystrokes(
-    stub: StubWorker, ui: Console
-) -> None:
+async def test_failed_connector_can_be_restarted_from_its_details_page(stub: StubWorker, ui: Console) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
     await ui.press("enter")
     await ui.until(lambda: CAUSE in ui.text and "[tasks]" in ui.text)
@@ -195,7 +193,7 @@ async def test_failed_connector_is_opened_and_restarted_with_two_keystrokes(
     await ui.until(lambda: "bad was restarted and is running." in ui.text)
 
 
-async def test_restart_shortcut_on_the_overview_works_even_if_the_connector_is_not_the_worst_problem(
+async def test_failed_connector_can_be_restarted_from_the_overview_during_a_broker_outage(
     stub: StubWorker, ui: Console
 ) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
@@ -220,7 +218,7 @@ async def test_restart_is_not_offered_for_a_failed_connector_that_cannot_be_rest
     assert "restart-connector" not in ui.app.pages.view.offered_commands()
 
 
-async def test_connector_page_has_tabs_for_the_stack_trace_topics_offsets_and_masked_config(
+async def test_tabs_of_the_connector_page_show_details_without_revealing_the_password(
     stub: StubWorker, ui: Console
 ) -> None:
     stub.put(
@@ -238,7 +236,7 @@ async def test_connector_page_has_tabs_for_the_stack_trace_topics_offsets_and_ma
 
 
 @pytest.mark.thorough
-async def test_shortcut_navigates_between_connectors_and_their_consumer_groups_or_topics(ui: Console) -> None:
+async def test_user_can_jump_from_a_connector_to_its_consumer_group_and_back(ui: Console) -> None:
     await go(ui, "connector bad", CAUSE)
     await ui.press("C")
     assert ui.app.page_stack.here == Location(ScreenName.GROUP, "connect-bad")
@@ -322,7 +320,7 @@ async def test_schema_shortcut_opens_the_schemas_screen_when_a_registry_is_confi
             assert ui.app.page_stack.here == Location(ScreenName.SCHEMAS)
 
 
-async def test_pausing_marked_connectors_needs_confirmation_even_if_only_one_is_marked(
+async def test_bulk_pause_needs_confirmation_even_for_a_single_connector(
     stub: StubWorker, ui: Console
 ) -> None:
     await go(ui, "connectors", CAUSE)

@@ -50,7 +50,7 @@ def open_console(
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
 
 
-async def test_redriving_one_dead_letter_marks_it_as_sent_back_and_leaves_the_other_pending(
+async def test_only_the_dead_letter_that_was_redriven_is_labelled_as_sent_back(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with open_console(dead_letters, tmp_path) as ui:

@@ -41,7 +41,7 @@ async def test_empty_events_screen_explains_why_it_is_empty() -> None:
         assert running.lines[2].startswith("Events  0 changes since 13:55:00")
 
 
-async def test_enter_toggles_an_event_group_and_opens_the_topic_of_a_partition_event() -> None:
+async def test_pressing_enter_expands_or_collapses_a_group_of_events() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     async with console(small(), size=(100, 24)) as running:
@@ -73,7 +73,7 @@ async def test_enter_on_a_broker_event_opens_that_brokers_page() -> None:
         assert running.app.page_stack.here.subject == 2
 
 
-async def test_new_events_appear_on_top_and_the_cursor_keeps_its_row() -> None:
+async def test_cursor_stays_on_the_selected_event_when_a_new_event_arrives() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     async with console(small()) as running:
@@ -99,7 +99,7 @@ async def test_pausing_the_console_also_freezes_the_events_screen() -> None:
         assert "broker 2 left" in running.text
 
 
-async def test_events_command_argument_filters_the_list() -> None:
+async def test_events_can_be_filtered_from_the_command_bar() -> None:
     scripted = cluster_at_noon()
     fail_broker_2(scripted)
     scripted.wait(5)
@@ -113,7 +113,7 @@ async def test_events_command_argument_filters_the_list() -> None:
         assert "topic created" in running.line_with("000 new  ")
 
 
-async def test_event_export_writes_grouped_text_and_raw_json_lines(
+async def test_exporting_events_writes_a_text_summary_and_a_jsonl_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

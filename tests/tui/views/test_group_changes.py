@@ -133,7 +133,7 @@ async def test_offset_reset_reports_a_missing_permission_instead_of_waiting_for_
         assert "Keep this dialog open" not in ui.text
 
 
-async def test_offset_reset_form_requires_a_target_if_submitted_with_its_defaults(stage: Stage) -> None:
+async def test_offset_reset_form_cannot_be_submitted_without_a_target_position(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         assert "a time" in ui.line_with("To  ")

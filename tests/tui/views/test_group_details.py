@@ -31,7 +31,7 @@ def test_group_details_state_the_problem_and_the_next_step() -> None:
     assert lines(BILLING)[1].startswith("   PARTITION")
 
 
-def test_group_partitions_are_sorted_by_time_lag_in_minutes_then_by_offset_lag() -> None:
+def test_partitions_with_similar_time_lag_are_sorted_by_offset_lag() -> None:
     """Time lag is shown in minutes, so ties are broken by the larger offset lag."""
     parts = [
         part(at, 0, lag, behind_s=age) for at, (lag, age) in enumerate([(16, 119.0), (48, 61.0), (9, 185.0)])

@@ -32,7 +32,7 @@ async def open_history(ui: Console) -> None:
     await ui.press("h")
 
 
-async def test_group_history_shows_when_the_lag_began_and_which_member_left(
+async def test_group_history_shows_the_onset_of_lag_alongside_membership_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     requests: list[tuple[str, int]] = []
@@ -145,7 +145,7 @@ async def test_group_history_stays_visible_with_a_warning_if_a_refresh_fails(
         await ui.until(lambda: "is silent" not in ui.text)
 
 
-async def test_group_history_falls_back_to_sampled_lag_if_reading_the_offsets_topic_is_denied(
+async def test_group_history_shows_the_lag_observed_by_ktui_if_the_offsets_topic_is_unreadable(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:

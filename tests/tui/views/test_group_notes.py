@@ -26,7 +26,7 @@ def test_group_warning_names_the_partitions_where_unconsumed_records_were_delete
     ]
 
 
-def test_warning_about_records_deleted_before_consumption_states_their_minimum_age() -> None:
+def test_data_loss_warning_says_how_old_the_deleted_records_were() -> None:
     lost = [
         part(0, 5, 100, start=25, lost=20, behind_s=7_200.0),
         part(1, 5, 100, start=6, lost=1, behind_s=600.0),
@@ -36,7 +36,7 @@ def test_warning_about_records_deleted_before_consumption_states_their_minimum_a
     ]
 
 
-def test_group_warning_lists_partitions_whose_records_retention_will_soon_delete() -> None:
+def test_group_gets_a_warning_if_unconsumed_records_are_about_to_expire() -> None:
     soon = ["▲ Retention will soon delete unconsumed records: orders-0."]
     capped = TopicRetention(lambda _: TopicSettings(retention_bytes=1 << 20, cleanup_policy="delete"))
     positions = (
@@ -58,7 +58,7 @@ def test_group_warning_lists_partitions_blocked_by_an_open_transaction() -> None
     assert warning_texts(waiting) == ["▲ An open transaction is blocking read_committed consumers: orders-3."]
 
 
-def test_retention_time_applies_only_with_a_delete_policy_and_a_time_limit() -> None:
+def test_retention_period_is_none_for_a_topic_whose_records_never_expire() -> None:
     assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact,delete")) == 60
     assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact")) is None
     assert retention_seconds(TopicSettings(retention_ms=-1, cleanup_policy="delete")) is None

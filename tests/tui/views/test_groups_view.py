@@ -91,7 +91,7 @@ async def test_cursor_follows_the_group_with_the_highest_time_lag_until_the_user
 
 
 @pytest.mark.thorough
-async def test_filter_being_typed_stays_on_the_group_list_when_a_double_click_opens_a_group() -> None:
+async def test_group_list_keeps_a_half_typed_filter_when_a_row_is_double_clicked() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())
@@ -134,7 +134,7 @@ async def test_groups_of_an_unresponsive_coordinator_are_marked_as_stale() -> No
         assert "▲ list of groups, broker 2: did not answer in 5 s" in ui.text
 
 
-async def test_empty_group_list_says_that_no_groups_exist_or_none_may_be_described() -> None:
+async def test_empty_group_list_mentions_that_the_user_may_lack_permission() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True))
@@ -238,7 +238,7 @@ async def test_control_characters_in_group_fields_are_escaped() -> None:
             assert line.isprintable()
 
 
-async def test_selected_groups_partitions_are_shown_below_the_group_list_if_there_is_room() -> None:
+async def test_partitions_of_the_selected_group_are_shown_below_the_group_list() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, view())

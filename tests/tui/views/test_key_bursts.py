@@ -72,7 +72,7 @@ async def test_ctrl_c_exits_with_code_130_while_other_keys_are_still_queued(
         assert ui.app.return_code == 130
 
 
-async def test_key_burst_fills_a_form_field_by_field() -> None:
+async def test_rapidly_typed_text_reaches_the_intended_form_fields() -> None:
     async with console(small()) as ui:
         await burst(ui, "3nhello\r4\r")
         assert "> hello" in ui.text

@@ -57,7 +57,7 @@ def test_wider_key_bar_never_shows_fewer_keys() -> None:
 
 
 @pytest.mark.parametrize("deletion", ["delete-group", "delete-rule"])
-def test_key_bar_omits_new_topic_and_chart_on_the_group_and_acl_screens(deletion: str) -> None:
+def test_key_bar_hides_topic_shortcuts_on_the_screens_for_groups_and_acls(deletion: str) -> None:
     line = shown(GLOBAL | {"open", "delete", deletion, "chart"}, 200)
     assert "n new" not in line
     assert "c chart" not in line
@@ -81,7 +81,9 @@ def test_key_bar_shows_custom_keys() -> None:
     assert "f3 pause" in shown(GLOBAL, 80, keymap={"pause": "f3,x"})
 
 
-async def test_screens_are_exported_as_text_and_svg(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_export_shortcut_saves_the_current_screen_as_text_and_as_svg(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.chdir(tmp_path)
     async with console(small(), size=(100, 30)) as ui:
         for key, name in (("1", "overview"), ("3", "topics")):

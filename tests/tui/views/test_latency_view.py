@@ -20,7 +20,7 @@ LATENCY = LatencySnapshot(
 @pytest.mark.parametrize(
     ("keys", "shown"), [(("2", "j", "W"), "180ms"), (("5", "enter"), "broker 2 is slow")]
 )
-async def test_diagnosis_of_a_slow_broker_opens_from_the_brokers_and_problems_screens(
+async def test_latency_diagnosis_can_be_opened_from_the_row_of_a_slow_broker(
     keys: tuple[str, ...], shown: str
 ) -> None:
     async with console(small()) as ui:

@@ -95,7 +95,7 @@ async def test_delete_group_command_deletes_several_groups_after_a_single_confir
     await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
 
 
-async def test_change_applies_to_a_single_marked_row_rather_than_the_cursor_row(
+async def test_deletion_applies_to_the_marked_row_even_if_the_cursor_is_elsewhere(
     ui: Console, stage: Stage
 ) -> None:
     await ui.press("j", "space", "ctrl+d")
@@ -139,7 +139,7 @@ async def test_bulk_change_stops_at_the_first_failure(ui: Console, stage: Stage)
     assert list(stage.users.users) == ["cat"]
 
 
-async def test_failed_bulk_change_summarizes_completed_and_unattempted_items_as_ranges(
+async def test_failed_bulk_change_reports_which_items_were_completed_and_which_were_skipped(
     stage: Stage,
 ) -> None:
     names = [f"user-{number:02}" for number in range(20)]

@@ -145,7 +145,7 @@ async def test_safe_to_stop_verdict_is_unknown_if_some_topics_cannot_be_describe
         assert "Next: broker" not in ui.text
 
 
-async def test_safe_to_stop_verdict_reverts_to_checking_if_a_recheck_hangs(brokers: Brokers) -> None:
+async def test_outdated_safe_to_stop_verdict_is_withdrawn_if_the_next_check_hangs(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         brokers.is_held = True
@@ -224,7 +224,7 @@ async def test_rolling_restart_can_skip_a_broker_and_include_it_again(brokers: B
         assert "Next: broker 1." in ui.text
 
 
-async def test_rolling_restart_mentions_the_skip_shortcut_when_the_next_node_is_a_controller(
+async def test_rolling_restart_tells_the_user_how_to_skip_a_controller(
     brokers: Brokers,
 ) -> None:
     async with opened(small()) as ui:
@@ -276,7 +276,7 @@ async def test_safe_to_stop_check_of_30_brokers_fits_every_terminal_size(
 
 
 @pytest.mark.thorough
-async def test_safe_to_stop_verdict_reverts_to_checking_when_different_nodes_are_marked(
+async def test_safe_to_stop_verdict_is_withdrawn_when_the_user_selects_different_nodes(
     brokers: Brokers,
 ) -> None:
     async with opened(small()) as ui:
@@ -311,7 +311,7 @@ async def test_rolling_restart_continues_after_the_user_skips_a_broker_that_is_d
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
-def test_affected_partition_list_shows_only_a_count_for_partitions_missing_from_the_metadata() -> None:
+def test_affected_partitions_without_metadata_are_counted_but_not_listed() -> None:
     reason = UnsafeReason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
     lines = affected_partition_lines(
         StopVerdict(1, NodeRole.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20
@@ -342,7 +342,7 @@ async def test_safe_to_stop_screen_asks_the_user_to_resume_if_the_console_is_pau
 
 
 @pytest.mark.thorough
-async def test_safe_to_stop_command_checks_the_given_nodes_even_if_a_cluster_change_just_finished(
+async def test_recently_finished_operation_does_not_clear_the_nodes_passed_to_safe_to_stop(
     brokers: Brokers,
 ) -> None:
     async with opened(small()) as ui:
@@ -353,7 +353,7 @@ async def test_safe_to_stop_command_checks_the_given_nodes_even_if_a_cluster_cha
         await ui.until(lambda: "Nodes 1 and 3 together" in ui.text)
 
 
-def test_broker_stop_summary_adds_up_partitions_that_would_go_offline_for_different_reasons() -> None:
+def test_safe_to_stop_summary_gives_the_total_number_of_partitions_that_would_go_offline() -> None:
     behind = UnsafeReason(ReasonKind.OFFLINE, 2, (("clicks", (0, 1)),), waits_for=(2,))
     alone = UnsafeReason(ReasonKind.OFFLINE, 1, (("audit", (0,)),))
     assert (

@@ -96,7 +96,7 @@ async def test_mirror_screen_shows_only_the_target_cluster_while_the_source_is_d
         assert "billing" in ui.text
 
 
-async def test_mirror_screen_still_checks_the_other_cluster_while_the_current_cluster_is_down(
+async def test_mirror_screen_checks_the_remote_cluster_even_if_the_local_cluster_is_down(
     peer: Peer,
 ) -> None:
     peer.own_error = NoResponseError("no response")
@@ -113,7 +113,7 @@ async def test_mirror_screen_checks_only_one_direction_if_both_profiles_are_the_
 
 
 @pytest.mark.usefixtures("peer")
-async def test_mirror_rows_name_their_source_and_target_at_80_columns_if_there_are_several_flows(
+async def test_each_row_shows_its_direction_if_mirroring_is_bidirectional(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def run(_: MirrorCheck, source: Side, target: Side) -> MirrorReport:
@@ -126,7 +126,7 @@ async def test_mirror_rows_name_their_source_and_target_at_80_columns_if_there_a
         assert rows == [["p", "→", "s"], ["s", "→", "p"]]
 
 
-async def test_mirror_screen_retries_failed_authentication_only_on_request(peer: Peer) -> None:
+async def test_mirror_screen_does_not_retry_authentication_until_the_user_refreshes(peer: Peer) -> None:
     peer.error = ConfigError("no password")
     async with opened("mirror prod", "no password") as ui:
         await ui.pass_time(3 * PERIOD_S)

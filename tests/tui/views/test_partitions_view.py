@@ -61,7 +61,7 @@ async def test_partition_row_is_flagged_for_two_seconds_after_a_leader_change() 
         assert "~ audit.log" not in ui.text
 
 
-async def test_problems_filter_toggles_showing_only_unhealthy_partitions() -> None:
+async def test_filter_for_unhealthy_partitions_can_be_switched_on_and_off() -> None:
     async with console(small()) as ui:
         await ui.press("4", "z")
         assert "No partitions have problems." in ui.text
@@ -140,7 +140,7 @@ async def test_broker_page_can_be_narrowed_to_leaders_or_to_out_of_sync_replicas
         assert ui.lines[2].startswith("Broker 1  10.0.0.11:9092  up  30 partitions")
 
 
-async def test_marks_are_cleared_when_another_broker_is_opened() -> None:
+async def test_partitions_are_deselected_when_the_user_switches_to_another_broker() -> None:
     async with console(small()) as ui:
         for number in "12":
             await ui.press("colon")
@@ -160,7 +160,7 @@ async def test_broker_page_says_not_found_for_an_unknown_broker_id() -> None:
 
 
 @pytest.mark.thorough
-async def test_broker_page_counts_the_brokers_partitions_in_a_cluster_with_200_000() -> None:
+async def test_broker_page_shows_the_partition_count_even_on_a_very_large_cluster() -> None:
     async with console(large(66_667, 3, brokers=20)) as ui:
         await ui.press("colon")
         await ui.type("broker 4")
@@ -175,7 +175,7 @@ async def test_partitions_screen_says_not_loaded_until_metadata_arrives() -> Non
         assert "Nothing has been loaded yet." in ui.text
 
 
-async def test_problem_lists_say_that_no_topics_are_visible_if_describe_is_denied() -> None:
+async def test_console_says_that_no_topics_are_visible_if_acls_hide_them_all() -> None:
     blind = without_broker_2(
         kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     )
@@ -192,13 +192,13 @@ def listed_partitions(ui):
 
 
 @pytest.mark.parametrize("text", ["orders-3", "orders 3", "orders/3"])
-async def test_partition_filter_accepts_a_topic_and_number_separated_by_a_dash_space_or_slash(text):
+async def test_partition_filter_accepts_various_separators_between_topic_and_partition_number(text):
     async with console(kraft([topic("orders", 40), topic("old-orders", 6)])) as ui:
         await ui.press("4", "slash", *text, "enter")
         assert listed_partitions(ui) == [("orders", 3)]
 
 
-async def test_partition_name_typed_as_a_command_lists_that_partition_and_matching_topics():
+async def test_typing_a_partition_name_in_the_command_bar_lists_the_matching_partitions():
     async with console(kraft([topic("orders", 6), topic("orders-3x", 2)])) as ui:
         await ui.command("orders-3")
         assert listed_partitions(ui) == [("orders", 3), ("orders-3x", 0), ("orders-3x", 1)]
@@ -245,7 +245,7 @@ async def test_typing_a_partition_name_in_the_palette_opens_its_topic_at_that_pa
         ("tail orders-1", ("tail", "orders-1", None, None)),
     ],
 )
-async def test_commands_accept_a_partition_name_unless_a_topic_has_that_name(command, expected):
+async def test_command_argument_is_read_as_a_partition_only_if_no_topic_has_that_name(command, expected):
     async with console(kraft([topic("orders", 6), topic("orders-1", 1)])) as ui:
         await ui.command(command)
         here = ui.app.page_stack.here

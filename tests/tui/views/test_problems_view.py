@@ -55,7 +55,7 @@ async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_p
         assert "missing" not in ui.text
 
 
-async def test_next_step_for_a_missing_broker_without_replicas_mentions_the_unregister_command() -> None:
+async def test_problems_screen_suggests_unregistering_a_dead_broker_that_holds_no_replicas() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     async with console(kraft([topic("a")], brokers=brokers)) as ui:
         await ui.press("5")
@@ -77,9 +77,7 @@ async def test_problem_list_cursor_moves_from_an_informational_item_to_a_new_pro
 @pytest.mark.parametrize(
     ("row", "before", "after"), [(1, "broker 2", "no active controller"), (2, "broker 4", "broker 4")]
 )
-async def test_cursor_moves_to_a_real_problem_rather_than_a_notice_when_the_selected_one_is_resolved(
-    row, before, after
-):
+async def test_cursor_skips_informational_rows_when_the_selected_problem_is_resolved(row, before, after):
     brokers = (*small().brokers, broker(4, BrokerState.MISSING))
     leaderless = replace(small(), brokers=brokers, controller=None, has_no_controller=True)
     degraded = without_broker_2(leaderless)
@@ -91,7 +89,7 @@ async def test_cursor_moves_to_a_real_problem_rather_than_a_notice_when_the_sele
 
 
 @pytest.mark.parametrize(("resolved", "selected"), [("a", "b is offline"), ("b", "no active controller")])
-async def test_cursor_moves_to_the_next_similar_or_else_the_worst_problem_when_its_row_is_resolved(
+async def test_cursor_prefers_the_next_similar_problem_when_the_selected_problem_is_resolved(
     resolved, selected
 ):
     topics = [topic(name, [partition(0, [1, 2, 3], isr)]) for name, isr in (("a", []), ("b", []), ("c", [1]))]
@@ -130,7 +128,7 @@ async def test_snooze_shortcut_toggles_whether_a_problem_is_shown_in_the_header(
         assert "orders is under min ISR" in ui.header
 
 
-async def test_enter_opens_the_row_still_on_screen_if_the_next_tab_has_not_been_drawn_yet(
+async def test_pressing_enter_during_a_tab_switch_opens_the_row_that_the_user_sees(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with console(without_broker_2(small())) as ui:

@@ -130,7 +130,7 @@ async def test_untouched_quota_fields_do_not_overwrite_a_concurrent_change(
     assert quotas.quotas == {ALICE: {"producer_byte_rate": 1e6, "consumer_byte_rate": 2e6}}
 
 
-async def test_users_quotas_are_deleted_after_the_user_name_is_typed(
+async def test_quotas_of_a_user_are_deleted_after_the_user_name_is_confirmed(
     quotas: InMemoryQuotas, tmp_path: Path
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:

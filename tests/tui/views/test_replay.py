@@ -55,7 +55,7 @@ async def test_header_shows_the_replay_time_and_playback_state(path: Path) -> No
         await reach(console, "PAUSED")
 
 
-async def test_replay_keys_jump_to_the_next_problem_and_step_through_the_recording(path: Path) -> None:
+async def test_playback_position_can_be_moved_forward_and_back_from_the_keyboard(path: Path) -> None:
     async with replay(path) as console:
         await console.press("!")
         await reach(console, "broker 2 is missing")

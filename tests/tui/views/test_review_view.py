@@ -45,7 +45,7 @@ async def opened(
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_topic_review_shows_findings_with_totals_evidence_and_a_fix() -> None:
+async def test_topic_review_shows_its_findings_with_a_suggested_fix() -> None:
     async with opened("unused") as ui:
         assert "4 topics reviewed, 3 findings, up to 11 GiB to free  1 unknown" in ui.text
         assert "ktui topic delete payments" in ui.line_with("Command")
@@ -84,7 +84,7 @@ async def test_config_edit_targets_a_topic_once_even_if_several_of_its_findings_
 
 
 @pytest.mark.usefixtures("reviewer")
-async def test_deleted_topic_is_removed_from_the_review_list_and_its_total() -> None:
+async def test_deleting_a_topic_removes_its_findings_from_the_review() -> None:
     async with opened() as ui:
         await ui.publish(
             replace(small(), topics=TopicMap.of(t for t in small().topics if t.name != "payments"))

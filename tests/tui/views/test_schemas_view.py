@@ -135,7 +135,7 @@ async def test_tab_cycles_through_the_schema_versions_of_a_subject() -> None:
             await ui.until(lambda: "+ currency" in ui.text)
 
 
-async def test_schema_references_are_shown_in_both_directions() -> None:
+async def test_schemas_screen_shows_both_incoming_and_outgoing_references() -> None:
     with StatefulRegistry() as server:
         server.add("item", order())
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
@@ -145,7 +145,7 @@ async def test_schema_references_are_shown_in_both_directions() -> None:
             await ui.until(lambda: "referenced by version 1 of cart" in ui.text)
 
 
-async def test_subject_row_names_the_topic_in_which_a_tail_encountered_the_schema() -> None:
+async def test_subject_row_shows_the_topic_where_the_schema_was_seen() -> None:
     with StatefulRegistry() as server:
         number = server.add("shop.Order", order())
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:

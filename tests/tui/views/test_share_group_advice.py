@@ -17,7 +17,7 @@ def test_advice_for_a_stalled_share_group_points_to_its_lock_duration() -> None:
     assert "share.record.lock.duration.ms" in explain_finding(replace(finding, is_share_group=True), 0)
 
 
-def test_advice_for_a_share_group_beyond_the_log_end_does_not_mention_a_reset_policy() -> None:
+def test_advice_for_a_share_group_does_not_mention_auto_offset_reset() -> None:
     finding = Finding(LagCause.BEYOND_END, BeyondEndEvidence(500, 10), "jobs", 0, 500)
     assert "reset policy" in explain_finding(finding, 0)
     assert "reset policy" not in explain_finding(replace(finding, is_share_group=True), 0)
@@ -26,7 +26,7 @@ def test_advice_for_a_share_group_beyond_the_log_end_does_not_mention_a_reset_po
     assert "auto.offset.reset" not in plain(line)
 
 
-def test_lag_explanation_words_a_share_groups_stall_duration_as_an_upper_bound() -> None:
+def test_stall_duration_of_a_share_group_is_shown_as_an_upper_bound() -> None:
     evidence = StuckRecordEvidence(40, "worker")
     finding = Finding(LagCause.STUCK_RECORD, evidence, "jobs", 0, 7, since=0, is_share_group=True)
     assert "for up to 5m" in explain_finding(finding, 300)

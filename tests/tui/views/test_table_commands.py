@@ -112,7 +112,7 @@ async def test_table_export_includes_all_rows_even_if_only_the_first_10_000_are_
         ("mark-all", "Cannot mark 1,001 rows, because the limit is 1,000."),
     ],
 )
-async def test_invalid_sort_export_and_mark_commands_are_refused(command: str, message: str) -> None:
+async def test_invalid_table_command_is_rejected_with_an_explanation(command: str, message: str) -> None:
     async with console(large(1_001, 1), first_screen="topics") as ui:
         await ui.until(lambda: "1,001 of 1,001" in ui.text)
         await ui.command(command)

@@ -48,7 +48,7 @@ def test_tab_bar_shows_every_shortcut_and_never_truncates_a_title_at_any_width()
             assert {current.title, *keys} <= set(text.split()) <= keys | titles
 
 
-async def test_clicking_the_more_tab_lists_every_screen_until_the_user_types() -> None:
+async def test_clicking_the_overflow_tab_opens_a_menu_of_all_screens() -> None:
     async with console(small()) as ui:
         await ui.pilot.click("ScreenTabs", offset=(ui.lines[1].index(": more"), 0))
         await ui.until(lambda: "Screens" in ui.text)

@@ -15,7 +15,7 @@ def words(counts: TailCounts) -> str:
     return "  ".join("".join(run.text for run in segment.runs) for segment in segments)
 
 
-def test_tail_status_counts_deleted_unreadable_and_blocked_records() -> None:
+def test_tail_status_shows_how_many_records_could_not_be_read_and_why() -> None:
     assert words(TailCounts(seen=5, matched=5, shown=5)) == "5 records: from now on, then live"
     text = words(TailCounts(lost=7, damaged=2, held_back=1))
     assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in text

@@ -82,7 +82,7 @@ async def test_topics_sorted_by_rate_keep_their_order_between_periodic_sorts() -
         assert "9.9k" in ui.line_with("orders")
 
 
-async def test_stopped_and_began_commands_list_the_topics_that_went_idle_or_became_active() -> None:
+async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stopped_or_started() -> None:
     view = busy(
         stopped=(ActivityChange("invoices", NOW - 5, 402.0),), began=(ActivityChange("orders", NOW - 9, 0.0),)
     )

@@ -51,7 +51,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     return made
 
 
-async def test_topic_page_shows_summary_partitions_and_offsets(cluster: Cluster) -> None:
+async def test_topic_page_shows_a_summary_and_the_partition_offsets(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         assert ui.lines[2] == "orders  ID AAECAwQFBgcICQoLDA0ODw"
         assert ui.lines[3].startswith("6 partitions   RF 3   min ISR 2   size 12 GiB")
@@ -164,9 +164,7 @@ async def test_topic_page_can_open_directly_on_the_configuration_tab(cluster: Cl
         assert "[configuration]" in ui.text
 
 
-async def test_empty_config_tab_says_whether_the_console_is_paused_or_no_broker_responds(
-    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_config_tab_explains_why_it_is_empty(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     async def fail(*_: Any, **__: Any) -> TopicDetails:
         raise NoResponseError("No broker is responding.")
 

@@ -70,7 +70,7 @@ async def test_sparklines_share_one_scale_until_toggled() -> None:
         assert "████████" in ui.line_with("orders")
 
 
-async def test_topic_filter_narrows_the_list_while_typing_and_escape_clears_it() -> None:
+async def test_topic_list_is_filtered_as_the_user_types() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("o")
@@ -115,7 +115,7 @@ async def test_filter_without_matches_shows_a_message() -> None:
         assert "No matches for /zzz" in ui.text
 
 
-async def test_sort_shortcuts_change_the_column_and_direction_of_the_topic_list() -> None:
+async def test_sort_order_of_the_topic_list_can_be_changed_from_the_keyboard() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("3", "i")
         await ui.command("sort health")
@@ -231,7 +231,7 @@ async def test_rows_are_not_reordered_while_the_user_navigates() -> None:
         assert "orders" in ui.lines[4]
 
 
-async def test_clicking_filter_in_the_key_bar_opens_the_filter_bar() -> None:
+async def test_filter_bar_opens_when_its_shortcut_label_is_clicked() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.pilot.click(ui.app.key_bar, offset=(ui.keys.index("filter"), 0))
@@ -265,14 +265,14 @@ async def test_marked_topics_hidden_by_the_problems_filter_are_excluded_from_the
         assert ui.app.pages.view.current_selection().topics == ("audit.log",)
 
 
-async def test_space_key_does_not_move_the_cursor_where_nothing_can_be_marked() -> None:
+async def test_pressing_space_does_not_move_the_cursor_in_a_table_without_multi_select() -> None:
     async with console(small()) as ui:
         await ui.press("9", "space")
         assert ui.app.pages.view.table.cursor_index == 0
         await ui.until(lambda: "These rows cannot be marked" in ui.text)
 
 
-async def test_partitions_are_unmarked_on_the_topic_page_after_a_cluster_change_is_applied() -> None:
+async def test_partitions_are_deselected_after_an_admin_operation_finishes() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "enter", "space", "space")
         assert "2 marked" in ui.text

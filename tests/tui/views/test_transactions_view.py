@@ -62,7 +62,9 @@ async def test_hanging_transaction_can_be_aborted_from_the_problems_screen(tmp_p
         assert [api for api, _ in fake.admin.link.changes] == [ApiKey.WRITE_TXN_MARKERS]
 
 
-async def test_abort_shortcut_on_the_overview_opens_the_transactions_screen(tmp_path: Path) -> None:
+async def test_shortcut_for_aborting_a_transaction_leads_from_the_overview_to_the_transaction_list(
+    tmp_path: Path,
+) -> None:
     async with scanned(tmp_path) as (ui, _):
         await ui.press("H")
         await ui.until(lambda: "open since offset 12" in ui.text)
@@ -78,7 +80,7 @@ async def test_producer_that_blocks_a_group_can_be_fenced_from_the_problems_scre
         await confirm(ui, "ctrl+k", "fatal error", "payer", "Fenced payer")
 
 
-async def test_transactions_screen_offers_abort_for_hanging_and_fence_for_live_transactions(
+async def test_console_offers_to_abort_a_transaction_only_if_it_is_hanging(
     tmp_path: Path,
 ) -> None:
     async with scanned(tmp_path) as (ui, fake):
@@ -98,7 +100,9 @@ async def test_transactions_screen_offers_abort_for_hanging_and_fence_for_live_t
         await ui.until(lambda: "No open transactions." in ui.text)
 
 
-async def test_next_step_names_the_abort_transaction_command_if_no_key_is_bound_to_it(tmp_path: Path) -> None:
+async def test_advice_shows_the_command_to_type_if_aborting_a_transaction_has_no_shortcut(
+    tmp_path: Path,
+) -> None:
     async with scanned(tmp_path, keymap={"problems": "H", "abort-transaction": ""}) as (ui, _):
         await ui.press("H")
         await ui.until(lambda: "Affects" in ui.text)

@@ -60,7 +60,7 @@ async def test_upgrade_command_argument_sets_the_target_version() -> None:
         assert "Ready for step 1, subject to 2 manual checks." in ui.text
 
 
-async def test_upgrade_screen_replaces_ready_with_an_error_if_the_cluster_stops_responding(
+async def test_upgrade_screen_shows_an_error_if_the_cluster_stops_responding(
     check: Check,
 ) -> None:
     async with opened("upgrade 4.0") as ui:
@@ -91,7 +91,9 @@ async def test_finalize_step_shows_the_new_metadata_version_and_whether_it_can_b
         assert ui.text.count("ktui upgrade finalize") == 1
 
 
-async def test_upgrade_readiness_counts_only_the_manual_checks_of_the_first_step(check: Check) -> None:
+async def test_readiness_message_says_how_many_manual_checks_the_first_upgrade_step_needs(
+    check: Check,
+) -> None:
     check.facts = facts(node(1, level=None), reads_zookeeper=True)
     async with opened("upgrade") as ui:
         assert "Ready for step 1, subject to 1 manual check." in ui.text
@@ -104,7 +106,7 @@ async def test_enter_shows_the_whole_text_of_an_upgrade_finding() -> None:
         await ui.until(lambda: ui.app.has_dialog and "Fix: ktui config set" in ui.text)
 
 
-async def test_enter_on_the_upgrade_screen_requests_a_plan_to_finalize_the_target_version(
+async def test_pressing_enter_requests_a_plan_for_finalizing_the_upgrade(
     check: Check, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     plan = AsyncMock(side_effect=NoResponseError("no controller responds"))

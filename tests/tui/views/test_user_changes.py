@@ -107,7 +107,9 @@ async def test_users_screen_can_change_a_scram_password_and_delete_the_user(stag
         assert stage.users.users == {}
 
 
-async def test_delete_user_command_works_outside_the_users_screen_if_given_a_name(stage: Stage) -> None:
+async def test_deleting_a_user_from_the_command_bar_shows_which_credentials_will_be_removed(
+    stage: Stage,
+) -> None:
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "delete-user ann")
         await ui.until(lambda: "8,192 iterations   → deleted" in ui.text)

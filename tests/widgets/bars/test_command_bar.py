@@ -73,7 +73,7 @@ async def test_command_bar_lists_completions_on_the_right() -> None:
         assert app.bar.query_one("#note").render_line(0).text == "topics  topic"
 
 
-async def test_command_bar_recalls_history_with_arrow_keys_and_keeps_the_draft() -> None:
+async def test_browsing_the_command_history_does_not_discard_a_half_typed_command() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         for command in ("topics", "brokers", "topics"):

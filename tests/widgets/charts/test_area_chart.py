@@ -29,7 +29,7 @@ def drawn(data: AreaData, width: int = 64, height: int = 5, glyphs: Glyphs = Gly
     return [plain(line) for line in lines]
 
 
-def test_an_area_chart_shows_values_gaps_scale_and_times() -> None:
+def test_area_chart_draws_values_to_scale_and_missing_data_as_dots() -> None:
     lines = drawn(steps(100, None, 50))
     assert lines[0] == "100 " + "⣿" * 20 + " " * 40
     assert lines[3][4:] == "⣿" * 20 + "·" * 20 + "⣿" * 20
@@ -77,7 +77,7 @@ def test_overlapping_chart_marker_labels_are_stacked() -> None:
     assert "broker 12 left⣿┊" in lines[1]
 
 
-def test_area_chart_uses_distinct_characters_for_exact_lower_bound_zero_and_unknown_values() -> None:
+def test_area_chart_draws_uncertain_values_differently_from_exact_values() -> None:
     for glyphs in Glyphs:
         baseline = drawn(steps(None, 100, LowerBound(100), 0, None, each=12), glyphs=glyphs)[3][4:]
         assert len(set(baseline[6::12])) == 5, baseline

@@ -57,7 +57,7 @@ def test_chart_value_axis_spans_zero_and_all_values(
 
 @pytest.mark.parametrize("most", range(2, 12))
 @pytest.mark.parametrize("highest", [1, 3, 7.3, 99, 1e-6, 123_456_789])
-def test_chart_value_ticks_are_limited_in_number_and_reach_the_maximum(most: int, highest: float) -> None:
+def test_y_axis_covers_the_highest_value_without_exceeding_the_tick_limit(most: int, highest: float) -> None:
     marks = value_axis_ticks(0, highest, most)
     assert 2 <= len(marks) <= most
     assert marks[-1] >= highest * (1 - 1e-9)
@@ -103,7 +103,7 @@ def test_chart_hour_ticks_stay_round_across_a_daylight_saving_change() -> None:
     assert [datetime.fromtimestamp(tick.at, BERLIN).hour for tick in days] == [0, 0, 0, 0]
 
 
-def test_chart_time_range_has_progressively_shorter_alternative_labels() -> None:
+def test_time_range_is_formatted_at_three_levels_of_detail() -> None:
     assert time_range_labels(NOON, NOON + 300, UTC) == (
         "2026-03-28 12:00:00 to 12:05:00 UTC",
         "12:00:00 to 12:05:00 UTC",
@@ -126,5 +126,5 @@ def test_chart_local_time_uses_the_time_zone_of_the_process() -> None:
 @pytest.mark.parametrize(
     ("marks", "labels"), [((0, 0.01, 0.02), ["0", "0.01", "0.02"]), ((0, 0.5, 1), ["0.0", "0.5", "1.0"])]
 )
-def test_chart_value_labels_get_more_digits_only_if_they_would_repeat(marks, labels):
+def test_y_axis_uses_extra_decimal_places_only_to_avoid_duplicate_labels(marks, labels):
     assert _value_axis_labels(marks, "{:.1f}".format) == labels

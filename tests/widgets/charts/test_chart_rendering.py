@@ -116,7 +116,7 @@ def test_series_letter_is_repeated_along_each_chart_curve() -> None:
     assert places["a"] != places["b"]
 
 
-def test_an_event_marker_is_drawn_at_its_time_behind_the_curve_with_a_label() -> None:
+def test_chart_draws_an_event_as_a_labelled_vertical_line_behind_the_curve() -> None:
     at = START.replace(minute=3, second=0).timestamp()
     data = one(values=(5.0,) * SECONDS)
     marked = lines(replace(data, happened=(ChartEvent(at, "broker 2 left", Tone.BAD),)))

@@ -32,7 +32,7 @@ def test_drawing_a_plot_imports_plotext_but_not_its_documentation_modules() -> N
     assert not [name for name in loaded if name.startswith("plotext._doc")]
 
 
-def test_plot_curves_and_axes_have_their_own_colours() -> None:
+def test_each_curve_is_drawn_in_a_different_colour() -> None:
     drawn = plot([DIAGONAL, Curve([[(0.0, 4.0), (10.0, 4.0)]])], FRAME, 40, 8)
     assert len(drawn) == 8
     assert {sum(len(text) for text, _ in line) for line in drawn} == {40}

@@ -25,11 +25,11 @@ MAX = SparkShape(fold=Aggregation.MAX)
 ASCII = SparkShape(Glyphs.ASCII)
 
 
-def test_only_zero_uses_the_lowest_sparkline_block() -> None:
+def test_sparkline_draws_a_tiny_positive_value_higher_than_zero() -> None:
     assert render_sparkline((0.0, 0.0001, 1.0, 500.0, 1000.0), 5) == "▁▂▂▅█"
 
 
-def test_a_sparkline_distinguishes_gaps_zeros_and_missing_history() -> None:
+def test_sparkline_draws_missing_samples_differently_from_zero() -> None:
     assert render_sparkline((0.0, None, 0.0, 3.0), 6) == "  ▁·▁█"
     assert render_sparkline((nan, inf, 0.0), 3) == "··▁"
     assert render_sparkline((), 3) == "   "
@@ -56,7 +56,7 @@ def test_sparklines_with_a_shared_scale_are_drawn_relative_to_the_same_maximum()
     assert render_sparkline((20.0,), 1, top=10.0) == "█"
 
 
-def test_ascii_sparkline_has_distinct_characters_for_zero_gaps_and_each_level() -> None:
+def test_ascii_sparkline_uses_a_different_character_for_each_height() -> None:
     assert render_sparkline((0.0, None, 1.6, 3.3, 5.0, 6.6, 8.3, 10.0), 9, shape=ASCII) == " _ .-=+*#"
 
 

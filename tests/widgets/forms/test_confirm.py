@@ -32,7 +32,7 @@ def part(pilot: Pilot[None], name: str) -> str:
     return "\n".join(shown_lines(pilot.app.screen.query_one(f"#{name}")))
 
 
-async def test_confirm_dialog_accepts_the_full_name_followed_by_enter() -> None:
+async def test_dialog_is_confirmed_by_typing_the_resource_name_and_pressing_enter() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         assert isinstance(app.screen.focused, LineInput)
@@ -53,7 +53,7 @@ async def test_confirm_dialog_rejects_a_wrong_name_with_a_message(typed: str) ->
         assert app.results == [False]
 
 
-async def test_confirm_button_is_labelled_as_locked_until_the_name_is_complete() -> None:
+async def test_confirm_button_is_disabled_until_the_full_resource_name_is_typed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         button = app.screen.query_one("#act", PushButton)
@@ -153,7 +153,7 @@ async def test_notice_dialog_shows_its_text_and_can_be_closed() -> None:
         assert app.results == [None]
 
 
-async def test_confirm_dialog_for_a_refused_change_accepts_no_name_and_can_only_be_closed() -> None:
+async def test_confirm_dialog_can_only_be_closed_if_the_operation_is_not_allowed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"ord")
@@ -169,7 +169,7 @@ async def test_confirm_dialog_for_a_refused_change_accepts_no_name_and_can_only_
         assert app.confirmed == []
 
 
-async def test_confirm_dialog_cannot_switch_to_refused_once_the_user_has_confirmed() -> None:
+async def test_confirm_dialog_ignores_a_refusal_that_arrives_after_the_user_has_confirmed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
@@ -191,7 +191,7 @@ async def test_confirm_dialog_cannot_be_confirmed_before_its_body_has_loaded() -
         assert app.results == [True]
 
 
-async def test_page_keys_scroll_the_confirm_dialog_without_taking_focus_from_the_name_input() -> None:
+async def test_scrolling_the_confirm_dialog_leaves_the_focus_in_the_text_field() -> None:
     app = DialogApp(ConfirmName("Delete", [line(f"topic-{n}") for n in range(60)], expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.pause()

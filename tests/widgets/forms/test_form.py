@@ -126,7 +126,7 @@ async def test_form_shows_errors_in_place_of_the_hint_while_typing() -> None:
         assert remark(app, "partitions") == "! must be a whole number"
 
 
-async def test_an_invalid_form_is_not_submitted_and_focuses_the_first_error() -> None:
+async def test_submitting_an_invalid_form_moves_the_focus_to_the_first_invalid_field() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press("tab", "x", "ctrl+s")
@@ -162,7 +162,7 @@ async def test_form_shows_the_error_and_keeps_its_values_if_the_submission_is_re
         assert app.results == [{**app.sent[0], "partitions": "61"}]
 
 
-async def test_form_keeps_entered_values_when_a_rejected_submission_asks_for_more_fields() -> None:
+async def test_form_keeps_the_entered_values_when_more_fields_are_added() -> None:
     kinds = FieldSpec("kind", "Kind", kind=FieldKind.CHOICE, value="a", choices=("a", "b"))
     needs_login = FormOutcome(
         ok=False, sentence="A login is wanted.", fields=(FieldSpec("user", "User"), kinds)
@@ -298,7 +298,7 @@ async def test_long_form_error_is_wrapped_rather_than_truncated() -> None:
         assert app.form.query_one("#remark").size.height == 1
 
 
-async def test_arrow_keys_switch_form_fields_and_move_within_a_multiline_field() -> None:
+async def test_arrow_keys_move_the_cursor_between_and_within_form_fields() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(
@@ -327,7 +327,7 @@ async def test_focus_returns_to_the_same_field_after_a_submission_is_rejected() 
         assert app.form.values()["partitions"] == "7"
 
 
-async def test_prefilled_form_value_keeps_an_escape_character_but_displays_it_as_a_question_mark() -> None:
+async def test_form_displays_a_control_character_as_a_question_mark_without_altering_the_value() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         given = {"name": "a\x1b[2Jb", "policy": "compact"}
@@ -337,7 +337,7 @@ async def test_prefilled_form_value_keeps_an_escape_character_but_displays_it_as
         assert shown_lines(app.form.query(FieldRow).first().field)[0] == "a?[2Jb"
 
 
-async def test_conditional_field_is_skipped_and_submitted_empty_unless_its_option_is_selected() -> None:
+async def test_conditional_field_is_ignored_while_its_condition_is_not_met() -> None:
     which = FieldSpec("who", "User", value="all", kind=FieldKind.CHOICE, choices=("all", "one"))
     name = FieldSpec("name", "Name", required=True, when=("who", frozenset({"one"})))
     app = FormApp(fields=(which, name, FieldSpec("rate", "Rate")))

@@ -126,7 +126,7 @@ async def test_a_scrolled_tail_stays_in_place_while_lines_are_added_and_dropped(
         assert app.lines.newer == 0
 
 
-async def test_cursor_in_a_paused_tail_list_cannot_move_past_a_gap_of_dropped_lines() -> None:
+async def test_cursor_does_not_advance_if_the_next_lines_were_dropped_from_the_buffer() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 10))
         await pilot.press("up")
@@ -155,7 +155,7 @@ async def test_navigation_keys_move_the_tail_list_cursor_and_enter_opens_the_sel
         assert app.heard[-1].number == 0
 
 
-async def test_replacing_a_tail_lists_lines_can_either_place_the_cursor_or_resume_follow_mode() -> None:
+async def test_tail_list_returns_to_follow_mode_when_it_is_restarted() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("g")
@@ -180,7 +180,7 @@ async def test_tail_list_keeps_the_cursor_visible_after_a_resize() -> None:
         assert all(len(text) == 20 for text in (strip.text for strip in app.lines._painted))
 
 
-async def test_tail_list_detects_when_more_lines_arrive_than_fit_on_screen() -> None:
+async def test_tail_list_detects_that_lines_are_arriving_too_fast_to_display() -> None:
     async with tail() as (app, _):
         app.lines.show(Numbered(0, 3))
         assert not app.lines.is_racing
@@ -190,7 +190,7 @@ async def test_tail_list_detects_when_more_lines_arrive_than_fit_on_screen() -> 
         assert not app.lines.is_racing
 
 
-async def test_tail_list_click_moves_the_cursor_and_a_double_click_opens_the_line() -> None:
+async def test_line_is_selected_by_a_click_and_opened_by_a_double_click() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.click(app.lines, offset=(2, 1))

@@ -23,7 +23,7 @@ def counting(notes: Path, *, answers: bool = True) -> Terminal:
     )
 
 
-def test_stalled_terminal_skips_to_the_latest_screen_when_it_resumes(tmp_path: Path) -> None:
+def test_outdated_frames_are_skipped_when_a_stalled_terminal_recovers(tmp_path: Path) -> None:
     notes = tmp_path / "notes"
     with counting(notes) as terminal:
         terminal.wait_for("0", 30)
@@ -72,7 +72,7 @@ def test_screen_updates_are_limited_in_size_while_the_connection_is_slow() -> No
     assert frame_limits == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
 
 
-def test_screen_output_pauses_until_the_terminal_acknowledges_it_or_ktui_stops_waiting() -> None:
+def test_output_is_paused_while_too_many_bytes_are_unacknowledged() -> None:
     tracker = FrameTracker(lambda: 0.0)
     tracker.register_frame(5_000)
     tracker.register_frame(10)

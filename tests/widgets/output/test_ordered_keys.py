@@ -109,7 +109,7 @@ async def test_keys_typed_while_a_dialog_opens_reach_it_in_order() -> None:
 
 
 @pytest.mark.thorough
-async def test_letters_typed_while_the_app_itself_opens_a_dialog_reach_that_dialog() -> None:
+async def test_dialog_opened_programmatically_receives_keystrokes_typed_before_it_appears() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.action_ask()

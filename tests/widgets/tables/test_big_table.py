@@ -127,7 +127,7 @@ async def test_moving_the_table_cursor_down_redraws_two_lines() -> None:
         (["G", "g"], 0),
     ],
 )
-async def test_keys_move_the_table_cursor_and_keep_it_in_view(keys: list[str], index: int) -> None:
+async def test_table_cursor_stays_visible_during_keyboard_navigation(keys: list[str], index: int) -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -243,7 +243,7 @@ async def test_table_scrolled_to_the_end_shows_the_last_remaining_rows_after_mos
         assert shown_rows(table) == [f"topic-{index}" for index in range(100 - BODY, 100)]
 
 
-async def test_table_restores_the_cursor_when_rows_return_after_it_was_empty() -> None:
+async def test_table_remembers_the_selected_row_while_it_is_temporarily_empty() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
@@ -257,7 +257,7 @@ async def test_table_restores_the_cursor_when_rows_return_after_it_was_empty() -
         assert table.cursor_key == "c3"
 
 
-async def test_table_events_carry_the_row_key_and_index() -> None:
+async def test_events_emitted_by_a_table_identify_the_affected_row() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         await show(pilot, Names(LETTERS))
@@ -337,7 +337,7 @@ async def test_narrow_table_drops_columns_by_priority_and_never_scrolls_sideways
         assert shown_rows(table) == LETTERS[:19]
 
 
-async def test_shorter_terminal_keeps_the_table_cursor_in_view() -> None:
+async def test_table_cursor_stays_visible_when_the_terminal_shrinks() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))

@@ -55,7 +55,7 @@ def test_table_column_does_not_grow_beyond_its_maximum_width() -> None:
 
 
 @pytest.mark.parametrize("width", range(24, 120))
-def test_table_columns_are_adjacent_and_fit_the_width(width: int) -> None:
+def test_columns_are_evenly_spaced_and_fit_within_the_table(width: int) -> None:
     placed = lay_out(COLUMNS, width)
     for left, right in pairwise(placed):
         assert right.start == left.start + left.width + GAP
@@ -69,5 +69,5 @@ def test_on_a_very_wide_screen_only_the_last_column_keeps_growing() -> None:
     assert widths(300, columns) == {"name": 95, "rate": 8, "note": 195}
 
 
-def test_table_without_columns_or_width_has_an_empty_layout() -> None:
+def test_layout_is_empty_for_a_table_with_no_columns() -> None:
     assert lay_out((), -3) == ()

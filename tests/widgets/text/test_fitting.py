@@ -85,7 +85,7 @@ def test_long_name_without_spaces_is_wrapped_at_the_line_width_without_losing_ch
     assert "".join(plain(part) for part in parts) == name
 
 
-def test_text_wrapping_keeps_the_indent_and_an_empty_line() -> None:
+def test_wrapping_preserves_leading_spaces_and_blank_lines() -> None:
     assert wrap_line((), 10) == ((),)
     assert [plain(part) for part in wrap_line(line("  ab cd"), 5)] == ["  ab", "cd"]
 

@@ -70,7 +70,7 @@ async def test_create_acls_encodes_entries_and_returns_each_result() -> None:
     )
 
 
-async def test_delete_acls_sends_exact_filters_and_counts_matches() -> None:
+async def test_delete_acls_returns_the_number_of_acls_that_each_filter_matched() -> None:
     results = [{"matching_acls": [acl("User:alice", 3, 3)]}, {"matching_acls": []}]
     link = scripted(DELETE, 3, {"filter_results": results})
     assert await delete_acls(link, [READ, NEVER]) == [1, 0]
@@ -100,7 +100,7 @@ async def test_describe_scram_users_returns_mechanisms_and_iterations() -> None:
         await describe_scram_users(scripted(SCRAM, 0, {"error_code": 31}))
 
 
-async def test_describe_scram_users_raises_per_user_errors_except_for_user_not_found() -> None:
+async def test_describe_scram_users_skips_an_unknown_user_but_raises_on_other_errors() -> None:
     results = [{"user": "ann", "error_code": -1, "error_message": "Error processing describe user"}]
     with pytest.raises(RequestError, match="Error processing describe user"):
         await describe_scram_users(scripted(SCRAM, 0, {"results": results}), ("ann",))

@@ -86,7 +86,7 @@ def test_dlq_send_back_reports_an_unknown_outcome_only_for_records_whose_write_t
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_uses_the_second_record_as_its_trial_if_the_broker_rejects_the_first(
+def test_dlq_send_back_pauses_after_the_first_record_that_the_broker_accepts(
     stage: Stage,
 ) -> None:
     reject(stage, b"v0", ErrorCode.INVALID_RECORD)

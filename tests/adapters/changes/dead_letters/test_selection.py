@@ -98,7 +98,7 @@ def test_dlq_send_back_requires_an_explicit_target_if_the_headers_name_several_s
     assert (stage.seen, len(stage.fake_cluster.read("payments"))) == ([b"the order"], 1)
 
 
-def test_dlq_send_back_picks_the_topic_with_the_original_record_if_headers_name_two_topics(
+def test_dlq_send_back_resolves_an_ambiguous_source_topic_by_finding_the_original_record(
     stage: Stage,
 ) -> None:
     stage.fake_cluster.put(("orders", 0), b"k", b"v")
@@ -107,7 +107,7 @@ def test_dlq_send_back_picks_the_topic_with_the_original_record_if_headers_name_
     assert stage.seen == [b"v", b"v"]
 
 
-def test_dlq_send_back_takes_the_partition_from_the_headers_that_name_the_chosen_topic(
+def test_dlq_send_back_ignores_partition_headers_that_refer_to_another_topic(
     stage: Stage,
 ) -> None:
     for number, key in enumerate(KEYS[:8]):
@@ -117,7 +117,7 @@ def test_dlq_send_back_takes_the_partition_from_the_headers_that_name_the_chosen
 
 
 @pytest.mark.parametrize("to", [None, "orders"])
-def test_dlq_send_back_is_refused_if_any_source_topic_has_a_mask_that_the_target_lacks(
+def test_dlq_send_back_is_refused_if_it_would_expose_fields_masked_in_any_source_topic(
     stage: Stage, to: str | None
 ) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
@@ -127,7 +127,7 @@ def test_dlq_send_back_is_refused_if_any_source_topic_has_a_mask_that_the_target
         stage.plan(to=to)
 
 
-def test_dlq_send_back_is_refused_if_springs_source_header_points_to_a_different_record(
+def test_dlq_send_back_is_refused_if_the_spring_headers_point_to_an_unrelated_record(
     stage: Stage,
 ) -> None:
     """Spring does not add a second source header there, so an inherited one looks like its own."""
@@ -155,7 +155,7 @@ def test_dead_letter_that_passed_through_retry_topics_is_sent_back_to_the_main_t
 
 
 @pytest.mark.parametrize("second", ["payments-retry", "orders-retrying", "orders-retry-billing"])
-def test_source_topic_is_ambiguous_if_a_second_header_only_resembles_its_retry_topic(
+def test_dlq_send_back_does_not_mistake_a_similarly_named_topic_for_a_retry_topic(
     stage: Stage, second: str
 ) -> None:
     stage.fake_cluster.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring(second)))
@@ -163,7 +163,7 @@ def test_source_topic_is_ambiguous_if_a_second_header_only_resembles_its_retry_t
         stage.plan()
 
 
-def test_masked_dead_letter_is_sent_to_an_unmasked_topic_only_if_the_original_record_is_there(
+def test_masked_dead_letter_is_refused_unless_the_unmasked_target_holds_the_original_record(
     stage: Stage,
 ) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
@@ -187,7 +187,7 @@ def test_dlq_send_back_is_refused_if_copying_the_original_record_would_expose_ma
         stage.plan(to=to)
 
 
-def test_dlq_send_back_writes_to_the_schemas_topic_only_if_the_user_names_it_as_the_target(
+def test_dlq_send_back_to_the_schema_registry_topic_requires_an_explicit_target(
     stage: Stage,
 ) -> None:
     stage.fake_cluster.make("_schemas")
@@ -247,7 +247,7 @@ def test_dlq_send_back_refuses_to_copy_an_original_record_that_is_newer_than_its
         stage.plan()
 
 
-def test_dlq_send_back_plan_and_audit_mention_the_topic_that_payloads_are_copied_from(stage: Stage) -> None:
+def test_source_topic_of_copied_payloads_appears_in_the_plan_and_the_audit_log(stage: Stage) -> None:
     stage.fake_cluster.put(("payments", 0), b"k", b"confidential")
     stage.fake_cluster.put((DLQ, 0), None, None, pointer("payments"))
     assert "1 dead letter will be copied from payments" in plan_text(stage, to="orders")
@@ -349,7 +349,7 @@ def test_dlq_send_back_guesses_the_crc32_partitioner_from_a_few_keys_in_the_targ
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
 
 
-def test_dlq_send_back_skips_new_keys_if_the_partitioner_is_neither_recognized_nor_specified(
+def test_dlq_send_back_skips_keys_absent_from_the_target_topic_if_the_partitioner_is_unknown(
     stage: Stage,
 ) -> None:
     fill(stage, 12, KEYS, lambda key: KEYS.index(key) % 12)
@@ -374,7 +374,7 @@ def test_resumed_dlq_send_back_keeps_the_partitioner_of_the_records_already_sent
 # What was sent before
 
 
-def test_resend_option_returns_dead_letters_to_their_source_after_a_send_to_another_topic(
+def test_resend_option_is_required_for_dead_letters_already_sent_to_another_topic(
     stage: Stage,
 ) -> None:
     fail(stage, 6)

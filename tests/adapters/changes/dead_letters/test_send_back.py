@@ -73,7 +73,7 @@ def test_overlapping_dlq_send_back_plans_send_each_dead_letter_once(stage: Stage
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_plan_warns_that_newer_records_are_replaced_if_the_target_is_compacted(
+def test_dlq_send_back_to_a_compacted_topic_warns_about_overwriting_newer_records(
     stage: Stage,
 ) -> None:
     InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"cleanup.policy": "compact"}})
@@ -265,7 +265,7 @@ def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) ->
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
-def test_dlq_send_back_skips_records_with_the_same_error_if_the_first_returns_to_the_dlq(
+def test_dead_letters_with_the_same_error_are_skipped_if_the_first_resent_record_fails_again(
     stage: Stage,
 ) -> None:
     for number in (6, 7):
@@ -308,7 +308,7 @@ def test_dlq_send_back_is_incomplete_if_an_open_transaction_holds_back_some_dead
     ("lasts_s", "reason"),
     [(600, "Cannot tell if the first record failed again: an open transaction"), (6, "failed again, so")],
 )
-def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_hides_new_dead_letters(
+def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_blocks_the_dlq(
     stage: Stage, lasts_s: int, reason: str
 ) -> None:
     def fail_again(progress: ChangeProgress) -> None:
@@ -329,7 +329,7 @@ def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_hides_new_d
         (0, "failed again, so"),
     ],
 )
-def test_dlq_send_back_stops_after_one_record_if_an_unreadable_partition_hides_new_dead_letters(
+def test_dlq_send_back_stops_after_one_record_if_a_dlq_partition_is_unreadable(
     stage: Stage, returns_to: int, reason: str
 ) -> None:
     fake_cluster = stage.fake_cluster
@@ -347,7 +347,7 @@ def test_dlq_send_back_stops_after_one_record_if_an_unreadable_partition_hides_n
     assert reason in outcome.sentence
 
 
-def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_hides_new_dead_letters(stage: Stage) -> None:
+def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_appears_in_the_dlq(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.sentence == "Sent back 1 of 6.":
             stage.fake_cluster.fail(0)
@@ -405,7 +405,7 @@ def test_dlq_send_back_is_refused_if_the_headers_name_a_protected_or_internal_to
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
 
 
-def test_dlq_send_back_journal_ignores_a_truncated_line_but_rejects_a_corrupt_line(stage: Stage) -> None:
+def test_dlq_journal_tolerates_a_half_written_last_line_but_not_a_corrupt_first_line(stage: Stage) -> None:
     stage.send(first=2)
     stage.journal.write_text(stage.journal.read_text() + '{"letters":[[0,')
     stage.send(first=2)
@@ -431,7 +431,7 @@ def test_dlq_send_back_is_refused_while_another_process_sends_from_the_same_dlq(
      ({"only": (0, 6)}, "no matching dead letter at 0:6"),
      ({"to": "nowhere"}, "Topic nowhere does not exist"), ({"topic": "nowhere"}, "Topic nowhere does not exist")],
 )  # fmt: skip
-def test_dlq_send_back_fails_if_the_given_topic_or_offset_or_cause_id_does_not_exist(
+def test_dlq_send_back_fails_if_the_requested_topic_or_dead_letter_does_not_exist(
     stage: Stage, given: dict[str, Any], said: str
 ) -> None:
     with pytest.raises(RequestError, match=said) as caught:

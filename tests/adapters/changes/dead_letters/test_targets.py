@@ -68,7 +68,7 @@ def test_dlq_send_back_keeps_the_original_partition_if_producers_use_different_p
     assert partitions(mixed, lambda key: crc32(key) % 12) == [crc32(key) % 12 for key in KEYS]
 
 
-def test_single_dead_letter_keeps_its_partition_even_if_its_key_hashes_to_another() -> None:
+def test_single_dead_letter_returns_to_its_original_partition_regardless_of_its_key() -> None:
     steady = target(12, lambda key: java(key) % 12)
     for came_from in range(12):
         for key in KEYS:

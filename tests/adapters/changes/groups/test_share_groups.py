@@ -42,7 +42,7 @@ async def moves_of(operator_of: Make, change: ResetOffsets) -> list[tuple[int | 
 
 
 @pytest.mark.usefixtures("groups")
-async def test_share_group_reset_takes_the_log_end_as_the_current_offset_if_the_lag_is_zero(
+async def test_offset_reset_treats_a_share_group_without_lag_as_being_at_the_log_end(
     operator_of: Make,
 ) -> None:
     assert await moves_of(operator_of, TO_EARLIEST) == [(10, 0), (4, 0)]
@@ -71,13 +71,13 @@ async def test_share_group_reset_by_time_or_from_a_file_caps_the_new_offsets_at_
 
 
 @pytest.mark.usefixtures("groups")
-async def test_plan_to_delete_share_group_offsets_records_the_current_offsets(operator_of: Make) -> None:
+async def test_plan_to_delete_share_group_offsets_includes_the_current_offsets(operator_of: Make) -> None:
     planned = (await operator_of().plan(DeleteGroupOffsets("billing", ("orders",)))).change
     assert isinstance(planned, DeleteGroupOffsets)
     assert planned.offsets == ((*FIRST, 10), (*SECOND, 4))
 
 
-async def test_share_group_reset_to_the_current_offset_is_planned_if_later_records_were_acknowledged(
+async def test_share_group_reset_plan_warns_about_records_that_were_already_acknowledged(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.share_lags[FIRST] = 3
@@ -115,7 +115,7 @@ async def test_share_group_reset_fails_if_a_member_joins_just_before_the_request
         await operator.apply(await operator.plan(TO_EARLIEST), typed="yes")
 
 
-async def test_share_group_reset_succeeds_after_a_lost_response_only_if_the_offsets_changed(
+async def test_share_group_reset_is_verified_by_rereading_the_offsets_after_a_lost_response(
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.breaks[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = ConnectionLostError("closed")

@@ -82,7 +82,7 @@ async def test_create_acls_adds_only_the_acls_that_do_not_exist(stage: Stage) ->
         ({"kind": "Group"}, "Write has no effect on a Group"),
     ],
 )
-async def test_plan_warns_if_a_mistake_in_a_new_acl_would_keep_it_from_matching(
+async def test_plan_warns_if_a_new_acl_would_have_no_effect(
     stage: Stage, fields: dict[str, str], warning: str
 ) -> None:
     plan = await stage.plan(CreateAcls((replace(WRITE, permission="Deny", **fields),)))
@@ -243,7 +243,7 @@ async def test_acl_delete_with_the_consumer_option_succeeds_if_the_describe_acl_
     assert stage.groups.rules == []
 
 
-async def test_plan_shows_a_single_undo_command_for_acls_that_differ_only_by_operation(stage: Stage) -> None:
+async def test_undo_command_combines_acls_that_differ_only_in_their_operation(stage: Stage) -> None:
     stage.groups.rules = entries = [
         replace(READ, operation=word) for word in ("Read", "Write", "Create", "Delete")
     ]

@@ -81,7 +81,7 @@ async def test_retention_change_on_a_compact_only_topic_has_no_warning(
     assert len((await operator_of().plan(both)).warnings) == 2
 
 
-async def test_cluster_wide_config_plan_shows_the_cluster_default_instead_of_a_brokers_override(
+async def test_plan_for_a_cluster_wide_config_change_ignores_per_broker_overrides(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     """Broker 1 overrides two configs, only one of which has a cluster-wide default."""
@@ -131,7 +131,7 @@ async def test_config_undo_command_is_unknown_if_the_current_configs_are_unreada
     ("key", "value"),
     [("retention.ms", "01000"), ("cleanup.policy", "compact, delete"), ("preallocate", "TRUE")],
 )
-async def test_config_change_is_confirmed_if_the_broker_reports_the_value_in_normalized_form(
+async def test_config_change_succeeds_even_if_the_broker_normalizes_the_value(
     admin: FakeAdmin, operator_of: Make, key: str, value: str
 ) -> None:
     with_orders(admin)
@@ -164,7 +164,7 @@ async def test_config_change_outcome_is_unknown_after_a_lost_response_if_the_old
 
 
 @pytest.mark.parametrize(("before", "is_known"), [({}, True), ({"sasl.password": "old"}, False)])
-async def test_password_config_change_is_confirmed_after_a_lost_response_only_if_no_password_was_set(
+async def test_replacing_an_existing_password_config_has_an_unknown_outcome_after_a_lost_response(
     admin: FakeAdmin, operator_of: Make, before: dict[str, str], is_known: bool
 ) -> None:
     InMemoryCluster(admin, brokers={"1": before})

@@ -132,11 +132,11 @@ async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
     assert retentions(cluster) == ["1000", "1000", None]
 
 
-def test_config_change_for_only_one_topic_is_not_built_as_a_bulk_change() -> None:
+def test_build_config_change_returns_a_non_bulk_change_for_a_single_topic() -> None:
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
-async def test_bulk_config_change_is_rejected_unless_it_sets_the_same_values_on_2_to_50_topics(
+async def test_bulk_config_change_requires_identical_values_and_between_2_and_50_topics(
     operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)

@@ -34,7 +34,7 @@ def operator(operator_of: Callable[..., ChangeExecutor], cluster: InMemoryCluste
     return operator_of()
 
 
-async def test_throttle_is_cleared_even_if_the_broker_does_not_report_its_rate(
+async def test_throttle_is_cleared_even_if_the_throttle_rate_is_unknown(
     operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
     cluster.brokers, cluster.sensitive_configs = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}

@@ -67,7 +67,7 @@ def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator
     assert "hunter" not in repr(seen) + (audit.read_text() if audit.exists() else "")
 
 
-async def test_connector_edit_keeps_the_stored_secrets_for_values_that_are_still_masked(
+async def test_connector_edit_does_not_overwrite_secrets_with_their_masked_placeholders(
     stub: StubWorker, make: Make
 ) -> None:
     sets = {"topics": Secret("new"), "pin": Secret("***"), "url": Secret("http://***@s3/")}
@@ -127,7 +127,7 @@ async def test_connector_edit_has_an_unknown_outcome_if_the_worker_neither_respo
         await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_connector_creation_with_a_lost_response_still_reports_that_the_new_connector_failed(
+async def test_failure_of_a_new_connector_is_reported_even_if_the_creation_response_is_lost(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
@@ -162,7 +162,7 @@ async def test_connector_creation_is_refused_if_the_name_is_taken_or_a_value_is_
     }
 
 
-async def test_source_connector_offset_change_is_confirmed_if_the_worker_reorders_the_json_fields(
+async def test_connector_offset_change_succeeds_even_if_the_worker_reorders_the_json_fields(
     stub: StubWorker, operator: ChangeExecutor, tmp_path: Path
 ) -> None:
     """Connect workers return the fields of a partition in arbitrary order."""
@@ -182,7 +182,7 @@ async def test_source_connector_offset_change_is_confirmed_if_the_worker_reorder
         await operator.plan(change)
 
 
-async def test_connector_offset_reset_passes_on_the_workers_warning_about_externally_stored_offsets(
+async def test_connector_offset_reset_warns_if_offsets_may_also_be_stored_externally(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED", kind="source")
@@ -215,7 +215,7 @@ async def test_connector_offsets_can_be_changed_only_while_the_connector_is_stop
     assert stub.offsets == []
 
 
-async def test_undo_command_is_reset_offsets_when_offsets_are_first_set_on_a_connector(
+async def test_plan_suggests_an_offset_reset_as_the_undo_command_if_the_connector_had_no_offsets(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED")

@@ -95,7 +95,7 @@ async def test_resuming_a_paused_connector_succeeds_even_if_it_has_no_tasks(
     assert await make(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
 
 
-async def test_resuming_a_connector_notes_that_failed_tasks_still_need_a_restart(
+async def test_resuming_a_connector_warns_that_failed_tasks_need_a_restart(
     stub: StubWorker, make: Make
 ) -> None:
     stub.put("to-s3", "PAUSED", "FAILED", state="PAUSED")

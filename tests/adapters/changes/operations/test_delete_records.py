@@ -42,7 +42,7 @@ async def test_delete_records_plan_warns_that_affected_groups_are_unknown_if_lis
     assert "Cannot determine which groups" in plan.warnings[-1]
 
 
-async def test_delete_records_plan_warns_of_unchecked_groups_after_a_not_coordinator_error(
+async def test_record_deletion_plan_warns_that_groups_were_not_checked_if_the_coordinator_moves(
     admin, operator_of
 ):
     groups = with_groups(admin)

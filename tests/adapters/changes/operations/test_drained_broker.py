@@ -89,7 +89,7 @@ async def test_broker_drain_succeeds_if_only_replicas_of_deleted_topics_remain_o
 
 
 @pytest.mark.parametrize("waits", [True, False])
-async def test_draining_a_broker_that_is_already_being_drained_fails_unless_waiting_is_disabled(
+async def test_draining_a_broker_twice_reports_that_its_partitions_are_already_being_moved(
     cluster: InMemoryCluster, operator_of: Make, waits: bool
 ) -> None:
     operator, cluster.hidden = operator_of(), {}

@@ -54,7 +54,7 @@ def test_unclean_election_plan_predicts_the_replica_that_the_controller_would_el
         (None, 40, {"ahead": 25}, None),
     ],
 )
-def test_unclean_election_loss_is_estimated_from_the_last_seen_end_offset_or_from_commits(
+def test_data_loss_is_estimated_from_the_last_known_end_offset_or_from_committed_offsets(
     end: int | None, observed: int | None, commits: dict[str, int], lost: int | None
 ) -> None:
     forecast = ElectionForecast(THREE, Candidate(3, end), observed, commits)
@@ -74,7 +74,7 @@ def test_unclean_election_plan_predicts_data_loss_if_an_in_sync_replica_has_lost
     assert (plan_text.total_loss([forecast]) == "No committed records are lost.") == (lost == 0)
 
 
-def test_unclean_election_plan_for_several_partitions_starts_with_the_total_loss() -> None:
+def test_unclean_election_plan_shows_the_total_data_loss_across_partitions_first() -> None:
     forecasts = [
         ElectionForecast(replace(THREE, index=i), THREE.winner, seen) for i, seen in enumerate((40, None))
     ]
@@ -140,7 +140,7 @@ def test_unclean_election_plan_recommends_a_replica_with_a_newer_epoch_over_a_lo
     ("in_sync", "is_elr", "needs_both"),
     [((1, 2), True, True), ((2,), True, True), ((1,), True, False), ((1, 2), False, False)],
 )
-def test_offline_partition_advice_is_to_restart_the_eligible_leader_replicas_and_the_last_leader(
+def test_recovery_advice_says_which_brokers_must_return_for_a_clean_election(
     in_sync: tuple[int, ...], is_elr: bool, needs_both: bool
 ) -> None:
     advice = plan_text.recovery_advice([replace(THREE, in_sync=in_sync, last_leader=1, is_elr=is_elr)])
@@ -165,7 +165,7 @@ async def test_unclean_election_outcome_reports_the_data_loss(
 @pytest.mark.parametrize(
     "observed", [LastEndOffsets(SECOND_ID, {0: (40, 0)}), LastEndOffsets(FIRST_ID, {0: (40, -3)})]
 )
-async def test_unclean_election_plan_ignores_an_end_offset_seen_under_another_topic_id_or_old_epoch(
+async def test_data_loss_is_unknown_if_the_last_known_end_offset_is_outdated(
     admin: FakeAdmin, operator_of: Executors, observed: LastEndOffsets
 ) -> None:
     with_offline_orders(admin)
@@ -239,7 +239,7 @@ async def test_unclean_election_reports_the_actual_leader_if_the_down_broker_ret
     assert "not 2 as planned" in outcome.notes[0]
 
 
-async def test_unclean_election_error_points_to_the_controller_if_metadata_still_lists_a_dead_leader(
+async def test_unclean_election_error_says_that_a_controller_is_needed_if_a_dead_broker_is_leader(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
     with_offline_orders(admin)

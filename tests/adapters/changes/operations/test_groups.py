@@ -62,7 +62,7 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
         (ResetTarget.SHIFT, 3, (6, 7)),
     ],
 )
-async def test_offset_reset_moves_a_group_to_the_start_end_offset_time_or_shift_within_the_log(
+async def test_every_offset_reset_mode_commits_the_requested_offsets_clamped_to_the_log_range(
     stage: Stage, aim: ResetTarget, value: int, after: tuple[int, int]
 ) -> None:
     plan = await stage.plan(ResetOffsets("billing", aim, value))
@@ -76,7 +76,7 @@ async def test_offset_reset_moves_a_group_to_the_start_end_offset_time_or_shift_
     assert tuple(stage.offsets.values()) == after
 
 
-async def test_offset_reset_to_time_shows_the_time_zone(stage: Stage) -> None:
+async def test_offset_reset_plan_shows_the_target_time_with_its_time_zone(stage: Stage) -> None:
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, 6_000, zone=AN_HOUR_AHEAD))
     assert plan.warnings[0] == "Target: first record at or after 1970-01-01 01:00:06 UTC+01:00."
     assert plan.command.startswith("ktui group reset billing --to-time 1970-01-01T00:00:06.000Z")
@@ -199,7 +199,7 @@ async def test_group_change_is_refused_if_members_join_after_planning(stage: Sta
 
 
 @EACH
-async def test_group_change_is_refused_if_the_group_does_not_exist(stage: Stage, change: Change) -> None:
+async def test_changing_a_nonexistent_group_is_refused(stage: Stage, change: Change) -> None:
     del stage.groups.offsets["billing"]
     refusal = await stage.refused(change)
     assert refusal.startswith("Group billing does not exist, or you are not authorized to describe it.")
@@ -256,7 +256,7 @@ async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cann
 
 
 @EACH
-async def test_group_is_reported_as_unchanged_if_the_coordinator_was_loading_and_rejects_the_retry(
+async def test_group_is_reported_as_unchanged_if_a_coordinator_rejects_the_change_after_loading(
     stage: Stage, change: Change
 ) -> None:
     stage.groups.errors[API[type(change)]] = [14, 25]
@@ -296,7 +296,7 @@ async def test_group_change_has_an_unknown_outcome_if_the_response_is_lost_and_t
         await stage.do(change)
 
 
-async def test_offset_deletion_removes_one_topics_offsets_and_group_deletion_removes_the_rest(
+async def test_deleting_group_offsets_for_one_topic_keeps_the_offsets_for_other_topics(
     stage: Stage,
 ) -> None:
     stage.offsets["others", 0] = 1
@@ -324,7 +324,7 @@ def test_parse_topic_selection_accepts_a_topic_with_optional_partitions() -> Non
             parse_topic_selection(bad)
 
 
-async def test_group_change_is_rejected_for_an_empty_name_a_negative_offset_or_an_empty_topic_list(
+async def test_group_change_with_invalid_arguments_is_a_config_error(
     stage: Stage,
 ) -> None:
     nowhere, negative = ResetOffsets("", ResetTarget.LATEST), ResetOffsets("g", ResetTarget.OFFSET, -1)
@@ -360,7 +360,7 @@ async def test_delete_topic_plan_names_the_consuming_groups(stage: Stage) -> Non
     assert plan.warnings[0].endswith("unread records: billing (lag 13).")
 
 
-def test_topic_deletion_warning_lists_stopped_groups_with_the_highest_lag_first() -> None:
+def test_stopped_groups_are_sorted_by_descending_lag_in_the_topic_deletion_warning() -> None:
     lags = {"a": 1, "b": 2, "c": 0, "d": None, "e": 3, "f": 9_000}
     behind, unknown = consumer_warnings([ReadingGroup(name, 0, lag) for name, lag in lags.items()])
     assert ": f (lag 9,000), e (lag 3), b (lag 2)" in behind

@@ -62,7 +62,7 @@ async def test_produce_writes_one_audit_result_regardless_of_record_count(state:
     assert state.writer.is_closed
 
 
-async def test_produce_flushes_when_its_input_pauses(state: Producing) -> None:
+async def test_buffered_records_are_flushed_while_the_producer_waits_for_input(state: Producing) -> None:
     first, second = numbered(2)
     await state.write(Given(None, first, None, second))
     assert state.writer.flushes == 3
@@ -91,7 +91,7 @@ async def test_produce_stops_at_an_invalid_record_after_writing_the_earlier_reco
     assert state.results() == [("incomplete", outcome.sentence)]
 
 
-async def test_produce_rejects_a_record_whose_uncompressed_size_exceeds_max_record_size(
+async def test_produce_rejects_a_record_that_exceeds_the_max_record_size_option(
     state: Producing,
 ) -> None:
     state.writer.largest_batch = None
@@ -191,7 +191,7 @@ async def test_interrupted_produce_reports_how_many_records_were_written(state: 
     assert message.endswith("; line 2 is the first unacknowledged record.")
 
 
-async def test_produce_interrupted_after_the_last_record_counts_all_records(
+async def test_all_records_are_reported_as_written_if_the_producer_is_interrupted_while_closing(
     state: Producing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(state.writer, "close", AsyncMock(side_effect=asyncio.CancelledError))

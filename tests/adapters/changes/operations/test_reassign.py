@@ -201,7 +201,7 @@ async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_
 
 
 @pytest.mark.parametrize(("throttle", "is_told"), [(20, True), (20_000_000, False)])
-async def test_reassignment_plan_suggests_20m_if_the_throttle_is_only_20_bytes_per_second(
+async def test_reassignment_plan_suggests_a_unit_suffix_if_the_throttle_is_implausibly_low(
     operator: ChangeExecutor, cluster: SlowCluster, throttle: int, is_told: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
@@ -234,7 +234,7 @@ async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_
     ("arrives", "sentence"),
     [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
 )
-async def test_cancellation_with_a_lost_response_detects_that_the_reassignment_had_already_completed(
+async def test_cancellation_reports_an_already_completed_reassignment_even_after_a_lost_response(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
 ) -> None:
     """The response to the cancellation is lost, and afterwards no reassignment is running."""
@@ -351,7 +351,7 @@ async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_run
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
 
 
-async def test_reassignment_reports_the_previous_throttle_rate_if_ktui_does_not_wait_for_completion(
+async def test_previous_throttle_rate_is_reported_if_ktui_leaves_the_reassignment_running(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.brokers = {"2": {LEADER_RATE: "777"}}

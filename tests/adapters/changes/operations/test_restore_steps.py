@@ -17,7 +17,7 @@ from tests.support.backups import stored, write_backup
 
 
 @pytest.mark.parametrize("was_planned", [False, True])
-async def test_restore_outcome_mentions_a_retention_conflict_only_if_the_plan_did_not_warn_of_it(
+async def test_restore_outcome_does_not_repeat_a_retention_warning_from_the_plan(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, was_planned: bool
 ) -> None:
     path = write_backup(tmp_path / "file", [stored(0)], inherited_configs={"retention.bytes": "-1"})

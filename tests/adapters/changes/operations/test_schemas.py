@@ -245,7 +245,7 @@ async def test_compatibility_change_is_refused_if_someone_else_changed_the_level
 @pytest.mark.parametrize(
     "release", [CONFLUENT_7, Release("Confluent 7.4", looks_up_without_metadata=True)], ids=lambda r: r.name
 )
-async def test_schema_registration_is_confirmed_if_the_new_version_inherits_metadata_from_the_last(
+async def test_schema_registration_succeeds_even_if_the_registry_adds_inherited_metadata(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.versions[-1].schema["metadata"] = {"properties": {"owner": "shop"}}

@@ -61,7 +61,7 @@ async def test_previous_log_level_is_restored_when_a_temporary_level_expires(
     assert phases(paths) == [("intent", None), ("result", "done")] * 2
 
 
-async def test_previous_log_level_is_restored_on_exit_even_if_production_changes_are_locked(
+async def test_temporary_log_level_is_reverted_on_exit_even_if_the_cluster_is_locked_against_changes(
     fake: Cluster,
 ) -> None:
     await fake.set(FOR_AN_HOUR)
@@ -73,7 +73,7 @@ async def test_previous_log_level_is_restored_on_exit_even_if_production_changes
 
 
 @pytest.mark.parametrize("environment", ["production", None])
-async def test_plan_says_that_a_temporary_log_level_is_reverted_even_if_production_changes_are_locked(
+async def test_plan_says_that_locking_a_production_cluster_does_not_prevent_the_log_level_revert(
     fake: Cluster, paths: ChangePaths, environment: str | None
 ) -> None:
     executor = ChangeExecutor(fake.admin, ConnectionConfig(environment=environment), paths=paths)
@@ -144,7 +144,7 @@ async def test_making_a_temporary_log_level_permanent_cancels_the_scheduled_reve
     assert fake.loggers.levels[REQUESTS] == "DEBUG"
 
 
-async def test_log_level_change_is_refused_for_an_unknown_or_disabled_logger_or_a_down_broker(
+async def test_impossible_log_level_change_is_refused_with_the_reason(
     fake: Cluster,
 ) -> None:
     fake.loggers.levels["silent"] = "OFF"

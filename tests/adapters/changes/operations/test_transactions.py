@@ -121,7 +121,7 @@ async def test_transaction_abort_is_not_retried_after_write_txn_markers_fails(
     assert len(fake.admin.link.changes) == 1
 
 
-async def test_transaction_abort_is_allowed_with_alter_on_cluster_instead_of_cluster_action(
+async def test_alter_permission_on_the_cluster_is_enough_to_abort_a_transaction(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     assert "Cannot check your permissions" in (await operator_of().plan(ABORT)).warnings[-1]
@@ -139,7 +139,7 @@ async def test_producer_fencing_is_refused_if_the_transaction_writes_to_a_protec
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
 
 
-async def test_fence_plan_warns_of_a_leaderless_partition_and_abort_plan_of_a_committed_transaction(
+async def test_transaction_plans_warn_about_leaderless_partitions_and_committed_transactions(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
@@ -252,7 +252,7 @@ async def test_fencing_is_retried_after_a_concurrent_transactions_error_unless_t
         ),
     ],
 )
-async def test_fencing_outcome_is_unknown_after_an_error_if_the_producer_may_have_aborted_on_its_own(
+async def test_fencing_outcome_is_unknown_if_the_request_fails_but_the_transaction_state_changes(
     fake: InMemoryTransactions, operator_of: Make, code: ErrorCode, states: list[CoordinatorState]
 ) -> None:
     fail_first_fence(fake, code, *states)

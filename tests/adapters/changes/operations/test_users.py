@@ -87,7 +87,7 @@ async def test_plan_warns_that_the_old_password_still_works_with_another_mechani
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, OLD), "SCRAM-SHA-512": (5000, NEW)}
 
 
-async def test_plan_warns_if_the_scram_user_being_changed_is_the_one_that_ktui_logs_in_as(
+async def test_plan_warns_if_ktui_is_authenticated_as_the_scram_user_being_changed(
     users: InMemoryUsers, admin: FakeAdmin
 ) -> None:
     operator = ChangeExecutor(admin, ConnectionConfig(), principal="User:ann")
@@ -98,7 +98,7 @@ async def test_plan_warns_if_the_scram_user_being_changed_is_the_one_that_ktui_l
         )
 
 
-async def test_scram_password_appears_in_no_plan_command_or_audit_entry(
+async def test_scram_password_does_not_leak_into_the_plan_or_the_audit_log(
     users: InMemoryUsers, operator: ChangeExecutor, paths: ChangePaths
 ) -> None:
     plan = await operator.plan(ANN)
@@ -197,7 +197,7 @@ async def test_scram_password_change_has_an_unknown_outcome_after_a_lost_respons
         await plan_and_apply(operator, ANN)
 
 
-async def test_password_change_reports_both_errors_if_one_response_is_lost_and_one_request_is_rejected(
+async def test_password_change_reports_the_failure_of_each_scram_mechanism(
     users: InMemoryUsers, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The user has two mechanisms."""
@@ -217,7 +217,7 @@ async def test_password_change_reports_both_errors_if_one_response_is_lost_and_o
         await plan_and_apply(operator, ANN)
 
 
-async def test_scram_user_plan_warns_if_the_name_already_has_the_user_prefix(
+async def test_plan_warns_if_a_scram_user_name_starts_with_the_principal_type(
     users: InMemoryUsers, operator: ChangeExecutor
 ) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings

@@ -49,7 +49,7 @@ async def test_plan_to_lower_the_replication_factor_warns_if_min_isr_would_be_at
     assert not plan.refusals
 
 
-async def test_lowering_the_replication_factor_below_min_isr_needs_an_override_on_kafka_3_6(
+async def test_replication_factor_below_min_isr_requires_the_ignore_min_isr_flag_on_kafka_3_6(
     admin: FakeAdmin, operator_of: Callable[..., ChangeExecutor]
 ) -> None:
     prepare_orders(admin, "3.6", 2)

@@ -34,7 +34,7 @@ def throttle_for(cluster: InMemoryCluster) -> ReassignmentThrottle:
     return ReassignmentThrottle(cluster.admin, NOW, MOVES, 1.0)
 
 
-async def test_removing_a_throttle_deletes_all_the_topic_and_broker_configs_that_it_set(
+async def test_removing_a_throttle_clears_both_the_topic_and_the_broker_throttle_configs(
     cluster: InMemoryCluster,
 ) -> None:
     throttle = throttle_for(cluster)
@@ -55,7 +55,7 @@ async def test_removing_a_throttle_deletes_all_the_topic_and_broker_configs_that
         (",1:2", "1:2,0:1,0:2", "1:2"),
     ],
 )
-async def test_existing_throttled_replicas_are_kept_when_a_throttle_is_set_and_removed(
+async def test_temporary_throttle_preserves_existing_entries_in_the_throttled_replicas_config(
     cluster: InMemoryCluster, before: str, during: str, after: str
 ) -> None:
     cluster.topics["orders"] = {LEADER_REPLICAS: before}
@@ -136,7 +136,7 @@ async def test_previous_throttle_rate_is_restored_even_if_another_reassignment_r
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
-async def test_clear_throttle_option_is_suggested_if_a_broker_refuses_the_throttle_removal(
+async def test_failed_throttle_removal_suggests_the_clear_throttle_option(
     cluster: InMemoryCluster, admin: FakeAdmin
 ) -> None:
     throttle = throttle_for(cluster)
@@ -168,7 +168,7 @@ async def test_rate_of_an_existing_wildcard_throttle_is_restored_after_a_reassig
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
-async def test_throttle_rate_changed_by_someone_else_is_kept_after_a_reassignment(
+async def test_throttle_cleanup_does_not_remove_a_rate_that_someone_else_has_set(
     cluster: InMemoryCluster,
 ) -> None:
     throttle = throttle_for(cluster)

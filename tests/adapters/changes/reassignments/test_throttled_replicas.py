@@ -41,5 +41,5 @@ def test_empty_entry_in_a_throttled_replicas_list_is_detected(value: str, is_so:
     assert has_empty_entry(value) is is_so
 
 
-def test_throttled_replica_entries_are_dropped_for_partitions_whose_reassignment_is_superseded() -> None:
+def test_throttle_entries_of_a_superseded_reassignment_are_dropped() -> None:
     assert entries_to_keep("0:1,10:1", "orders", {("orders", 0), ("others", 10)}) == {"10:1"}

@@ -61,7 +61,7 @@ OLD = {"timestamp": CREATED_MS - 5_000}
         (HEX, "", "max.message.bytes=5150 compression.type=snappy", []),
     ],
 )
-async def test_restore_suggests_a_working_fix_for_each_topic_config_that_would_lose_records(
+async def test_suggested_config_fixes_resolve_all_conflicts_between_backup_and_target_topic(
     tmp_path: Path, record: dict[str, Any], source: str, target: str, expected: list[bool]
 ) -> None:
     records, now_ms = [stored(0, **record), stored(1)], CREATED_MS + 1_000

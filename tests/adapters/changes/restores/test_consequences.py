@@ -26,7 +26,7 @@ async def test_restore_warns_about_offsets_only_if_they_will_differ_from_the_bac
     assert "state directories" in list(offset_warnings(backup, "app-counts-changelog", [target_end]))[-1]
 
 
-async def test_restore_plan_warns_where_groups_will_resume_if_their_offsets_are_not_restored(
+async def test_restore_plan_warns_about_groups_whose_offsets_will_not_be_restored(
     tmp_path: Path,
 ) -> None:
     groups = {name: {"0": 1} for name in ("restored", "at-end", "absent")}

@@ -57,7 +57,7 @@ async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_d
 
 @pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
 @pytest.mark.parametrize(("is_terminal", "answer"), [(True, "n"), (True, None), (True, "Y"), (False, None)])
-async def test_disabling_tiered_storage_on_a_topic_asks_for_confirmation_only_in_a_terminal(
+async def test_disabling_tiered_storage_requires_confirmation_in_an_interactive_session(
     admin: FakeAdmin,
     operator_of: Make,
     monkeypatch: pytest.MonkeyPatch,
@@ -94,7 +94,7 @@ async def test_deleting_the_remote_log_metadata_topic_requires_the_ignore_tiered
 
 
 @pytest.mark.parametrize("is_tiered", [True, False])
-async def test_broker_retention_bytes_change_warns_about_remote_log_metadata_only_with_tiered_storage(
+async def test_broker_retention_warning_mentions_remote_log_metadata_if_tiered_storage_is_on(
     admin: FakeAdmin, operator_of: Make, is_tiered: bool
 ) -> None:
     configs = {"remote.log.storage.system.enable": str(is_tiered).lower(), "log.retention.bytes": "-1"}

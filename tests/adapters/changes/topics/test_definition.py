@@ -47,7 +47,7 @@ def test_loading_a_named_topics_definition_fails_if_its_newest_saved_file_is_cor
     assert newest_definition(tmp_path, "order", "a") is None
 
 
-def test_newest_backup_of_a_topic_is_found_even_if_the_latest_deletion_made_no_backup(tmp_path: Path) -> None:
+def test_backup_lookup_returns_the_newest_backup_file_that_exists(tmp_path: Path) -> None:
     backups = [tmp_path / "oldest.gz", tmp_path / "newest.gz", tmp_path / "removed.gz"]
     for age, backup in enumerate([*map(str, backups), None]):
         (file := tmp_path / f"{age}.json").write_text(json.dumps(json.loads(SAVED) | {"backup": backup}))

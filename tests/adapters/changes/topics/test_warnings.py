@@ -69,9 +69,7 @@ def test_creating_an_ordinary_topic_gives_no_warning(configs: dict[str, str]) ->
 
 
 @pytest.mark.parametrize(("brokers", "warns"), [(3, True), (9, False)])
-def test_topic_creation_warns_about_9000_partitions_on_three_brokers_but_not_on_nine(
-    brokers: int, warns: bool
-) -> None:
+def test_topic_creation_warns_about_too_many_replicas_per_broker(brokers: int, warns: bool) -> None:
     warnings = create_warnings(CreateTopic("a", 9_000), DEFAULTS, range(brokers))
     assert ["9,000 replicas" in warning for warning in warnings] == [True] * warns
 
@@ -91,7 +89,7 @@ def test_topic_creation_warns_if_any_manually_assigned_partition_would_start_bel
     assert "only 2 replicas in sync" in create_warnings(spec, DEFAULTS, (1, 2, 4), fenced=(3,))[-1]
 
 
-def test_replication_factor_above_the_broker_count_gets_only_the_too_high_warning() -> None:
+def test_replication_factor_above_the_broker_count_gets_exactly_one_warning() -> None:
     (warning,) = create_warnings(CreateTopic("a", 1, 3), DEFAULTS, (1,))
     assert "is too high" in warning
 

@@ -48,7 +48,7 @@ def test_built_batch_is_readable_by_aiokafka() -> None:
     ]
 
 
-def test_header_name_preserves_bytes_that_are_not_utf8() -> None:
+def test_non_utf8_header_name_round_trips_through_a_batch() -> None:
     record = NewRecord(b"v", headers=(("\udcff", b"1"),))
     data = batch_of(record).build(ProducerId(7, 0), 0, is_transactional=False)
     assert len(data) == batch_size(record)

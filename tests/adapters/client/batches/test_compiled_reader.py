@@ -68,7 +68,7 @@ def test_decoded_records_stay_intact_after_the_response_buffer_is_overwritten(se
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_whole_and_truncated_record_sets_decode_as_in_aiokafka(seed: int) -> None:
+def test_decoder_agrees_with_aiokafka_on_complete_and_partial_record_sets(seed: int) -> None:
     data = random_record_set(random.Random(seed))
     assert read(data) == oracle(data)
     cut = data[: random.Random(seed).randrange(len(data))]
@@ -117,7 +117,7 @@ def test_header_name_that_is_not_utf8_is_decoded_losslessly() -> None:
     assert first_keys(whole, one, None, 6) == [b"k%d" % n for n in range(6)]
 
 
-def test_lz4_with_the_broken_magic_0_checksum_is_decoded() -> None:
+def test_legacy_lz4_batch_is_decoded_despite_its_nonstandard_frame_checksum() -> None:
     """Old Kafka clients and librdkafka write a nonstandard frame checksum in this format."""
     messages = b"".join(legacy([Made(n, -1, b"k", b"lz4-" * n, [])], magic=0) for n in range(40))
     positions = [one.start for one in parse_batches(messages, 0, len(messages))]

@@ -83,7 +83,7 @@ async def test_other_brokers_stay_reachable_if_one_broker_rejects_the_credential
         assert cluster.refused == [2]
 
 
-async def test_single_broker_that_keeps_rejecting_credentials_is_tried_three_times() -> None:
+async def test_logins_to_a_broker_stop_after_it_rejects_the_credentials_three_times() -> None:
     cluster = Cluster("old", brokers=4)
     cluster.unaware = {0}
     async with cluster.reached_by(login("old")):
@@ -165,7 +165,7 @@ async def test_brokers_stay_reachable_if_the_controllers_reject_the_credentials(
         assert all(await cluster.want())
 
 
-async def test_controller_login_succeeds_even_after_four_earlier_attempts_timed_out() -> None:
+async def test_repeated_timeouts_do_not_prevent_a_later_login_to_the_controller() -> None:
     cluster = Cluster("old", brokers=2)
     broker, controller = cluster.nodes
     answer = controller.responses[AUTHENTICATE]

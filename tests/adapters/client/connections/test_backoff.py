@@ -45,7 +45,7 @@ def test_reconnect_backoff_has_twenty_percent_jitter() -> None:
     assert waits(SILENT, 1, jitter=1.0) == pytest.approx([0.12], abs=0.011)
 
 
-def test_reconnect_backoff_keeps_the_last_error_until_reset() -> None:
+def test_resetting_the_reconnect_backoff_clears_the_last_error() -> None:
     back_off = Backoff(Clock())
     assert back_off.active_error() is None
     back_off.record_failure(SILENT)

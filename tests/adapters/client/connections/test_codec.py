@@ -41,7 +41,7 @@ async def test_version_negotiation_error_shows_the_brokers_and_ktuis_version_ran
         await negotiate_version(link(0, 1), ApiKey.DESCRIBE_CLUSTER, lowest=2)
 
 
-async def test_unsupported_api_or_version_is_detected() -> None:
+async def test_support_check_returns_false_if_the_broker_lacks_the_api_or_version() -> None:
     with pytest.raises(NotSupportedError, match="does not support DescribeQuorum"):
         await negotiate_version(link(0, 1), ApiKey.DESCRIBE_QUORUM)
     assert not await supports(link(0, 1), ApiKey.DESCRIBE_QUORUM)

@@ -259,7 +259,7 @@ async def test_connecting_fails_with_the_error_code_if_api_versions_returns_an_e
     assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "ApiVersions failed with error 35")
 
 
-async def test_new_connection_knows_the_brokers_api_versions_and_returns_its_responses() -> None:
+async def test_new_connection_fetches_the_api_versions_and_can_send_a_request() -> None:
     def echo(request: ReceivedRequest) -> bytes:
         return b"\0" + request.tail
 

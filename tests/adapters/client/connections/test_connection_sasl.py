@@ -76,7 +76,7 @@ async def test_error_for_a_wrong_password_shows_the_brokers_message() -> None:
         ("x", ["Schlüssel", "SchlÃ¼ssel"]),
     ],
 )
-async def test_rejected_non_ascii_password_is_retried_with_javas_latin_1_decoding(
+async def test_rejected_non_ascii_password_is_retried_as_latin_1_for_java_compatibility(
     known: str, tried: list[str], tmp_path: Path
 ) -> None:
     file = tmp_path / "client.properties"
@@ -99,7 +99,7 @@ async def test_rejected_non_ascii_password_is_retried_with_javas_latin_1_decodin
     assert sent == [*tried, known if known != "x" else "Schlüssel"]
 
 
-async def test_concurrent_connections_try_the_wrong_password_encoding_only_once_in_total(
+async def test_concurrent_logins_cause_only_one_rejection_while_detecting_the_password_encoding(
     tmp_path: Path,
 ) -> None:
     file = tmp_path / "client.properties"
@@ -153,7 +153,7 @@ async def test_error_points_to_security_protocol_if_the_node_lacks_the_sasl_apis
     assert await refusal(node) == "this node does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
-async def test_error_says_that_the_connection_was_closed_during_authentication() -> None:
+async def test_disconnect_during_authentication_gets_a_specific_error_message() -> None:
     node = stub(verdict())
     node.closes_at = AUTHENTICATE
     assert await refusal(node) == "the connection was closed during authentication"
@@ -296,7 +296,7 @@ async def test_client_secret_is_not_sent_to_a_redirect_target(
         assert other.received == []
 
 
-async def test_a_refused_client_secret_is_sent_three_times_in_the_first_half_hour(
+async def test_rejected_client_secret_is_tried_only_three_times_in_half_an_hour(
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")

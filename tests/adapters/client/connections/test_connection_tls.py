@@ -123,7 +123,7 @@ async def test_error_points_to_security_protocol_if_tls_is_used_on_a_plaintext_p
     assert error.reason == "the port does not use TLS, but security.protocol is SSL"
 
 
-async def test_error_suggests_a_plaintext_port_if_the_server_disconnects_during_the_tls_handshake() -> None:
+async def test_error_says_that_the_port_may_not_use_tls_after_a_disconnect_during_the_handshake() -> None:
     async with tcp_server(lambda reader, writer: None) as address:
         error = await failure(address, TRUST)
     assert error.reason == "the connection was closed during the handshake; perhaps the port does not use TLS"

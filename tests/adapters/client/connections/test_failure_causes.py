@@ -76,7 +76,7 @@ async def test_broker_counts_as_down_if_the_socks_proxy_reports_connection_refus
 
 
 @pytest.mark.parametrize(("port", "is_refused"), [("{port}", True), ("22", False)])
-async def test_tunnels_connection_refused_error_is_attributed_to_the_broker_only_if_the_port_matches(
+async def test_refused_connection_to_the_ssh_port_of_a_tunnel_is_not_blamed_on_the_broker(
     port: str, is_refused: bool
 ) -> None:
     script = f"raise SystemExit('connect to {{host}} port {port}: Connection refused')"
@@ -84,7 +84,7 @@ async def test_tunnels_connection_refused_error_is_attributed_to_the_broker_only
     assert (await failure(unused_address(), replace(PLAINTEXT, via=via))).is_refused is is_refused
 
 
-async def test_unreachable_proxy_and_missing_or_failing_tunnel_command_each_get_their_own_advice() -> None:
+async def test_each_kind_of_proxy_or_tunnel_failure_gets_specific_advice() -> None:
     tunnels = [
         SocksProxy("the proxy", unused_address(), None),
         CommandTunnel("/nonexistent/relay {host} {port}"),

@@ -70,7 +70,7 @@ async def test_response_frames_after_a_large_frame_are_intact() -> None:
 
 
 @pytest.mark.parametrize("piece", [1, 7, 100])
-async def test_non_kafka_bytes_after_a_valid_response_remain_readable_as_raw_data(piece: int) -> None:
+async def test_frame_reader_passes_trailing_non_kafka_bytes_through_unparsed(piece: int) -> None:
     reception = Reception()
     reception.receive(framed(BODIES[0]) + b"HTTP/1.1 400 Bad Request", piece)
     reception.reader.feed_eof()

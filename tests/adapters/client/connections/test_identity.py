@@ -73,7 +73,7 @@ async def send(link: Link) -> bytes:
 
 
 @pytest.mark.parametrize("lane", Lane)
-async def test_only_a_metadata_request_is_sent_if_an_advertised_address_leads_to_another_cluster(
+async def test_request_is_not_sent_if_the_advertised_address_belongs_to_another_cluster(
     lane: Lane,
 ) -> None:
     other = broker("B")
@@ -113,7 +113,7 @@ async def test_cluster_id_is_checked_on_a_second_connection_if_the_broker_lacks_
     assert sent == [(1, 4), (2, negotiated), (3, negotiated)]
 
 
-async def test_producer_and_tail_connections_are_refused_if_the_broker_belongs_to_another_cluster() -> None:
+async def test_dedicated_connection_fails_if_the_broker_belongs_to_another_cluster() -> None:
     async with pool_of(broker("A"), advertised=broker("B")) as pool:
         with pytest.raises(ClusterMismatchError):
             await pool.open(1, timeout_s=PATIENCE_S)
@@ -121,7 +121,7 @@ async def test_producer_and_tail_connections_are_refused_if_the_broker_belongs_t
             await send(pool.sibling().link(1, Lane.TAIL, timeout_s=PATIENCE_S))
 
 
-async def test_request_for_any_broker_skips_brokers_of_another_cluster() -> None:
+async def test_broker_selection_skips_brokers_of_another_cluster() -> None:
     ours, other = broker("A"), broker("B")
     async with pool_of(ours, advertised=other) as pool:
         await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
@@ -180,9 +180,7 @@ async def test_change_is_not_sent_if_the_broker_disconnects_during_the_cluster_i
     assert closing.keys() == [METADATA]
 
 
-async def test_error_suggests_authentication_if_the_bootstrap_server_drops_the_first_metadata_request() -> (
-    None
-):
+async def test_error_says_that_sasl_may_be_required_if_the_server_disconnects_on_a_metadata_request() -> None:
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(closing) as pool:
@@ -202,7 +200,7 @@ async def test_connection_to_a_controller_of_another_cluster_is_refused() -> Non
 
 
 @pytest.mark.parametrize("error", [0, CLUSTER_AUTHORIZATION_FAILED], ids=["before 3.7", "denied"])
-async def test_controller_with_an_unknown_cluster_id_is_sent_reads_but_no_changes(error: int) -> None:
+async def test_only_read_requests_are_sent_to_a_controller_whose_cluster_id_is_unknown(error: int) -> None:
     unknown = controller(error=error)
     async with pool_of(broker("A"), advertised=unknown) as pool:
         with pytest.raises(ConnectError, match="does not send changes"):
@@ -223,7 +221,7 @@ async def test_expected_cluster_id_comes_from_a_broker_even_if_a_controller_was_
             await send(log)
 
 
-async def test_changes_are_sent_to_a_controller_once_a_broker_confirms_its_cluster_id() -> None:
+async def test_changes_can_be_sent_to_a_controller_once_a_broker_reports_the_same_cluster_id() -> None:
     early = controller("A")
     async with running(early), pool_of(broker("A")) as pool:
         pool.shares_connections = True
@@ -232,7 +230,7 @@ async def test_changes_are_sent_to_a_controller_once_a_broker_confirms_its_clust
         assert await send(pool.link(early.address, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
-def test_only_security_detection_and_diagnostics_create_a_pool_without_a_cluster_id_check() -> None:
+def test_every_pool_checks_the_cluster_id_except_in_security_detection_and_diagnostics() -> None:
     root = Path(__file__).parents[4]
     sources = {
         path: path.read_text() for folder in ("adapters", "tui") for path in (root / folder).rglob("*.py")

@@ -164,7 +164,7 @@ async def test_next_request_succeeds_promptly_after_a_large_download_is_cancelle
         assert await ask(link) == b"fresh"
 
 
-async def test_next_request_does_not_time_out_if_the_response_to_a_cancelled_request_stalls(monkeypatch):
+async def test_stalled_response_to_a_cancelled_request_does_not_block_the_next_request(monkeypatch):
     def cancel_and_respond(request):
         first.cancel()
         stub.responses[METADATA] = b"fresh"
@@ -275,7 +275,7 @@ async def test_re_registered_broker_is_tried_without_backoff() -> None:
         assert await ask(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
 
 
-async def test_closing_the_pool_also_closes_a_dedicated_connection_that_it_opened() -> None:
+async def test_closing_the_pool_also_closes_dedicated_connections() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
@@ -320,7 +320,7 @@ async def test_error_names_the_broker_whose_advertised_address_does_not_resolve(
 
 
 @pytest.mark.parametrize("brokers", [1, 2])
-async def test_advice_maps_an_unreachable_address_to_the_bootstrap_server_only_on_a_one_broker_cluster(
+async def test_suggested_address_override_uses_the_bootstrap_address_if_there_is_only_one_broker(
     brokers: int,
 ) -> None:
     bootstrap, gone = responding_stub(), responding_stub()
@@ -383,7 +383,7 @@ async def test_idle_timeout_does_not_close_a_connection_that_is_waiting_for_a_re
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
 
 
-async def test_next_fetch_fails_without_being_sent_while_a_quota_throttles_the_connection() -> None:
+async def test_fetch_fails_without_being_sent_while_the_connection_is_throttled() -> None:
     throttled = (60_000).to_bytes(4)
     stub = Stub(
         responses={ApiKey.FETCH: throttled, METADATA: b"yes"}, versions={**VERSIONS, ApiKey.FETCH: (4, 12)}

@@ -50,7 +50,7 @@ def learn(pool: BrokerPool, stubs: Sequence[Stub]) -> None:
     pool.learn({number: stub.address for number, stub in enumerate(stubs)})
 
 
-async def test_requests_for_any_broker_keep_going_to_the_first_broker_that_responded() -> None:
+async def test_pool_sticks_to_the_first_bootstrap_broker_that_responds() -> None:
     stubs = brokers(5)
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
@@ -172,7 +172,7 @@ async def test_bootstrap_error_is_just_the_address_and_the_reason_if_there_is_on
         assert str(caught.value) == "nobody.invalid:9092: name: does not resolve"
 
 
-async def test_bootstrap_error_lists_four_failed_addresses_and_counts_the_rest() -> None:
+async def test_bootstrap_error_lists_at_most_four_failed_addresses() -> None:
     addresses = [Address(f"n{number}.invalid", 9092) for number in range(9)]
     async with pool_of(*addresses) as pool:
         with pytest.raises(AllAddressesFailedError, match=r"; and 5 more$") as caught:

@@ -11,7 +11,7 @@ from tests.adapters.client.connections.pool_helpers import ask, pool_of, respond
 LATE_S = 0.05
 
 
-def test_response_is_timestamped_at_the_midpoint_of_its_round_trip() -> None:
+def test_response_timestamp_is_halfway_between_the_send_and_receive_times() -> None:
     timing = Timing(10.0, 10.5)
     assert (timing.at, timing.margin_s) == (10.25, 0.25)
 

@@ -84,7 +84,7 @@ async def test_token_rejected_three_times_is_not_sent_again_until_the_token_file
     ("has_sasl", "is_broker", "fetches"),
     [(False, False, 1), (False, True, 1), (True, False, 1), (True, True, 2)],
 )
-async def test_oauth_token_is_refetched_after_a_rejection_by_a_broker_but_not_by_a_controller(
+async def test_rejected_oauth_token_is_refetched_only_if_the_rejection_came_from_a_broker(
     has_sasl: bool, is_broker: bool, fetches: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")

@@ -36,7 +36,7 @@ async def test_requests_succeed_even_if_authentication_takes_longer_than_their_t
         assert (link.counts()["SaslHandshake"], pool.silence_s(1)) == (1, 0)
 
 
-async def test_next_request_reuses_the_connection_if_the_first_is_cancelled_during_authentication() -> None:
+async def test_connection_is_reused_after_a_request_is_cancelled_during_authentication() -> None:
     stub = with_sasl()
     async with behind(SlowLink(login_s=0.2), stub, security=login("s3cret")) as pool:
         first = asyncio.create_task(read(pool, timeout_s=PATIENCE_S))
@@ -46,7 +46,7 @@ async def test_next_request_reuses_the_connection_if_the_first_is_cancelled_duri
         assert stub.connections == 1
 
 
-async def test_next_request_reuses_the_connection_if_the_first_times_out_during_a_slow_handshake() -> None:
+async def test_connection_is_reused_after_a_request_times_out_during_a_slow_handshake() -> None:
     link = SlowLink(rtt_s=SHORT_S)
     async with behind(link, responding_stub()) as pool:
         with pytest.raises(ConnectError) as caught:
@@ -83,7 +83,7 @@ async def test_request_eventually_times_out_if_its_response_arrives_too_slowly(
             await read(pool)
 
 
-async def test_time_that_a_broker_has_been_silent_grows_with_each_timeout_and_resets_on_a_response() -> None:
+async def test_pool_tracks_how_long_a_broker_has_been_unresponsive() -> None:
     link = SlowLink()
     async with behind(link, responding_stub()) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -120,7 +120,7 @@ async def test_expiring_sasl_session_keeps_serving_requests_while_its_replacemen
         assert 1 in order[order.index(2) :]
 
 
-async def test_second_broker_is_not_tried_while_a_distant_broker_connects_at_its_usual_speed() -> None:
+async def test_steady_high_latency_does_not_trigger_a_connection_to_a_second_broker() -> None:
     link = SlowLink(rtt_s=0.1)
     async with behind(link, with_sasl(), with_sasl(), security=login("s3cret")) as pool:
         await read(pool, timeout_s=PATIENCE_S)
@@ -209,7 +209,7 @@ async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_sha
         blocked.cancel()
 
 
-async def test_connection_stays_open_for_the_response_after_a_zookeeper_backed_request_is_cancelled() -> None:
+async def test_cancelling_a_zookeeper_backed_request_does_not_close_its_connection() -> None:
     stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
     network = SlowLink(rtt_s=0.1)

@@ -43,7 +43,7 @@ async def test_login_to_a_healthy_broker_succeeds_while_many_logins_wait_for_a_h
 
 
 @pytest.mark.parametrize(("brokers", "lanes", "most"), [(1, len(Lane), 1), (24, 1, 9)])
-async def test_logins_queued_behind_hung_logins_fail_without_each_being_attempted(
+async def test_queued_logins_fail_without_being_attempted_if_earlier_logins_hang(
     brokers: int, lanes: int, most: int
 ) -> None:
     cluster = Cluster("old", brokers=1 + brokers)
@@ -105,7 +105,7 @@ async def test_broker_that_hangs_only_in_authentication_is_not_counted_as_unresp
             assert bool(cluster.pool.silence_s(node.address)) is node.is_hung
 
 
-async def test_connection_for_metadata_polling_logs_in_ahead_of_connections_for_bulk_reads(
+async def test_metadata_connection_authenticates_before_queued_bulk_connections(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", PATIENCE_S)

@@ -13,7 +13,7 @@ class Response:
     """A result that supports weak references."""
 
 
-async def test_request_timeout_holds_no_reference_to_the_response_after_the_request_completes() -> None:
+async def test_timeout_context_manager_does_not_keep_the_response_in_memory() -> None:
     async def request() -> Response:
         async with sliding_timeout(lambda: asyncio.get_running_loop().time() + 60):
             return Response()

@@ -84,7 +84,7 @@ def test_codecs_for_polling_requests_support_every_api_version_that_kio_does() -
 
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
-def test_polling_requests_are_encoded_to_the_same_bytes_as_by_the_kio_library(key: int, version: int) -> None:
+def test_polling_request_encoders_produce_the_same_bytes_as_the_kio_library(key: int, version: int) -> None:
     request, rng = load_request_schema(key, version), random.Random(version)
     assert (
         MESSAGES_BY_API_KEY[key].flexible_from <= version

@@ -80,7 +80,7 @@ async def test_describe_cluster_before_v2_does_not_report_fenced_brokers(version
 
 
 @pytest.mark.parametrize("version", [1, 2])
-async def test_controllers_cluster_id_is_unknown_if_describe_cluster_is_denied_or_unsupported(
+async def test_cluster_id_of_a_controller_is_unknown_if_describe_cluster_is_denied_or_unsupported(
     version: int,
 ) -> None:
     response = {"cluster_id": "c", "brokers": [], "endpoint_type": 2}
@@ -122,7 +122,7 @@ def quorum_response(version: int, **partition: Any) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-async def test_describe_quorum_returns_the_leader_voters_and_observers(version: int) -> None:
+async def test_describe_quorum_returns_the_leader_and_the_lag_of_each_replica(version: int) -> None:
     link = scripted(55, version, quorum_response(version))
     response = await describe_quorum(link)
     quorum = response.quorum
@@ -158,7 +158,7 @@ async def test_describe_quorum_without_a_leader_raises_not_quorum_leader() -> No
         await describe_quorum(scripted(55, 1, {"error_code": 41}))
 
 
-async def test_describe_quorum_raises_distinct_errors_for_denied_timed_out_and_empty_responses() -> None:
+async def test_describe_quorum_raises_a_distinct_error_for_each_kind_of_failure() -> None:
     with pytest.raises(AuthorizationError, match="needs Describe on Cluster"):
         await describe_quorum(
             scripted(55, 2, {"error_code": 31, "error_message": "Cluster authorization failed."})

@@ -61,7 +61,9 @@ async def test_metadata_log_fetch_returns_records_and_offsets(version: int) -> N
 
 
 @pytest.mark.parametrize("version", FETCH.versions)
-async def test_metadata_log_fetch_returns_the_snapshot_diverging_epoch_and_leader(version: int) -> None:
+async def test_snapshot_id_and_diverging_epoch_are_decoded_from_a_metadata_log_fetch_response(
+    version: int,
+) -> None:
     fields = {
         "current_leader": {"leader_id": 101, "leader_epoch": 5},
         "snapshot_id": {"end_offset": 500, "epoch": 4},
@@ -100,7 +102,7 @@ async def test_metadata_log_fetch_from_a_former_leader_raises_an_error_with_the_
     assert raised.value.leader == Leader(102, 9, {})
 
 
-async def test_metadata_log_fetch_fails_on_an_unsupported_fetch_version_or_a_truncated_response() -> None:
+async def test_metadata_log_fetch_fails_on_an_unsupported_version_or_an_incomplete_response() -> None:
     with pytest.raises(NotSupportedError, match="Fetch"):
         await fetched(scripted(ApiKey.FETCH, 12, log_response()))
     link = scripted(ApiKey.FETCH, 17, log_response())

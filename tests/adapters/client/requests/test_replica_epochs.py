@@ -38,7 +38,7 @@ async def test_epoch_search_returns_the_highest_leader_epoch_in_which_a_replica_
     assert await search(logs) == dict(enumerate(expected))
 
 
-async def test_replicas_last_leader_epoch_is_unknown_if_reads_fail_or_all_records_have_expired() -> None:
+async def test_leader_epoch_search_returns_nothing_if_the_replica_is_unreadable_or_empty() -> None:
     assert await search([{3: 10}], error=ErrorCode.TOPIC_AUTHORIZATION_FAILED) == {}
     assert await search([{3: 10}], error=ErrorCode.OFFSET_OUT_OF_RANGE) == {}
     assert await search([{3: 10}], log_start=10) == {}

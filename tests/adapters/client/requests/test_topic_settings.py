@@ -91,7 +91,7 @@ async def test_reading_topic_configs_fails_if_the_broker_does_not_support_descri
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_truncated_describe_configs_response_is_a_protocol_error(version: int) -> None:
+def test_describe_configs_response_cut_off_at_any_byte_is_a_protocol_error(version: int) -> None:
     data = response(32, version, {"results": [topic_result(name, "1", "2", "3", "delete") for name in "abc"]})
     for end in range(len(data)):
         with pytest.raises(ProtocolError):

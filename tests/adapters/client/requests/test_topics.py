@@ -70,7 +70,7 @@ async def test_create_topics_dry_run_returns_no_topic_id() -> None:
     assert link.sent[0].read().validate_only is True
 
 
-async def test_default_partition_count_is_not_supported_before_create_topics_v4() -> None:
+async def test_create_topics_before_v4_requires_an_explicit_partition_count() -> None:
     with pytest.raises(NotSupportedError):
         await create_topics(scripted(19, 3), [NewTopic("a")], validate_only=False, timeout_s=1)
     link = scripted(19, 3, {"topics": [{"name": "a"}]})
@@ -183,7 +183,7 @@ async def test_list_offsets_returns_an_offset_or_an_error_per_partition(version:
     assert [(p.partition_index, p.timestamp) for p in sent.topics[0].partitions] == [(0, -2), (1, -2)]
 
 
-async def test_list_reassignments_returns_adding_and_removing_replicas() -> None:
+async def test_list_reassignments_returns_the_replicas_being_added_and_removed() -> None:
     part = {"partition_index": 3, "replicas": (1, 2, 3), "adding_replicas": (3,), "removing_replicas": (1,)}
     link = scripted(46, 0, {"topics": [{"name": "t", "partitions": [part]}]})
     assert await list_reassignments(link) == {"t": {3: Reassignment((3,), (1,), (1, 2, 3))}}

@@ -86,6 +86,6 @@ async def test_transaction_lookup_fails_if_the_coordinator_is_loading_or_denies_
         await describe_transactions(scripted(65, 0, {"transaction_states": [denied]}), ["billing"])
 
 
-async def test_describe_producers_is_not_supported_on_old_brokers() -> None:
+async def test_describe_producers_raises_if_the_broker_does_not_support_the_api() -> None:
     with pytest.raises(NotSupportedError):
         await describe_producers(scripted(1, 4), {"orders": [0]})

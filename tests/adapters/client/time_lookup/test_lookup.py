@@ -98,7 +98,7 @@ async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: LogCluster
     assert false_misses
 
 
-async def test_lookup_by_time_finds_the_remaining_records_after_a_segment_is_deleted(
+async def test_lookup_of_a_time_in_a_deleted_segment_returns_the_first_remaining_record(
     cluster: LogCluster,
 ) -> None:
     purged(cluster)
@@ -110,7 +110,7 @@ async def test_lookup_by_a_negative_time_returns_the_first_record(cluster: LogCl
     assert await find(new_lookup(cluster), -1) == (2, 300)
 
 
-async def test_time_lookup_finds_the_record_after_an_emptied_batch_without_scanning_a_large_log(
+async def test_time_lookup_skips_an_empty_batch_without_scanning_the_whole_log(
     cluster: LogCluster,
 ) -> None:
     (log,) = cluster.create("orders")
@@ -157,7 +157,7 @@ async def test_lookup_of_a_time_before_the_log_start_is_inconclusive_if_fetching
     assert not cluster.fetches
 
 
-async def test_time_lookup_past_the_last_record_needs_read_permission_only_for_an_exact_result() -> None:
+async def test_exact_time_lookup_needs_read_permission_but_an_approximate_lookup_does_not() -> None:
     cluster = cluster_of("2.8")
     cluster.create("orders")[0].append_at(100, 200)
     cluster.denied.add("orders")
@@ -212,7 +212,7 @@ async def test_time_lookup_past_the_last_record_fetches_nothing_from_tiered_stor
     assert not cluster.fetches
 
 
-async def test_time_lookup_fails_only_the_partitions_of_a_failed_leader(cluster: LogCluster) -> None:
+async def test_time_lookup_fails_only_for_partitions_whose_leader_is_unreachable(cluster: LogCluster) -> None:
     for leader, log in enumerate(cluster.create("orders", 2), 1):
         log.leader = leader
         log.append_at(100)
@@ -266,7 +266,7 @@ async def test_time_lookup_returns_a_throttling_error_if_the_broker_throttles_it
     assert isinstance(await find(new_lookup(cluster), 50), ThrottledError)
 
 
-async def test_second_time_lookup_past_the_last_record_sends_no_request_on_an_old_broker() -> None:
+async def test_lookup_of_a_time_after_the_last_record_is_cached_on_kafka_2_8() -> None:
     cluster = cluster_of("2.8")
     cluster.create("orders")[0].append_at(100)
     lookup = lookup_without_fetches(cluster)

@@ -38,7 +38,7 @@ def test_time_until_the_disk_is_full_is_extrapolated_from_steady_growth() -> Non
     ],
     ids=["still", "slowly", "up and down", "at one stroke", "emptied"],
 )
-def test_no_forecast_unless_steady_growth_fills_the_disk_within_a_day(
+def test_disk_is_not_forecast_to_fill_up_if_growth_is_slow_or_irregular(
     free_at: Callable[[float], float],
 ) -> None:
     assert full_in(free_at, HOUR) is None

@@ -40,7 +40,7 @@ def test_lagging_broker_is_critical_only_if_it_causes_a_topic_to_reject_writes()
     assert problems.by_key["broker-catching-up:3"].effect.topic == "strict"
 
 
-def test_impact_of_a_lagging_broker_counts_the_partitions_of_all_80_affected_topics() -> None:
+def test_impact_of_a_lagging_broker_includes_the_partitions_of_every_affected_topic() -> None:
     problems = check(cluster(*(with_isr(f"app-{number}", (2, 3)) for number in range(80))))
 
     assert counted(problems) == ["amber broker-catching-up:1"]
@@ -57,7 +57,7 @@ def test_single_under_replicated_topic_is_reported_as_a_topic_problem_that_names
 @pytest.mark.parametrize(
     ("lasted_s", "expected"), [(5, "under-replicated:app-0"), (60, "broker-catching-up:1")]
 )
-def test_broker_that_lags_for_a_minute_is_reported_until_its_last_topic_is_in_sync(
+def test_persistently_lagging_broker_is_reported_until_all_its_replicas_are_in_sync(
     lasted_s: int, expected: str
 ) -> None:
     detector = ProblemDetector()
@@ -96,5 +96,5 @@ def test_lagging_broker_is_not_reported_if_its_under_replicated_topics_are_ignor
     assert counted(check(cluster(*LAGGING), pattern)) == []
 
 
-def test_under_replicated_topics_are_listed_individually_if_the_broker_problem_is_ignored() -> None:
+def test_under_replication_is_reported_per_topic_if_the_user_ignores_lagging_brokers() -> None:
     assert len(counted(check(cluster(*LAGGING), "broker-catching-up"))) == 5

@@ -110,18 +110,18 @@ def test_worst_topics_are_listed_individually_when_many_are_affected():
     assert seen.by_key["under-replicated:*"].effect.lack_a_copy == 22
 
 
-def test_reassigning_partition_is_not_under_replicated():
+def test_partition_being_reassigned_is_not_reported_as_under_replicated():
     moving = replace(topic("orders", 2, isr=(1, 2), min_isr=1), moving=(0, 1))
     assert detect(snapshot(moving)).problems == ()
 
 
-def test_reassigning_partition_under_min_isr_is_critical():
+def test_partition_under_min_isr_is_reported_even_during_a_reassignment():
     moving = replace(topic("orders", 2, isr=(1,), min_isr=2), moving=(0, 1))
     worst = detect(snapshot(moving)).worst
     assert (worst.key, worst.effect.refuse_writes) == ("under-min-isr:orders", 2)
 
 
-def test_filling_disk_is_a_warning_and_a_full_or_failed_disk_is_critical():
+def test_nearly_full_disk_gets_a_warning_and_a_full_or_failed_disk_is_critical():
     brokers = {
         1: (LogDirUsage("/a", None, 100, 20), LogDirUsage("/e", None, 100, 60, full_in_s=7_200.0)),
         2: (LogDirUsage("/b", None, 100, 10), LogDirUsage("/c", None, 100, 3)),
@@ -159,7 +159,7 @@ def test_cluster_without_brokers_is_unreachable():
     ]
 
 
-def test_unreadable_min_isr_is_reported_as_unknown_unless_all_isrs_are_full_on_kafka_3_7():
+def test_unreadable_min_isr_is_reported_only_if_a_partition_could_be_under_min_isr():
     silence = ReadFailure(MIN_ISR, "topics", "not permitted", since=42.0)
     whole, short = (
         replace(snapshot(topic("orders", isr=isr, min_isr=None)), faults=(silence,))
@@ -176,7 +176,7 @@ def test_unreadable_min_isr_is_reported_as_unknown_unless_all_isrs_are_full_on_k
     assert all(is_unknown(whole, version) for version in ("3.6", KAFKA_COMPATIBLE, None))
 
 
-def test_unresponsive_broker_is_unknown_even_if_metadata_lists_it_as_up():
+def test_health_of_an_unresponsive_broker_is_unknown_even_if_metadata_lists_the_broker():
     def silent(*numbers: int) -> ClusterSnapshot:
         faults = (ReadFailure(VERSIONS, f"broker {number}", "no answer", since=42.0) for number in numbers)
         return replace(snapshot(topic("orders"), missing=[3]), faults=tuple(faults))

@@ -54,7 +54,7 @@ def detect(of: ClusterSnapshot) -> ProblemsSnapshot:
 
 
 @pytest.mark.parametrize("answers", [True, False])
-def test_lack_of_a_quorum_leader_is_reported_during_a_total_outage_only_if_a_controller_responds(
+def test_unreachable_cluster_is_not_reported_as_leaderless_unless_a_controller_responds(
     answers: bool,
 ) -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
@@ -68,7 +68,7 @@ def test_lack_of_a_quorum_leader_is_reported_during_a_total_outage_only_if_a_con
     assert wrong == ["cluster-unreachable", *(["no-controller"] if answers else [])]
 
 
-def test_lost_quorum_majority_is_one_critical_problem_dated_from_the_second_voter_failure():
+def test_losing_two_of_three_voters_is_reported_as_one_critical_problem():
     view = detect(
         leaderless(
             controller_probe(101, 524.0), controller_probe(102, 500.0), controller_probe(103, answers=True)
@@ -102,7 +102,7 @@ def test_controllers_unreachable_from_this_host_are_not_counted_as_down():
     assert (problem.next, problem.effect.may_fail) == (SuggestedAction.LOOK, None)
 
 
-def test_leaderless_quorum_problem_names_no_controller_before_any_has_been_probed():
+def test_no_controller_is_blamed_for_a_leaderless_quorum_until_the_controllers_are_probed():
     (problem,) = detect(leaderless()).problems
     assert (problem.about, problem.next, problem.effect) == (
         ProblemSubject(),
@@ -111,7 +111,7 @@ def test_leaderless_quorum_problem_names_no_controller_before_any_has_been_probe
     )
 
 
-def test_controller_known_to_be_absent_is_not_listed_as_unknown():
+def test_controller_state_is_not_reported_as_unknown_if_the_quorum_has_no_leader():
     assert "controller" not in detect(leaderless()).not_known
     assert "controller" in detect(snapshot()).not_known
 

@@ -32,7 +32,7 @@ def after_cycles(count: int, *states: ClusterSnapshot, period_s: float = 90) -> 
     return detector
 
 
-def test_four_broker_outages_are_a_flapping_warning_until_the_broker_is_stable() -> None:
+def test_broker_is_reported_as_flapping_after_four_outages_until_it_stabilizes() -> None:
     detector = after_cycles(4, DOWN)
 
     (problem,) = detector.check(HEALTHY, now=NOW + 10).counted_problems
@@ -60,13 +60,13 @@ def test_outage_of_a_flapping_broker_stays_critical_if_it_blocks_writes() -> Non
     [(3, (FENCED, DOWN, FENCED), 90), (6, (STOPPING, DOWN), 90), (6, (UNANSWERED,), 90), (6, (DOWN,), 250)],
     ids=["three-restarts", "announced-shutdowns", "own-network", "far-apart"],
 )
-def test_broker_is_not_flapping_if_its_outages_are_few_planned_unconfirmed_or_far_apart(
+def test_only_frequent_unplanned_broker_outages_count_as_flapping(
     count: int, states: tuple[ClusterSnapshot, ...], period_s: float
 ) -> None:
     assert counted(after_cycles(count, *states, period_s=period_s).check(HEALTHY, now=NOW + 10)) == []
 
 
-def test_new_outage_is_reported_as_a_missing_broker_two_hours_after_the_flapping_ended() -> None:
+def test_broker_outage_after_two_stable_hours_is_not_reported_as_flapping() -> None:
     detector = after_cycles(4, DOWN)
     detector.check(HEALTHY, now=NOW + 10)
 
@@ -97,7 +97,7 @@ def test_broker_outage_counts_once_if_stale_metadata_briefly_shows_the_broker_as
     assert counted(detector.check(HEALTHY, now=NOW + 40)) == []
 
 
-def test_node_that_flaps_and_has_a_new_disk_is_also_reported_as_a_missing_voter() -> None:
+def test_flapping_warning_does_not_suppress_a_missing_voter_warning_for_the_same_node() -> None:
     voters = [replica(3, OLD_DISK, age_s=90), replica(101), replica(102)]
     led = replace(quorum(), voters=tuple(voters), observers=(replica(1), replica(2), replica(3, NEW_DISK)))
     detector = after_cycles(4, cluster(with_isr("orders", (1, 2)), states={3: BrokerState.MISSING}))

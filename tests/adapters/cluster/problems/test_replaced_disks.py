@@ -59,13 +59,13 @@ def test_replacing_the_disk_of_the_last_in_sync_replica_is_critical() -> None:
     assert counted(detector.check(cluster(ORDERS, replicas=ON_NEW_DISK), now=NOW + 5)) == [f"red {KEY}"]
 
 
-def test_first_check_detects_a_replaced_disk_if_the_quorum_lists_both_directory_ids() -> None:
+def test_disk_replacement_is_detected_if_the_quorum_lists_two_directory_ids_for_one_node() -> None:
     (problem,) = ProblemDetector().check(cluster(ORDERS, replicas=BOTH_LISTED), now=NOW).counted_problems
 
     assert (problem.key, problem.severity, problem.is_at_least) == (KEY, "amber", True)
 
 
-def test_replaced_disk_is_one_warning_until_its_replicas_are_back_in_sync() -> None:
+def test_warning_about_a_replaced_disk_clears_when_the_replicas_are_back_in_sync() -> None:
     detector = following(ORDERS)
     refilling = cluster(with_isr("a", (1, 2)), with_isr("b", (1, 2)), replicas=ON_NEW_DISK)
 
@@ -74,7 +74,7 @@ def test_replaced_disk_is_one_warning_until_its_replicas_are_back_in_sync() -> N
     assert counted(detector.check(cluster(ORDERS, replicas=ON_NEW_DISK), now=NOW + 3_601)) == []
 
 
-def test_unclean_election_of_a_returning_broker_is_attributed_to_its_replaced_disk() -> None:
+def test_unclean_election_is_blamed_on_the_replaced_disk_of_the_new_leader() -> None:
     offline = topic("orders", [partition(0, (2, 3), (3,), leader=-1)])
     detector = following(ORDERS)
     detector.check(cluster(offline, replicas=ON_NEW_DISK, states={3: BrokerState.MISSING}), now=NOW)
@@ -88,7 +88,7 @@ def test_unclean_election_of_a_returning_broker_is_attributed_to_its_replaced_di
     assert problems.by_key["unclean-election:orders"].explained_by == KEY
 
 
-def test_partition_that_stays_offline_is_attributed_to_the_replaced_disk() -> None:
+def test_offline_partition_is_blamed_on_the_replaced_disk_that_held_its_only_replica() -> None:
     offline = topic("solo", [partition(0, (3,), ())])
 
     (problem,) = following(SOLO).check(cluster(offline, replicas=ON_NEW_DISK), now=NOW).counted_problems
@@ -96,7 +96,7 @@ def test_partition_that_stays_offline_is_attributed_to_the_replaced_disk() -> No
     assert (problem.key, problem.effect.offline, problem.effect.may_have_lost) == (KEY, 1, 1)
 
 
-def test_partition_that_goes_offline_later_is_not_attributed_to_the_replaced_disk() -> None:
+def test_partition_outage_long_after_a_disk_replacement_is_a_separate_problem() -> None:
     detector = following(ORDERS, SOLO)
     detector.check(cluster(ORDERS, SOLO, replicas=ON_NEW_DISK), now=NOW)
     offline = topic("orders", [partition(0, (1, 2, 3), (1,), leader=-1)])
@@ -195,7 +195,7 @@ def test_voter_with_a_replaced_disk_does_not_count_towards_the_quorum_majority()
 
 
 @pytest.mark.parametrize(("log_end", "step"), [(None, "start controller 103"), (5_000, "wait")])
-def test_advice_is_to_wait_for_an_election_only_if_the_log_ends_of_responding_voters_are_known(
+def test_advice_is_to_start_the_down_voter_if_the_log_ends_of_the_other_voters_are_unknown(
     log_end: int | None, step: str
 ) -> None:
     probes = tuple(ControllerProbe(node, "c:1", node != 103, log_end=log_end) for node in (101, 102, 103))
@@ -217,7 +217,7 @@ def test_advice_is_to_wait_for_an_election_only_if_the_log_ends_of_responding_vo
     ],
     ids=["dedicated", "combined", "only a broker", "stopped", "too few either way"],
 )
-def test_safe_to_stop_check_requires_adding_a_spare_controller_if_that_would_keep_the_majority(
+def test_stop_check_advises_promoting_an_observer_to_preserve_the_quorum_majority(
     voters: tuple[int, ...], observer: QuorumReplica, to_add: tuple[int, ...]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))

@@ -49,7 +49,7 @@ def test_advice_is_to_start_a_missing_broker_only_if_it_has_stopped_fetching_met
 
 
 @pytest.mark.parametrize("lists_fenced_brokers", [True, False])
-def test_absent_broker_is_marked_unregistered_only_if_the_broker_list_includes_fenced_brokers(
+def test_missing_broker_is_not_assumed_to_be_unregistered_if_it_might_only_be_fenced(
     lists_fenced_brokers: bool,
 ) -> None:
     registry, listed = BrokerRegistry(), [broker(1), broker(2, BrokerState.MISSING)]

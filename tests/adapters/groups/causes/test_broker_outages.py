@@ -32,7 +32,7 @@ def test_coordinator_is_reported_as_down_if_its_offsets_partition_has_no_leader(
     assert found == BrokerIssue(3, GONE, NOW - 9, (OFFSETS, 0))
 
 
-def test_broker_timeout_is_reported_for_a_group_only_if_that_broker_is_its_coordinator() -> None:
+def test_group_diagnosis_ignores_timeouts_of_brokers_other_than_the_coordinator() -> None:
     fault = ReadFailure("list of groups", "broker 3", "no response within 5 s", NOW)
     assert coordinator_issue(cluster(leader=3), "billing", (fault,)) == BrokerIssue(3, fault.reason, NOW - 9)
     assert coordinator_issue(cluster(leader=3), "billing", ()) is None

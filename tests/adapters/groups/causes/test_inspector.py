@@ -92,7 +92,7 @@ def snapshot() -> ClusterSnapshot:
     return snapshot_of({1: Address("127.0.0.1", 1)})
 
 
-async def test_open_transaction_is_rechecked_for_hanging_on_a_later_poll(
+async def test_status_of_an_open_transaction_is_refreshed_on_a_later_poll(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
     statuses = [TransactionStatus.HANGING, TransactionStatus.LIVE]

@@ -89,7 +89,7 @@ def test_consumer_that_never_committed_is_diagnosed_as_stuck_on_its_first_record
     assert diagnose_lag(group(part(end=20))) == ()
 
 
-def test_group_with_two_commits_is_not_stuck_while_its_pause_is_shorter_than_their_interval() -> None:
+def test_group_is_not_stuck_if_it_has_paused_for_less_than_its_last_commit_interval() -> None:
     """One observed interval gives the group time. An unknown interval is reported."""
     twice = commits(240, 1, 240, NOW - 70)
     new = part(end=400, moves=twice, unread=unread(240, 200))
@@ -181,7 +181,7 @@ def test_empty_group_is_diagnosed_as_having_no_members_only_if_it_has_lag() -> N
     assert diagnose_lag(group(part(end=5, committed=5, owner=None))) == ()
 
 
-def test_lag_on_a_topic_is_blamed_on_missing_members_if_no_member_is_assigned_to_it() -> None:
+def test_lag_on_an_unassigned_topic_is_attributed_to_a_lack_of_consumers() -> None:
     read = part(0, end=20, committed=20)
     old = [
         replace(part(n, end=50, committed=10, unread=unread(10, 900), owner=None), topic="old")
@@ -213,7 +213,7 @@ def test_group_diagnosis_is_inconclusive_for_a_member_that_rejoined_once() -> No
     assert is_inconclusive(facts)
 
 
-def test_diagnosis_waits_before_reporting_no_members_if_the_consumer_has_rejoined_before() -> None:
+def test_group_whose_consumer_has_rejoined_before_is_not_immediately_diagnosed_as_empty() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], []))
     assert diagnose_lag(facts) == ()
@@ -261,7 +261,7 @@ def test_deleted_records_are_reported_as_lost_for_a_share_group_only_if_it_has_l
     assert [found.cause for found in diagnose_lag(facts)] == causes
 
 
-def test_missing_source_topic_is_diagnosed_at_once_as_the_only_cause_of_lag() -> None:
+def test_missing_streams_source_topic_takes_precedence_over_other_causes_of_lag() -> None:
     waiting = part(committed=5, end=50, unread=unread(5, 300), owner=None)
     facts = group(waiting, members=(member("app"),), state="NotReady", knows_past=False)
     assert only(facts).cause is LagCause.NO_MEMBERS
@@ -277,7 +277,7 @@ def test_diagnosis_of_too_few_consumers_says_how_many_are_needed() -> None:
     assert (found.evidence.members, found.evidence.partitions, found.evidence.needed) == (1, 6, 3)
 
 
-def test_too_few_consumers_are_diagnosed_if_assigned_partitions_have_a_backlog_but_no_commit() -> None:
+def test_backlog_on_partitions_without_commits_is_attributed_to_too_few_consumers() -> None:
     read = slow(0, "a", 10, 4)
     waits = [
         part(n, ends=written(10), unread=unread(100, 300), begins_at=100, owner=read.owner) for n in (1, 2)

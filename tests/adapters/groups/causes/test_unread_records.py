@@ -7,7 +7,7 @@ from tests.adapters.client.reader_helpers import reader_of
 from tests.support.clusters.log_cluster import LogCluster
 
 
-async def test_next_unread_record_is_read_from_the_log_start_if_the_offset_was_deleted() -> None:
+async def test_next_unread_record_is_the_earliest_record_if_the_offset_is_below_the_log_start() -> None:
     cluster = LogCluster()
     (log,) = cluster.create("t", 1)
     log.append([(None, b"v")] * 8)

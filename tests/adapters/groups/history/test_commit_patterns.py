@@ -38,7 +38,7 @@ def test_repeated_commits_of_the_same_offset_are_not_progress() -> None:
     assert pattern_of((10, 1), (310, 2), (315, 2), (320, 2)) == CommitPattern(2, 310.0, 300.0)
 
 
-def test_commit_interval_is_estimated_only_from_the_complete_part_of_the_offsets_log() -> None:
+def test_commit_interval_estimate_ignores_the_compacted_part_of_the_offsets_log() -> None:
     assert pattern_of((10, 1), (100, 2), (105, 3), (111, 4), whole_from=50) == CommitPattern(4, 111.0, 6.0)
     assert pattern_of((10, 1), whole_from=50) == CommitPattern(1, 10.0, None)
 
@@ -81,7 +81,7 @@ def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) ->
     return GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
 
 
-def test_commit_history_is_read_when_a_group_stalls_and_once_more_when_its_lag_gets_high() -> None:
+def test_commit_history_is_read_at_most_twice_per_consumer_stall() -> None:
     turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
 
     def next_to_read(one: GroupDetail) -> str | None:

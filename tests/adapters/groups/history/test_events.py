@@ -19,7 +19,7 @@ GENERATIONS = (
 )
 
 
-def test_group_history_lists_joins_leaves_and_lag_periods() -> None:
+def test_group_history_includes_membership_changes_and_periods_of_lag() -> None:
     behind = LagPeriod(50, 70, LagPoint(60, {("t", 0): 7}, is_behind=True), was_so_before=False)
     past = GroupLog("g", generations=GENERATIONS, whole_from=0, read_at=100)
     events = group_events(GroupHistory(past, 0, behind=(behind,)))
@@ -45,7 +45,7 @@ def test_group_history_lists_only_the_events_after_the_requested_start_time() ->
     assert [members_at(GENERATIONS, at) for at in (5, 45, 90)] == [None, 2, 0]
 
 
-def test_group_history_distinguishes_static_member_restarts_and_protocol_changes_from_rebalances() -> None:
+def test_static_member_restarts_and_protocol_changes_are_not_reported_as_rebalances() -> None:
     again = replace(ONE, id="m-one-again")
     generations = (
         *GENERATIONS[:2],

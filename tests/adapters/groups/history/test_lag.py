@@ -102,7 +102,7 @@ async def test_group_history_finds_the_start_of_lag_with_few_lookups(monkeypatch
     assert len(made[0].found) < 15
 
 
-async def test_lag_present_at_the_oldest_known_commit_is_marked_as_having_begun_earlier(
+async def test_start_of_lag_is_unknown_if_the_group_already_lagged_at_its_oldest_known_commit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Another member commits a few seconds sooner and is healthy."""

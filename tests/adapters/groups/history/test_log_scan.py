@@ -44,7 +44,7 @@ def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[Topi
 
 
 @pytest.mark.parametrize("pieces", [1, 2, 3])
-def test_commit_history_counts_as_complete_only_after_the_last_gap_in_the_offsets_log(pieces: int) -> None:
+def test_commit_history_before_a_gap_in_the_offsets_log_is_treated_as_incomplete(pieces: int) -> None:
     """Of older commits, only the newest counts, because it was current at that time."""
     of_others = batch([commit(6, 1, "other")])
     scan, result = read(
@@ -55,7 +55,7 @@ def test_commit_history_counts_as_complete_only_after_the_last_gap_in_the_offset
     assert result == {("t", 0): (Commit(30, 5), Commit(70, 8), Commit(80, 9))}
 
 
-def test_commit_history_counts_as_complete_only_after_the_last_compacted_batch() -> None:
+def test_commit_history_up_to_a_compacted_batch_is_treated_as_incomplete() -> None:
     left = batch([commit(2, 4)], base=0, last=3)
     scan, result = read(left, batch([commit(4, 5)]), end=5)
     assert scan.whole_offset == 4

@@ -8,7 +8,7 @@ from tests.adapters.rates.past.logs import FakeLogs
 from tests.tui.builders import topic
 
 
-async def test_lookup_of_past_end_offsets_searches_an_idle_partition_only_once() -> None:
+async def test_historical_end_offsets_of_an_idle_partition_need_only_one_lookup() -> None:
     logs = FakeLogs(orders=[[5, 15, 25], [5], [5, 15, 25]])
     logs.firsts["orders", 2] = 1
     keys = [("orders", index) for index in range(3)]

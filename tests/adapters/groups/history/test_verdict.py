@@ -62,7 +62,7 @@ async def verdict(
     return "\n".join(history_lines(history, 100))
 
 
-async def test_group_history_says_kept_up_if_commits_closely_follow_the_log_end(
+async def test_history_says_that_the_group_kept_up_if_its_lag_stayed_low(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert (await verdict(monkeypatch, [*READ, 1])).startswith("Kept up throughout, lag 1 ")
@@ -100,7 +100,7 @@ async def test_group_history_explains_why_the_current_status_is_unknown(
     assert reason in text
 
 
-async def test_group_history_says_no_members_for_an_empty_group_even_with_little_lag(
+async def test_history_says_that_the_group_has_no_members_even_if_its_lag_is_low(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert (await verdict(monkeypatch, [*READ, 1], has_members=False)).startswith("No members, lag 1 ")

@@ -254,7 +254,7 @@ def test_offset_fetch_decoder_agrees_with_the_kio_library_on_corrupt_responses_t
 
 
 @pytest.mark.parametrize("version", range(2, 8))
-async def test_offsets_are_fetched_one_group_at_a_time_from_older_coordinators(version: int) -> None:
+async def test_offset_fetch_before_v8_sends_one_request_per_group(version: int) -> None:
     link = scripted(OFFSETS, version, offsets("t", 5), offsets("t", -1))
     results = await fetch_offsets(link, ["a", "b"], {"t": [0]})
     assert results == {"a": {("t", 0): Committed(5)}, "b": {}}

@@ -37,7 +37,7 @@ def test_leader_change_batch_is_recognized_as_a_control_batch() -> None:
     assert batch.is_control
 
 
-def test_truncated_last_metadata_log_batch_is_omitted() -> None:
+def test_incomplete_batch_at_the_end_of_the_metadata_log_is_skipped() -> None:
     whole = batch_bytes(VALUES)
     for size in range(len(whole)):
         assert read_batch_at(whole[:size], 0) == (None, 0)
@@ -76,7 +76,7 @@ def test_compressed_metadata_log_records_are_decompressed(codec: int, pack) -> N
 
 
 @pytest.mark.parametrize("codec", [1, 2, 3, 4, 5])
-def test_metadata_log_decompression_failure_is_corruption(codec: int) -> None:
+def test_batch_that_cannot_be_decompressed_is_rejected_as_corrupt(codec: int) -> None:
     with pytest.raises(CorruptLogBatchError, match="batch 0: "):
         list(
             iter_log_batches(
@@ -85,7 +85,7 @@ def test_metadata_log_decompression_failure_is_corruption(codec: int) -> None:
         )
 
 
-def test_invalid_record_count_in_a_metadata_log_batch_is_corruption() -> None:
+def test_batch_with_an_invalid_record_count_is_rejected_as_corrupt() -> None:
     with pytest.raises(CorruptLogBatchError, match="invalid record count"):
         list(iter_log_batches(batch_bytes(VALUES, packed=(0, record_bytes(b"", 0)[:5]))))
 

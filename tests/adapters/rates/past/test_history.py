@@ -80,7 +80,7 @@ def test_traffic_history_skips_offset_lookups_for_periods_without_records(run: R
     ]
 
 
-def test_traffic_history_is_cached_until_the_log_grows_or_is_replaced(run: Run) -> None:
+def test_traffic_history_is_cached_until_the_partition_log_changes(run: Run) -> None:
     cluster = Cluster(steady()[:8])
     first = run(cluster.read())
     cluster.searches.clear()
@@ -126,7 +126,7 @@ def test_traffic_history_is_unknown_if_new_records_arrive_with_old_timestamps(
 @pytest.mark.parametrize(
     "configs", [{"remote.storage.enable": "TRUE"}, {"confluent.tier.enable": "true"}, None]
 )
-def test_traffic_history_is_read_only_on_request_if_the_topic_may_use_tiered_storage(
+def test_traffic_history_is_not_loaded_automatically_if_the_topic_may_use_tiered_storage(
     run: Run, configs: dict[str, str] | None
 ) -> None:
     cluster = Cluster(steady())
@@ -137,7 +137,7 @@ def test_traffic_history_is_read_only_on_request_if_the_topic_may_use_tiered_sto
     assert (counts(series), series.doubts) == ([2] * 8, Doubt.NONE if configs else Doubt.UNKNOWN_CONFIG)
 
 
-def test_automatic_traffic_history_queries_lower_the_resolution_to_fit_a_lookup_budget(run: Run) -> None:
+def test_automatically_loaded_traffic_history_is_coarser_if_it_would_need_too_many_lookups(run: Run) -> None:
     cluster = Cluster(*[steady()] * 900)
     series = run(cluster.read(is_automatic=True))
     assert (counts(series), series.doubts) == ([1_800] * 8, Doubt.COARSE)
@@ -147,7 +147,7 @@ def test_automatic_traffic_history_queries_lower_the_resolution_to_fit_a_lookup_
     assert cluster.most_in_flight == 1
 
 
-def test_automatic_traffic_history_queries_skip_slow_and_silent_brokers(run: Run) -> None:
+def test_automatic_loading_of_traffic_history_skips_slow_or_unresponsive_brokers(run: Run) -> None:
     cluster = Cluster(*[steady()] * 3)
     cluster.delays_s[2] = 1.5
     series = run(cluster.read(is_automatic=True, skipped_brokers={3}))
@@ -155,7 +155,7 @@ def test_automatic_traffic_history_queries_skip_slow_and_silent_brokers(run: Run
     assert (counts(series), series.doubts) == ([2] * 8, Doubt.UNREAD)
 
 
-def test_traffic_history_sends_a_slow_broker_smaller_requests_with_pauses(run: Run) -> None:
+def test_traffic_history_is_read_from_a_slow_broker_in_small_paced_requests(run: Run) -> None:
     cluster = Cluster(*[steady()] * 60)
     cluster.delays_s[2] = 0.5
     reports: list[PastTraffic] = []
@@ -176,7 +176,7 @@ def test_traffic_history_queries_a_hung_broker_once_and_still_reads_the_others(r
     assert [broker for _, broker, _ in cluster.requests].count(2) == 1
 
 
-def test_traffic_history_is_complete_if_the_leader_changes_during_the_query(run: Run) -> None:
+def test_traffic_history_is_complete_even_if_the_leader_changes_during_the_query(run: Run) -> None:
     cluster = Cluster(steady())
     series = run(cluster.read_during(lambda: cluster.leaders.update(orders=[2]), 0.055))
     assert (counts(series), series.doubts, series.errors) == ([2] * 8, Doubt.NONE, ())

@@ -51,7 +51,7 @@ def test_only_on_screen_and_active_topics_are_tracked_for_rates_on_a_large_clust
     assert not hot.tracks
 
 
-def test_rate_sampling_schedule_changes_only_when_leaders_change() -> None:
+def test_rate_sampling_schedule_needs_rebuilding_only_after_a_leader_change() -> None:
     hot = BusyTopics(1e6)
     topics = TopicMap.of([topic("a", (1, 2))])
     follow(hot, topics)

@@ -65,7 +65,7 @@ def test_topics_are_classified_as_idle_active_or_unknown_from_two_offset_samples
     assert moved.track.moved_at == 110.0
 
 
-def test_topic_counts_as_idle_only_after_two_equal_offset_samples_follow_a_failed_one() -> None:
+def test_idle_topic_detection_starts_over_after_a_failed_offset_sample() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
     classify_sample(quiet, {"t": [5, None]}, 110.0)
@@ -81,7 +81,7 @@ def test_leaderless_partition_is_ignored_when_classifying_a_topic_as_idle_or_act
     assert moved.track.rate() == 1
 
 
-def test_higher_offsets_do_not_mark_a_topic_active_if_its_previous_sample_was_discarded() -> None:
+def test_forgetting_a_topic_discards_its_previous_offset_sample() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
     quiet.forget(["t"])

@@ -51,7 +51,7 @@ def test_broker_metrics_rates_stay_valid_until_the_next_scrape_is_overdue() -> N
 
 
 @pytest.mark.parametrize(("pool", "voter", "idle"), [("", 1, None), ("broker", 1, 0.97), ("", 101, 0.97)])
-async def test_handler_idle_ratio_is_unknown_if_the_metric_mixes_broker_and_controller_pools(
+async def test_handler_idle_ratio_of_a_combined_node_is_unknown_without_a_broker_specific_metric(
     pool: str, voter: int, idle: float | None
 ) -> None:
     with slow_exporter(0, lambda: IDLE.format(pool)) as (url, _):

@@ -184,7 +184,7 @@ async def test_only_active_and_on_screen_topics_are_sampled_in_every_poll_on_a_l
         }
 
 
-async def test_earlier_traffic_is_not_counted_again_after_an_idle_topic_leaves_the_screen(
+async def test_rate_history_of_a_topic_is_unchanged_after_the_topic_leaves_the_screen(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "CLEANUP_INTERVAL_S", 0.0)
@@ -362,7 +362,7 @@ async def test_rate_sampling_requests_no_offsets_before_topics_are_loaded() -> N
         assert cluster.rates.view.revision == 0
 
 
-async def test_rate_sampling_error_is_cleared_when_the_broker_responds_to_a_poll_of_idle_topics(
+async def test_successful_poll_of_idle_topics_clears_the_rate_sampling_error_of_the_broker(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(hot, "SMALL_CLUSTER_PARTITIONS", 0)

@@ -82,7 +82,7 @@ def test_seeking_in_a_replay_restores_the_groups_connectors_and_problems_at_the_
     assert {ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED} <= kinds
 
 
-def test_groups_and_connectors_are_restored_without_replaying_from_the_start(
+def test_seeking_restores_groups_and_connectors_without_replaying_earlier_events(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
@@ -164,7 +164,7 @@ def test_unchanged_groups_are_written_to_a_recording_only_once(
 
 
 @pytest.mark.parametrize("kind", TRANSACTION_KINDS)
-def test_recorded_transaction_problem_keeps_its_offset_and_waiting_groups(kind: ProblemKind) -> None:
+def test_transaction_problem_round_trips_through_the_recording_codec(kind: ProblemKind) -> None:
     about = ProblemSubject(topic="orders", partitions=(0,), start_offset=12, waiting_groups=("billing",))
     problem = Problem(kind, about, Severity.RED, 1.0, ProblemImpact(held_back=28), SuggestedAction.ABORT)
     blobs, state = Blobs(), DerivedState()

@@ -25,7 +25,7 @@ def test_very_large_group_is_not_selected_for_recording() -> None:
     assert select_groups(view, ProblemsSnapshot()).groups == {"b"}
 
 
-def test_replayed_consumer_list_of_a_topic_is_incomplete_if_group_offsets_are_missing() -> None:
+def test_consumers_of_a_topic_are_marked_incomplete_if_some_group_offsets_were_not_recorded() -> None:
     view = groups(group("a", 0.0), replace(group("b", 0.0), parts=None))
     readers = recorded_topic_consumers("topic-1", view)
     assert (readers.names, readers.asked, readers.of, readers.is_complete) == ({"a"}, 1, 2, False)

@@ -118,7 +118,9 @@ def test_oldest_recordings_are_deleted_to_keep_the_directory_within_its_size_lim
     assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, cluster.lived[-1][0], None)
 
 
-def test_truncated_newest_recording_file_is_replayed_up_to_the_cut(tmp_path: Path) -> None:
+def test_replay_ends_at_the_last_complete_write_if_the_newest_recording_file_is_cut_short(
+    tmp_path: Path,
+) -> None:
     cluster = cluster_in(tmp_path, MIDNIGHT - 3)
     sizes = {}
     for _ in range(7):
@@ -237,7 +239,7 @@ def test_long_cluster_names_get_valid_distinct_recording_directories(tmp_path: P
     assert (tmp_path / ("x" * 255)).is_dir()
 
 
-def test_recordings_are_found_in_the_configured_directory_or_where_the_recorder_last_wrote(
+def test_recordings_are_looked_up_in_the_configured_or_last_used_directory(
     tmp_path: Path,
 ) -> None:
     name = f"found-{tmp_path.name}"
@@ -250,7 +252,7 @@ def test_recordings_are_found_in_the_configured_directory_or_where_the_recorder_
     assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (folder, None)
 
 
-def test_recording_retention_ignores_unrelated_files_that_are_named_like_recordings(tmp_path: Path) -> None:
+def test_retention_does_not_delete_files_that_merely_have_the_name_of_a_recording(tmp_path: Path) -> None:
     text, folder, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
     text.write_text("mine" * 50_000)
     folder.mkdir()

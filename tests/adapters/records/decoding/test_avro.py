@@ -75,7 +75,7 @@ def shown(schema: Any, value: object) -> object:
         (logical("string", "of-the-future"), "as it is", "as it is"),
     ],
 )  # fmt: skip
-def test_avro_time_uuid_and_duration_values_are_formatted_if_valid_and_otherwise_shown_raw(
+def test_avro_logical_values_are_formatted_if_valid_and_shown_raw_if_not(
     schema: object, value: object, text: object
 ) -> None:
     assert shown(schema, value) == text
@@ -141,7 +141,7 @@ def test_avro_decoder_tolerates_a_default_that_does_not_match_its_field_type() -
     assert read(b"\x00") == '{"a":null}'
 
 
-def test_masks_hide_avro_fields_even_if_their_logical_type_cannot_be_applied() -> None:
+def test_avro_field_is_masked_even_if_it_cannot_be_decoded_as_its_logical_type() -> None:
     fields = [
         {"name": "born", "type": logical("int", "date")},
         {"name": "paid", "type": logical("bytes", "decimal", precision=2, scale=5)},

@@ -45,7 +45,9 @@ def profile(tmp_path: Path) -> Iterator[Profile]:
     command.shared_process(commands[0]).stop()
 
 
-async def test_searches_and_the_record_display_share_one_decoder_command_process(profile: Profile) -> None:
+async def test_decoder_command_is_started_only_once_for_searching_and_displaying_records(
+    profile: Profile,
+) -> None:
     target = profile(REVERSE)
     records = [record(n, value=value) for n, value in enumerate([b"cba", b"?", None, b"\n" * 300_000])]
     for text in (".text = abc", "abc"):
@@ -77,7 +79,7 @@ async def test_masks_apply_to_decoder_command_output(profile: Profile) -> None:
         ("import os; input(); os.write(1, b'1\\n2\\n'); input()", "more than one line"),
     ],
 )
-async def test_search_fails_with_the_reason_if_the_decoder_command_exits_hangs_or_prints_bad_output(
+async def test_search_fails_with_the_reason_if_the_decoder_command_misbehaves(
     profile: Profile, script: str, reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if "respond" in reason:
@@ -115,7 +117,7 @@ async def test_records_are_shown_undecoded_if_the_decoder_command_prints_an_extr
     assert shown == [{"n": n} for n in range(count)]
 
 
-async def test_nondeterministic_decoder_command_is_accepted_without_waiting_for_the_timeout(
+async def test_nondeterministic_decoder_command_causes_no_error_or_delay(
     profile: Profile, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(command, "RESPONSE_TIMEOUT_S", 3600.0)
@@ -152,7 +154,7 @@ def decode_batches(target: ConnectionConfig, *batches: str) -> tuple[list[str | 
 @pytest.mark.parametrize(
     ("values", "logs"), [("x12y", "number == 1"), ("1xy", "number == 0"), ("12", "True")]
 )
-def test_stray_log_line_is_detected_even_when_decoder_command_outputs_are_identical(
+def test_extra_line_from_the_decoder_command_is_an_error_even_among_identical_results(
     profile: Profile, values: str, logs: str, reads_ahead: bool
 ) -> None:
     body = f"{logs} and log(); time.sleep(0.03); print(text if text.isdigit() else '', flush=True)"
@@ -164,7 +166,7 @@ def test_stray_log_line_is_detected_even_when_decoder_command_outputs_are_identi
     assert all(output in (None, value.strip("xy")) for value, output in zip(values, outputs, strict=True))
 
 
-def test_stray_log_line_is_detected_if_the_decoder_command_prints_its_result_much_later(
+def test_extra_line_from_the_decoder_command_is_an_error_even_if_the_real_result_is_delayed(
     profile: Profile,
 ) -> None:
     body = "time.sleep(0.005); log(); time.sleep(0.1); print(text, flush=True)"

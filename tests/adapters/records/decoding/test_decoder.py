@@ -223,7 +223,7 @@ async def test_schema_lookup_gives_up_on_circular_references_after_100_reference
     assert "more than 100" in (await Reader(stub).read(framed(8, b"{}"))).note
 
 
-async def test_record_gets_a_no_response_notice_if_the_registry_is_down_or_hung(stub: StubRegistry) -> None:
+async def test_record_is_shown_with_a_notice_if_the_registry_does_not_respond(stub: StubRegistry) -> None:
     gone = StubRegistry()
     reader = Reader(gone)
     gone._server.server_close()
@@ -262,7 +262,7 @@ def test_invalid_registry_urls_are_rejected() -> None:
             SchemaRegistry(wrong)
 
 
-async def test_avro_record_notice_names_the_extra_to_install_if_the_avro_library_is_missing(
+async def test_decoder_says_which_package_to_install_if_the_avro_library_is_missing(
     stub: StubRegistry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     stub.add(12, ORDER)

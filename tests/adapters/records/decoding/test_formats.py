@@ -84,7 +84,7 @@ def test_value_decompression_is_limited_to_1_mib_for_previews_and_16_mib_for_who
 
 
 @pytest.mark.parametrize("form", DataFormat)
-def test_corrupt_record_data_still_exports_as_json(form: DataFormat) -> None:
+def test_corrupt_record_is_exported_as_valid_json_in_every_decoding_format(form: DataFormat) -> None:
     chance, decoder = Random(str(form)), Decoder(formats=RecordFormats(form, form))
     for write in [*WRITERS.values()] * 10:
         data = bytearray(write(chance))
@@ -129,7 +129,7 @@ def test_whole_messagepack_value_is_masked_if_its_fields_have_no_names(content: 
     [(b"\xdc\x27\x10" * 500).ljust(20_000), gzip.compress(Random(1).randbytes(20_000).hex().encode())],
     ids=["nested array headers", "gzip"],
 )
-def test_decoding_20_kb_of_gzip_or_nested_array_headers_uses_under_4_mib_of_memory(data: bytes) -> None:
+def test_decoding_a_20_kb_value_allocates_less_than_4_mib(data: bytes) -> None:
     tracemalloc.start()
     try:
         AUTO.for_whole_records().read(data, "t", RecordPart.VALUE)

@@ -57,7 +57,7 @@ def test_records_captured_from_mirror_maker_are_decoded_and_reencoded_to_the_sam
 
 
 @pytest.mark.parametrize("decode", [row[0] for row in OBSERVED])
-def test_mirror_maker_decoder_rejects_truncated_records_and_those_of_other_kinds(decode):
+def test_each_mirror_maker_decoder_accepts_only_complete_records_of_its_own_kind(decode):
     for own, _, key, value, _ in OBSERVED:
         assert decode(key[:-1], value) is None
         assert decode(key, value[:5]) is None

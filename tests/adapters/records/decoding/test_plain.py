@@ -70,7 +70,7 @@ def test_hex_view_of_a_record_matches_hexdump() -> None:
     ]
 
 
-def test_json_is_indented_like_json_dumps_but_keeps_numbers_and_duplicate_keys_as_written() -> None:
+def test_indenting_json_changes_only_whitespace() -> None:
     chance = random.Random(8)
     for _ in range(2_000):
         content = _content(chance, 0)

@@ -59,7 +59,7 @@ def pool_of(text: str) -> Any:
     return pool
 
 
-def test_proto_parser_reads_the_label_type_and_number_of_every_kind_of_field() -> None:
+def test_proto_parser_builds_a_descriptor_for_every_kind_of_field() -> None:
     pool = pool_of(EVERYTHING)
     out = pool.FindMessageTypeByName("a.b.Out")
     proto = descriptor_pb2.DescriptorProto()
@@ -157,7 +157,7 @@ def test_an_explicit_map_entry_message_is_decoded_as_a_map() -> None:
     assert read(b"\0\x0a\x06\x0a\x01a\x12\x01b") == '{"tags":{"a":"b"}}'
 
 
-def test_protobuf_map_entries_do_not_count_in_message_indexes() -> None:
+def test_protobuf_map_field_does_not_shift_the_index_of_a_nested_message() -> None:
     text = """
       syntax = "proto3";
       message Order { map<string, string> tags = 1; message Line { string sku = 1; } }

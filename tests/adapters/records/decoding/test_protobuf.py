@@ -90,7 +90,7 @@ def test_protobuf_json_output_matches_the_protobuf_library(order: Any, read: Any
     assert besides == whole
 
 
-def test_protobuf_with_nan_an_invalid_field_mask_or_an_unknown_any_type_is_shown_as_json(
+def test_protobuf_is_shown_as_json_even_if_its_well_known_types_hold_invalid_values(
     order: Any, read: Any
 ) -> None:
     one = order(id=7, mask={"paths": ["aB", "c"]})

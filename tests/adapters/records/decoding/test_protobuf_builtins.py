@@ -86,7 +86,7 @@ def test_protobuf_records_of_kafka_connect_are_decoded_and_encoded() -> None:
     assert create_encoder(schema).encode(json.loads(text)) == payload
 
 
-def test_protobuf_wrapper_is_still_unwrapped_if_another_field_has_an_out_of_range_timestamp() -> None:
+def test_out_of_range_protobuf_timestamp_does_not_affect_the_decoding_of_other_fields() -> None:
     schema = Schema("PROTOBUF", base64.b64encode(parse_proto(CONNECT).SerializeToString()).decode())
     at = timestamp_pb2.Timestamp(seconds=1 << 50).SerializeToString()
     found = json.loads(create_reader(schema)(b"\0\x22\x03\x0a\x01a\x2a" + bytes((len(at),)) + at))

@@ -30,7 +30,7 @@ async def read(stub: StubRegistry, data: bytes) -> DecodedText:
 
 
 @pytest.mark.parametrize("generation", GENERATIONS, ids=lambda generation: generation.name)
-async def test_records_of_each_supported_schema_type_are_decoded_with_old_and_new_registries(
+async def test_every_supported_schema_type_is_decoded_with_each_registry_version(
     generation: Generation,
 ) -> None:
     with StubRegistry(generation) as stub:
@@ -42,7 +42,7 @@ async def test_records_of_each_supported_schema_type_are_decoded_with_old_and_ne
 
 
 @pytest.mark.parametrize("generation", GENERATIONS, ids=lambda generation: generation.name)
-async def test_schema_lookup_error_points_to_the_url_if_the_registry_path_is_wrong(
+async def test_schema_lookup_error_suggests_checking_the_url_if_the_registry_path_is_wrong(
     generation: Generation,
 ) -> None:
     with StubRegistry(generation) as stub:

@@ -103,7 +103,9 @@ async def test_field_mask_hides_the_whole_value_if_the_schema_named_in_the_heade
     assert (await read(stub, looks_like_json, headers, masks)).text == '{"card":"***"}'
 
 
-async def test_filters_decode_keys_and_values_with_their_registry_schemas(stub: StubRegistry) -> None:
+async def test_keys_and_values_are_decoded_with_their_registry_schemas_for_filtering(
+    stub: StubRegistry,
+) -> None:
     stub.add(1, '"string"')
     stub.add(str(GUID), {"type": "record", "name": "K", "fields": [{"name": "id", "type": "int"}]})
     registry, reported = SchemaRegistry(stub.url), list[str]()

@@ -31,7 +31,7 @@ DOTNET = r'{"t":"say \u0022hi\u0022 Z\u00FCrich \u003Ci\u003E"}'
 )
 @pytest.mark.parametrize("codec", [0, 4])
 @pytest.mark.parametrize("condition", ["{}", "value*={}", "value*={} key=k"])
-def test_filter_finds_text_however_json_escapes_it(
+def test_filter_finds_text_regardless_of_json_escaping(
     text: str, written: str, codec: int, condition: str
 ) -> None:
     typed = condition.format(json.dumps(text, ensure_ascii=False))

@@ -112,7 +112,7 @@ def test_invalid_filters_are_rejected_with_a_reason(text: str, said: str) -> Non
         parse_filter(text, NOW)
 
 
-def test_parsed_filter_gives_the_bytes_partitions_and_start_time_that_narrow_a_search() -> None:
+def test_parsed_filter_exposes_the_constraints_that_can_speed_up_a_search() -> None:
     assert parse_filter("key=c42 key~order", NOW).needles == (b"order", b"\x06c42")
     assert parse_filter("!key=c42", NOW).needles == ()
     assert parse_filter("key~(?i)order", NOW).needles == ()

@@ -42,7 +42,7 @@ PIECES = [*"abc", "ab", ".", "[ab]", "[^a]", r"\d", r"\w", r"\.", "(ab)", "(a|b)
           r"\x61", r"\u0062", r"\143", "(?:a)", "|", "b{0,2}", "c??", "a+?", "[a\\]b]", "[]a]"]  # fmt: skip
 
 
-def test_substring_prefilter_never_rejects_text_that_a_random_regex_matches() -> None:
+def test_substring_extracted_from_a_regex_occurs_in_every_match() -> None:
     chance = random.Random(7)
     matched = 0
     for _ in range(4_000):

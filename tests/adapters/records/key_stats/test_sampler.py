@@ -102,7 +102,7 @@ def test_share_of_a_hot_key_is_estimated_accurately_from_a_small_sample(
         pytest.param(mixed(600, 0.9), 12, None, id="too few records"),
     ],
 )
-def test_key_statistics_tell_a_hot_key_from_too_few_keys_and_from_even_traffic(
+def test_key_sampling_identifies_the_cause_of_skew_from_the_key_distribution(
     keys: list[bytes], partitions: int, cause: SkewCause | None, cluster: LogCluster, sample: Sample
 ) -> None:
     produce(cluster, keys, partitions)
@@ -213,7 +213,7 @@ def test_key_statistics_exclude_transaction_markers_and_aborted_records(
     assert shares == pytest.approx({b"plain": 0.75, b"committed": 0.25})
 
 
-def test_key_sampling_reads_only_recent_records_unless_the_topic_is_idle(
+def test_key_sampling_falls_back_to_old_records_only_if_there_are_no_recent_ones(
     cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], [b"old"] * 2_000 + [b"new"] * 1_000)
@@ -267,7 +267,7 @@ def test_share_of_a_key_is_not_inflated_if_a_hanging_transaction_blocks_most_of_
     assert stats.coverage == pytest.approx(130 / 3_000)
 
 
-def test_key_sampling_is_complete_despite_a_small_open_transaction_at_the_log_end(
+def test_small_open_transaction_does_not_prevent_hot_key_detection(
     cluster: LogCluster, sample: Sample
 ) -> None:
     for log in produce(cluster, mixed(2_400, 0.6)):
@@ -276,7 +276,9 @@ def test_key_sampling_is_complete_despite_a_small_open_transaction_at_the_log_en
     assert (stats.cause, stats.unread) == (SkewCause.HOT_KEY, {})
 
 
-def test_empty_topic_has_no_key_shares_and_no_skew(cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_of_an_empty_topic_says_that_there_are_no_records(
+    cluster: LogCluster, sample: Sample
+) -> None:
     cluster.create(TOPIC, 3)
     assert sample() == KeyStats(TOPIC, 3, explanation="The topic has no records.")
 

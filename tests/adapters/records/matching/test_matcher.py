@@ -35,7 +35,7 @@ KEYS = [
 
 
 @pytest.mark.parametrize(("write", "text", "is_predicted"), KEYS)
-async def test_key_search_finds_keys_in_any_format_and_predicts_the_right_partition_or_none(
+async def test_key_search_finds_a_key_in_any_format_and_never_predicts_the_wrong_partition(
     write: Callable[[int], bytes], text: str, is_predicted: bool
 ) -> None:
     run = await search(text, [record(n, write(n)) for n in range(1_020)])
@@ -62,7 +62,7 @@ async def test_search_for_an_encoded_key_skips_batches_without_a_match(
     assert len(tested) < 1_020
 
 
-async def test_search_for_a_number_still_skips_batches_whose_text_keys_are_as_long_as_an_int32(
+async def test_search_for_a_number_skips_non_matching_batches_even_if_they_have_four_byte_keys(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     tested, holds = [], Filter.holds
@@ -80,7 +80,7 @@ async def test_search_for_a_number_still_skips_batches_whose_text_keys_are_as_lo
     [".payload.name = Ann", ".payload.name != Ann", ".payload.at > 5", ".payload.at != 86400000",
      '.payload.total = "AAAAYag="', ".schema.type = struct", ".payload.name = null", ".payload.x = null", "Decimal"],
 )  # fmt: skip
-async def test_filters_on_connect_envelope_fields_match_the_same_records_in_auto_and_text_format(
+async def test_filter_on_a_connect_envelope_gives_the_same_matches_with_or_without_auto_decoding(
     text: str,
 ) -> None:
     records = [record(0, value=ORDER), record(1, value=envelope(1, 1, "Bo"))]
@@ -130,14 +130,14 @@ async def test_trace_filter_finds_the_id_in_a_cloudevents_traceparent_header() -
     assert offsets(await search(f"trace:id={'ab' * 16}", [record(0), record(1, headers=(header,))])) == [1]
 
 
-def test_partitioner_is_reported_as_unknown_if_some_keys_match_a_known_one_only_by_chance() -> None:
+def test_partitioner_detection_is_not_fooled_by_keys_that_match_by_chance() -> None:
     learner = PartitionerLearner(2)
     for number in range(23):
         learner.observe(number // 12, b"user%d" % number + WINDOW)
     assert "no known partitioner" in str(learner.evidence(b"user1").why_all)
 
 
-async def test_search_hints_that_int64_keys_may_use_a_schema_only_if_nothing_matches() -> None:
+async def test_search_of_int64_keys_gives_a_schema_hint_only_if_nothing_matches() -> None:
     records = [record(0, (987_654_321).to_bytes(8))]
     found = await search("key=987654321", records)
     assert (offsets(found), found.view().notes, found.view().hints) == ([0], (), ())

@@ -111,7 +111,7 @@ def test_several_partitioners_are_reported_if_a_tenth_of_the_keys_use_a_differen
     assert "several partitioners" in found.why_all
 
 
-def test_partitioner_detection_reports_added_partitions_if_older_keys_fit_a_lower_count() -> None:
+def test_partitioner_detection_recognizes_keys_written_before_partitions_were_added() -> None:
     learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
         learner.observe(partition_for_key("murmur2", key, 6 if number < 300 else 12), key)
@@ -147,7 +147,7 @@ def test_partitioner_is_reported_as_unknown_if_keys_are_spread_randomly() -> Non
     assert learner.evidence(b"x").why_all == "no known partitioner matches the 600 sampled keys"
 
 
-def test_partitioner_detection_samples_fewer_keys_as_more_records_are_read() -> None:
+def test_partitioner_detection_lowers_its_sampling_rate_after_the_first_500_keys() -> None:
     learner = PartitionerLearner(12)
     assert [learner.claim_samples(3), learner.claim_samples(100)] == [3, 8]
     taken = sum(learner.claim_samples(100) for _ in range(10_000))

@@ -77,13 +77,13 @@ def test_record_query_hides_masked_fields_inside_a_connect_json_envelope(mask: s
     assert "4111" not in str(row)
 
 
-async def test_count_by_array_element_counts_a_record_once_per_distinct_element() -> None:
+async def test_counting_by_array_element_ignores_duplicates_within_a_record() -> None:
     counts = await count(".[]", [record(0, value=value) for value in (b"[1,1,2]", b"[1]", b"[]")])
     assert counts.total == 3
     assert {group.values[0]: group.records for group in counts.groups} == {"1": 2, "2": 1, Absence.MISSING: 1}
 
 
-async def test_count_by_time_collapses_only_long_runs_of_empty_intervals_into_one_row() -> None:
+async def test_counting_by_time_merges_a_long_run_of_empty_intervals_into_one_row() -> None:
     counts = await count(
         "time:1s", [record(0, at=at) for at in (10**12 + 3_000, -1, 5, 10**12, 10**12 + 999)]
     )
@@ -92,7 +92,7 @@ async def test_count_by_time_collapses_only_long_runs_of_empty_intervals_into_on
     assert counts.groups[2].values == ('"2001-09-09T01:46:40.000Z"',)
 
 
-async def test_count_fails_at_the_memory_limit_if_one_record_has_too_many_value_combinations(
+async def test_counting_by_several_arrays_fails_if_the_combinations_exceed_the_memory_limit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(counter, "MAX_GROUP_BYTES", 10_000)

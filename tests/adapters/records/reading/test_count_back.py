@@ -69,7 +69,7 @@ def test_tail_of_the_last_n_records_needs_one_fetch_if_the_log_has_no_gaps(
     assert (len(view.window), view.is_complete, len(cluster.fetches)) == (10, True, 1)
 
 
-def test_tail_of_the_last_n_records_reports_a_gap_if_a_compacted_partition_yields_fewer(
+def test_tail_reports_a_gap_if_it_cannot_find_the_last_n_records_of_a_compacted_partition(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster = LogCluster()

@@ -34,7 +34,7 @@ def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> Topic
     )
 
 
-def test_tail_stopped_by_a_topic_recreation_can_be_restarted_on_the_new_topic() -> None:
+def test_tail_can_be_restarted_after_its_topic_is_recreated() -> None:
     tail = engine()
     tail._apply_metadata(topic(b"A", partitions=2, epoch=5))
     tail._apply_metadata(topic(b"B"))

@@ -47,7 +47,7 @@ async def test_widening_a_tail_filter_warns_that_earlier_records_were_not_search
 
 
 @pytest.mark.parametrize(("read", "position"), [(100, 500), (1_000_000, 1_000_500)])
-async def test_tail_rereads_from_its_start_after_the_filter_is_cleared_only_if_few_records_were_read(
+async def test_clearing_the_filter_rewinds_the_tail_only_if_few_records_were_read(
     read: int, position: int
 ) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter("key=c1", 0)), None)

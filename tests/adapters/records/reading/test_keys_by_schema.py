@@ -152,7 +152,7 @@ async def test_field_filter_warns_about_values_that_are_not_json() -> None:
     assert messages == [NO_REGISTRY]
 
 
-def test_key_filter_stops_schema_lookups_after_many_int64_keys_that_resemble_schema_ids() -> None:
+def test_key_filter_gives_up_on_schema_decoding_after_many_failed_lookups() -> None:
     requested: list[bytes | None] = []
     keys = KeyTextReader(lambda key, headers: requested.append(key))
     for number in range(1_000):
@@ -191,7 +191,7 @@ def test_partition_of_an_empty_key_is_not_predicted_for_the_librdkafka_partition
     assert by_java.evidence(b"").partition == partition_for_key("murmur2", b"", 12)
 
 
-def test_schema_encoded_key_is_detected_at_any_position_in_a_batch_of_null_keys() -> None:
+def test_single_schema_encoded_key_is_detected_among_keyless_records() -> None:
     chance = random.Random(4711)
     for count in range(1, 300):
         at = chance.choice((-1, chance.randrange(1, count + 1)))

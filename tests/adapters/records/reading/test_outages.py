@@ -102,7 +102,7 @@ def test_tail_stops_within_three_seconds_when_the_topic_is_deleted(monkeypatch: 
     with_tail(scenario, monkeypatch)
 
 
-def test_tail_reports_a_deletion_if_the_cluster_restarts_with_only_other_topics(
+def test_tail_reports_its_topic_as_deleted_if_the_topic_is_gone_after_a_cluster_restart(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
@@ -165,7 +165,7 @@ def test_tail_reports_truncation_if_the_log_is_replaced_by_a_shorter_log(
     with_tail(scenario, monkeypatch, has_topic_ids=False)
 
 
-def test_summary_of_an_interrupted_tail_reports_a_gap_if_the_topic_was_recreated(
+def test_tail_summary_lists_a_topic_recreation_as_a_gap(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:

@@ -69,7 +69,7 @@ async def test_tail_from_a_start_time_warns_about_partitions_whose_records_lack_
 
 
 @pytest.mark.parametrize(("is_denied", "position"), [(False, 1), (True, 3)])
-async def test_start_time_in_a_deleted_segment_resolves_to_the_log_start_unless_read_is_denied(
+async def test_start_time_before_the_oldest_record_resolves_to_the_log_start_if_fetching_is_allowed(
     is_denied: bool, position: int
 ) -> None:
     cluster = LogCluster()

@@ -99,7 +99,7 @@ async def test_tail_fails_if_the_filter_regex_times_out(text: str, monkeypatch: 
     assert "is too slow on a text of" in str(run.sentence)
 
 
-async def test_tail_finds_all_matches_of_a_slow_regex_by_retrying_in_the_background(
+async def test_tail_retries_a_timed_out_regex_search_and_misses_no_match(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The retry runs off the event loop, and no record is scanned twice."""
@@ -142,7 +142,7 @@ async def test_tail_position_is_rewound_if_reading_is_cancelled_before_the_recor
     assert (cursor.position, cursor.holder) == (0, None)
 
 
-async def test_abandoning_a_hung_fetch_ends_the_fetch_without_a_partition_error() -> None:
+async def test_hung_fetch_can_be_abandoned_without_causing_a_partition_error() -> None:
     """This holds even if the connection is slow to close and the fetch is abandoned repeatedly."""
     request_seen, ended = asyncio.Event(), asyncio.Event()
 
@@ -203,7 +203,7 @@ async def test_tail_looks_up_the_leader_again_if_the_broker_is_unreachable() -> 
         (ErrorCode.FENCED_LEADER_EPOCH, False),
     ],
 )
-async def test_tail_resets_an_out_of_range_offset_and_looks_up_the_leader_after_other_fetch_errors(
+async def test_fetch_error_code_determines_whether_tail_resets_the_offset_or_looks_up_the_leader(
     code: ErrorCode, is_out_of_range: bool
 ) -> None:
     run, cursor, reader = single_partition_reader()
@@ -254,7 +254,7 @@ async def test_tail_doubles_the_partition_fetch_size_if_a_batch_does_not_fit() -
     assert (ask.max_bytes, ask.epoch) == (cursor.max_bytes, 4)
 
 
-async def test_fetch_size_is_divided_among_partitions_down_to_a_per_partition_minimum() -> None:
+async def test_each_partition_gets_at_least_a_minimum_share_of_the_fetch_size() -> None:
     run, cursor, reader = single_partition_reader()
     reader._fetch_bytes = run.budget.fetch_bytes
     (alone,) = reader._partition_fetches([cursor])

@@ -16,7 +16,7 @@ def record(offset: int, size: int = 10) -> Record:
     return Record("t", 0, offset, 5, TimestampType.CREATE, key, b"v" * size)
 
 
-async def test_record_buffer_drops_and_counts_the_oldest_records_at_its_memory_limit() -> None:
+async def test_full_record_buffer_drops_its_oldest_records_and_reports_how_many() -> None:
     keeper, given = RecordBuffer(1 << 20, None), 0
     for start in range(0, 20_000, 100):
         await keeper.take([record(start + n, size=n) for n in range(100)])
@@ -58,7 +58,7 @@ async def test_lazily_decoded_records_are_buffered_like_eagerly_decoded_records(
     assert all(one == theirs[one.offset] for one in both)
 
 
-async def test_record_buffer_counts_truncated_records_that_a_new_value_filter_might_have_matched() -> None:
+async def test_refiltering_by_value_counts_partially_buffered_records_as_uncertain() -> None:
     keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1), record(2, size=101), record(3, size=102)])
     assert keeper.restart(parse_filter("key=odd value*=w", 0)) == 3

@@ -131,7 +131,7 @@ def test_keys_are_sampled_for_partitioner_detection_even_from_batches_without_a_
         assert (seen, found, wanted.heard) == (5, [], [b"k0", b"k1"])
 
 
-def test_uncompressed_fetch_response_is_skipped_as_a_whole_if_the_key_is_absent() -> None:
+def test_key_search_skips_an_uncompressed_fetch_response_in_one_step_if_the_key_is_absent() -> None:
     made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(6)]
     for codec, steps in ((0, 1), (2, 6)):
         data = b"".join(batch([one], codec=codec) for one in made)
@@ -156,7 +156,7 @@ def test_batch_scan_finds_a_key_among_large_records() -> None:
     assert record.offset == 3
 
 
-def test_not_equal_and_not_regex_field_conditions_skip_tombstones_and_non_json_values() -> None:
+def test_negated_field_operators_match_neither_tombstones_nor_non_json_values() -> None:
     values = [b'{"status":"ok"}', None, b"no json", b'{"status":"failed"}', b'{"a":1}']
     data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)])
     for text in (".status != failed", ".status !~ failed", ".status !~ ^f"):

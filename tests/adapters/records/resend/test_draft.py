@@ -92,7 +92,7 @@ async def test_resend_diff_lists_each_changed_added_or_removed_field() -> None:
     assert (edited.record.headers, edited.record.partition) == ((*ODD_HEADERS[1:], ("fixed", b"yes")), None)
 
 
-async def test_resend_edits_binary_headers_as_hex_and_keeps_long_headers_read_only() -> None:
+async def test_resend_allows_editing_a_binary_header_as_hex_but_not_editing_a_very_long_header() -> None:
     trace = ("trace", b"at a.b(C.java)\n" * 100)
     draft = await opened(headers=(("n", b"\0\3"), trace))
     assert draft.texts["headers"] == "n=0x0003\ntrace=<1,500 bytes, unchanged>"
@@ -109,7 +109,7 @@ async def test_binary_header_keeps_its_value_when_renamed_for_resend() -> None:
     assert new.headers == (("m", b"\0\3"),)
 
 
-async def test_resend_keeps_the_right_header_if_one_of_two_long_headers_with_one_name_is_deleted() -> None:
+async def test_long_headers_with_the_same_name_can_be_deleted_individually_before_resending() -> None:
     headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
     draft = await opened(headers=headers)
     for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
@@ -157,7 +157,7 @@ async def test_value_edited_for_resend_is_encoded_with_its_original_schema(
     assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
 
 
-async def test_resend_flags_that_reencoding_is_lossy_if_a_protobuf_value_has_an_unknown_field(
+async def test_reencoding_a_protobuf_value_with_an_unknown_field_is_marked_as_lossy(
     stub: StubRegistry,
 ) -> None:
     second_message = b"\x02\x02"

@@ -24,7 +24,7 @@ CLUSTER: Any = None
 
 
 @pytest.mark.parametrize("other", [{}, {"key": b"c43"}, {"offset": 1 << 40}, {"timestamp": 1}])
-async def test_refetching_a_truncated_record_fails_if_the_key_offset_or_timestamp_differs(
+async def test_fetching_the_full_value_of_a_record_fails_if_the_broker_returns_a_different_record(
     monkeypatch: pytest.MonkeyPatch, other: dict[str, Any]
 ) -> None:
     original = record(value=b"beginning, end")
@@ -40,7 +40,7 @@ async def test_refetching_a_truncated_record_fails_if_the_key_offset_or_timestam
 
 
 @pytest.mark.parametrize(("damaged", "written", "is_all"), [(0, 10, True), (1, 10, False), (0, 12, False)])
-async def test_search_for_newer_records_is_incomplete_after_a_corrupt_batch_or_open_transaction(
+async def test_search_for_newer_records_is_incomplete_if_part_of_the_log_cannot_be_read(
     monkeypatch: pytest.MonkeyPatch, damaged: int, written: int, is_all: bool
 ) -> None:
     @asynccontextmanager

@@ -89,7 +89,7 @@ def test_topic_is_listed_as_having_no_matches_after_all_its_partitions_are_searc
     )
 
 
-def test_list_of_topics_without_matches_excludes_a_topic_if_only_one_partition_is_followed(
+def test_topic_is_not_listed_as_having_no_matches_if_only_one_of_its_partitions_is_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     _, view = search(two_topics(payment_in=None), monkeypatch, follows=True, start=Latest())

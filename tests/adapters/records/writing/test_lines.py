@@ -88,7 +88,7 @@ def test_json_produce_input_distinguishes_null_empty_and_binary_values() -> None
     )
 
 
-def test_produce_keeps_the_input_partition_and_timestamp_on_request() -> None:
+def test_produce_can_keep_the_partition_and_timestamp_of_a_json_input_line() -> None:
     lines = JsonLineParser(keeps_partition=True, keeps_timestamp=True)
     assert lines.parse_line(written(), 1) == NewRecord(b"v", b"k", (), 3, 1_700_000_000_123)
     assert lines.parse_line(written(timestamp=-1), 1) == NewRecord(b"v", b"k", (), 3, None)

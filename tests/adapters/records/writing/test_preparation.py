@@ -34,7 +34,7 @@ def warned_lines(configs: dict[str, str], records: list[NewRecord]) -> list[int]
         ({}, [6]),
     ],
 )
-def test_produce_warns_once_if_timestamps_are_past_retention_or_would_be_overwritten(
+def test_produce_warns_once_if_the_topic_would_expire_records_or_overwrite_their_timestamps(
     configs: dict[str, str], days: list[int]
 ) -> None:
     now = round(time.time() * 1000)

@@ -115,7 +115,7 @@ def test_sandbox_jar_is_downloaded_again_if_the_cached_copy_is_corrupt(repositor
 
 
 @pytest.mark.usefixtures("settings")
-def test_sandbox_jar_with_a_wrong_checksum_never_reaches_the_cache(repository: Repository) -> None:
+def test_sandbox_jar_with_a_wrong_checksum_is_rejected_and_not_cached(repository: Repository) -> None:
     repository.content["b"] = b"something else"
     with pytest.raises(SandboxError, match=r"cannot download org\.example:b:1\.0: .*checksum does not match"):
         jars.class_path("kafka", lambda _: None)

@@ -36,7 +36,9 @@ def sleeper(tmp_path: Path, each_python_build: None) -> Iterator[ProcessIdentity
     processes.kill(process)
 
 
-def test_sandbox_process_state_is_updated_after_sigstop_sigcont_and_sigterm(sleeper: ProcessIdentity) -> None:
+def test_sandbox_detects_when_a_process_is_suspended_or_resumed_or_terminated(
+    sleeper: ProcessIdentity,
+) -> None:
     assert processes.process_state(sleeper) is ProcessState.RUNNING
     assert processes.identify(sleeper.pid) == sleeper
     processes.send_signal(sleeper, signal.SIGSTOP)
@@ -68,7 +70,7 @@ def test_sandbox_servers_are_found_by_the_directory_on_their_command_line(
     assert tmp_path / "a folder" not in processes.servers_by_data_dir()
 
 
-def test_spawned_sandbox_process_leads_its_own_unix_session(sleeper: ProcessIdentity) -> None:
+def test_sandbox_process_is_started_in_a_new_unix_session(sleeper: ProcessIdentity) -> None:
     assert os.getsid(sleeper.pid) == sleeper.pid
 
 

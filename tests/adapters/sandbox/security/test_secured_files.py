@@ -63,7 +63,7 @@ def test_sandbox_writes_a_client_properties_file_for_each_authentication_method(
     assert passwords[ADMIN] != passwords[GUEST]
 
 
-def test_sandbox_creates_long_lived_soon_to_expire_and_expired_certificates(
+def test_each_sandbox_certificate_has_its_intended_expiry_date(
     prepared: tuple[Path, SandboxState],
 ) -> None:
     folder, _ = prepared
@@ -111,7 +111,7 @@ def test_sandbox_without_security_creates_no_security_files(tmp_path: Path) -> N
 
 
 @pytest.mark.parametrize("mode", list(SandboxMode))
-def test_secured_sandbox_broker_has_a_listener_for_each_security_setup(
+def test_broker_of_a_secured_sandbox_is_configured_with_every_kind_of_listener(
     mode: SandboxMode, tmp_path: Path
 ) -> None:
     state = state_of(tmp_path, mode)

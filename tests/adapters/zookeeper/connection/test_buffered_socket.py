@@ -11,7 +11,7 @@ from ktui.adapters.zookeeper.connection.buffered_socket import (
 )
 
 
-def test_zookeeper_socket_serves_small_reads_from_one_buffered_read() -> None:
+def test_buffered_socket_reads_ahead_and_keeps_the_extra_bytes_for_the_next_recv() -> None:
     ours, theirs = socket.socketpair()
     with theirs:
         ahead = BufferedSocket(ours)
@@ -30,7 +30,7 @@ def test_zookeeper_socket_serves_small_reads_from_one_buffered_read() -> None:
         ahead.close()
 
 
-def test_buffered_zookeeper_responses_do_not_starve_other_sockets() -> None:
+def test_selector_polls_other_sockets_even_while_one_socket_has_buffered_responses() -> None:
     ours, theirs = socket.socketpair()
     waiting, asks = socket.socketpair()
     with theirs, waiting, asks:

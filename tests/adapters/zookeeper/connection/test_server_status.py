@@ -20,7 +20,7 @@ from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
         (b"", None, "unknown"),
     ],
 )
-async def test_zookeeper_server_is_reported_as_serving_or_not_based_on_its_response_to_srvr(
+async def test_zookeeper_server_status_is_parsed_from_the_response_to_the_srvr_command(
     response: bytes, is_serving: bool | None, detail: str
 ) -> None:
     async def respond(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -258,7 +258,7 @@ async def test_zookeeper_reads_fail_after_a_disconnect_until_the_session_reconne
     assert await session.get("/controller_epoch") is not None
 
 
-async def test_expired_zookeeper_session_is_reported_as_lost_and_replaced(server: FakeServer) -> None:
+async def test_zookeeper_client_reports_an_expired_session_and_then_reconnects(server: FakeServer) -> None:
     states: list[SessionState] = []
     session = KazooSession(server.ensemble, NO_ZK_CONFIG, states.append)
     session.start()
@@ -302,7 +302,7 @@ async def test_broker_discovery_reports_no_response_if_zookeeper_accepts_the_con
         await look_up_cluster(server.ensemble, timeout_s=1)
 
 
-async def test_port_that_closes_the_connection_is_reported_as_not_zookeeper() -> None:
+async def test_error_says_the_server_is_not_zookeeper_if_it_disconnects_without_responding() -> None:
     async def close(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.close()
 

@@ -51,7 +51,7 @@ def test_zookeeper_multi_read_response_is_decoded_with_a_separate_error_code_per
     assert decode_nodes(answer) == [NODES[0], ZNode(b"", error=NO_NODE), NODES[1], ZNode(b"", error=NO_AUTH)]
 
 
-def test_zookeeper_multi_read_strips_the_reply_header() -> None:
+def test_reply_header_is_stripped_from_a_zookeeper_multi_read_response() -> None:
     assert MultiRead([]).deserialize(b"header" + multi_read_response(NODES), 6) == multi_read_response(NODES)
 
 

@@ -13,7 +13,7 @@ from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 PKCS12 = Path(__file__).parents[3] / "support" / "certificates" / "client.p12"
 
 
-def test_zookeeper_config_ignores_unrelated_properties_and_keystores_if_tls_is_disabled() -> None:
+def test_zookeeper_config_parser_ignores_properties_that_do_not_apply() -> None:
     assert parse_zk_config("# a comment\nzookeeper.connect=zk1:2181\n", "f") == NO_ZK_CONFIG
     assert (
         parse_zk_config("zookeeper.ssl.client.enable=false\nzookeeper.ssl.keystore.location=/k.jks", "f").tls
@@ -28,7 +28,7 @@ def test_zookeeper_digest_credentials_and_session_timeout_are_parsed() -> None:
     assert "s3" not in repr(config)
 
 
-def test_zookeeper_tls_accepts_kafka_and_zookeeper_property_names() -> None:
+def test_zookeeper_tls_can_be_configured_with_kafka_style_or_native_property_names() -> None:
     kafka = "zookeeper.ssl.client.enable=true\nzookeeper.ssl.endpoint.identification.algorithm=\n"
     own = "client.secure=true\nssl.hostnameVerification=false\n"
     assert parse_zk_config(kafka, "f").tls == parse_zk_config(own, "f").tls == ZkTls(checks_host_name=False)
@@ -103,7 +103,7 @@ def test_zookeeper_sasl_is_configured_inline_or_from_a_jaas_file_section(tmp_pat
     assert "p}w" not in repr(inline)
 
 
-def test_zookeeper_config_error_names_the_extra_to_install_if_the_sasl_library_is_missing(
+def test_zookeeper_config_error_says_what_to_install_if_the_sasl_library_is_missing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(zk_sasl, "find_spec", lambda name: None)

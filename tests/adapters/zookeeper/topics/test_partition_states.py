@@ -95,7 +95,7 @@ def test_decoding_partition_states_raises_a_protocol_error_if_the_response_is_tr
         decode_partition_states(multi_read_response(random_nodes(random.Random(1), 3))[:90], 0)
 
 
-def test_partition_state_znode_yields_the_leader_the_leader_epoch_and_the_isr() -> None:
+def test_leader_and_isr_are_parsed_from_a_partition_state_znode() -> None:
     leader, epoch, in_sync = parse_partition_state(written(2, 5, [2, 1, 3]))
     assert (leader, epoch, lookup_replicas(in_sync)) == (2, 5, (2, 1, 3))
     assert parse_partition_state(b'{"leader":-1,"leader_epoch":6,"isr":[],"leader_recovery_state":1}') == (

@@ -24,7 +24,7 @@ def request_for(name: str) -> NodesRequest:
     return NodesRequest((TopicSpan(KnownTopic(name), ()),))
 
 
-async def test_full_zookeeper_read_pipeline_sends_the_next_request_as_soon_as_one_response_is_read() -> None:
+async def test_zookeeper_pipeline_at_its_in_flight_limit_can_send_a_new_request_after_each_response() -> None:
     session = RecordingSession()
     pipe = ReadPipeline(session)
     for number in range(MAX_IN_FLIGHT):

@@ -135,7 +135,7 @@ def test_reading_a_partition_state_also_rereads_its_topic_znode(store: TopicStor
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
-def test_remaining_partitions_are_queued_for_reading_if_a_partial_read_finds_a_topic_expanded(
+def test_newly_added_partitions_are_detected_while_reading_an_existing_partition(
     store: TopicStore,
 ) -> None:
     (request,) = store.requests_for_partitions({"orders": {0}})
@@ -184,7 +184,7 @@ def test_zookeeper_topic_store_keeps_known_data_when_znodes_are_unreadable(store
     assert store.unreadable == {}
 
 
-def test_new_topic_is_listed_only_as_unreadable_if_its_znode_is_malformed() -> None:
+def test_new_topic_with_a_malformed_znode_is_reported_as_unreadable_and_not_stored() -> None:
     store = TopicStore()
     store.add("orders", ZNode(b"rubbish", 0, 1, 1))
     assert "orders" not in store

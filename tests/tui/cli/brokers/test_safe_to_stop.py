@@ -232,7 +232,7 @@ async def test_safe_to_stop_answers_unknown_if_metadata_cannot_be_read(
     assert await may_stop() == 2
 
 
-async def test_safe_to_stop_answers_no_if_late_metadata_reveals_a_running_reassignment(
+async def test_safe_to_stop_exits_1_if_it_discovers_a_reassignment_partway_through_the_check(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The list of reassignments arrives only after the first two checks."""

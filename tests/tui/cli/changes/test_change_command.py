@@ -14,7 +14,7 @@ WITH_FIELDS = [operation.name for operation in OPERATIONS if operation.fields]
 
 
 @pytest.mark.parametrize("name", WITH_FIELDS)
-def test_non_flag_options_require_a_value_and_parse_a_negative_number_as_a_value(name: str) -> None:
+def test_every_option_that_takes_a_value_fails_if_the_value_is_omitted(name: str) -> None:
     """`--partition $NONE` must not mean all partitions."""
     command = ChangeCommand("x", name, "")
     context = click.Context(command)

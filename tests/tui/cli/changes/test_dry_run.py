@@ -183,7 +183,7 @@ def test_dry_run_flag_in_the_position_of_a_value_is_a_usage_error(line: str) -> 
         command_line().main(line.split(), standalone_mode=False)
 
 
-def test_literal_dry_run_text_is_accepted_as_an_option_value_after_an_equals_sign(admin: FakeAdmin) -> None:
+def test_dry_run_flag_is_treated_as_plain_text_if_it_follows_an_equals_sign(admin: FakeAdmin) -> None:
     assert run("group delete billing --confirm=--dry-run") == 3
 
 

@@ -76,7 +76,7 @@ def test_unclean_election_reports_a_missing_permission_before_sending_anything(
     assert admin.link.changes == []
 
 
-def test_unclean_election_json_and_audit_log_show_null_if_the_record_loss_is_unknown(
+def test_unclean_election_reports_an_unknown_number_of_lost_records_as_json_null(
     admin: FakeAdmin, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert run(f"{ELECT} --execute --confirm orders --json") == 0

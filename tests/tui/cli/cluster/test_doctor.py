@@ -164,7 +164,7 @@ def test_config_redaction_removes_passwords_and_keeps_non_secret_settings() -> N
         'profiles.a.client."sasl.pass" = "hunter2"',
     ],
 )
-def test_password_under_a_misspelled_key_is_redacted_in_every_toml_syntax(text: str) -> None:
+def test_password_is_redacted_even_if_its_property_name_is_misspelled(text: str) -> None:
     assert "hunter2" not in redact_config(text)
     assert (
         redact_config(text.replace("sasl.pass", "sasl.username"))

@@ -43,7 +43,7 @@ def dead_broker(scripted: ScriptedCluster) -> None:
     scripted.apply(scripted.brokers(1, 3))
 
 
-async def test_json_output_prints_a_broker_left_event_before_the_events_that_it_caused() -> None:
+async def test_json_output_lists_a_broker_failure_before_the_resulting_events() -> None:
     scripted, output = ScriptedCluster(), CapturedOutput()
     scripted.load(A)
     lines = JsonEventPrinter(scripted.reducer.timeline)

@@ -23,7 +23,7 @@ from tests.tui.builders import NOW, kraft, large, partition, small, topic, witho
 REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
 
 
-def test_status_counts_are_unknown_if_acls_hide_every_topic() -> None:
+def test_status_shows_all_totals_as_unknown_if_acls_hide_every_topic() -> None:
     blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     document = status_document(blind, limit=None)
     assert set(document["counts"].values()) == {None}
@@ -33,7 +33,7 @@ def test_status_counts_are_unknown_if_acls_hide_every_topic() -> None:
     assert status_document(kraft([]), limit=None)["counts"]["partitions"] == 0
 
 
-def test_status_replication_counts_are_unknown_if_metadata_has_no_replica_lists() -> None:
+def test_status_shows_replication_health_as_unknown_if_metadata_has_no_replica_lists() -> None:
     leader_only = replace(partition(0, (1,)), replicas=(), isr=())
     counts = status_document(kraft([topic("orders", [leader_only])]), limit=None)["counts"]
     unknown = [name for name, count in counts.items() if count is None]

@@ -58,7 +58,7 @@ def test_all_profiles_status_limits_concurrency_to_stay_within_the_open_file_lim
     }
 
 
-def test_all_profiles_status_starts_the_timeout_of_a_cluster_only_when_its_check_begins(
+def test_time_spent_waiting_to_be_checked_does_not_count_toward_a_clusters_timeout(
     tmp_path: Path,
 ) -> None:
     """With 48 files, the clusters are checked one at a time."""
@@ -144,7 +144,7 @@ def test_cluster_with_unreachable_advertised_addresses_is_listed_as_unknown(tmp_
         (("status",), "no profiles are defined"),
     ],
 )
-def test_all_profiles_status_fails_with_a_single_cluster_option_or_without_any_profile(
+def test_all_profiles_option_is_rejected_if_combined_with_via_or_if_no_profile_exists(
     words: tuple[str, ...], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))

@@ -62,7 +62,7 @@ def test_status_exits_nonzero_exactly_when_it_lists_a_problem(
         (replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)), 2),
     ],
 )
-def test_status_says_health_could_not_be_confirmed_if_it_fails_with_no_problem_to_list(
+def test_status_says_that_health_could_not_be_confirmed_if_essential_data_is_missing(
     snapshot: ClusterSnapshot, code: int
 ) -> None:
     check = report_for(snapshot, "cluster-unreachable")
@@ -71,6 +71,6 @@ def test_status_says_health_could_not_be_confirmed_if_it_fails_with_no_problem_t
     assert headline.startswith("Health could not be confirmed; unknown: ")
 
 
-def test_status_exits_2_if_the_snapshot_records_a_cluster_id_mismatch() -> None:
+def test_status_exits_2_on_a_cluster_id_mismatch() -> None:
     fault = ReadFailure(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
     assert health_exit_code(replace(small(), faults=(fault,))) == 2

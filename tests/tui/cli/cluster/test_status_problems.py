@@ -56,7 +56,7 @@ def test_status_shows_the_duration_impact_and_next_step_of_each_problem() -> Non
     ]
 
 
-def test_no_problems_found_headline_names_any_data_that_could_not_be_read() -> None:
+def test_status_headline_says_which_data_could_not_be_read() -> None:
     assert lines_of(small()) == ["No problems found", ""]
     silent = ReadFailure("ZooKeeper", "cluster", "silent", NOW, blocks=True)
     known = lines_of(replace(small(), faults=(silent,)))
@@ -65,14 +65,14 @@ def test_no_problems_found_headline_names_any_data_that_could_not_be_read() -> N
     assert late[0] == "No problems found in the available data; unknown: data that timed out"
 
 
-def test_truncated_status_problem_list_says_how_many_were_omitted() -> None:
+def test_status_says_how_many_problems_were_omitted_from_a_long_list() -> None:
     offline = [partition(0, (1, 2, 3), (1, 2), leader=-1)]
     lines = lines_of(kraft([topic(f"t{number:02}", offline) for number in range(30)]), limit=20)
     assert lines[0] == "30 problems, worst first"
     assert lines[-2] == "  and 10 more (use --all to list them)"
 
 
-async def test_partition_counts_as_offline_if_its_only_broker_refuses_connections() -> None:
+async def test_partition_is_reported_as_offline_if_its_only_broker_refuses_connections() -> None:
     """The metadata still lists the broker as a leader and in sync."""
 
     async def refusing() -> frozenset[int]:
@@ -182,7 +182,7 @@ async def test_status_strict_exits_2_when_groups_cannot_be_listed(
     ("typed", "seconds"),
     [([], None), (["--groups", "--json"], DEFAULT_OBSERVATION_S), (["--groups", "2m"], 120.0)],
 )
-def test_status_groups_option_uses_the_default_observation_time_if_given_no_value(
+def test_status_observes_groups_for_a_default_duration_if_none_is_given(
     typed: list[str], seconds: float | None
 ) -> None:
     assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds

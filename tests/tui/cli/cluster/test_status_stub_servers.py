@@ -100,7 +100,7 @@ async def test_status_reassignment_count_is_unknown_if_the_server_cannot_list_re
     assert "Could not read" not in text
 
 
-async def test_status_explains_unknown_counts_when_the_server_reports_no_min_isr(
+async def test_status_explains_that_the_server_does_not_report_min_insync_replicas(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     with refusing(MISSING, configs={}) as server:

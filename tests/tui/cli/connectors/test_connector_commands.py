@@ -70,7 +70,9 @@ def test_connector_restart_with_json_prints_the_connector_even_if_nothing_was_re
 
 
 @pytest.mark.thorough
-def test_new_connector_starts_in_the_initial_state_from_its_file(stub: StubWorker, tmp_path: Path) -> None:
+def test_connector_create_sends_the_initial_state_given_in_the_json_file(
+    stub: StubWorker, tmp_path: Path
+) -> None:
     file = tmp_path / "mine.json"
     file.write_text('{"name": "mine", "initial_state": "STOPPED", "config": {"connector.class": "A"}}')
     done = ktui("connector", "create", "mine", str(file), "--kafka-connect", stub.url, home=tmp_path)
@@ -84,7 +86,7 @@ def test_sink_connector_lag_is_shown_as_a_dash_if_no_offsets_are_committed() -> 
     assert lag_texts(GroupDetail("connect-good", parts=(read,))) == ("2", "1m")
 
 
-def test_connector_describe_shows_the_failure_cause_and_no_secret(stub: StubWorker) -> None:
+def test_connector_describe_shows_why_a_task_failed_without_revealing_secrets(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "bad", "--kafka-connect", stub.url)
     assert done.stdout.splitlines()[1] == "task 1 failed: no bucket orders (LoginException)"
     as_json = ktui("connector", "describe", "bad", "--json", "--kafka-connect", stub.url).stdout

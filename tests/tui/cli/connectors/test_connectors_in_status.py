@@ -147,7 +147,7 @@ async def test_status_looks_up_the_start_time_of_each_connector_failure_only_onc
     assert looked_up == [["to-s3"], [], ["to-gcs"]]
 
 
-async def test_status_adds_the_worker_url_if_two_connect_clusters_share_a_connector_name(
+async def test_status_distinguishes_connectors_with_the_same_name_by_their_worker_urls(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     with StubWorker() as other:

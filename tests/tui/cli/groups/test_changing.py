@@ -111,7 +111,7 @@ async def test_offset_export_and_reset_warn_that_acls_may_hide_offsets(
     assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err
 
 
-async def test_csv_exported_by_an_offset_reset_is_valid_input_for_from_file(
+async def test_exported_offsets_can_be_used_as_the_input_file_of_a_later_reset(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 9})
@@ -172,7 +172,7 @@ async def test_offset_export_accepts_the_same_topic_twice_with_different_partiti
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
 
 
-async def test_offset_shift_commits_the_printed_offsets_even_if_the_group_commits_in_between(
+async def test_offset_reset_applies_the_printed_plan_despite_a_concurrent_commit(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def print_and_move_on(lines: Iterable[str]) -> None:

@@ -131,7 +131,7 @@ async def test_group_describe_json_includes_partitions_and_members(
     }  # fmt: skip
 
 
-async def test_group_status_is_beyond_end_with_unknown_lag_if_an_offset_exceeds_the_log_end(
+async def test_group_lag_is_unknown_if_a_committed_offset_is_beyond_the_log_end(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def details(*_: object, **__: object) -> dict[str, GroupDetail]:

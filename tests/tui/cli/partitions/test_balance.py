@@ -82,7 +82,7 @@ def interrupt_a_balance(cluster: UnevenCluster) -> None:
 
 
 @pytest.mark.parametrize("options", [(), ("--dry-run",), ("--read-only",)])
-def test_balance_without_execute_draws_the_plan_and_changes_nothing(
+def test_balance_only_prints_its_plan_if_the_execute_flag_is_omitted(
     cluster: UnevenCluster, capsys: Capture, options: tuple[str, ...]
 ) -> None:
     assert run(*options) == 0
@@ -260,7 +260,7 @@ def test_invalid_balance_options_are_usage_errors(options: tuple[str, ...], mess
         run(*options)
 
 
-def test_balance_exits_2_for_an_unknown_broker_or_unwritable_plan_or_unknown_disk_size(
+def test_balance_exits_2_for_unusable_arguments_such_as_an_unknown_broker(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:
     assert run("--to-broker", "9") == 2
@@ -284,7 +284,7 @@ def test_balance_erases_its_progress_line_when_planning_finishes(capsys: Capture
 
 
 @pytest.mark.parametrize(("is_terminal", "routine_lines"), [(False, 3), (True, 0)])
-def test_balance_rate_limits_progress_messages_but_reports_a_pause_immediately(
+def test_balance_prints_progress_periodically_but_reports_a_pause_immediately(
     capsys: Capture, *, is_terminal: bool, routine_lines: int
 ) -> None:
     running = "Reassigning: {} of 99 partitions done, about 3 min left."

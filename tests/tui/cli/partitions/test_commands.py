@@ -62,7 +62,7 @@ async def test_reassignment_cancel_skips_partitions_that_are_not_being_reassigne
 
 
 @pytest.mark.parametrize("named", [("orders", "orders:1"), ("orders:1", "orders")])
-async def test_cancel_stops_all_reassignments_of_a_topic_named_both_with_and_without_a_partition(
+async def test_cancel_applies_to_the_whole_topic_even_if_one_of_its_partitions_is_also_given(
     cluster: InMemoryCluster, named: tuple[str, ...]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}
@@ -100,7 +100,7 @@ async def test_leader_election_exits_1_if_acls_hide_every_topic(
 
 
 @pytest.mark.parametrize("is_in_a_file", [True, False])
-async def test_reassign_applies_only_the_assignments_of_the_named_topic(
+async def test_reassign_ignores_plan_entries_for_topics_that_were_not_requested(
     is_in_a_file: bool, cluster: InMemoryCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "moves.json"

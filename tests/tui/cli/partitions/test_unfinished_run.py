@@ -29,7 +29,7 @@ from tests.tui.builders import kraft
 
 
 @pytest.mark.parametrize("state", ["absent", "saved", "damaged"])
-async def test_clearing_the_throttle_is_suggested_unless_an_interrupted_balance_can_be_resumed(
+async def test_ktui_suggests_resuming_an_interrupted_balance_rather_than_clearing_its_throttle(
     state: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     admin = FakeAdmin()

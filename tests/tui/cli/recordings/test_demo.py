@@ -71,7 +71,7 @@ async def test_tail_by_key_in_the_demo_shows_sample_records_up_to_the_playback_p
         assert not ui.app.has_dialog
 
 
-async def test_tail_filter_suggested_by_the_demo_matches_some_of_the_topics_sample_records() -> None:
+async def test_tail_filter_suggested_by_the_demo_finds_sample_records() -> None:
     async with replay(DEMO, is_demo=True) as ui:
         player = ui.app.state.player
         assert player is not None

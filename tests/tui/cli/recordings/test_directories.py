@@ -22,7 +22,7 @@ from tests.tui.cli.ktui_runner import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
 
-def test_replay_of_a_recording_directory_prints_group_and_connector_problems(
+def test_replaying_a_directory_prints_the_recorded_problems_of_groups_and_connectors(
     tmp_path: Path,
 ) -> None:
     incident(tmp_path, store=RecordingDirectory(tmp_path / "prod", RecordingRetention()))

@@ -60,7 +60,7 @@ def test_replay_without_a_terminal_prints_the_last_recorded_status_with_utc_time
 
 
 @pytest.mark.thorough
-def test_replay_says_that_no_data_was_received_if_the_time_falls_in_a_recording_gap(tmp_path: Path) -> None:
+def test_replay_warns_if_no_data_was_recorded_at_the_requested_time(tmp_path: Path) -> None:
     path = tmp_path / "interrupted.ktui"
     for begins_s in (0, 10_000):
         studio = Studio(path)
@@ -75,7 +75,7 @@ def test_replay_says_that_no_data_was_received_if_the_time_falls_in_a_recording_
 
 
 @pytest.mark.thorough
-def test_replay_from_time_is_parsed_as_utc(path: Path) -> None:
+def test_replay_interprets_the_start_time_as_utc(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "22:14", TZ="America/New_York")
     assert ", showing 2023-11-14T22:14:00+00:00\n" in done.stdout
 

@@ -29,7 +29,7 @@ DEFAULTS = {
 }  # fmt: skip
 
 
-def test_produce_passes_key_header_and_partition_options_to_its_text_or_json_parser() -> None:
+def test_produce_configures_its_line_parser_from_the_command_line_options() -> None:
     assert build_line_parser(**DEFAULTS) == TextLineParser()  # type: ignore[arg-type]
     given = {**DEFAULTS, "key": "k\udcff", "headers": ("a=1", "a="), "partition": 3}
     assert build_line_parser(**given) == TextLineParser(b"k\xff", None, (("a", b"1"), ("a", b"")), 3)  # type: ignore[arg-type]
@@ -197,7 +197,7 @@ def test_produce_ignores_a_schema_registry_from_the_profile_or_the_environment(
     assert calls == [None if url is None else RegistryOptions(url)]
 
 
-def test_null_marker_produces_a_null_key_or_value() -> None:
+def test_key_or_value_equal_to_the_null_marker_is_parsed_as_null() -> None:
     lines = build_line_parser(**{**DEFAULTS, "key_separator": ":", "null_marker": "null"})  # type: ignore[arg-type]
     assert [lines.parse_line(line, 1) for line in (b"null:nulls", b"k:null")] == [
         NewRecord(b"nulls", None),

@@ -60,7 +60,7 @@ def test_tail_prints_its_start_time_and_time_filter_bounds_in_utc() -> None:
     assert list(time_range_notes(spec(start="-5"))) == []
 
 
-def test_tail_options_set_the_start_position_filter_and_limits() -> None:
+def test_tail_request_is_built_from_the_command_line_options() -> None:
     given = spec(
         key="5",
         key_format="int32",
@@ -117,7 +117,7 @@ def test_tail_usage_errors_exit_2(arguments: list[str]) -> None:
     assert CliRunner().invoke(tail, ["-b", "h:1", *topic, *arguments]).exit_code == 2
 
 
-def test_tail_prints_the_time_offset_key_headers_and_value_of_a_record_on_one_line() -> None:
+def test_tail_prints_a_record_and_its_metadata_on_one_line() -> None:
     assert tail_text.record_line(record(), None) == (
         '2023-11-14T22:13:20.123Z  p4  182711  c42  {trace=abc, none=<null>}  {"id": 1}\n'
     )
@@ -161,7 +161,7 @@ def view(**given: Any) -> TailSnapshot:
     return TailSnapshot(**whole)
 
 
-def test_json_tail_summary_has_counts_partitions_and_completeness() -> None:
+def test_json_summary_of_a_tail_says_which_partitions_were_read() -> None:
     document = tail_json.summary_document(view(), StopReason.END)
     assert list(document)[:10] == [
         "seen", "matched", "dropped", "bytes", "partitions_read", "partitions", "partitioner", "samples", "complete",
@@ -183,7 +183,7 @@ def test_tail_summary_uses_the_singular_for_one_partition() -> None:
     assert " of 1 partition, " in tail_text.tail_summary(single, StopReason.END)
 
 
-def test_text_tail_summary_has_counts_partitions_and_the_stop_reason() -> None:
+def test_text_summary_of_a_tail_says_how_much_was_read_and_why_reading_stopped() -> None:
     assert tail_text.tail_summary(view(), StopReason.END) == (
         "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples; use "
         "--all-partitions to be certain), 4.9 KiB. All records were read."

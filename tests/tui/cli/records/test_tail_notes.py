@@ -31,7 +31,7 @@ def test_tail_prints_one_notice_when_a_partition_stays_unreadable_and_one_on_rec
     assert notes.take(HEALTHY, 8) == []
 
 
-def test_tail_prints_no_resumed_notice_if_an_outage_ends_in_a_fatal_error() -> None:
+def test_tail_does_not_announce_a_recovery_after_a_fatal_error() -> None:
     notes = LiveNotes()
     notes.take(FAILING, 0)
     assert notes.take(FAILING, 5)

@@ -60,7 +60,7 @@ def test_default_sandbox_has_three_brokers_on_kraft() -> None:
     assert build_sandbox_spec(SandboxOptions(mode="zookeeper")).coordinators == 1
 
 
-def test_omitted_sandbox_options_keep_their_previous_values() -> None:
+def test_sandbox_reuses_its_saved_settings_for_options_that_are_omitted() -> None:
     save_sandbox(SandboxMode.KRAFT)
     spec = build_sandbox_spec(SandboxOptions(brokers=5))
     assert (spec.brokers, spec.coordinators, dict(spec.properties)) == (5, 1, {"a.b": "c"})
@@ -98,7 +98,7 @@ def test_sandbox_rejects_a_broker_property_that_is_not_a_name_value_pair(text: s
         build_sandbox_spec(SandboxOptions(properties=(text,)))
 
 
-def test_sandbox_commands_default_to_the_running_sandbox_if_the_other_is_stopped() -> None:
+def test_sandbox_commands_prefer_a_running_sandbox_to_a_stopped_one() -> None:
     save_sandbox(SandboxMode.KRAFT)
     save_sandbox(SandboxMode.ZOOKEEPER, running=True)
     assert [box.status().mode for box in sandboxes_to_show(SandboxOptions(), quiet)] == [
@@ -121,7 +121,7 @@ def test_mode_option_is_required_when_both_sandboxes_have_the_named_node() -> No
     )
 
 
-def test_status_and_down_commands_exit_0_if_no_sandbox_exists() -> None:
+def test_querying_or_stopping_a_nonexistent_sandbox_exits_0() -> None:
     runner = CliRunner()
     status = runner.invoke(sandbox, ["status"])
     assert (status.exit_code, "No sandbox found" in status.stdout) == (0, True)
@@ -158,7 +158,7 @@ def test_sandbox_status_json_lists_nodes_and_addresses(tmp_path: Path) -> None:
     assert document["data_dir"] == str(tmp_path / "k")
 
 
-def test_sandbox_options_apply_before_and_after_the_subcommand(tmp_path: Path) -> None:
+def test_sandbox_options_can_be_placed_before_or_after_the_subcommand(tmp_path: Path) -> None:
     save_sandbox(SandboxMode.ZOOKEEPER, tmp_path / "z")
     runner = CliRunner()
     before = runner.invoke(sandbox, ["--data-dir", str(tmp_path / "z"), "status"]).stdout

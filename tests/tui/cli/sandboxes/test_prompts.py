@@ -8,7 +8,7 @@ from ktui.adapters.sandbox import traffic
 from ktui.tui.cli.sandboxes.prompts import write_traffic
 
 
-def test_sandbox_explains_how_to_get_continuous_traffic_after_writing_a_single_burst(
+def test_sandbox_explains_how_to_get_continuous_traffic_when_it_writes_sample_records(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(traffic, "write_burst", lambda *_: 500)

@@ -228,7 +228,7 @@ def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, t
 
 
 @pytest.mark.thorough
-def test_registry_timeout_bad_response_and_http_error_are_reported(stub: StubRegistry) -> None:
+def test_schema_list_reports_why_a_registry_request_failed(stub: StubRegistry) -> None:
     stub.pause.clear()
     done = run(stub, "list", "--timeout", "0.2")
     assert (done.returncode, done.stderr) == (2, "ktui: no response from the registry: timed out\n")

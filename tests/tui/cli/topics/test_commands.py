@@ -99,7 +99,7 @@ async def test_topic_list_prints_a_table_to_stdout_and_read_failures_to_stderr(
         (TopicListOptions(at_min_isr=True, under_min_isr=True), [("short", 1), ("short", 2)]),
     ],
 )
-async def test_topic_list_options_such_as_under_replicated_list_only_matching_partitions(
+async def test_topic_list_shows_only_the_partitions_that_match_the_given_health_filter(
     stage: Stage, capsys: pytest.CaptureFixture[str], question: TopicListOptions, found: list[tuple[str, int]]
 ) -> None:
     await list_topics(stage.target, question)
@@ -384,7 +384,7 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
         (["topic", "list", "-b", "127.0.0.1:1", "--timeout", "3"], 2, "127.0.0.1:1"),
     ],
 )
-def test_topic_command_errors_are_one_line_with_their_exit_code(
+def test_failed_topic_command_prints_a_one_line_error_and_exits_nonzero(
     words: list[str], code: int, sentence: str
 ) -> None:
     done = subprocess.run(

@@ -55,14 +55,14 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Cap
     return run
 
 
-def test_topic_keys_default_sample_size_and_top_limit_match_the_samplers_constants() -> None:
+def test_keys_command_uses_the_same_limits_as_the_key_sampler() -> None:
     """The command does not import these values, because every topic command would then load the record modules."""
     options = {option.name: option for option in commands.show_keys.params}
     assert isinstance(top := options["top"].type, click.IntRange)
     assert (top.max, options["records"].default) == (MAX_TOP_KEYS, SampleLimits().records)
 
 
-def test_topic_keys_shows_the_top_keys_and_sample_size_in_every_format(log: FakePartition, run: Run) -> None:
+def test_most_frequent_keys_are_listed_in_every_output_format(log: FakePartition, run: Run) -> None:
     log.append([(b"a", b"v")] * 5 + [(b"", None)] * 3 + [(None, b"v"), (b"rare", b"v")])
     document = json.loads(run("json", top=2))
     assert [(key["key"], key["share"], key["partition"]) for key in document["keys"]] == [
@@ -112,9 +112,7 @@ def test_topic_keys_hides_masked_key_fields_in_every_output_format(
         assert not any(row["key_base64"] or row["not_decoded"] for row in rows)
 
 
-def test_topic_keys_counts_keys_separately_when_masking_makes_them_look_alike(
-    log: FakePartition, run: Run
-) -> None:
+def test_different_keys_are_counted_separately_even_if_they_are_masked(log: FakePartition, run: Run) -> None:
     log.append([(b"secret-1", b"v")] * 3 + [(b"secret-2", b"v")])
     document = json.loads(run("json", mask_rules=(MaskRule("orders", None, RecordPart.KEY),)))
     assert [(key["key"], key["share"]) for key in document["keys"]] == [("***", 0.75), ("***", 0.25)]

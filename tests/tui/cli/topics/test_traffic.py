@@ -26,14 +26,12 @@ def test_since_option_determines_the_start_time_and_the_default_interval_length(
 @pytest.mark.parametrize(
     ("since", "step_s"), [("soon", None), ("2099-01-01", None), ("now", None), ("1d", 1)]
 )
-def test_since_option_is_rejected_if_invalid_or_in_the_future_or_spanning_too_many_steps(
-    since: str, step_s: float | None
-) -> None:
+def test_traffic_command_rejects_an_unusable_start_time(since: str, step_s: float | None) -> None:
     with pytest.raises(click.UsageError, match="--since"):
         parse_period(since, step_s, NOW_MS)
 
 
-def test_traffic_chart_uses_distinct_symbols_for_unknown_estimated_zero_and_exact_counts(
+def test_traffic_chart_draws_uncertain_counts_differently_from_exact_counts(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setenv("KTUI_ASCII", "1")

@@ -69,7 +69,7 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
     return types
 
 
-def test_scram_password_is_read_from_a_private_file_or_a_command(
+def test_scram_password_can_be_read_from_a_file_or_from_the_output_of_a_command(
     users: InMemoryUsers, tmp_path: Path
 ) -> None:
     file = tmp_path / "password"

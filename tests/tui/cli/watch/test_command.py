@@ -73,7 +73,7 @@ def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
         ("-b 127.0.0.1:5 watch -p a", {"a": 5}),
     ],
 )
-def test_watch_monitors_the_configured_profiles_unless_profiles_or_an_address_are_given(
+def test_watch_monitors_the_configured_clusters_unless_others_are_given_as_options(
     chosen: Choose, words: str, watched: dict[str, int]
 ) -> None:
     assert {

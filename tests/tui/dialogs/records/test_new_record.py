@@ -24,7 +24,7 @@ def test_produce_form_encodes_the_value_with_the_avro_schema_file_configured_for
         build_record({**values, "value": '{"id": true}'}, encoders)
 
 
-def test_produce_form_reports_an_oversized_record_without_a_line_number() -> None:
+def test_produce_form_rejects_an_oversized_record_and_states_the_size_limit() -> None:
     values = {"key": "k", "kind": VALUE_KINDS[0], "value": "v" * 200, "headers": "", "partition": ""}
     with pytest.raises(
         RecordTooLargeError, match=r"^a record of 271 bytes is too large, even .* at most 70 "

@@ -8,7 +8,7 @@ from tests.tui.builders import kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 
 
-async def test_broker_details_show_the_leader_count_when_healthy_and_the_impact_when_down() -> None:
+async def test_details_panel_shows_the_impact_when_the_selected_broker_goes_down() -> None:
     async with console(small(), size=(120, 40)) as ui:
         await ui.press("2")
         assert "─ ● Broker 1 " in ui.text

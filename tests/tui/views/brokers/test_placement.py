@@ -52,7 +52,7 @@ def test_placement_map_does_not_show_a_replica_being_added_as_out_of_sync() -> N
         assert +run_steps_sync(counts)[3] == {Role.MOVING: 1, Role.OUT_OF_SYNC: 1}
 
 
-def test_placement_map_bar_never_rounds_away_a_failed_replica() -> None:
+def test_single_failed_replica_stays_visible_among_thousands_in_the_placement_map() -> None:
     counts = Counter({Role.LEADER: 3_000, Role.IN_SYNC: 6_000, Role.DOWN: 1})
     assert bar_lengths(counts, 10) == {Role.LEADER: 3, Role.IN_SYNC: 6, Role.DOWN: 1}
     assert bar_lengths(counts, 1) == {Role.DOWN: 1}
@@ -87,7 +87,7 @@ def test_placement_map_fits_all_brokers_into_the_available_width_if_none_has_a_r
     assert 2 + sum(spec.width + 1 for spec in layout.specs) <= width
 
 
-async def test_enter_on_a_placement_map_cell_lists_its_partitions_and_escape_returns() -> None:
+async def test_pressing_enter_on_a_cell_of_the_placement_map_lists_its_partitions() -> None:
     rows = [partition(0, (1,)), partition(1, (2,)), partition(2, (2, 3))]
     async with console(kraft([topic("a", rows), topic("ab")]), first_screen="brokers") as ui:
         await ui.until(lambda: "ab" in map_cells(ui))
@@ -156,7 +156,7 @@ async def test_enter_on_a_rack_lists_the_partitions_on_any_of_its_brokers() -> N
     ("dead", "width", "expected"),
     [(5, 40, "✕ rack b: 5 of 33 not up"), (5, 16, "✕ b: 5 not up"), (33, 16, "✕ rack b")],
 )
-def test_placement_map_rack_title_counts_its_failed_brokers(dead: int, width: int, expected: str) -> None:
+def test_rack_heading_shows_how_many_brokers_are_down(dead: int, width: int, expected: str) -> None:
     many = racked(100)
     rack = choose_layout(without(many, sorted(rack_b(many))[:dead]), 79).columns[1]
     assert [run.text for run in rack.title(width, is_current=False)] == [expected]

@@ -29,7 +29,7 @@ def broker_cells(snapshot: ClusterSnapshot, broker_id: int, **sort: tuple[str, b
     return {"sign": row.sign, **dict(zip(KEYS, (plain(cell).strip() for cell in row.cells), strict=True))}
 
 
-def test_row_of_a_running_broker_shows_its_address_rack_replica_counts_and_disk_usage() -> None:
+def test_row_of_a_running_broker_shows_its_address_and_statistics() -> None:
     assert broker_cells(small(), 1) == {
         "sign": "", "id": "1", "host": "10.0.0.11:9092", "rack": "a", "state": "up", "since": "?",
         "leaders": "10", "replicas": "30", "out": "0", "skew": "0%", "disk": "41%", "free": "59Gi",
@@ -80,7 +80,7 @@ def test_broker_that_was_never_seen_is_listed_without_an_address() -> None:
     assert (row["host"], row["rack"], row["version"], row["state"]) == ("?", "-", "?", "missing")
 
 
-def test_since_column_of_a_running_broker_shows_its_registration_time() -> None:
+def test_row_of_a_running_broker_shows_when_the_broker_registered() -> None:
     up = broker(1, registered_at=NOW - 3600)
     assert broker_cells(kraft([], brokers=(up,)), 1)["since"] == "13:00:00"
 

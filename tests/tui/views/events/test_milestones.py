@@ -32,7 +32,7 @@ def texts(rows: EventRows) -> list[str]:
     return [" ".join(map(plain, rows.row(index).cells[1:3])) for index in range(rows.count)]
 
 
-def test_broker_departure_return_and_leader_election_are_separate_rows_newest_first(
+def test_each_stage_of_a_broker_outage_is_listed_in_its_own_row(
     timeline: TimelineSnapshot,
 ) -> None:
     election, returned, departure = texts(rows_of(timeline, 2))

@@ -132,7 +132,7 @@ def test_broker_filter_keeps_only_that_brokers_event_groups() -> None:
     assert _result(EventGroupFilter(NameFilter(), broker=3).select(view, set())).stories == []
 
 
-def test_events_title_counts_kept_and_dropped_events() -> None:
+def test_title_shows_how_many_events_are_stored_and_how_many_were_dropped() -> None:
     view = TimelineSnapshot(kept=1_204, dropped=3, since=4_000.0)
     assert (
         plain(title_line(view, TIME_FORMAT.times, TIME_FORMAT.now))
@@ -141,7 +141,7 @@ def test_events_title_counts_kept_and_dropped_events() -> None:
     assert "not loaded" in plain(title_line(TimelineSnapshot(), TIME_FORMAT.times, TIME_FORMAT.now))
 
 
-def test_event_filter_matches_the_full_start_time_but_not_the_hour_alone() -> None:
+def test_events_can_be_filtered_by_their_exact_time() -> None:
     view = cluster_with_events(3).reducer.timeline.view
     story = view.stories[-1]
     clock = TIME_FORMAT.times.clock(story.started_at)

@@ -52,7 +52,7 @@ async def test_action_menu_stays_open_on_enter_if_no_action_matches_the_search()
 
 
 @pytest.mark.parametrize("key", ["q", "question_mark", "f1", "escape"])
-async def test_action_menu_closes_with_q_question_mark_f1_or_escape(key):
+async def test_action_menu_can_be_closed_from_the_keyboard(key):
     async with console(small()) as ui:
         await ui.press("3", "question_mark", key)
         assert ui.lines[2].startswith("Topics")
@@ -74,7 +74,7 @@ async def test_action_menu_refuses_to_delete_if_the_selected_topic_changed_after
         assert not ui.app.has_dialog
 
 
-async def test_action_menu_opens_the_legend_on_tab_and_the_command_palette_on_ctrl_p():
+async def test_legend_and_command_palette_can_be_opened_from_the_action_menu():
     async with console(small()) as ui:
         await ui.press("3", "question_mark", "tab")
         assert "Legend" in ui.text

@@ -143,7 +143,7 @@ def test_health_panel_shows_a_dead_brokers_impact_by_topic_and_the_next_step() -
     ]
 
 
-def test_topics_are_classified_as_offline_at_min_isr_on_their_last_replica_or_under_replicated() -> None:
+def test_unhealthy_topics_are_grouped_by_severity() -> None:
     risky = topic("a", [partition(0, [1, 2, 3], [1, 3])])
     last = replace(topic("b", [partition(0, [1, 2], [1])]), settings=replace(risky.settings, min_isr=1))
     fine = replace(topic("c", [partition(0, [1, 2, 3], [1, 3])]), settings=last.settings)
@@ -162,7 +162,7 @@ def test_health_panel_counts_the_affected_topics_that_do_not_fit() -> None:
     assert row.endswith("38 more topics")
 
 
-def test_health_panel_details_the_worst_problem_and_gives_the_others_one_line() -> None:
+def test_health_panel_shows_full_details_only_for_the_worst_problem() -> None:
     groups = [
         Problem(
             ProblemKind.GROUP_BEHIND,
@@ -238,7 +238,7 @@ def test_broker_panel_shows_all_column_headings_at_widths_of_40_and_more(rack: s
         assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
 
 
-def test_broker_panel_headings_fit_beside_a_title_that_shows_the_controller() -> None:
+def test_broker_panel_has_room_for_both_its_title_and_its_column_headings() -> None:
     cluster = facts(kraft([topic("a", 3)], brokers=tuple(broker(at) for at in range(1, 13))))
     for width in range(70, 90):
         panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
@@ -331,7 +331,7 @@ def test_largest_topics_are_ranked_by_size_and_exclude_empty_topics() -> None:
     assert run_steps_sync(find_largest_topics(DiskSizes(1, {"empty": 0}))) == ()
 
 
-def test_traffic_panels_show_the_rate_chart_busiest_topics_and_surges() -> None:
+def test_overview_shows_the_message_rate_and_the_busiest_topics() -> None:
     made = facts_with_traffic(small())
     chart = chart_panel(made, 70, 6)
     assert plain(chart.title) == "Messages per second  12.0k"
@@ -415,7 +415,7 @@ def test_health_panel_omits_the_address_and_rack_of_a_missing_broker_if_they_are
     assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z"
 
 
-def test_group_panel_gives_the_reason_if_no_groups_lag_is_known() -> None:
+def test_group_panel_explains_why_it_cannot_show_any_lag() -> None:
     def said(*details: GroupDetail) -> str:
         groups = view(listed("secret"), listed("new"), details={one.name: one for one in details})
         return plain(group_panel(facts(small(), groups=groups), 70, 8).rows[0].line)

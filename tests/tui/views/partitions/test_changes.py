@@ -15,13 +15,13 @@ def cluster_with_topics(**topics: tuple[tuple[int, ...], int]) -> ClusterSnapsho
     )
 
 
-def test_reassignment_suggestion_skips_topics_that_no_other_broker_can_take() -> None:
+def test_topic_with_a_replica_on_every_broker_is_not_suggested_for_reassignment() -> None:
     cluster = cluster_with_topics(everywhere=((1, 2, 3), 900), images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) == ("images", 50)
     assert largest_movable_topic(without_broker_2(cluster), 2, is_full=True) is None
 
 
-def test_reassigning_a_topic_off_a_drainable_broker_is_suggested_only_if_the_disk_is_full() -> None:
+def test_moving_one_topic_instead_of_draining_the_broker_is_suggested_only_for_a_full_disk() -> None:
     cluster = cluster_with_topics(images=((1, 2), 50), audit=((2,), 7))
     assert largest_movable_topic(cluster, 2, is_full=False) is None
     assert largest_movable_topic(cluster, 2, is_full=True) == ("images", 50)

@@ -31,7 +31,7 @@ def texts(row: Partition, context: PartitionRowContext = CONTEXT) -> list[str]:
     return [plain(cell).rstrip() for cell in partition_row(topic("orders", [row]), row, context).cells]
 
 
-def test_row_of_a_healthy_partition_shows_its_leader_replicas_isr_and_epoch() -> None:
+def test_row_of_a_healthy_partition_shows_its_leader_and_replication_state() -> None:
     all_up = PartitionRowContext(BrokerStates(frozenset({1, 2, 3})))
     shown = texts(partition(0, [1, 2, 3]), all_up)
     assert shown == ["orders", "0", "1", "1 2 3", "3/3", "2", "5", "?", "?", "ok"]
@@ -70,7 +70,7 @@ def test_changed_cells_are_marked_in_the_partition_row() -> None:
     assert as_line(row.cells[2])[0].tone is Tone.CHANGED
 
 
-def test_partition_change_detection_covers_leader_isr_and_epoch_but_ignores_isr_order() -> None:
+def test_reordered_isr_is_not_treated_as_a_partition_change() -> None:
     before = partition(0, [1, 2, 3])
     assert changed_parts(before, replace(before, isr=(3, 2, 1))) == frozenset()
     assert changed_parts(before, replace(before, isr=(1,), leader=2, leader_epoch=9)) == {
@@ -98,7 +98,7 @@ def test_partition_problem_cause_lists_the_responsible_brokers(
     assert describe_cause(row, which, STATES) == words
 
 
-def test_unlisted_broker_counts_as_down_only_after_the_broker_list_has_loaded() -> None:
+def test_no_broker_is_considered_down_until_the_broker_list_has_loaded() -> None:
     assert not BrokerStates.from_brokers([], is_loaded=False).is_down(2)
     assert BrokerStates.from_brokers([broker(1)], is_loaded=True).is_down(2)
 
@@ -128,7 +128,7 @@ def test_partitions_are_sorted_by_the_chosen_column(column: str, first: tuple[st
     assert found.row_of(first) == 0
 
 
-def test_sorted_partition_list_still_returns_a_row_after_its_topic_is_deleted() -> None:
+def test_looking_up_a_row_does_not_fail_if_its_topic_was_deleted_after_sorting() -> None:
     topics = small().topics
     some = run_steps_sync(PartitionSelector(lambda one: (0,)).select(topics))
     found = run_steps_sync(sort_partitions(some, topics, "epoch", is_reversed=True))

@@ -18,7 +18,7 @@ async def test_problems_screen_shows_a_broker_that_is_catching_up_as_the_cause_o
         assert "Causes 2 other problems" in ui.text
 
 
-async def test_problem_for_a_broker_cut_off_from_the_quorum_names_the_config_to_check() -> None:
+async def test_problems_screen_says_which_config_to_check_if_a_broker_cannot_reach_the_quorum() -> None:
     faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
     async with console(
         cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=faults)

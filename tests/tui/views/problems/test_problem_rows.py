@@ -20,7 +20,7 @@ def test_problem_time_axis_shows_its_start_and_end_times_even_across_midnight() 
     assert (begins.rstrip(), ends) == (UTC.short(after_midnight - 7 * 86_400, after_midnight), "03:00")
 
 
-def test_narrow_problem_table_keeps_the_start_time_problem_and_next_step_columns() -> None:
+def test_narrow_problem_table_omits_the_impact_column() -> None:
     assert [placed.spec.key for placed in lay_out(columns(60), 60 - GUTTER)] == ["since", "what", "next"]
     assert [placed.spec.key for placed in lay_out(columns(80), 80 - GUTTER)] == [
         "since",

@@ -13,7 +13,7 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(("state", "is_running"), [(BrokerState.FENCED, True), (BrokerState.MISSING, False)])
-async def test_problems_screen_opens_log_levels_for_a_fenced_broker_but_not_a_missing_one(
+async def test_log_level_screen_can_be_opened_for_a_fenced_broker_but_not_for_a_dead_broker(
     state: BrokerState, is_running: bool
 ) -> None:
     snapshot = kraft(

@@ -48,7 +48,9 @@ def test_events_of_a_broker_failure_are_summarized_as_counts_of_leader_moves_and
 
 
 @pytest.mark.parametrize(("has_led", "word"), [(True, " crashed or lost its connection"), (False, "")])
-def test_fenced_broker_is_reported_as_crashed_only_if_it_led_partitions(has_led: bool, word: str) -> None:
+def test_broker_is_assumed_to_have_crashed_if_it_is_fenced_while_leading_partitions(
+    has_led: bool, word: str
+) -> None:
     """A broker that leads no partition is fenced immediately, even on a controlled shutdown."""
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
     orders = topic("orders") if has_led else topic("orders", partition(0), partition(1, 3), partition(2))
@@ -58,7 +60,7 @@ def test_fenced_broker_is_reported_as_crashed_only_if_it_led_partitions(has_led:
     assert event_texts(scripted, BROKER_2)[1].endswith(f"broker 2 fenced{word}")
 
 
-def test_events_dropped_by_the_memory_limit_are_still_counted() -> None:
+def test_event_totals_include_events_that_were_discarded_to_save_memory() -> None:
     scripted = small_memory()
     large = topic("orders", *(partition(index, 2) for index in range(4_000)))
     scripted.load(large)
@@ -78,7 +80,7 @@ def test_related_events_show_why_a_connector_task_failed() -> None:
     assert line.endswith("task 0 of to-s3 failed no bucket (LoginException)")
 
 
-def test_problem_details_fall_back_to_events_from_shortly_before_the_problem_began() -> None:
+def test_problem_is_shown_with_the_events_that_happened_just_before_it_began() -> None:
     scripted = after_broker_failure()
     shown = event_texts(scripted, stuck(1_010.0))
     assert shown == [
@@ -91,5 +93,5 @@ def test_problem_details_fall_back_to_events_from_shortly_before_the_problem_beg
     "problem",
     [stuck(None), stuck(1_010.0, is_at_least=True), stuck(1_010.0 + LOOKBACK_S), stuck(900.0)],
 )
-def test_problem_details_omit_events_unless_known_to_shortly_precede_the_problem(problem: Problem) -> None:
+def test_problem_is_shown_without_events_if_their_timing_suggests_no_connection(problem: Problem) -> None:
     assert event_texts(after_broker_failure(), problem) == []

@@ -29,7 +29,7 @@ def texts(lines: tuple[quorum.Line, ...]) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def test_quorum_replica_is_judged_caught_up_by_time_lag_if_known_and_otherwise_by_offset_lag() -> None:
+def test_time_lag_takes_precedence_over_offset_lag_in_deciding_if_a_replica_is_caught_up() -> None:
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 5_000, 0.4)) is True
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 0, 60.0)) is False
     assert quorum_lag.is_caught_up(QuorumReplica(1, 10, 3, None)) is True
@@ -37,7 +37,7 @@ def test_quorum_replica_is_judged_caught_up_by_time_lag_if_known_and_otherwise_b
     assert quorum_lag.is_caught_up(QuorumReplica(1, None, None, None)) is None
 
 
-def test_quorum_majority_status_counts_caught_up_voters() -> None:
+def test_quorum_status_shows_how_many_voters_are_caught_up() -> None:
     assert quorum.majority_status(made()).text == "3/3 voters caught up"
     lost = made(behind_s=90)
     assert quorum.majority_status(lost).text == "NO MAJORITY caught up: 0 of 3"
@@ -60,7 +60,7 @@ def test_missing_quorum_observer_is_shown_as_missing_rather_than_lagging() -> No
     assert [plain(row.cells[2]) for row in rows if row.key in (1, 2)] == ["caught up", "missing"]
 
 
-def test_kraft_summary_shows_leader_majority_offset_and_metadata_version() -> None:
+def test_kraft_summary_shows_the_state_of_the_quorum_and_the_metadata_version() -> None:
     assert texts(quorum.summary_lines(small(), UTC, NOW)) == [
         "Leader      ◆ 101   epoch 7",
         "Quorum      3/3 voters caught up",
@@ -177,7 +177,7 @@ def test_quorum_table_has_one_row_per_directory_id_after_a_voters_disk_is_replac
     assert any(OLD_DISK in text for text in texts(quorum.summary_lines(replaced_voter(), UTC, NOW)))
 
 
-def test_quorum_table_shows_an_address_only_on_the_row_for_a_brokers_current_disk() -> None:
+def test_quorum_row_with_an_obsolete_directory_id_shows_no_broker_address() -> None:
     snapshot = cluster(replicas=[replica(3, OLD_DISK, age_s=20), replica(3, NEW_DISK)])
 
     addresses = {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}

@@ -41,7 +41,7 @@ async def test_voters_can_be_removed_and_added_from_the_quorum_screen(
     assert little.voters == {101, 103, 104}
 
 
-async def test_narrow_quorum_screen_shows_directory_ids_while_a_node_has_two_disks() -> None:
+async def test_quorum_screen_shows_directory_ids_if_a_node_is_listed_twice() -> None:
     async with console(cluster(), size=(80, 24)) as ui:
         await ui.press("9")
         assert "DIRECTORY ID" not in ui.text

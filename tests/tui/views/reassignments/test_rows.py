@@ -58,12 +58,12 @@ def test_reassignment_throttle_note_shows_the_lowest_broker_rate() -> None:
     assert throttle_remark(ThrottleStatus({}, ("orders",))) == ()
 
 
-def test_reassignment_row_shows_the_mark_set_by_the_user() -> None:
+def test_reassignment_row_is_marked_if_the_user_selected_its_partition() -> None:
     (row,) = reassignment_rows([move(1)], CopyRateTracker(), frozenset({("orders", 0)}))
     assert row.marked
 
 
-def test_reassignment_rate_is_computed_from_when_sizes_were_read_rather_than_displayed() -> None:
+def test_reassignment_rate_is_not_distorted_by_a_delayed_screen_update() -> None:
     pace = CopyRateTracker()
     pace.update([replace(move(100), read_at=10.0)], 10.1)
     pace.update([replace(move(300), read_at=12.0)], 14.0)

@@ -30,7 +30,7 @@ async def test_tail_keeps_collecting_records_while_another_screen_is_shown(tails
         assert ui.app.page_stack.here.subject is None
 
 
-async def test_tail_is_scheduled_to_stop_after_the_user_navigates_back(tails):
+async def test_tail_stops_after_a_delay_when_the_user_leaves_the_records_screen(tails):
     async with tail_of(tails) as ui:
         view = screen_of(ui)
         await ui.press("escape")
@@ -109,7 +109,7 @@ async def test_filtered_tail_searches_the_last_10_000_records_for_any_kind_of_fi
         assert screen_of(ui)._run.spec.start == LastRecords(10_000)
 
 
-async def test_header_shows_tailing_again_after_a_new_filter_restarts_a_stopped_tail(tails):
+async def test_tail_indicator_reappears_in_the_header_when_a_stopped_tail_is_restarted(tails):
     async with tail_of(tails) as ui:
         await ui.press("3", "ctrl+x", "8")
         await publish_tail(ui, tails.last, numbered(1), state=TailState.ENDED)
@@ -122,7 +122,7 @@ async def test_header_shows_tailing_again_after_a_new_filter_restarts_a_stopped_
         assert "tailing" not in ui.header
 
 
-async def test_records_tab_reopens_the_first_topic_after_the_user_went_back_from_a_second_tail(tails):
+async def test_navigating_back_from_a_second_tail_resumes_tailing_the_first_topic(tails):
     async with tail_of(tails) as ui:
         await ui.command("tail payments")
         await ui.press("escape", "underscore", "2", "8")

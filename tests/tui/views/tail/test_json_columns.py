@@ -20,7 +20,7 @@ def shown(columns: JsonColumns, text: str) -> str:
     return plain(columns.cells(content, "k3"))
 
 
-def test_json_columns_keep_number_formatting_and_show_other_fields_as_text() -> None:
+def test_json_fields_without_their_own_column_are_shown_at_the_end_of_the_row() -> None:
     columns = columns_for(4, 80)
     assert [column.title for column in columns.columns] == ["amount", "state"]
     assert shown(columns, VALUE % (3, 3, "n")) == '  3.50  ok     {note: "n"}'
@@ -33,7 +33,7 @@ def test_no_json_columns_are_shown_if_the_records_have_no_fields_in_common() -> 
     )
 
 
-def test_widened_json_column_displaces_the_columns_that_no_longer_fit() -> None:
+def test_last_json_column_is_dropped_if_wider_values_leave_no_room_for_it() -> None:
     columns = columns_for(4, 15)
     wide = columns.widened([parse_json_object('{"amount":123456789,"state":"delivered"}') or {}], 15)
     assert [column.title for column in wide.columns] == ["amount"]

@@ -39,7 +39,7 @@ def listed(ui: Console) -> list[int]:
     return [each.offset for each in snapshot.window] if snapshot else []
 
 
-async def test_tail_filters_accumulate_and_are_removed_one_at_a_time(tails: Tails) -> None:
+async def test_backspace_removes_only_the_last_of_several_tail_filters(tails: Tails) -> None:
     async with tail_of(tails, "tail orders b") as ui:
         await ui.press("slash", "n", "enter", "slash", "x", "escape")
         assert "[key=b] [n]" in ui.lines[2]
@@ -95,7 +95,7 @@ async def start_export(ui: Console, tails: Tails) -> None:
 
 @pytest.mark.usefixtures("_stalled_export")
 @pytest.mark.parametrize("is_cancelled", [True, False])
-async def test_interrupted_export_is_remembered_as_unfinished_unless_the_user_cancelled_it(
+async def test_interrupted_export_leaves_a_reminder_unless_the_user_cancelled_it(
     tails: Tails, is_cancelled: bool
 ) -> None:
     async with tail_of(tails) as ui:

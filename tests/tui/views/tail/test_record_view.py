@@ -52,7 +52,7 @@ async def test_record_page_cycles_through_formatted_raw_and_hex_views(tails: Tai
 
 
 @pytest.mark.thorough
-async def test_arrow_keys_open_adjacent_records_regardless_of_the_filter(tails: Tails) -> None:
+async def test_arrow_key_opens_the_adjacent_record_even_if_it_does_not_match_the_filter(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await open_record(ui, tails.last, record(17))
         tails.last.neighbours = (record(16, b"other"), record(17))
@@ -117,14 +117,14 @@ async def test_record_page_shows_an_error_message_if_the_decoder_raises_unexpect
         await ui.until(lambda: "Unexpected OSError" in " ".join(ui.text.split()))
 
 
-async def test_eight_byte_key_is_shown_as_int64_with_float64_and_hex_as_alternatives(tails: Tails) -> None:
+async def test_eight_byte_key_is_shown_both_as_an_integer_and_as_a_float(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17, (7).to_bytes(8, "big"), b"plain"))
         assert ui.line_with(" key  ").split() == ["key", "int64"]
         assert "or float64 3.5e-323  hex 00 00 00 00 00 00 00 07" in ui.text
 
 
-async def test_show_all_shortcut_on_the_record_page_retries_a_failed_schema_lookup(tails: Tails) -> None:
+async def test_failed_schema_lookup_can_be_retried_from_the_record_page(tails: Tails) -> None:
     with StubRegistry() as stub:
         async with tail_of(tails, schema_registry=stub.url) as ui:
             await open_record(ui, tails.last, record(17, value=framed(7, b'{"id":1}')))
@@ -147,7 +147,7 @@ async def test_record_page_decodes_an_avro_value_with_a_local_schema_file(
         assert "schema order.avsc" in ui.text
 
 
-async def test_records_are_copied_and_exported_from_the_list_and_the_record_page(
+async def test_records_can_be_copied_to_the_clipboard_and_exported_to_a_file(
     tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -222,7 +222,7 @@ async def test_control_characters_in_a_record_are_escaped(tails: Tails) -> None:
             await ui.press("enter" if ui.lines[2].startswith("local") else "tab")
 
 
-async def test_binary_numeric_headers_of_a_spring_dead_letter_are_shown_as_numbers(tails: Tails) -> None:
+async def test_integer_headers_written_by_spring_kafka_are_displayed_as_numbers(tails: Tails) -> None:
     numbers = (("partition", 2, 4), ("offset", 0x4142, 8), ("timestamp", AT_MS, 8))
     headers = tuple((f"kafka_dlt-original-{name}", number.to_bytes(size)) for name, number, size in numbers)
     async with tail_of(tails) as ui:

@@ -40,7 +40,7 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[NewRecord | None]:
     return records
 
 
-async def test_resend_form_marks_edits_and_lists_the_groups_that_get_a_duplicate(
+async def test_resend_form_says_which_consumer_groups_will_receive_a_duplicate(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
     async with tail_of(tails) as ui:
@@ -178,7 +178,7 @@ async def test_up_and_down_keys_in_the_resend_form_jump_between_json_values(
         f'"a":"{"漢" * 40}","b":%b'.encode(),
     ],
 )
-async def test_resend_form_opens_with_the_cursor_on_the_first_json_scalar_that_fits_on_screen(
+async def test_resend_form_opens_with_the_cursor_on_the_first_short_json_value(
     tails: Tails, sent: list[NewRecord | None], before: bytes
 ) -> None:
     async with tail_of(tails) as ui:
@@ -203,7 +203,7 @@ async def test_down_key_in_the_resend_form_moves_to_the_end_of_a_long_json_value
 
 
 @pytest.mark.usefixtures("sent")
-async def test_resend_requires_a_partition_if_murmur2_would_send_the_edited_key_to_the_wrong_one(
+async def test_resend_with_a_new_key_asks_for_a_partition_if_the_topic_does_not_use_murmur2(
     tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     admin = FakeAdmin()

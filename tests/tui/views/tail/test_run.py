@@ -24,7 +24,7 @@ class ImmediateFeed:
         return answer
 
 
-def test_tail_passes_the_error_to_its_callback_even_if_it_fails_inside_the_constructor() -> None:
+def test_tail_that_fails_immediately_reports_the_error_to_its_callback() -> None:
     woken: list[str | None] = []
     run = TailRun(
         cast(FeedPort, ImmediateFeed()),

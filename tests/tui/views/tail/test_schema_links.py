@@ -41,7 +41,7 @@ async def test_schema_shortcut_opens_the_schema_version_that_a_record_was_writte
 
 
 @pytest.mark.thorough
-async def test_schema_opened_from_a_record_lists_the_topic_even_if_the_subject_is_named_differently(
+async def test_schema_opened_from_a_record_shows_which_topic_the_record_came_from(
     tails: Tails, server: StatefulRegistry
 ) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:

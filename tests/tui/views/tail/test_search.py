@@ -50,7 +50,7 @@ async def test_matches_stay_listed_after_the_user_stops_a_long_record_search(tai
 
 
 @pytest.mark.thorough
-async def test_record_page_searches_other_topics_for_the_records_trace_id(tails: Tails) -> None:
+async def test_search_by_trace_id_can_be_started_from_the_record_page(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(
             ui, tails.last, [record(7, headers=(("traceparent", f"00-{TRACE}-{'1' * 16}-01".encode()),))]
@@ -79,7 +79,7 @@ def test_search_for_related_records_does_not_offer_a_masked_key_as_a_filter() ->
     assert not list(trace_filters(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
 
 
-async def test_out_of_order_record_is_labelled_earlier_instead_of_with_a_negative_time_delta(
+async def test_out_of_order_record_is_not_shown_with_a_negative_time_delta(
     tails: Tails,
 ) -> None:
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:

@@ -36,7 +36,7 @@ async def test_tail_in_follow_mode_restarts_when_reopened_after_timing_out_in_th
 
 
 @pytest.mark.thorough
-async def test_f_key_resumes_a_paused_tail_from_its_last_offsets_after_a_background_timeout(
+async def test_tail_that_timed_out_in_the_background_can_be_resumed_from_its_last_offsets(
     tails: Tails,
 ) -> None:
     async with tail_of(tails) as ui:

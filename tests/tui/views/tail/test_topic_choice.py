@@ -17,7 +17,7 @@ from tests.tui.views.tailing import publish_tail
 
 
 @pytest.mark.thorough
-async def test_records_tab_shortcut_returns_to_the_running_tail_when_pressed_in_the_topic_picker(
+async def test_user_can_return_from_the_topic_picker_to_the_running_tail(
     tails: Tails,
 ) -> None:
     async with console(small(), cluster=object()) as ui:
@@ -103,7 +103,7 @@ async def test_digit_keys_switch_screens_from_the_topic_picker(tails: Tails) -> 
         assert ui.app.page_stack.here.screen == "quorum"
 
 
-async def test_t_in_the_topic_picker_searches_for_the_record_key_typed_after_the_topic_name(
+async def test_tail_shortcut_searches_for_the_record_key_entered_in_the_topic_picker(
     tails: Tails,
 ) -> None:
     async with console(small(), cluster=object()) as ui:

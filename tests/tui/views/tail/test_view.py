@@ -27,7 +27,7 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
-async def test_record_key_search_fits_an_80_by_24_terminal(tails: Tails) -> None:
+async def test_results_of_a_search_by_key_fit_in_an_80_column_terminal(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         spec = tails.last.spec
         assert (spec.topic, spec.filter.exact_key, spec.start) == (
@@ -124,7 +124,7 @@ async def test_multi_topic_search_replaces_its_progress_message_with_the_error_i
         assert "Reading…" not in ui.text
 
 
-async def test_search_suggests_an_equals_sign_if_a_filter_with_a_colon_finds_nothing(tails: Tails) -> None:
+async def test_search_without_results_suggests_replacing_a_colon_with_an_equals_sign(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
         await publish_tail(ui, tails.last, counts=TailCounts(seen=12))
@@ -190,7 +190,7 @@ async def test_tail_filter_is_validated_while_typed_and_applied_on_enter(tails: 
         assert tails.last.received[2:] == [""]
 
 
-async def test_partitions_rate_limit_and_start_position_can_be_changed_on_a_running_tail(
+async def test_settings_such_as_the_rate_limit_can_be_changed_while_a_tail_is_running(
     tails: Tails,
 ) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
@@ -235,7 +235,7 @@ async def test_setting_a_start_position_is_refused_outside_the_records_screen(ta
         assert ":from works only on the Records screen." in ui.text
 
 
-async def test_records_screen_shows_the_progress_warnings_and_stop_reason_of_a_tail(tails: Tails) -> None:
+async def test_records_screen_shows_the_status_of_a_tail_from_start_to_finish(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         tail = tails.last
         await publish_tail(ui, tail, state=TailState.SAMPLING)

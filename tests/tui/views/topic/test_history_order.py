@@ -53,7 +53,7 @@ def test_topic_history_keeps_the_newest_events_if_there_are_too_many_to_list(
     assert history(timeline, "a") == everything[:2]
 
 
-def test_filtering_events_by_unclean_finds_only_the_election() -> None:
+def test_event_filter_finds_an_unclean_election_among_overlapping_outages() -> None:
     shown = run_steps_sync(EventGroupFilter(NameFilter("unclean")).select(overlapping_outages(), ()))
     assert [summarize_event_group(story) for story in shown.stories] == [
         "1 UNCLEAN election: possible data loss in a"

@@ -54,7 +54,7 @@ async def test_open_transactions_are_shown_with_their_age_and_offset(monkeypatch
         (120, "live for 1m on partition 123 from offset 1,234,567,890"),
     ],
 )
-async def test_large_transaction_start_offset_is_not_truncated(
+async def test_ten_digit_offset_of_an_open_transaction_is_displayed_in_full(
     width: int, text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     on = {123: ActiveProducer(7, 2, 0, AT_MS, 1_234_567_890)}
@@ -81,7 +81,7 @@ async def test_hanging_transaction_has_no_age_if_its_producer_has_started_a_newe
         (NotSupportedError("Brokers before Kafka 2.8 do not tell."), "Brokers before Kafka 2.8 do not tell."),
     ],
 )
-async def test_empty_producers_tab_says_whether_there_are_none_or_the_brokers_are_too_old(
+async def test_producers_tab_explains_why_it_is_empty(
     monkeypatch: pytest.MonkeyPatch, told: TopicProducers | AdapterError, sentence: str
 ) -> None:
     set_response(monkeypatch, told)

@@ -20,7 +20,7 @@ def texts(lines: Any) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def test_summary_of_a_healthy_topic_shows_its_partition_count_size_and_main_configs() -> None:
+def test_summary_of_a_healthy_topic_shows_its_size_and_main_settings() -> None:
     snapshot = small()
     orders = snapshot.topics.get("orders")
     assert orders is not None

@@ -114,7 +114,7 @@ def test_failed_sink_connector_is_listed_as_a_consumer_even_without_committed_of
         assert plain(readers.cell(topic("payments"))) == "billing"
 
 
-def test_connect_worker_group_is_ignored_when_checking_that_all_group_offsets_are_known() -> None:
+def test_connect_worker_group_is_not_expected_to_have_offsets() -> None:
     known = {"billing": detail("billing", HEALTHY), "connect": GroupDetail("connect")}
     assert has_all_group_offsets(
         view(listed("billing"), listed("connect", protocol="connect"), details=known)

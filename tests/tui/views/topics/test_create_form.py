@@ -24,7 +24,7 @@ async def open_form(ui: Console, again: CreateTopic | None = None) -> CreateTopi
 
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
-async def test_create_topic_form_groups_common_fields_and_collapses_rare_fields(
+async def test_create_topic_form_opens_with_the_advanced_section_collapsed(
     size: tuple[int, int],
 ) -> None:
     async with console(small(), size=size) as ui:
@@ -45,7 +45,7 @@ async def test_advanced_section_expands_on_submit_if_it_contains_an_invalid_valu
         await ui.until(lambda: "Other configs" in ui.text and "! " in ui.text)
 
 
-async def test_advanced_section_starts_expanded_if_other_configs_are_prefilled() -> None:
+async def test_advanced_section_is_initially_expanded_if_it_contains_a_prefilled_value() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await open_form(ui, CreateTopic("fresh", 1, 3, {"segment.ms": "60000"}))
         assert "segment.ms=60000" in ui.line_with("Other configs")

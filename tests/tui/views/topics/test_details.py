@@ -58,7 +58,7 @@ def test_healthy_topic_details_list_consumer_groups_with_their_lag() -> None:
     assert len(lines) == 12
 
 
-def test_topic_details_count_the_groups_and_partitions_that_do_not_fit() -> None:
+def test_details_panel_says_how_many_groups_and_partitions_were_omitted() -> None:
     lines = texts(topic("orders", 60), 80, 10)
     assert lines[5].strip() == "and 2 more groups"
     assert len(lines) <= 10
@@ -77,7 +77,7 @@ def test_topic_details_say_that_consumer_groups_are_unknown_until_they_are_loade
     assert "Consumer groups unknown." in texts(topic("orders"), 80, 12, TopicDetailContext(STATES))[1]
 
 
-def test_topic_details_name_source_connectors_and_their_failures() -> None:
+def test_details_panel_shows_which_connectors_write_to_the_topic() -> None:
     source = Connector("from-db", "source", "RUNNING", "w", topics=("orders",))
     failed = replace(source, name="from-erp", state=FAILED)
     sink = replace(source, name="to-s3", kind="sink")

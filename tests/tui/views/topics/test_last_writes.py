@@ -105,7 +105,7 @@ async def test_last_write_query_is_retried_only_after_an_hour_if_the_brokers_do_
         await ui.until(lambda: len(leaders.asked) == 2)
 
 
-async def test_sorting_by_last_write_queries_all_idle_topics_in_rate_limited_batches(
+async def test_last_write_times_are_fetched_in_batches_when_they_are_needed_for_sorting(
     leaders: Leaders,
 ) -> None:
     snapshot, sampler = large(60, 2), SimpleNamespace(borrowed_bytes=0.0)

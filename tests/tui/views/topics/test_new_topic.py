@@ -65,7 +65,7 @@ def test_each_topic_form_error_is_reported_at_its_field(
 
 
 @pytest.mark.parametrize(("release", "is_refused"), [("3.6", True), ("3.7", False), (None, False)])
-def test_min_isr_above_the_replication_factor_is_refused_before_kafka_3_7(
+def test_min_isr_must_not_exceed_the_replication_factor_on_kafka_older_than_3_7(
     release: str | None, is_refused: bool
 ) -> None:
     snapshot = small()
@@ -120,7 +120,7 @@ def test_topic_form_detects_a_period_versus_underscore_name_collision_among_1_00
     assert "collides" in check({**GOOD, "name": "some_00007"}, snapshot)["name"]
 
 
-def test_manual_assignment_replaces_partition_count_and_replication_factor() -> None:
+def test_partition_count_and_replication_factor_are_ignored_if_replicas_are_assigned_by_hand() -> None:
     spec = parse_topic_form({**GOOD, "assignment": "1:2, 2:3"})
     assert (spec.assignment, spec.partitions, spec.replication_factor) == (((1, 2), (2, 3)), None, None)
     assert errors(assignment="1:2") == {}

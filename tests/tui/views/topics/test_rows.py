@@ -25,7 +25,7 @@ def texts(one: rows.Topic, context: rows.TopicRowContext = CONTEXT) -> list[str]
     return [plain(cell) for cell in rows.topic_row(one, context).cells]
 
 
-def test_topic_row_shows_partition_count_rf_min_isr_health_size_and_retention() -> None:
+def test_topic_row_shows_the_settings_and_health_of_the_topic() -> None:
     assert texts(topic("orders", 6)) == [
         "orders",
         "6",
@@ -54,7 +54,7 @@ def test_daily_topic_growth_is_projected_from_the_current_rate() -> None:
     ]
 
 
-def test_unknown_empty_and_denied_topic_sizes_look_different() -> None:
+def test_size_column_distinguishes_an_empty_topic_from_a_topic_of_unknown_size() -> None:
     size = [spec.key for spec in rows.COLUMNS].index("size")
     assert texts(topic("orders"))[size] == "12Gi"
     assert texts(topic("invoices"))[size] == "0"
@@ -62,7 +62,7 @@ def test_unknown_empty_and_denied_topic_sizes_look_different() -> None:
     assert texts(topic("payments"), rows.TopicRowContext({}, "denied"))[size] == "denied"
 
 
-def test_topic_row_labels_internal_deleting_compacted_and_unhealthy_topics() -> None:
+def test_topic_row_shows_special_states_such_as_a_pending_deletion() -> None:
     marked = topic("a", is_internal=True, is_deleting=True)
     assert (texts(marked)[0], texts(marked)[4]) == ("a internal", " being deleted")
     queued = "deletion queued: broker 3 is down"
@@ -88,7 +88,7 @@ def test_rf_1_is_flagged_only_if_the_cluster_has_more_than_one_broker() -> None:
     assert texts(alone, context)[2:5] == ["1", "2", " ok"]
 
 
-def test_rf_1_has_no_warning_symbol_unless_it_is_a_listed_problem() -> None:
+def test_single_replica_topic_has_no_warning_symbol_if_no_problem_is_reported() -> None:
     snapshot = kraft([topic("audit", [partition(0, [1])])])
     context = rows.TopicRowContext.from_snapshot(snapshot, ProblemsSnapshot())
     assert texts(topic("audit", [partition(0, [1])]), context)[2:5] == ["1", "2", " RF 1"]
@@ -166,7 +166,7 @@ def test_topic_name_comparison_detects_added_and_removed_topics() -> None:
     assert not run_steps_sync(have_same_names(topics, TopicMap()))
 
 
-def test_deprecated_marks_parameter_still_marks_a_topic_row() -> None:
+def test_topic_rows_can_be_marked_through_the_deprecated_keyword_argument() -> None:
     context = rows.TopicRowContext(marks={"orders"})
 
     assert [rows.topic_row(topic(name), context).marked for name in ("orders", "other")] == [True, False]

@@ -36,7 +36,7 @@ async def test_under_replication_check_rescans_only_the_topics_whose_metadata_ch
     assert (len(examined), watch.under_replicated(IDLE)) == (1, {("a", 0), ("d", 0)})
 
 
-async def test_under_replication_check_waits_ten_seconds_after_a_one_second_metadata_read(
+async def test_under_replication_check_backs_off_if_metadata_reads_are_slow(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster, now, reads = ReassigningCluster(), [0.0], list[float]()

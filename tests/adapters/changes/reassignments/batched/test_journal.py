@@ -193,7 +193,7 @@ async def test_stop_request_for_an_earlier_batched_reassignment_does_not_stop_a_
     assert evidence.done == "Reassigned 3 partitions."
 
 
-async def test_cancellation_does_not_count_a_partition_as_moved_if_its_new_replica_is_out_of_sync(
+async def test_cancelled_move_does_not_count_as_completed_if_the_new_replica_is_out_of_sync(
     cluster: ReassigningCluster,
 ) -> None:
     def kill(_: object) -> None:
@@ -266,7 +266,7 @@ def with_first_move(**fields: Any) -> Callable[[str], str]:
         (with_first_move(to="12"), "the file is damaged"),
     ],
 )
-async def test_reassignment_journal_is_rejected_if_damaged_too_new_or_from_another_cluster(
+async def test_corrupt_or_incompatible_reassignment_journal_is_rejected(
     cluster: ReassigningCluster, damage: Callable[[str], str], message: str
 ) -> None:
     path = (await killed_in_second_move(cluster)).path

@@ -83,7 +83,7 @@ def test_reassignment_gets_no_stall_warning_during_a_pause_between_replication_b
         (None, "growing by"),
     ],
 )
-def test_reassignment_warns_if_two_new_replicas_keep_falling_behind_the_same_leader(
+def test_reassignment_gets_a_stall_warning_if_the_new_replicas_keep_falling_further_behind(
     throttle: int | None, expected: str
 ) -> None:
     moves = {("busy", index): Move(("busy", index), (1,), (2 + index,), 40 * MIB) for index in (0, 1)}

@@ -67,7 +67,7 @@ async def test_reassignment_rollback_file_omits_replicas_that_are_still_being_ad
     assert read_reassignment_file(rollback_files(cluster)[0])["orders", 0] == (1, 2)
 
 
-async def test_unwritable_rollback_file_blocks_a_batched_reassignment_but_not_an_unbatched_one(
+async def test_failure_to_save_the_rollback_file_is_fatal_only_for_a_batched_reassignment(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
     (cluster.state_folder / "rollbacks").touch()
@@ -130,7 +130,7 @@ def test_reassigning_more_than_1000_partitions_requires_the_max_moves_option() -
 
 
 @pytest.mark.parametrize("throttle", [None, 5_000])
-async def test_resuming_or_cancelling_a_reassignment_needs_alter_configs_permission_only_if_throttled(
+async def test_alter_configs_permission_is_needed_to_resume_or_cancel_a_throttled_reassignment(
     executor: ChangeExecutor, cluster: ReassigningCluster, throttle: int | None
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, throttle, moves_per_broker=1))

@@ -206,7 +206,7 @@ async def test_batched_reassignment_pauses_when_a_partition_becomes_under_replic
     assert pauses == {"Paused: other-1 became under-replicated"}
 
 
-async def test_batched_reassignment_does_not_pause_if_stale_metadata_shows_a_moved_replica_out_of_sync(
+async def test_batched_reassignment_does_not_mistake_stale_metadata_for_under_replication(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def grow_large() -> None:
@@ -229,7 +229,7 @@ async def test_batched_reassignment_pauses_if_a_recovered_partition_becomes_unde
     assert started == [2]
 
 
-async def test_batched_reassignment_leaves_the_throttle_on_a_broker_that_another_reassignment_uses(
+async def test_throttle_is_not_removed_from_a_broker_involved_in_another_reassignment(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((2,),))
@@ -294,7 +294,7 @@ async def test_reassignments_waiting_for_a_dead_broker_do_not_count_toward_the_c
     assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
 
 
-async def test_move_with_a_dead_replica_delays_the_next_move_until_the_new_replica_is_in_sync(
+async def test_next_move_waits_for_the_previous_copy_to_finish_even_if_a_broker_is_down(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO)
@@ -311,7 +311,7 @@ async def test_move_with_a_dead_replica_delays_the_next_move_until_the_new_repli
     assert copied == [True]
 
 
-async def test_move_waiting_for_a_dead_broker_is_throttled_again_if_the_new_replica_leaves_the_isr(
+async def test_throttle_is_reapplied_if_the_new_replica_of_a_blocked_move_leaves_the_isr(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO)
@@ -367,7 +367,7 @@ async def test_reassignment_that_completes_despite_a_dead_replica_is_not_reporte
 
 
 @pytest.mark.parametrize("fits_at_tick", [2, 50], ids=["while-blocked", "afterwards"])
-async def test_reassignment_starts_once_disk_space_is_free_even_if_another_waits_for_a_dead_broker(
+async def test_move_postponed_for_lack_of_disk_space_starts_once_space_is_freed(
     cluster: ReassigningCluster, fits_at_tick: int
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, ((1,), (3,)))
@@ -386,7 +386,7 @@ async def test_reassignment_starts_once_disk_space_is_free_even_if_another_waits
     assert (started, evidence.is_whole) == ([2 if fits_at_tick == 2 else 1], True)
 
 
-async def test_batched_reassignment_waits_for_a_down_broker_to_return_and_then_removes_its_throttle(
+async def test_throttle_on_a_down_broker_is_removed_when_the_broker_returns(
     cluster: ReassigningCluster,
 ) -> None:
     on_first_start(cluster, lambda: cluster.stop(2))

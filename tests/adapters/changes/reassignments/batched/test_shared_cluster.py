@@ -59,7 +59,7 @@ def saved(cluster: ReassigningCluster) -> MoveJournal:
 
 
 @pytest.mark.parametrize(("keeps_lower", "during"), [(True, 200), (False, 5_000)])
-async def test_batched_reassignment_raises_an_existing_lower_throttle_rate_only_on_request(
+async def test_batched_reassignment_can_either_keep_or_override_a_lower_existing_throttle_rate(
     cluster: ReassigningCluster, keeps_lower: bool, during: int
 ) -> None:
     cluster.settings = {"1": rates(200), "2": rates(9_000)}
@@ -115,7 +115,7 @@ async def test_batched_reassignment_continues_if_someone_clears_its_throttle_bro
 
 
 @pytest.mark.parametrize(("limit", "used"), [(0.85, 86), (1.0, 99)])
-async def test_reassignment_to_a_disk_that_fills_up_is_cancelled(
+async def test_reassignment_is_cancelled_if_the_destination_disk_fills_up(
     cluster: ReassigningCluster, limit: float, used: int
 ) -> None:
     at_ticks(cluster, {3: lambda: cluster.other_bytes.update({3: used * SIZE})})
@@ -126,7 +126,7 @@ async def test_reassignment_to_a_disk_that_fills_up_is_cancelled(
 
 
 @pytest.mark.parametrize(("full", "replicas"), [("/a", (1, 2)), ("/b", (3, 2))])
-async def test_move_is_cancelled_only_if_the_full_log_directory_holds_the_new_replica(
+async def test_full_log_directory_cancels_a_move_only_if_the_directory_holds_the_new_replica(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, full: str, replicas: tuple[int, ...]
 ) -> None:
     def describe(*_: object) -> Mapping[str, Any]:
@@ -273,7 +273,7 @@ async def test_cancelling_a_batched_reassignment_restores_the_replica_order_of_h
     assert evidence.notes[0].endswith("ktui partition reassign --assignment orders:1=1:2")
 
 
-async def test_broker_drain_still_moves_the_replicated_partitions_if_the_drained_broker_dies(
+async def test_drain_continues_from_the_surviving_replicas_if_the_drained_broker_dies(
     cluster: ReassigningCluster,
 ) -> None:
     def die() -> None:

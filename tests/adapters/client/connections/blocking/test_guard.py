@@ -112,7 +112,7 @@ async def test_repeated_commands_block_at_most_one_request_handler_per_broker_in
         assert cluster.most_blocked == 1
 
 
-async def test_zookeeper_backed_requests_stay_blocked_after_the_waiting_ktui_process_is_killed() -> None:
+async def test_unanswered_request_from_a_killed_process_blocks_new_zookeeper_backed_requests() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.zookeeper_up.clear()
         process = await other_process(cluster, 1)
@@ -246,7 +246,7 @@ async def test_manual_retry_allows_exactly_one_more_zookeeper_backed_request_dur
 @pytest.mark.parametrize(
     ("controller", "is_migrating", "is_evidence"), [(2, False, True), (-1, False, False), (2, True, False)]
 )
-async def test_zookeeper_backed_requests_resume_after_a_controller_election_except_during_migration(
+async def test_controller_election_proves_that_zookeeper_is_back_unless_the_cluster_is_migrating(
     controller: int, is_migrating: bool, is_evidence: bool
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
@@ -277,7 +277,7 @@ async def test_zookeeper_backed_requests_resume_if_another_broker_responds_after
         assert unanswered_brokers(CLUSTER_ID) == []
 
 
-async def test_hung_zookeeper_backed_request_to_an_unadvertised_address_counts_against_every_broker() -> None:
+async def test_hung_request_to_an_unidentified_broker_blocks_all_zookeeper_backed_requests() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await abandon_request(cluster)
@@ -290,7 +290,7 @@ async def test_hung_zookeeper_backed_request_to_an_unadvertised_address_counts_a
             await describe(link_to(pool, 2))
 
 
-async def test_requests_stay_blocked_after_a_controller_change_if_the_hung_broker_is_unidentified() -> None:
+async def test_controller_change_does_not_unblock_requests_if_ktui_cannot_tell_which_broker_hung() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         async with pool_for(cluster) as other:
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
@@ -299,7 +299,7 @@ async def test_requests_stay_blocked_after_a_controller_change_if_the_hung_broke
             await describe(pool.link(2, Lane.BULK, timeout_s=5))
 
 
-async def test_zookeeper_backed_request_waits_for_a_busy_broker_instead_of_using_a_bootstrap_alias(
+async def test_zookeeper_backed_request_does_not_bypass_busy_brokers_via_the_bootstrap_address(
     state_directory: Path,
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
@@ -340,7 +340,7 @@ async def test_request_waiting_for_a_busy_broker_polls_only_that_brokers_state_f
         await request
 
 
-async def test_zookeeper_backed_request_is_sent_to_a_bootstrap_alias_if_no_broker_address_is_known() -> None:
+async def test_zookeeper_backed_request_uses_the_bootstrap_address_if_no_broker_is_known() -> None:
     async with stub_cluster(2) as cluster:
         pool = BrokerPool([cluster.alias])
         await describe(pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
@@ -363,7 +363,7 @@ async def test_zookeeper_backed_request_is_not_sent_unless_the_broker_is_registe
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
 
 
-async def test_requests_resume_if_a_hung_broker_is_still_in_zookeeper_after_the_session_timeout(
+async def test_blocked_requests_resume_if_the_broker_stays_registered_past_the_zookeeper_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:

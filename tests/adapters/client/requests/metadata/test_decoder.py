@@ -147,7 +147,7 @@ def test_metadata_decoder_reports_a_topic_with_an_error_as_neither_changed_nor_r
     assert (result.changed, result.removed, result.topic_errors) == ([], [], {"b": 5})
 
 
-def test_partitions_missing_from_metadata_are_marked_not_loaded() -> None:
+def test_partitions_missing_from_a_metadata_response_are_marked_as_not_loaded() -> None:
     result = decode_all(MetadataDecoder(), answer(LATEST, [T("t", (P(3), P(1)))]))
     assert [row.is_loaded for row in rows(result.changed[0])] == [False, True, False, True]
 
@@ -165,7 +165,7 @@ def test_duplicate_topic_in_a_response_is_a_protocol_error() -> None:
         decode_all(MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("a", 2)]))
 
 
-def test_truncated_metadata_response_leaves_the_cache_unchanged() -> None:
+def test_incomplete_metadata_response_leaves_the_cache_unchanged() -> None:
     decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, good)
     other = answer(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
@@ -208,7 +208,7 @@ def test_decoding_metadata_for_specific_topics_leaves_the_cache_unchanged() -> N
     assert (again.changed, again.removed) == ([], [])
 
 
-def test_authorized_operations_are_decoded_where_present() -> None:
+def test_metadata_decoder_returns_the_authorized_operations_of_a_topic() -> None:
     bits = 1 << 3 | 1 << 8
     result = decode_named(answer(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
     assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
@@ -241,7 +241,7 @@ def topic_with_down_broker(partitions: int) -> T:
     return T("orders", tuple(P(i, 1, 5, *sets[i % 2]) for i in range(partitions)))
 
 
-def test_decoding_metadata_with_shrunken_isrs_takes_less_than_50_percent_more_function_calls() -> None:
+def test_shrunken_isrs_add_little_overhead_to_metadata_decoding() -> None:
     """The ISRs then differ in size, and decoding partition by partition takes four times as
     long.
     """

@@ -61,7 +61,7 @@ def test_corrupted_metadata_that_still_decodes_gives_the_same_partitions_as_kio(
 
 
 @pytest.mark.parametrize("version", [1, 8, 12, 13])
-def test_truncated_metadata_response_is_always_rejected(version: int) -> None:
+def test_metadata_response_cut_off_at_any_byte_is_rejected(version: int) -> None:
     data = answer(version, random_topics(random.Random(7), 3))
     for end in range(len(data)):
         assert decoded(version, data[:end]) is None

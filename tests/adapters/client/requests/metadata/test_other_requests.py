@@ -21,7 +21,7 @@ def read(version: int, data: bytes) -> Any:
 
 
 @pytest.mark.parametrize("version", range(1, 14))
-def test_metadata_request_uses_a_null_list_for_all_topics_and_an_empty_list_for_none(version: int) -> None:
+def test_metadata_request_encodes_all_topics_as_null_and_no_topics_as_an_empty_list(version: int) -> None:
     everything, nothing = (read(version, encode_metadata(version, topics)) for topics in (None, []))
     assert (everything.topics, nothing.topics) == (None, ())
     assert not getattr(everything, "allow_auto_topic_creation", False)

@@ -90,7 +90,7 @@ def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int
 
 
 @pytest.mark.parametrize("version", [1, 3, 5, 6, 11])
-def test_truncated_list_offsets_response_is_always_rejected(version: int) -> None:
+def test_list_offsets_response_cut_off_at_any_byte_is_rejected(version: int) -> None:
     data = answer(version, random_topics(random.Random(7), 3))
     assert all(decoded(version, data[:end]) is None for end in range(len(data)))
     assert as_rows(decoded(version, data + b"\0").answer) == as_rows(decoded(version, data).answer)
