@@ -20,6 +20,7 @@ from ktui.adapters.changes.dead_letters.selection import (
     SendBackSelection,
     prepare_outgoing,
 )
+from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, best_effort
 from ktui.adapters.changes.topic_checks import require_topic
@@ -408,7 +409,7 @@ def _error_with_position(failed: OutgoingRecord, error: AdapterError) -> Adapter
     if not isinstance(error, RequestError):
         return error
     message = f"Cannot send back the dead letter at {_format_positions([failed.letter.id])}: {error}"
-    return type(error)(error.code, error.name, message)
+    return with_message(error, message)
 
 
 def _format_positions(letters: Sequence[LetterId]) -> str:

@@ -31,12 +31,11 @@ _LOCK_SUFFIX: Final = ".lock"
 _STOP_SUFFIX: Final = ".stop"
 
 
-class JournalLockedError(RequestError):
+class JournalLockedError(PreconditionError):
     """Raised when another process is running the cluster's journal."""
 
     def __init__(self) -> None:
         super().__init__(
-            0,
             "ALREADY_RUNNING",
             "Nothing was changed: another ktui process is already reassigning partitions on this cluster. Wait "
             f"for it to finish, or stop it with: {CANCEL_COMMAND}",
