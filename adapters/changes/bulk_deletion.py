@@ -53,7 +53,7 @@ def combine_deletions(
         None,
         done == count,
         done=text,
-        accepted=text,
+        unconfirmed=text,
         pending=pending,
         is_complete=not failed,
         notes=tuple(notes),

@@ -32,7 +32,7 @@ class Proof(Generic[T]):
     read: Callable[[], Awaitable[T]]
 
 
-@field_aliases(is_seen="is_confirmed", is_whole="is_complete", unseen="accepted")
+@field_aliases(is_seen="is_confirmed", is_whole="is_complete", unseen="unconfirmed")
 @frozen
 class ChangeEvidence:
     """The findings of an operation after it sent its change, with a message for each possible outcome."""
@@ -46,10 +46,10 @@ class ChangeEvidence:
     """The message for a change that is known to be applied."""
     unknown: str = ""
     """The message for a change whose response was lost and whose effect was not observed."""
-    accepted: str = ACCEPTED_MESSAGE
-    """The message for a change that the server accepted but does not report yet."""
+    unconfirmed: str = ACCEPTED_MESSAGE
+    """The message for a change that the server accepted, but that is not known to be applied."""
     pending: OutcomeState = OutcomeState.INCOMPLETE
-    """The outcome state that accompanies the `accepted` message."""
+    """The outcome state that accompanies the `unconfirmed` message."""
     is_complete: bool = True
     """False if part of the change was refused, or if what it created does not work."""
     notes: tuple[str, ...] = ()
@@ -68,7 +68,7 @@ class ChangeEvidence:
         if self.is_unknown:
             return tuple(filter(None, (self.lost, self.unknown, *self.notes)))
         lost = () if self.lost is None else (self.lost,)
-        return (self.done if self.is_confirmed else self.accepted, *lost, *self.notes)
+        return (self.done if self.is_confirmed else self.unconfirmed, *lost, *self.notes)
 
 
 def acknowledged_evidence(

@@ -83,7 +83,7 @@ class AclChangeOperation(Operation[R]):
             await context.wait_for_proof(Proof(True, partial(self._is_applied, context.admin, accepted))),
             done=f"{self.did.capitalize()} {f'{len(accepted)} of {count_text}' if refused else count_text}.",
             unknown=f"It is unknown whether the ACLs were {self.did}.",
-            accepted=self.unseen,
+            unconfirmed=self.unseen,
             is_complete=not refused,
             notes=tuple(f"Not {self.did}: {entry.text}: {error}" for entry, error in refused.items()),
         )

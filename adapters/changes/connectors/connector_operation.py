@@ -120,7 +120,7 @@ class ConnectorOperation(Operation[C]):
             await context.wait_for_proof(Proof(True, partial(self.is_applied, change))),
             done=f"{change.connector} is {self.done}.",
             unknown=f"It is unknown whether {change.connector} was {self.done}.",
-            accepted=f"The Connect worker accepted the request, but {change.connector} is not {self.done} yet.",
+            unconfirmed=f"The Connect worker accepted the request, but {change.connector} is not {self.done} yet.",
         )
 
     async def send(self, context: ApplyContext, plan: ChangePlan, change: C) -> str | None:

@@ -183,7 +183,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
             done=f"Changed {owner}: {describe_applied_config_change(change)}.",
             unknown=f"It is unknown whether {change.owner.subject_text} changed: the new values could not be read "
             "back.",
-            accepted=f"The change to {owner} was accepted, but the brokers do not report it yet.",
+            unconfirmed=f"The change to {owner} was accepted, but the brokers do not report it yet.",
         )
 
 

@@ -176,7 +176,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             not unverified,
             done=text,
             unknown=f"The outcome for {unverified} is unknown: the new values could not be read back.",
-            accepted=f"The change to {unverified} was accepted, but the brokers do not report it yet.",
+            unconfirmed=f"The change to {unverified} was accepted, but the brokers do not report it yet.",
             is_complete=not errors,
             notes=(*others, *map(str, errors.values())),
         )

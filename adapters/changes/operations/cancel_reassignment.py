@@ -167,7 +167,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
                 lost,
                 False,
                 unknown=unknown,
-                accepted=f"The cancellation was accepted, but {reason}.",
+                unconfirmed=f"The cancellation was accepted, but {reason}.",
                 notes=notes,
             )
         completed = not_running if lost is None else await _wait_for_completed_partitions(context, change)

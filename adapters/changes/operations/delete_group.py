@@ -154,7 +154,7 @@ def deletion_evidence(group: str, lost: str | None, *, is_gone: bool) -> ChangeE
         is_gone,
         done=f"Deleted group {group}.",
         unknown=f"It is unknown whether {group} was deleted.",
-        accepted=f"The coordinator accepted the deletion of {group}, but the group is still listed.",
+        unconfirmed=f"The coordinator accepted the deletion of {group}, but the group is still listed.",
     )
 
 

@@ -221,7 +221,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             ),
             done=f"Deleted {change.text}{for_good}.",
             unknown=f"It is unknown whether {change.text} was deleted{for_good}.",
-            accepted=f"The registry accepted the request, but has not yet deleted {change.text}{for_good}.",
+            unconfirmed=f"The registry accepted the request, but has not yet deleted {change.text}{for_good}.",
             notes=(f"Versions registered during the deletion were also deleted: {format_ranges(unplanned)}.",)
             if unplanned
             else (),

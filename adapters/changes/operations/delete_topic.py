@@ -233,7 +233,7 @@ def _build_evidence(
     ):  # A queued deletion proves that the controller accepted it, even without a response.
         text = f"The deletion of {name} is queued: {observed.reason}. The cluster will complete it automatically."
         return ChangeEvidence(
-            None, False, accepted=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ()
+            None, False, unconfirmed=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ()
         )
     successor = observed.successor
     return ChangeEvidence(
@@ -241,7 +241,7 @@ def _build_evidence(
         observed.is_gone,
         done=f"Deleted {name}.",
         unknown=f"It is unknown whether {name} will be deleted: {after}.",
-        accepted=f"The cluster accepted the deletion of {name}, but {after}.",
+        unconfirmed=f"The cluster accepted the deletion of {name}, but {after}.",
         pending=OutcomeState.QUEUED,
         notes=(f"A new topic named {name} has since been created (ID {format_topic_id(successor)}).",)
         if successor

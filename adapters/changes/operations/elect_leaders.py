@@ -157,7 +157,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             done > 0,
             done=f"Elected the preferred leader for {summary}.",
             unknown=f"It is unknown whether the leaders will change: {reason}.",
-            accepted=f"The election was accepted, but {reason}.",
+            unconfirmed=f"The election was accepted, but {reason}.",
             is_complete=done == len(requested),
             notes=tuple(f"{_format_failure(key, result)}." for key, result in list(rejected.items())[:10]),
         )

@@ -187,7 +187,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
             bool(elected),
             done=_outcome_message(change, elected),
             unknown=f"It is unknown whether a leader will be elected for {change.topic}.",
-            accepted="The election was accepted, but the brokers do not report a leader yet.",
+            unconfirmed="The election was accepted, but the brokers do not report a leader yet.",
             is_complete=len(elected) == len(change.partitions),
             notes=(*failures[:_MAX_NOTES], *_outcome_notes(change, elected)),
         )

@@ -493,7 +493,7 @@ async def _wait_for_completion(
         not incomplete,
         done=text,
         unknown="It is unknown whether the partitions will be reassigned: no reassignment is in progress.",
-        accepted=text,
+        unconfirmed=text,
         is_complete=not removal.is_left,
         notes=(
             *removal.notes,
@@ -517,7 +517,7 @@ def _started_evidence(change: Reassign, count: int, lost: str | None) -> ChangeE
         lost,
         False,
         unknown="It is unknown whether the reassignment has started.",
-        accepted=f"Started reassigning {counted(count, 'partition')}.",
+        unconfirmed=f"Started reassigning {counted(count, 'partition')}.",
         pending=OutcomeState.STARTED,
         notes=tuple(_remaining_throttle_notes(change)),
     )

@@ -149,7 +149,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
             is_seen,
             done=f"Registered {change.file} as version {found[-1]} of {change.subject}." if is_seen else "",
             unknown=f"It is unknown whether {change.file} was registered.",
-            accepted=f"The registry accepted {change.file}, but does not report it yet.",
+            unconfirmed=f"The registry accepted {change.file}, but does not report it yet.",
         )
 
 

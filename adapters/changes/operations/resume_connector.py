@@ -52,6 +52,6 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
             self.has_taken_effect(found),
             done=f"{change.connector} is resumed.",
             unknown=f"It is unknown whether {change.connector} was resumed.",
-            accepted=f"The Connect worker accepted the request, but {change.connector} has not resumed yet.",
+            unconfirmed=f"The Connect worker accepted the request, but {change.connector} has not resumed yet.",
             notes=(_STILL_FAILED,) if found is not None and found.can_restart else (),
         )

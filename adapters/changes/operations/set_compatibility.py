@@ -170,7 +170,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             ),
             done=f"Set the compatibility level of {change.text} to {level or 'the global level'}.",
             unknown=f"It is unknown whether {change.text} was changed.",
-            accepted=f"The registry accepted {change.rule}, but does not report it yet.",
+            unconfirmed=f"The registry accepted {change.rule}, but does not report it yet.",
         )
 
 

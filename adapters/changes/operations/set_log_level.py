@@ -184,7 +184,7 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
             await context.wait_for_proof(Proof(True, partial(_has_level, context.admin, change))),
             done=f"Set {subject} to {describe_level(change.level)}{duration}.",
             unknown=f"It is unknown whether the level of {subject} was changed.",
-            accepted=f"The change was accepted, but {subject} is not reported at the new level.",
+            unconfirmed=f"The change was accepted, but {subject} is not reported at the new level.",
         )
 
 

@@ -122,7 +122,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             is_registered is False or (is_registered is None and lost is None),
             done=f"Unregistered broker {change.broker}.",
             unknown=f"It is unknown whether broker {change.broker} is still registered.",
-            accepted=f"The request was accepted, but the cluster does not report broker {change.broker} as "
+            unconfirmed=f"The request was accepted, but the cluster does not report broker {change.broker} as "
             "unregistered yet.",
         )
 

@@ -117,7 +117,7 @@ class QuotaOperation(Operation[Q]):
             ),
             done=f"{self.did} quotas for {entity}: {self.describe_limits(change)}.",
             unknown=f"It is unknown whether the quotas for {entity} were changed.",
-            accepted=f"The quota change for {entity} was accepted, but the broker does not report it yet.",
+            unconfirmed=f"The quota change for {entity} was accepted, but the broker does not report it yet.",
         )
 
     def _request_error(self, change: Q, result: ChangeResult) -> RequestError:

@@ -127,4 +127,6 @@ def _unfinished_evidence(journal: MoveJournal, obstacle: str) -> ChangeEvidence:
         f"No more partitions will be started. To finish cancelling, run this again later: {CANCEL_COMMAND}",
         f"If that cannot succeed, as when a broker is gone permanently, delete the journal: {journal.path}",
     )
-    return ChangeEvidence(None, False, accepted=f"The cancellation is incomplete: {obstacle}.", notes=notes)
+    return ChangeEvidence(
+        None, False, unconfirmed=f"The cancellation is incomplete: {obstacle}.", notes=notes
+    )

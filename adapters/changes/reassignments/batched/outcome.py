@@ -62,7 +62,7 @@ def stopped_evidence(journal: MoveJournal, why: str, *, is_resumable: bool = Tru
     """Return the evidence for a run that this process had to leave unfinished. `why` is a clause."""
     count = f"{len(journal.done):,} of {counted(len(journal.moves), 'partition')}"
     notes = (WHAT_CONTINUES, HOW_TO_CONTINUE) if is_resumable else ()
-    return ChangeEvidence(None, False, accepted=f"Stopped after {count}: {why.rstrip('.')}.", notes=notes)
+    return ChangeEvidence(None, False, unconfirmed=f"Stopped after {count}: {why.rstrip('.')}.", notes=notes)
 
 
 def cancelled_evidence(journal: MoveJournal, throttle_notes: tuple[str, ...]) -> ChangeEvidence:
