@@ -15,6 +15,7 @@ from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.command import Command, HelpGroup
 from ktui.tui.actions.selection import Selection
+from tests.tools import released_api
 
 RELEASED = Path(__file__).parent / "support" / "released_names.txt"
 
@@ -143,6 +144,12 @@ def test_python_api_is_backward_compatible_with_earlier_releases() -> None:
 
     assert len(releases) >= 3
     assert (done.stdout.splitlines(), done.stderr, done.returncode) == ([], "", 0)
+
+
+@pytest.mark.parametrize("name", ["is_seen", "ChangeEvidence.is_seen", "ktui.adapters.changes.evidence"])
+def test_released_name_is_found_with_or_without_its_class_or_module(name) -> None:
+    assert "ktui.adapters.changes.evidence:ChangeEvidence.is_seen" in released_api.find(name)
+    assert released_api.find(name[:-1]) == []
 
 
 @method_aliases(old="new")

@@ -15,7 +15,6 @@ import gzip
 import inspect
 import json
 import pkgutil
-import re
 import sys
 import warnings
 from collections.abc import Iterator
@@ -126,6 +125,13 @@ def load(*files: str | Path) -> dict[str, Signature | None]:
     return api
 
 
+def find(name: str) -> list[str]:
+    """Return the released paths that contain a name, which may be qualified with its class or module."""
+    dotted = f".{name}.".replace(":", ".")
+    paths = load(*sorted(RECORDED.glob("*.json.gz")))
+    return [path for path in paths if dotted in f".{path}.".replace(":", ".")]
+
+
 def main(command: str, *files: str) -> None:
     warnings.simplefilter("ignore", DeprecationWarning)
     if command == "record":
@@ -133,7 +139,7 @@ def main(command: str, *files: str) -> None:
         return
     if command == "find":
         (name,) = files
-        found = [path for path in load(*sorted(RECORDED.glob("*.json.gz"))) if name in re.split("[.:]", path)]
+        found = find(name)
         sys.stdout.write("".join(f"{path}\n" for path in found) or f"{name} is not a released name\n")
         return
     for path, released in load(*files).items():
