@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
@@ -15,6 +16,7 @@ from confluent_kafka import Producer
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.unregister_broker import unregister_broker
 from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.problems._flapping import _MIN_UP_S
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.problems.model import SuggestedAction
@@ -128,6 +130,8 @@ def test_broker_is_reported_as_flapping_after_recovering_from_its_fourth_outage(
         watcher.real.client.create("orders", assignment=[[1, 2]])
         for drop in range(4):
             watcher.wait(f"no problem after {drop} drops")
+            process.wait_for({"kafka_brokers": 2})
+            time.sleep(_MIN_UP_S)  # The sandbox's sessions are so short that an earlier drop would not count.
             watcher.real.cluster.inject_fault(FaultAction.HANG, "broker-2")
             watcher.live.wait(lambda snapshot: snapshot.brokers[1].state is not BrokerState.UP)
             process.wait_for({"kafka_brokers": 1})
