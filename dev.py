@@ -48,7 +48,8 @@ DEVELOPER_LOCK = ROOT / "locks/requirements-dev.lock"
 BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
 DIST = ROOT / "dist"
 LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
-PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder")
+# With this kind of scheduler, xdist hangs after it replaces a crashed worker.
+PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder", "--max-worker-restart=0")
 PYTHON_VARIABLES = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
 IGNORED_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHON_VARIABLES)
 

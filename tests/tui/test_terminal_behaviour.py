@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+import psutil
 import pytest
 
 from tests.support.clients.independent import wait_until
@@ -38,7 +39,7 @@ def is_fully_drawn(columns: int, rows: int, lines: list[str]) -> bool:
 
 
 def is_stopped(pid: int) -> bool:
-    return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "T"
+    return psutil.Process(pid).status() == psutil.STATUS_STOPPED
 
 
 def test_console_redraws_completely_after_rapid_resizes_and_after_suspend_and_resume(
