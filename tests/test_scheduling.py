@@ -27,11 +27,11 @@ def test_scheduler_reads_the_required_cluster_from_the_test_id(nodeid, cluster):
     assert batch_of(nodeid).cluster == cluster
 
 
-def test_worker_prefers_tests_for_the_cluster_that_it_already_runs():
+def test_scheduler_prefers_tests_that_can_reuse_the_running_cluster():
     assert next_batch([KRAFT, UNIT, ZOOKEEPER], "zookeeper", [], 2) == ZOOKEEPER
 
 
-def test_worker_starts_a_second_copy_of_a_cluster_only_if_no_other_tests_remain():
+def test_scheduler_prefers_any_other_test_to_starting_a_duplicate_cluster():
     assert next_batch([KRAFT, UNIT, ZOOKEEPER], None, ["kraft"], 2) == ZOOKEEPER
     assert next_batch([KRAFT, UNIT], None, ["kraft"], 2) == UNIT
     assert next_batch([KRAFT], None, ["kraft"], 2) == KRAFT

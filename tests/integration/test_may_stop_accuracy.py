@@ -121,7 +121,7 @@ def is_settled(real: Real, topics: Collection[RandomTopic]) -> bool:
     )
 
 
-def test_stop_check_correctly_predicts_which_partitions_fail_when_a_broker_is_killed(
+def test_safe_to_stop_check_correctly_predicts_which_partitions_fail_when_a_broker_is_killed(
     five: Real, report: Report
 ) -> None:
     topics, servers = list(random_topics()), five.cluster.bootstrap_servers

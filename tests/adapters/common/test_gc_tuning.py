@@ -29,7 +29,7 @@ def test_a_small_allocation_leaves_gc_enabled() -> None:
 
 
 @pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MIN_OBJECTS_TO_FREEZE, True)])
-def test_new_objects_are_exempted_from_gc_only_if_the_allocation_turns_out_to_be_large(
+def test_freeze_allocations_excludes_new_objects_from_gc_only_if_there_are_many(
     objects: int, are_kept: bool
 ) -> None:
     before = gc.get_freeze_count()

@@ -103,7 +103,7 @@ async def test_group_without_commits_is_not_mistaken_for_a_group_with_topics_hid
     assert (new.is_partial, [part.is_hidden for part in new.parts or ()]) == (False, [False])
 
 
-async def test_reading_a_group_needs_only_describe_groups_and_offset_fetch_if_nothing_is_denied() -> None:
+async def test_reading_a_classic_group_sends_only_describe_groups_and_offset_fetch() -> None:
     coordinator = Coordinator(GroupType.CLASSIC, {"orders"}, {"orders"}, {"orders"})
     assert (await coordinator.detail()).lag == 0
     assert [api for api, _ in coordinator.sent] == [ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH]

@@ -113,7 +113,7 @@ def test_reading_a_healthy_topic_gives_a_complete_result(monkeypatch: pytest.Mon
         assert (summary(view), view.is_read_through) == ((True, []), True)
 
 
-def test_json_tail_summary_excludes_an_offline_partition_from_the_partitions_read(
+def test_tail_summary_does_not_claim_to_have_read_an_offline_partition(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     view = read(cluster_with(take_offline), SEARCH, monkeypatch)

@@ -16,14 +16,14 @@ def blocks(nodes: tuple[int, ...] | None, *answering: int) -> tuple[UnsafeReason
     return found.blocks
 
 
-def test_stop_check_does_not_predict_an_offline_partition_if_an_elr_member_can_take_over() -> None:
+def test_safe_to_stop_check_does_not_predict_an_offline_partition_if_an_elr_member_can_take_over() -> None:
     assert blocks((1,), 1, 2, 3) == (
         UnsafeReason(ReasonKind.OFFLINE, 1, (("orders", (1,)),), (2, 3)),
         UnsafeReason(ReasonKind.REFUSES_WRITES, 2, (("orders", (0, 2)),), (2, 3)),
     )
 
 
-def test_stop_check_ignores_elr_members_that_are_unresponsive_or_also_stopping() -> None:
+def test_safe_to_stop_check_ignores_elr_members_that_are_unresponsive_or_also_stopping() -> None:
     offline = UnsafeReason(ReasonKind.OFFLINE, 2, (("orders", (0, 1)),), (2, 3))
     assert blocks((1,), 1, 3)[0] == offline
     assert blocks((1, 2), 1, 2, 3)[0].by_topic == (("orders", (0, 1, 2)),)

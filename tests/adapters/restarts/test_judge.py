@@ -38,7 +38,7 @@ from tests.tui.builders import broker, kraft, partition, topic, zookeeper
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],
 )
-def test_stop_check_warns_or_refuses_if_a_partition_would_go_offline_or_below_min_isr(
+def test_safe_to_stop_check_warns_or_refuses_if_a_partition_would_go_offline_or_below_min_isr(
     replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
 ) -> None:
     brokers = tuple(map(broker, range(1, 6)))
@@ -57,13 +57,13 @@ def test_stop_check_warns_or_refuses_if_a_partition_would_go_offline_or_below_mi
         ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
     ],
 )
-def test_safety_margin_of_the_stop_check_is_capped_by_the_replication_factor(
+def test_safety_margin_of_the_safe_to_stop_check_is_capped_by_the_replication_factor(
     replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
 
 
-def test_stop_check_does_not_cap_min_isr_at_the_replication_factor_before_kafka_3_7() -> None:
+def test_safe_to_stop_check_does_not_cap_min_isr_at_the_replication_factor_before_kafka_3_7() -> None:
     assert reason_summary(verdict(kraft([orders((1, 2), (2,), 3, strict=True)]))) == YES
     assert reason_summary(verdict(kraft([orders((1, 2), (1, 2), 3, strict=True)]))) == (
         "warning refuses-writes",
@@ -80,7 +80,7 @@ def test_brokers_that_are_safe_to_stop_separately_can_be_unsafe_to_stop_together
     assert assess_stop(snapshot).may_stop
 
 
-def test_stop_check_counts_an_isr_member_only_if_its_broker_responds() -> None:
+def test_safe_to_stop_check_counts_an_isr_member_only_if_its_broker_responds() -> None:
     """Broker 3 has crashed, and the metadata still shows it in sync."""
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
     found = verdict(snapshot, answering=(1, 2))
@@ -107,7 +107,7 @@ def test_unresponsive_broker_is_not_safe_to_stop_if_it_holds_the_last_in_sync_re
     assert reason_summary(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
 
 
-def test_stop_check_lists_every_partition_that_would_fall_below_min_isr() -> None:
+def test_safe_to_stop_check_lists_every_partition_that_would_fall_below_min_isr() -> None:
     lacking = [partition(index, (1, 2, 3), (1, 2) if index % 2 else (1, 2, 3)) for index in range(6)]
     snapshot = kraft([topic("a", lacking), topic("b", lacking[:2]), topic("c", 3)])
     (block,) = verdict(snapshot).blocks
@@ -115,7 +115,7 @@ def test_stop_check_lists_every_partition_that_would_fall_below_min_isr() -> Non
     assert list(block.partitions) == [("a", 1), ("a", 3), ("a", 5), ("b", 1)]
 
 
-def test_stop_check_reports_how_many_partitions_could_not_tolerate_one_more_failure() -> None:
+def test_safe_to_stop_check_reports_how_many_partitions_could_not_tolerate_one_more_failure() -> None:
     two = TopicSettings(min_isr=1)
     snapshot = kraft([topic("a", 6), topic("b", [partition(0, (1, 2))], settings=two)])
     found = verdict(snapshot)
@@ -128,7 +128,7 @@ def test_a_broker_receiving_a_reassigned_replica_is_not_safe_to_stop() -> None:
     assert reason_summary(verdict(kraft([moving]), 2)) == YES
 
 
-def test_stop_check_ignores_topics_that_are_being_deleted() -> None:
+def test_safe_to_stop_check_ignores_topics_that_are_being_deleted() -> None:
     assert reason_summary(verdict(zookeeper([orders((1, 2), (1,), 1, is_deleting=True)]))) == YES
 
 
@@ -148,7 +148,7 @@ def test_broker_is_not_safe_to_stop_before_topic_metadata_is_loaded() -> None:
         ((0,), 101, ("warning no-majority",)),
     ],
 )
-def test_stop_check_warns_or_refuses_if_the_quorum_would_lose_its_majority(
+def test_safe_to_stop_check_warns_or_refuses_if_the_quorum_would_lose_its_majority(
     ages: tuple[float, ...], stopped: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
@@ -161,7 +161,7 @@ def test_two_of_three_controllers_are_never_safe_to_stop_together() -> None:
 
 
 @pytest.mark.parametrize(("margin", "minimum", "kind"), [(0, 2, "refuses-writes"), (1, 1, "no-margin")])
-def test_stop_check_suggests_waiting_for_a_lagging_broker_only_if_waiting_would_help(
+def test_safe_to_stop_check_suggests_waiting_for_a_lagging_broker_only_if_waiting_would_help(
     margin: int, minimum: int, kind: str
 ) -> None:
     """Of four replicas, two are stopped and one is out of sync."""
@@ -175,14 +175,14 @@ def test_unresponsive_brokers_do_not_block_stopping_a_controller() -> None:
     assert reason_summary(verdict(kraft([]), 102, answering=(1, 2))) == YES
 
 
-def test_stop_check_lists_brokers_before_controllers_and_marks_the_active_controller() -> None:
+def test_safe_to_stop_check_lists_brokers_before_controllers_and_marks_the_active_controller() -> None:
     verdicts = assess_stop(kraft([])).verdicts
     assert [each.id for each in verdicts] == [1, 2, 3, 101, 102, 103]
     assert [each.id for each in verdicts if each.is_active] == [101]
     assert {each.role for each in verdicts[3:]} == {NodeRole.CONTROLLER}
 
 
-def test_stop_check_of_a_combined_node_covers_both_its_partitions_and_the_quorum() -> None:
+def test_safe_to_stop_check_of_a_combined_node_covers_both_its_partitions_and_the_quorum() -> None:
     quorum = Quorum(1, 7, 500, tuple(QuorumReplica(i, 500, 0, 9 * (i == 3)) for i in (1, 2, 3)), ())
     found = verdict(kraft([orders((1, 2), (1,), 1)], quorum=quorum))
     assert (found.role, reason_summary(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
@@ -209,13 +209,13 @@ def test_a_controller_is_not_safe_to_stop_while_the_quorum_is_unknown() -> None:
     ]
 
 
-def test_stop_check_of_a_controller_gives_a_single_reason_if_the_quorum_has_no_leader() -> None:
+def test_safe_to_stop_check_of_a_controller_gives_a_single_reason_if_the_quorum_has_no_leader() -> None:
     probes = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes)
     assert reason_summary(verdict(snapshot, 101)) == ("block no-majority 102",)
 
 
-def test_stop_check_does_not_assume_a_controller_is_down_if_all_controllers_are_unreachable() -> None:
+def test_safe_to_stop_check_does_not_assume_a_controller_is_down_if_all_controllers_are_unreachable() -> None:
     probes = tuple(ControllerProbe(node, f"c:{node}", False) for node in (101, 102, 103))
     found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes), 102)
     assert (found.is_away, found.may_stop) == (False, False)
@@ -225,17 +225,17 @@ def test_safe_to_stop_verdict_reports_how_many_healthy_controllers_would_remain(
     assert verdict(kraft([], quorum=voters(0, 0.1, 9, 0.1, 0.1)), 102).controllers_left == (3, 5)
 
 
-def test_stop_check_marks_which_broker_is_the_controller_in_zookeeper_mode() -> None:
+def test_safe_to_stop_check_marks_which_broker_is_the_controller_in_zookeeper_mode() -> None:
     assert [each.id for each in assess_stop(zookeeper([])).verdicts if each.is_active] == [2]
 
 
-def test_stop_check_does_not_suggest_waiting_if_some_partitions_would_remain_unsafe() -> None:
+def test_safe_to_stop_check_does_not_suggest_waiting_if_some_partitions_would_remain_unsafe() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     assert reason_summary(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
 
 
-def test_stop_check_of_several_brokers_lists_each_affected_partition_once() -> None:
+def test_safe_to_stop_check_of_several_brokers_lists_each_affected_partition_once() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3)), partition(2, (2, 3, 4), (2, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     (block,) = combine_verdicts(assess_stop(snapshot, (1, 2))).blocks

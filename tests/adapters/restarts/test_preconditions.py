@@ -39,7 +39,7 @@ def combined(*, missing: Collection[int], dead: Collection[int] = ()) -> Cluster
     )
 
 
-def test_stop_check_verifies_only_the_preconditions_that_apply_to_the_node() -> None:
+def test_safe_to_stop_check_verifies_only_the_preconditions_that_apply_to_the_node() -> None:
     of_a_broker = {
         "metadata",
         "controller",
@@ -117,7 +117,9 @@ def test_broker_with_an_out_of_sync_replica_is_not_safe_to_stop_if_reassignments
 
 @pytest.mark.parametrize("nodes", [(1,), (1, 2)])
 @pytest.mark.parametrize("factor", [1, 2, 3, 4])
-def test_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(factor: int, nodes: tuple[int, ...]) -> None:
+def test_safe_to_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(
+    factor: int, nodes: tuple[int, ...]
+) -> None:
     """Any partition that the real value would put in a warning must be in a warning too."""
     replicas, brokers = range(1, factor + 1), tuple(map(broker, range(1, 5)))
     isrs = [isr for size in replicas for isr in combinations(replicas, size)]

@@ -100,7 +100,7 @@ async def test_broker_is_not_safe_to_stop_if_log_dirs_reveal_a_topic_hidden_by_a
     assert block.detail == "needs Describe on Topic for 1 more topic"
 
 
-async def test_stop_check_reuses_describe_log_dirs_results_until_the_cache_expires(
+async def test_safe_to_stop_check_reuses_describe_log_dirs_results_until_the_cache_expires(
     brokers: FakeBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     checking = check(brokers, 1)
@@ -111,7 +111,7 @@ async def test_stop_check_reuses_describe_log_dirs_results_until_the_cache_expir
     assert brokers.received.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
 
 
-async def test_each_stop_check_verifies_zookeeper_by_reading_topic_configs_from_a_broker(
+async def test_safe_to_stop_verdict_is_unknown_if_describe_configs_times_out_in_zookeeper_mode(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     checking = check(brokers, 1, known=on_zookeeper())
@@ -122,14 +122,14 @@ async def test_each_stop_check_verifies_zookeeper_by_reading_topic_configs_from_
     assert (found.answer, found.unverified) == ("unknown", ("zookeeper",))
 
 
-async def test_stop_check_leaves_zookeeper_unverified_if_describe_configs_is_denied(
+async def test_safe_to_stop_check_leaves_zookeeper_unverified_if_describe_configs_is_denied(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     configs.is_denied = True
     assert (await verdict_of(check(brokers, 1, known=on_zookeeper()))).unverified == ("zookeeper",)
 
 
-async def test_stop_check_needs_a_zookeeper_address_if_the_cluster_has_no_topics() -> None:
+async def test_safe_to_stop_check_needs_a_zookeeper_address_if_the_cluster_has_no_topics() -> None:
     empty = FakeBrokers(dict.fromkeys((1, 2, 3), ()))
     (block,) = (await verdict_of(check(empty, 1, known=zookeeper([])))).blocks
     assert "pass -z" in str(block.detail)
@@ -138,7 +138,7 @@ async def test_stop_check_needs_a_zookeeper_address_if_the_cluster_has_no_topics
 @pytest.mark.parametrize(
     ("responds", "error", "answer"), [(True, None, "yes"), (False, None, "no"), (True, "stale", "unknown")]
 )
-async def test_stop_check_queries_zookeeper_directly_when_given_its_address(
+async def test_safe_to_stop_check_queries_zookeeper_directly_when_given_its_address(
     brokers: FakeBrokers, configs: Configs, responds: bool, error: str | None, answer: str
 ) -> None:
     async def read() -> None:
@@ -151,7 +151,7 @@ async def test_stop_check_queries_zookeeper_directly_when_given_its_address(
     assert (found.answer, configs.received) == (answer, [])
 
 
-async def test_stop_check_suggests_the_bootstrap_controller_option_during_a_kraft_migration(
+async def test_safe_to_stop_check_suggests_the_bootstrap_controller_option_during_a_kraft_migration(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")
@@ -159,7 +159,7 @@ async def test_stop_check_suggests_the_bootstrap_controller_option_during_a_kraf
     assert "--bootstrap-controller" in str(block.detail)
 
 
-async def test_stop_check_verifies_zookeeper_only_through_brokers_not_yet_migrated_to_kraft(
+async def test_safe_to_stop_check_verifies_zookeeper_only_through_brokers_not_yet_migrated_to_kraft(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
     configs.migrated = (1, 2)

@@ -183,7 +183,7 @@ def test_active_controller_stays_last_even_if_a_standby_controller_is_not_safe_t
     assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 101)
 
 
-def test_rolling_restart_waits_for_the_result_of_the_stop_check() -> None:
+def test_rolling_restart_waits_for_the_result_of_the_safe_to_stop_check() -> None:
     assert PolledRestart(replace(ONE, may_stop=None)).round.advice is RestartAdvice.LOOKING
     assert RollingRestart().advice is RestartAdvice.LOOKING
 

@@ -34,7 +34,7 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
     return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
 
 
-async def test_stop_check_requests_metadata_from_every_broker_twice() -> None:
+async def test_safe_to_stop_check_requests_metadata_from_every_broker_twice() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).check()).may_stop
     queried = [node for node, key in brokers.received if key == ApiKey.METADATA]
@@ -42,14 +42,16 @@ async def test_stop_check_requests_metadata_from_every_broker_twice() -> None:
 
 
 @pytest.mark.parametrize("doubting", [1, 2, 3])
-async def test_stop_check_counts_a_replica_as_in_sync_only_if_all_brokers_agree(doubting: int) -> None:
+async def test_safe_to_stop_check_counts_a_replica_as_in_sync_only_if_all_brokers_agree(
+    doubting: int,
+) -> None:
     brokers = FakeBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
     found = await check(brokers).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert blocks(found, 3) == []
 
 
-async def test_stop_check_treats_the_replicas_of_an_unresponsive_broker_as_out_of_sync() -> None:
+async def test_safe_to_stop_check_treats_the_replicas_of_an_unresponsive_broker_as_out_of_sync() -> None:
     found = await check(FakeBrokers(dict.fromkeys((1, 2), WELL))).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
 
@@ -77,14 +79,14 @@ async def test_safe_to_stop_check_raises_if_no_broker_responds() -> None:
         await check(FakeBrokers({})).check()
 
 
-async def test_stop_check_detects_a_lagging_voter_with_a_fresh_describe_quorum_request() -> None:
+async def test_safe_to_stop_check_detects_a_lagging_voter_with_a_fresh_describe_quorum_request() -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
     found = await check(brokers).check()
     assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
     assert blocks(found, 103) == []
 
 
-async def test_stop_check_ignores_a_stale_controller_outage_if_the_quorum_leader_responds() -> None:
+async def test_safe_to_stop_check_ignores_a_stale_controller_outage_if_the_quorum_leader_responds() -> None:
     known = replace(snapshot(), has_no_controller=True)
     assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
 
@@ -96,13 +98,13 @@ async def test_broker_is_not_safe_to_stop_while_the_quorum_does_not_respond() ->
     assert [reason.unseen for reason in verdict.blocks] == [MissingEvidence.CONTROLLERS]
 
 
-async def test_stop_check_uses_the_cached_quorum_if_describe_quorum_is_denied() -> None:
+async def test_safe_to_stop_check_uses_the_cached_quorum_if_describe_quorum_is_denied() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     assert (await check(brokers).check()).may_stop
 
 
-async def test_stop_check_estimates_when_the_lagging_replica_will_be_in_sync(
+async def test_safe_to_stop_check_estimates_when_the_lagging_replica_will_be_in_sync(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), SHORT))
@@ -146,7 +148,7 @@ async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
     return brokers.received.count((1, ApiKey.METADATA))
 
 
-async def test_stop_check_polls_once_instead_of_twice_after_a_recent_successful_check(
+async def test_safe_to_stop_check_polls_once_instead_of_twice_after_a_recent_successful_check(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))

@@ -273,7 +273,7 @@ async def test_an_ambiguous_union_value_is_refused_when_it_must_be_reencoded(stu
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"
 
 
-async def test_produce_refuses_a_json_line_with_a_missing_or_conflicting_decoded_value(
+async def test_produce_refuses_an_exported_avro_record_whose_value_was_not_decoded_or_was_edited(
     stub: StubRegistry,
 ) -> None:
     def by_no_registry(line: Any) -> None:

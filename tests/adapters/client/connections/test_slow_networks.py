@@ -140,7 +140,7 @@ async def test_all_kinds_of_requests_use_one_tcp_connection_if_connection_sharin
         assert link.counts() == {"TCP": 1, "ApiVersions": 1, "Metadata": 4}
 
 
-async def test_read_opens_a_second_connection_if_a_hung_request_occupies_the_shared_one() -> None:
+async def test_pool_opens_a_second_connection_if_a_hung_request_blocks_the_first() -> None:
     stub = responding_stub()
     async with behind(SlowLink(), stub) as pool:
         pool.shares_connections = True

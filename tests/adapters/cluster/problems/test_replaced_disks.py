@@ -217,7 +217,7 @@ def test_advice_is_to_start_the_down_voter_if_the_log_ends_of_the_other_voters_a
     ],
     ids=["dedicated", "combined", "only a broker", "stopped", "too few either way"],
 )
-def test_stop_check_advises_promoting_an_observer_to_preserve_the_quorum_majority(
+def test_safe_to_stop_check_advises_promoting_an_observer_to_preserve_the_quorum_majority(
     voters: tuple[int, ...], observer: QuorumReplica, to_add: tuple[int, ...]
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))

@@ -111,7 +111,7 @@ def test_consumer_that_processes_its_partitions_one_at_a_time_is_not_stuck() -> 
     assert LagCause.STUCK_RECORD not in {one.cause for one in diagnose_lag(group(waits, read))}
 
 
-def test_consumer_is_not_stuck_on_a_newly_arrived_record() -> None:
+def test_consumer_is_not_reported_as_stuck_if_its_next_record_has_just_arrived() -> None:
     idle = part(end=8, moves=commits(1, 1, 7, NOW - 500), unread=unread(7, 1))
     assert diagnose_lag(group(idle)) == ()
     assert not is_inconclusive(group(idle))

@@ -17,7 +17,7 @@ def generations(*records: GroupMetadataRecord) -> tuple[Generation, ...]:
     return run_steps_sync(build_generations(records, 0, {}, is_complete=True)).generations
 
 
-def test_group_deletion_and_creation_in_one_write_is_reported_as_a_protocol_change() -> None:
+def test_group_history_shows_a_switch_to_the_consumer_protocol_as_one_event() -> None:
     (one,) = generations(
         GroupMetadataRecord(4, 50, CLASSIC, None), GroupMetadataRecord(5, 50, EPOCH, IN_EPOCH_7)
     )

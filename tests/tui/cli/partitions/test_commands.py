@@ -122,7 +122,7 @@ async def test_reassign_ignores_plan_entries_for_topics_that_were_not_requested(
         ReassignmentRequest(("orders", "Orders"), moves=("orders:0=3:1",)),
     ],
 )
-async def test_reassign_fails_if_a_named_topic_matches_none_of_the_given_assignments(
+async def test_reassign_fails_if_the_requested_topic_is_missing_from_the_assignments(
     wanted: ReassignmentRequest,
 ) -> None:
     with pytest.raises(ConfigError, match=r"No assignment matches topic Orders.*topics: orders\."):
