@@ -74,19 +74,21 @@ STEPS: dict[str, Callable[[FakeAdmin], None]] = {
 }
 
 
-async def change(name: str, folder: Path, step: str) -> None:
+async def change(name: str, folder: Path, before_apply: Callable[[FakeAdmin], None]) -> None:
     admin, example = FakeAdmin(), EXAMPLES[name]
     example.prepare(admin)
     paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
     operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
     plan = await operator.plan(example.change)
-    STEPS[step](admin)
+    before_apply(admin)
     await operator.apply(plan, typed=plan.confirmation.expected)
 
 
 def main(root: Path) -> None:
     """Run every kind of change with every step, each in its own child process and directory."""
     os.fsync = lambda descriptor: None  # A killed process loses nothing that it has written.
+    for name in EXAMPLES:  # Otherwise each child would import the modules and build the codecs again.
+        asyncio.run(change(name, root / "warm-up" / name, lambda admin: None))
     gc.freeze()  # Otherwise a collection in a child copies all the memory that it shares with this process.
     for step in STEPS:
         for name in EXAMPLES:
@@ -94,7 +96,7 @@ def main(root: Path) -> None:
             folder.mkdir(parents=True)
             child = os.fork()
             if child == 0:
-                asyncio.run(change(name, folder, step))
+                asyncio.run(change(name, folder, STEPS[step]))
                 os._exit(0)
             _, status = os.waitpid(child, 0)
             (folder / "ended").write_text(str(os.waitstatus_to_exitcode(status)))

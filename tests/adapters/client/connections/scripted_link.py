@@ -88,6 +88,7 @@ def _entity_in(annotation: Any) -> Any:
     return next((found for part in get_args(annotation) if (found := _entity_in(part))), None)
 
 
+@cache
 def _empty(kafka_type: str | None, annotation: Any) -> Any:
     if type(None) in get_args(annotation):
         return None
