@@ -33,7 +33,7 @@ HELP_MODULES = 120
 
 
 def modules(folder: str) -> list[str]:
-    """Names of all modules of one of the three packages."""
+    """Return the names of all modules in one of the three packages."""
     paths = (ROOT / folder).rglob("*.py")
     names = (path.relative_to(ROOT).with_suffix("").parts for path in paths if path.stem != "__main__")
     return sorted("ktui." + ".".join(parts).removesuffix(".__init__") for parts in names)

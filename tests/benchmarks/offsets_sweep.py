@@ -29,7 +29,7 @@ def topics_of(request: int, per_topic: int) -> Topics:
     ]
 
 
-def answer(version: int, topics: Topics, rng: random.Random) -> bytes:
+def offsets_response(version: int, topics: Topics, rng: random.Random) -> bytes:
     form = offsets_format(version)
     row = struct.Struct(">" + form.fields)
     end = (7,) * form.has_epoch + (0,) * form.is_flexible
@@ -55,7 +55,7 @@ class Sweep:
         rng = random.Random(1)
         self.version = version
         self.topics = [topics_of(number, per_topic) for number in range(REQUESTS)]
-        self.answers = [answer(version, topics, rng) for topics in self.topics]
+        self.answers = [offsets_response(version, topics, rng) for topics in self.topics]
         self._requests = [LeaderOffsetsRequest(tuple(topics)) for topics in self.topics]
         self._decoders = [RepeatedResponses(version) for _ in self.topics]
 

@@ -36,11 +36,11 @@ class ScreenPhases:
         for name, (start, end) in self._phases.items():
             seen = [(at, lag) for at, lag in lags if start <= at <= end]
             own = [lag for at, lag in seen if not self._stalls.overlaps(at - lag, at)]
-            reported[name] = _late(own), _late([lag for _, lag in seen])
+            reported[name] = _p99_and_max(own), _p99_and_max([lag for _, lag in seen])
         return reported
 
 
-def _late(lags: list[float]) -> Late:
+def _p99_and_max(lags: list[float]) -> Late:
     return quantile(lags, 0.99), max(lags)
 
 

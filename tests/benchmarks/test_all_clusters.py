@@ -84,7 +84,7 @@ def reading(servers: str, topics: list[str]) -> Iterator[None]:
 
 
 @pytest.fixture(scope="module")
-def twenty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
+def twenty_profiles(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
     """Start the clusters, and yield the twenty profiles."""
     sandbox = Sandbox(
         SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("real"), controllers=1), is_guarded=True
@@ -113,13 +113,13 @@ def twenty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
 
 
 @pytest.fixture
-def in_trouble() -> Iterator[list[str]]:
+def unreachable_profiles() -> Iterator[list[str]]:
     with black_hole() as hung:
         yield [profile("hung", hung.address), profile("dead", closed_port())]
 
 
 def test_monitoring_twenty_clusters_stays_within_the_cpu_and_memory_limits(
-    twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
+    twenty_profiles: list[str], unreachable_profiles: list[str], tmp_path: Path, report: Report
 ) -> None:
     reported: set[str] = set()
 
@@ -127,7 +127,9 @@ def test_monitoring_twenty_clusters_stays_within_the_cpu_and_memory_limits(
         reported.update(line[3:].split()[0] for line in lines if f"{GROUPS} ok" in line)
         return len(reported) == REAL
 
-    with Terminal(ktui(), columns=160, rows=45, env=configured(tmp_path, *twenty, *in_trouble)) as terminal:
+    with Terminal(
+        ktui(), columns=160, rows=45, env=configured(tmp_path, *twenty_profiles, *unreachable_profiles)
+    ) as terminal:
         took_s = terminal.wait_for(are_all_shown, 180)
         time.sleep(SETTLED_S)
         share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
@@ -166,7 +168,7 @@ def response_times_ms(known: KnownClusters, names: list[str]) -> dict[str, float
 
 
 def test_hung_and_dead_clusters_delay_no_other_monitored_cluster(
-    twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
+    twenty_profiles: list[str], unreachable_profiles: list[str], tmp_path: Path, report: Report
 ) -> None:
     """Rounds with and without the faulty clusters alternate, so that machine load affects both alike."""
 
@@ -174,7 +176,7 @@ def test_hung_and_dead_clusters_delay_no_other_monitored_cluster(
         (tmp_path / "config.toml").write_text("".join(profiles))
         return read_config(tmp_path / "config.toml")
 
-    alone, beside = config_of(twenty), config_of(in_trouble + twenty)
+    alone, beside = config_of(twenty_profiles), config_of(unreachable_profiles + twenty_profiles)
     known, names = KnownClusters(alone), list(alone.profiles)
     rounds: tuple[list[dict[str, float]], ...] = ([], [])
     try:

@@ -16,11 +16,11 @@ from ktui import __version__
 from ktui.adapters.sandbox.security.secured_files import ADMIN, read_passwords
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers.commands import SEARCHED, fill
-from tests.benchmarks.peers.consoles import opened, until_first_row
+from tests.benchmarks.peers.consoles import open_console, until_first_row
 from tests.benchmarks.peers.exporters import make_groups
-from tests.benchmarks.peers.places import Place, with_topics
+from tests.benchmarks.peers.places import BenchCluster, with_topics
 from tests.benchmarks.peers.remote import RECORDS, commands_by_row
-from tests.benchmarks.peers.runs import Command, at_once, run
+from tests.benchmarks.peers.runs import Command, in_parallel, run
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.targets import judge
 from tests.integration.secured import Secured
@@ -46,7 +46,7 @@ class Distant:
     """A cluster behind a delaying proxy, with one bootstrap address for each listener."""
 
     cluster: Secured
-    place: Place
+    place: BenchCluster
     link: SlowLink
     plaintext: str
     sasl_ssl: str
@@ -57,7 +57,7 @@ class Distant:
         program = shlex.join(ktui() if tool == "ktui" else [str(KCAT)])
         connection = shlex.join(options or ("-b", self.plaintext))
         line = f"{program} {arguments} {connection} <<< record && echo succeeded"
-        ran = run(Command(at_once([line]), expected, times))
+        ran = run(Command(in_parallel([line]), expected, times))
         assert not isinstance(ran, str), f"{tool} {arguments}: {ran}"
         return ran.seconds
 
@@ -65,7 +65,7 @@ class Distant:
         """Return the console's time to its first topic row with TLS and SCRAM."""
         console = Tool("ktui", __version__, (*ktui(), "-c", str(self.cluster.way("scram-sha-512"))))
         place = replace(self.place, servers=self.sasl_ssl)
-        with opened(console, place) as terminal:
+        with open_console(console, place) as terminal:
             return until_first_row(console, place, terminal)
 
     def kcat_with_login_s(self) -> float:

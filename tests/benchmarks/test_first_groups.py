@@ -68,11 +68,11 @@ def first_page(servers: str) -> tuple[float, float, set[str]]:
         terminal.wait_quiet(1.0)
         pressed_at = terminal.press("6")
         names_s = terminal.wait_for(f"{GROUPS:,} of {GROUPS:,}", 30, since=pressed_at)
-        page_s = terminal.wait_for(is_whole, 30, since=pressed_at)
+        page_s = terminal.wait_for(has_complete_rows, 30, since=pressed_at)
         return names_s, page_s, {found[0] for line in terminal.screen_text() if (found := NAME.search(line))}
 
 
-def is_whole(lines: list[str]) -> bool:
+def has_complete_rows(lines: list[str]) -> bool:
     rows = [line for line in lines if NAME.search(line)]
     return len(rows) > 30 and all(WHOLE_ROW.search(row) for row in rows)
 

@@ -29,7 +29,7 @@ CORE_PERCENT: Final = 20
 USUAL: Final = 10_000
 
 
-class PieceTimes:
+class CallbackTimes:
     """Measures the CPU time of each event loop callback, excluding that of the simulated brokers."""
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
@@ -55,7 +55,7 @@ class PieceTimes:
 async def test_polling_a_large_group_that_is_on_screen_does_not_block_the_event_loop(
     partitions: int, monkeypatch: pytest.MonkeyPatch, report: Report
 ) -> None:
-    pieces = PieceTimes(monkeypatch)
+    pieces = CallbackTimes(monkeypatch)
     cluster = LargeGroup(MEMBERS, partitions, pieces)
     watch = GroupPoller(cluster, lambda: cluster.snapshot)  # type: ignore[arg-type]
     collect_with_short_pauses()

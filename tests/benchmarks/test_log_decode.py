@@ -16,7 +16,7 @@ from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import ReferenceReader
 from tests.benchmarks.log_storm import BROKERS, DEAD, LogStorm
-from tests.benchmarks.peers.least import received
+from tests.benchmarks.peers.least import seconds_to_receive
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -38,21 +38,23 @@ def test_decoding_a_metadata_log_of_a_million_partitions_yields_every_partition(
     image = decoded(log)
     assert sum(count_partitions(topic.table) for topic in image.state.topics.by_id.values()) == TOPICS * EACH
     name = f"{TOPICS * EACH:,} partitions of the log, {'all in sync' if down is None else 'a broker is down'}"
-    report(f"{name}: decoded", f"{quickest(lambda: decoded(log)):.2f} s")
-    report("    only received, from a socket", f"{min(received([log]) for _ in range(RUNS)):.2f} s")
+    report(f"{name}: decoded", f"{lowest_cpu_time(lambda: decoded(log)):.2f} s")
+    report("    only received, from a socket", f"{min(seconds_to_receive([log]) for _ in range(RUNS)):.2f} s")
     if down is None:
-        places = places_in(log)
+        places = replica_positions(log)
         assert len(places) == TOPICS * EACH
         assert {leader for *_, leader in cut(log, places)} == set(BROKERS)
         report(
             "    only leader, replicas and ISR, all places known",
-            f"{quickest(lambda: cut(log, places)):.2f} s",
+            f"{lowest_cpu_time(lambda: cut(log, places)):.2f} s",
         )
         runs = runs_of(places)
-        report("    the same, neighbours by one call", f"{quickest(lambda: cut_runs(log, runs)):.2f} s")
+        report(
+            "    the same, neighbours by one call", f"{lowest_cpu_time(lambda: cut_runs(log, runs)):.2f} s"
+        )
 
 
-def quickest(work: Callable[[], object]) -> float:
+def lowest_cpu_time(work: Callable[[], object]) -> float:
     """Return the lowest CPU time of several runs, with garbage collection disabled."""
     taken = []
     gc.disable()
@@ -85,7 +87,7 @@ def cut_runs(log: bytes, runs: Sequence[tuple[struct.Struct, int]]) -> list[tupl
     return [form.unpack_from(log, place) for form, place in runs]
 
 
-def places_in(log: bytes) -> list[int]:
+def replica_positions(log: bytes) -> list[int]:
     """Return the position of each partition's replicas, which is fixed from the record's end with a full ISR."""
     places, at = [], 0
     while at < len(log):

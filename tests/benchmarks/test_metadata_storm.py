@@ -30,8 +30,8 @@ SETTINGS = TopicSettings(1, 604_800_000, -1, "delete")
 STAMP = Stamp(SourceName.METADATA_LOG, 1.0)
 
 
-class Watch:
-    """CPU seconds of this thread and wall time, phase by phase."""
+class Stopwatch:
+    """Measures this thread's CPU time and the wall time of each phase."""
 
     def __init__(self) -> None:
         self.lap()
@@ -54,7 +54,7 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
 ) -> None:
     made = LogStorm(topics, each)
     state, storm, changes = list(made.state()), list(made.storm()), made.changes
-    image, reducer, watch = MetadataImage(defaults=SETTINGS), TimelineReducer(), Watch()
+    image, reducer, watch = MetadataImage(defaults=SETTINGS), TimelineReducer(), Stopwatch()
     for data in state:
         for batch in iter_log_batches(data):
             run_steps_sync(image.load_batch(batch))

@@ -47,13 +47,13 @@ class SimulatedLeader:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         start = time.thread_time()
-        answer = self._answer(body)
+        answer = self._respond(body)
         self._pool.own_s += time.thread_time() - start
         self._pool.bytes += len(body) + len(answer)
         self._pool.requests += 1
         return answer
 
-    def _answer(self, body: bytes) -> bytes:
+    def _respond(self, body: bytes) -> bytes:
         row = struct.Struct(">" + offsets_format(VERSION).fields)
         topics, at = uvarint(body, 5)
         parts = [bytes(4), uvarint_bytes(topics)]

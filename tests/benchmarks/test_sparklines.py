@@ -26,7 +26,7 @@ STARTS: Final = 5
 AXIS: Final = "└"
 
 
-def sparking(per_cell: int) -> Terminal:
+def start_sparkline_app(per_cell: int) -> Terminal:
     command = [sys.executable, "-m", "tests.benchmarks.sparkline_app", str(per_cell)]
     paths = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "COLORTERM": "truecolor"}
     terminal = Terminal(command, columns=120, rows=40, env=paths)
@@ -38,7 +38,7 @@ def sparking(per_cell: int) -> Terminal:
 def test_fifty_sparklines_stay_within_the_cpu_and_terminal_output_limits(
     per_cell: int, report: Report
 ) -> None:
-    with sparking(per_cell) as terminal:
+    with start_sparkline_app(per_cell) as terminal:
         time.sleep(2)
         before = terminal.bytes_received
         share = core_share(terminal.pid, MEASURED_S)
@@ -54,7 +54,7 @@ def test_fifty_sparklines_stay_within_the_cpu_and_terminal_output_limits(
 
 def opened() -> tuple[Terminal, float, float]:
     """Open the first chart, and return the terminal and the wall and CPU seconds from the key."""
-    terminal = sparking(1)
+    terminal = start_sparkline_app(1)
     terminal.wait_quiet(0.3)
     before = cpu_seconds(terminal)
     pressed_at = terminal.press("c")

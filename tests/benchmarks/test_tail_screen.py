@@ -70,7 +70,7 @@ def counts_on(terminal: Terminal) -> tuple[int, ...]:
 
 
 def settled(terminal: Terminal, total: int, within_s: float) -> float:
-    """Seconds until every record is in the counts."""
+    """Return the seconds until the counts include every record."""
     began = time.monotonic()
     terminal.wait_for(lambda _: counts_on(terminal) == (total, 0), within_s)
     return time.monotonic() - began

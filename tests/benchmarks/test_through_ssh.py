@@ -36,7 +36,7 @@ AWAY_S: Final = 8.0
 
 
 @dataclass(frozen=True)
-class Far:
+class RemoteBroker:
     """A broker whose host name only the SSH server can resolve."""
 
     node: SingleNode
@@ -65,17 +65,19 @@ class Far:
 
 
 @pytest.fixture(scope="module")
-def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
+def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RemoteBroker]:
     if (reason := sshd.skip_reason()) is not None:
         pytest.skip(reason)
     with (
         Sshd(tmp_path_factory.mktemp("gate")) as gate,
         single_node(SandboxMode.KRAFT, tmp_path_factory.mktemp("far"), outer_host=NAMES[0]) as node,
     ):
-        yield Far(node, gate)
+        yield RemoteBroker(node, gate)
 
 
-def test_topic_scan_through_ssh_is_nearly_as_fast_as_a_raw_ssh_transfer(far: Far, report: Report) -> None:
+def test_topic_scan_through_ssh_is_nearly_as_fast_as_a_raw_ssh_transfer(
+    far: RemoteBroker, report: Report
+) -> None:
     Librdkafka(far.node.inner).create(TOPIC, 3)
     pen = TrackingProducer(far.node.inner, TOPIC)
     for _ in range(RECORDS):
@@ -95,7 +97,7 @@ def test_topic_scan_through_ssh_is_nearly_as_fast_as_a_raw_ssh_transfer(far: Far
     assert part >= MIN_THROUGHPUT_SHARE
 
 
-def test_ssh_outage_and_recovery_are_shown_promptly(far: Far, report: Report) -> None:
+def test_ssh_outage_and_recovery_are_shown_promptly(far: RemoteBroker, report: Report) -> None:
     with Terminal(ktui(*far.words), env=far.env, columns=120, rows=40) as console:
         console.wait_for("● OK")
         far.gate.end()

@@ -36,7 +36,7 @@ def states(each: int) -> list[TopicState]:
     ]
 
 
-def struck(held: list[TopicState]) -> list[TopicState]:
+def without_broker_2(held: list[TopicState]) -> list[TopicState]:
     """Return the same topics after broker 2 has died."""
     after = without(held[0], 2).table
     return [TopicState(s.name, s.id, False, bytes(bytearray(after))) for s in held]
@@ -64,7 +64,7 @@ def _folded(before: list[TopicState]) -> tuple[float, EventGroup]:
     scripted.load(*before)
     view = scripted.reducer._sources.view(SourceName.METADATA_LOG)
     held, stamp = view.topics, scripted.stamp()
-    pairs = view.take(TopicsReplaced(stamp, struck(before)), {}, {})
+    pairs = view.take(TopicsReplaced(stamp, without_broker_2(before)), {}, {})
     timeline = scripted.reducer.timeline
     started = time.perf_counter()
     timeline.topics_changed(stamp, SourceName.METADATA_LOG, held, view.topics, pairs, may_take_over=True)
@@ -81,7 +81,7 @@ def test_timeline_finishes_grouping_a_burst_of_changes_within_100_ms_of_the_last
 ) -> None:
     """The feed reduces changes in slices, so only the last slice and the cause remain at the end."""
     before = states(each)
-    after, size = struck(before), -(-len(before) // SLICES)
+    after, size = without_broker_2(before), -(-len(before) // SLICES)
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
     scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now))
     scripted.load(*before)

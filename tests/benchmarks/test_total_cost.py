@@ -82,10 +82,10 @@ def fill(servers: str) -> None:
         wanted = [NewTopic(name_of(n), ROWS, REPLICAS) for n in range(first, first + AT_ONCE)]
         for done in admin.create_topics(wanted, request_timeout=120).values():
             done.result(120)
-    wait_until(lambda: is_there(Librdkafka(servers)), 400, "all partitions are led and in sync")
+    wait_until(lambda: is_fully_replicated(Librdkafka(servers)), 400, "all partitions are led and in sync")
 
 
-def is_there(client: Librdkafka) -> bool:
+def is_fully_replicated(client: Librdkafka) -> bool:
     partitions = client.metadata(60).partitions.values()
     return len(partitions) >= TOPICS * ROWS and all(
         seen.leader >= 0 and len(seen.isr) == REPLICAS for seen in partitions

@@ -98,12 +98,12 @@ class FakeGroupBroker:
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         start = time.thread_time()
         request, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
-        answer = response(api_key, version, self._answer(ApiKey(api_key), request))
+        answer = response(api_key, version, self._respond(ApiKey(api_key), request))
         self._cluster.own_s += time.thread_time() - start
         self._cluster.bytes += len(body) + len(answer) + 2 * struct.calcsize(">ihhi")
         return answer
 
-    def _answer(self, api: ApiKey, asked: Any) -> Mapping[str, Any]:
+    def _respond(self, api: ApiKey, asked: Any) -> Mapping[str, Any]:
         if api is ApiKey.LIST_GROUPS:
             return self._cluster.list_groups(self._broker)
         if api is ApiKey.OFFSET_FETCH:

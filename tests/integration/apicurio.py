@@ -35,9 +35,9 @@ class Apicurio:
         self.root = f"http://{HOST}:{port}"
         self.url = f"{self.root}/apis/ccompat/v6"
 
-    def answers(self) -> bool:
+    def is_responding(self) -> bool:
         try:
-            self._ask("/subjects")
+            self._request("/subjects")
         except OSError:
             return False
         return True
@@ -48,9 +48,9 @@ class Apicurio:
         """Register a schema and return its ID."""
         text = schema if isinstance(schema, str) else json.dumps(schema)
         wanted = {"schema": text, "schemaType": kind, "references": list(references)}
-        return int(self._ask(f"/subjects/{subject}/versions", wanted)["id"])
+        return int(self._request(f"/subjects/{subject}/versions", wanted)["id"])
 
-    def _ask(self, path: str, sent: object = None) -> Any:
+    def _request(self, path: str, sent: object = None) -> Any:
         data = None if sent is None else json.dumps(sent).encode()
         request = urllib.request.Request(self.url + path, data, {"Content-Type": "application/json"})
         with urllib.request.urlopen(request, timeout=10) as response:
@@ -75,7 +75,9 @@ def apicurio(folder: Path) -> Iterator[Apicurio]:
             cwd=folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
         )  # fmt: skip
     try:
-        wait_until(lambda: process.poll() is not None or registry.answers(), START_S, "the registry responds")
+        wait_until(
+            lambda: process.poll() is not None or registry.is_responding(), START_S, "the registry responds"
+        )
         assert process.poll() is None, (folder / "registry.log").read_text()[-2_000:]
         yield registry
     finally:

@@ -36,7 +36,7 @@ class WithConnect:
         """The command-line option that selects this worker."""
         return "--kafka-connect", self.url
 
-    def ask(self, path: str, sent: object = None, method: str | None = None) -> Any:
+    def request(self, path: str, sent: object = None, method: str | None = None) -> Any:
         data = None if sent is None else json.dumps(sent).encode()
         request = urllib.request.Request(
             self.url + path, data, {"Content-Type": "application/json"}, method=method
@@ -47,7 +47,7 @@ class WithConnect:
 
     def states(self, name: str) -> list[str]:
         """Return the states of the connector and its tasks, or an empty list if the worker does not know it yet."""
-        response = self.ask("/connectors?expand=status")
+        response = self.request("/connectors?expand=status")
         if name not in response:
             return []
         status = response[name]["status"]
@@ -66,13 +66,13 @@ class WithConnect:
             "file": "/dev/null",
             "batch.size": f"${{file:{place}:size}}",
         }
-        self.ask(f"/connectors/{name}/config", config, "PUT")
+        self.request(f"/connectors/{name}/config", config, "PUT")
         self.wait_for(name, "RUNNING", "RUNNING")
         place.write_text("size=none\n")
         with contextlib.suppress(
             urllib.error.HTTPError
         ):  # the response says that the connector did not start
-            self.ask(f"/connectors/{name}/restart", method="POST")
+            self.request(f"/connectors/{name}/restart", method="POST")
 
     @classmethod
     def running(cls, folder: Path, state: Path) -> Iterator[WithConnect]:
@@ -89,7 +89,7 @@ class WithConnect:
         """Wait until both workers have an assignment."""
 
         def workers() -> set[str]:
-            response = self.ask("/connectors?expand=status").values()
+            response = self.request("/connectors?expand=status").values()
             return {task["worker_id"] for each in response for task in each["status"]["tasks"]}
 
         wait_until(lambda: len(workers()) > 1, SERVER_PATIENCE_S, "two workers share the tasks")

@@ -11,7 +11,7 @@ from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from tests.support.clients.independent import wait_until
-from tests.support.clients.readers import KINDS, Habit, Kind
+from tests.support.clients.readers import KINDS, Kind, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -55,7 +55,7 @@ class FaultyGroups:
         groups = self._groups
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
-        leave = groups.join(kind, name, Habit(stuck_at=(1, offset)))
+        leave = groups.join(kind, name, MemberBehaviour(stuck_at=(1, offset)))
         wait_until(
             lambda: groups.committed(name, 1) == offset, SERVER_PATIENCE_S, f"{name} stands at the record"
         )
@@ -71,7 +71,7 @@ class FaultyGroups:
         name, since = groups.topic(), time.time() - late_s
         self._write(name, 2_000, since)
         groups.write(name, {0: 30})
-        leave = groups.join(READER, name, Habit(pause_s=0.2))
+        leave = groups.join(READER, name, MemberBehaviour(pause_s=0.2))
         groups.wait_for(name, 1)
 
         def heal() -> None:
@@ -85,12 +85,12 @@ class FaultyGroups:
         groups = self._groups
         name, since = groups.topic(), time.time() - HOUR_S
         self._write(name, 20_000, since)
-        leave = groups.join(READER, name, Habit(pause_s=1.0))
+        leave = groups.join(READER, name, MemberBehaviour(pause_s=1.0))
         groups.wait_for(name, 1)
 
         def heal() -> None:
             leave()
-            groups.join(READER, name, Habit(batch_s=1.0))
+            groups.join(READER, name, MemberBehaviour(batch_s=1.0))
 
         return ExpectedProblems((f"amber group-behind:{name}",), since, heal, {"behind_s": HOUR_S})
 

@@ -13,7 +13,7 @@ def has(*parts: str) -> Callable[[list[str]], bool]:
     return lambda lines: all(any(part in line for line in lines) for part in parts)
 
 
-def ask(terminal: Terminal, form: str, *keys: str) -> None:
+def submit_form(terminal: Terminal, form: str, *keys: str) -> None:
     """Fill in a form with these keys, starting at its first field, and request the plan."""
     terminal.wait_for(form, PATIENCE_S)
     for key in keys:
@@ -21,7 +21,7 @@ def ask(terminal: Terminal, form: str, *keys: str) -> None:
     terminal.press("ctrl+s")
 
 
-def answer(terminal: Terminal, plan: str, typed: str, end: str) -> None:
+def confirm_plan(terminal: Terminal, plan: str, typed: str, end: str) -> None:
     """Wait for the plan, type the confirmation, and wait for the dialog to close."""
     # The screen behind the dialog may contain the same text. The hint appears only with the plan.
     terminal.wait_for(has(plan, "ctrl+y copies the command"), PATIENCE_S)

@@ -22,7 +22,7 @@ SCREENS: Final = {
 }
 
 
-def addressed(cluster: Sandbox, *arguments: str) -> list[str]:
+def console_command(cluster: Sandbox, *arguments: str) -> list[str]:
     """Return the command line that opens the console with all of the cluster's addresses."""
     zookeeper = ["-z", cluster.zookeeper] if cluster.zookeeper else []
     return ktui("-b", cluster.bootstrap_servers, *zookeeper, *arguments)
@@ -33,7 +33,7 @@ def live(
     cluster: Sandbox, *arguments: str, rows: int = 30, columns: int = 100, **env: str
 ) -> Iterator[Terminal]:
     """Run the console, and wait until it shows a live, healthy cluster."""
-    command = addressed(cluster, *arguments)
+    command = console_command(cluster, *arguments)
     with Terminal(command, columns=columns, rows=rows, env=env, keeps_bytes=True) as terminal:
         terminal.wait_for("● OK", 60)
         terminal.wait_for("live", 30)

@@ -26,7 +26,7 @@ def stop_verdicts(real: Real, *words: str) -> Mapping[int, Any]:
     return {node["id"]: node for node in json.loads(ran.stdout)["nodes"]}
 
 
-def named(node: Mapping[str, Any], *kinds: str) -> frozenset[str]:
-    """Return the partitions that would suffer this effect, whether or not waiting would help."""
+def affected_partitions(node: Mapping[str, Any], *kinds: str) -> frozenset[str]:
+    """Return the partitions on which the stop would have this effect, whether or not waiting would help."""
     reasons = [reason for reason in (*node["blocks"], *node["warnings"]) if reason["kind"] in kinds]
     return frozenset(name for reason in reasons for name in reason["partitions"] if not name.startswith("__"))

@@ -68,7 +68,7 @@ def wait_until_equal(live: Live, sandbox: Sandbox) -> None:
             assert states(ours) == states(polled_snapshot)
 
 
-def noted_events(live: Live) -> list[ClusterEvent]:
+def collect_events(live: Live) -> list[ClusterEvent]:
     """Return a list that collects the metadata log's future events."""
     log, events = live.feed.cluster.sources[0], list[ClusterEvent]()
     assert log is not None

@@ -25,7 +25,7 @@ def target_of(sandbox: Sandbox, *, live_log: bool = False) -> ConnectionConfig:
     return replace(whole, live_log=live_log)
 
 
-def essence(snapshot: ClusterSnapshot) -> dict[str, Any]:
+def stable_fields(snapshot: ClusterSnapshot) -> dict[str, Any]:
     """Return the fields on which two snapshots of a cluster agree if they were taken at about the same time."""
     return {
         "cluster": (snapshot.cluster_id, snapshot.mode, snapshot.metadata_version),

@@ -117,7 +117,7 @@ async def wait_until_responding(node: Node, server: subprocess.Popen[bytes]) -> 
     started = time.monotonic()
     while server.poll() is None and time.monotonic() - started < START_S:
         try:
-            await ask(pool)
+            await request_metadata(pool)
             await pool.close()
             return
         except AdapterError as error:
@@ -126,7 +126,7 @@ async def wait_until_responding(node: Node, server: subprocess.Popen[bytes]) -> 
     pytest.fail(f"the node does not respond: {last}")
 
 
-async def ask(pool: BrokerPool) -> None:
+async def request_metadata(pool: BrokerPool) -> None:
     """Send a request that requires completed authentication."""
     assert (await fetch_metadata(pool.bootstrap_link(Lane.READ, timeout_s=30), ())).data
 
@@ -134,7 +134,7 @@ async def ask(pool: BrokerPool) -> None:
 async def refusal(pool: BrokerPool) -> ConnectError:
     try:
         with pytest.raises(ConnectError) as caught:
-            await ask(pool)
+            await request_metadata(pool)
     finally:
         await pool.close()
     return caught.value

@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.consumer_group import Group
-from tests.integration.keyboard_steps import PATIENCE_S, answer, ask, go, has
+from tests.integration.keyboard_steps import PATIENCE_S, confirm_plan, go, has, submit_form
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import Terminal, ktui
@@ -31,28 +31,28 @@ def test_topic_can_be_modified_and_then_deleted_in_the_console_by_keyboard(real:
         terminal.wait_for("[partitions]", 60)
         terminal.wait_for("● OK", 60)
         terminal.press("+")
-        ask(terminal, "Add partitions: ", "3")
-        answer(terminal, "1 → 3", "yes", "now has 3 partitions")
+        submit_form(terminal, "Add partitions: ", "3")
+        confirm_plan(terminal, "1 → 3", "yes", "now has 3 partitions")
         wait_until(lambda: len(real.client.topic(name)) == 3, WITHIN_S, "three partitions")
 
         terminal.press("e")
         terminal.wait_for("Edit configs of", PATIENCE_S)
         terminal.type("retention.ms")
         terminal.wait_for("retention.ms is", PATIENCE_S)
-        ask(terminal, "Edit configs of", "tab", "tab", "5000000")
-        answer(terminal, "→ 5000s", "yes", "Changed keyed")
+        submit_form(terminal, "Edit configs of", "tab", "tab", "5000000")
+        confirm_plan(terminal, "→ 5000s", "yes", "Changed keyed")
         real.client.wait_for_settings(name, {"retention.ms": "5000000"})
 
         terminal.press(":")
         terminal.type(f"delete-records {name}")
         terminal.press("enter")
-        ask(terminal, "Delete records: ", "tab", "3")
-        answer(terminal, "0 → 3", name, "Deleted the oldest records")
+        submit_form(terminal, "Delete records: ", "tab", "3")
+        confirm_plan(terminal, "0 → 3", name, "Deleted the oldest records")
         assert real.bounds(name) == (3, 5)
 
         terminal.press("M")
-        ask(terminal, "Reassign partitions", "tab", "3")
-        answer(terminal, f"{name}-0", "yes", "Reassigned 3 partitions")
+        submit_form(terminal, "Reassign partitions", "tab", "3")
+        confirm_plan(terminal, f"{name}-0", "yes", "Reassigned 3 partitions")
         real.wait_for_replicas(name, {index: {1, 2, 3} for index in range(3)})
 
         # The Reassignments screen opens unless the reassignment was over at the first check.
@@ -82,7 +82,7 @@ def test_console_can_elect_leaders_and_reset_a_config_and_cancel_a_reassignment(
         terminal.wait_for("[partitions]", 60)
         terminal.wait_for(lambda lines: "1* 2 1 " in " ".join(" ".join(lines).split()), 60)
         terminal.press("E")
-        answer(terminal, "leader 1 → 2", "yes", "Elected the preferred leader for 1 partition")
+        confirm_plan(terminal, "leader 1 → 2", "yes", "Elected the preferred leader for 1 partition")
         wait_until(lambda: real.client.topic("led")[0].leader == 2, WITHIN_S, "broker 2 leads")
 
         terminal.press("e")
@@ -92,19 +92,19 @@ def test_console_can_elect_leaders_and_reset_a_config_and_cancel_a_reassignment(
         terminal.press("tab", "right")
         terminal.wait_for("reset to inherited value", PATIENCE_S)
         terminal.press("ctrl+s")
-        answer(terminal, "7200000", "yes", "retention.ms deleted")
+        confirm_plan(terminal, "7200000", "yes", "retention.ms deleted")
         real.client.wait_for_settings("led", {})
 
         words = ("--move", "slow:0=1:3", "--throttle", "1000", "--execute", "--no-wait")
         real.done("partition", "reassign", *words)
         go(terminal, "moves", has("slow", "Reassignments  1 partition"))
         terminal.press("X")
-        answer(terminal, "stops copying to 3", "yes", "Cancelled the reassignment of 1 partition")
+        confirm_plan(terminal, "stops copying to 3", "yes", "Cancelled the reassignment of 1 partition")
         real.wait_for_replicas("slow", {0: {1, 2}})
         assert real.throttles() != {}
         terminal.wait_for("No reassignments are in progress", PATIENCE_S)
         terminal.press("T")
-        answer(terminal, "bytes per second → none", "yes", "Removed the throttle")
+        confirm_plan(terminal, "bytes per second → none", "yes", "Removed the throttle")
         assert (real.throttles(), real.client.settings("slow")) == ({}, {})
     operations = [line["operation"] for line in real.audit() if line["phase"] == "intent"]
     assert operations == [
@@ -129,7 +129,7 @@ def test_console_deletes_marked_topics_and_recreates_a_deleted_topic(real: Real)
         terminal.press("enter")
         terminal.wait_for("Type the full phrase to confirm", PATIENCE_S)
         terminal.press("ctrl+u")
-        answer(terminal, "Each topic's definition is saved", "delete 2 topics", "Deleted 2 topics")
+        confirm_plan(terminal, "Each topic's definition is saved", "delete 2 topics", "Deleted 2 topics")
         wait_until(lambda: not real.client.topic("batch.1"), WITHIN_S, "it is gone")
         assert set(real.client.metadata().topics) & {"batch.1", "batch.2", "batch.kept"} == {"batch.kept"}
 
@@ -151,17 +151,17 @@ def test_console_can_reset_and_delete_the_offsets_of_a_group_and_then_delete_the
         terminal.wait_for("● OK", 60)
         go(terminal, f"group {group.name}", has(group.topic, "Empty"))
         terminal.press("R")
-        ask(terminal, "Reset offsets", "left")
-        answer(terminal, "3 → 0", "yes", "Reset the offsets of")
+        submit_form(terminal, "Reset offsets", "left")
+        confirm_plan(terminal, "3 → 0", "yes", "Reset the offsets of")
         assert group.offsets() == {0: 0, 1: 2}
 
         terminal.press("D")
-        answer(terminal, "→ none", group.name, "Deleted 2 offsets from group")
+        confirm_plan(terminal, "→ none", group.name, "Deleted 2 offsets from group")
         assert group.offsets() == {}
         assert group.exists()
 
         terminal.press("ctrl+d")
-        answer(terminal, "1 offset on 1 topic", group.name, f"Deleted group {group.name}")
+        confirm_plan(terminal, "1 offset on 1 topic", group.name, f"Deleted group {group.name}")
     assert not group.exists()
     operations = [line["operation"] for line in real.audit() if line["phase"] == "intent"]
     assert operations == ["reset-offsets", "delete-group-offsets", "delete-group"]

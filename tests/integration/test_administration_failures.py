@@ -33,7 +33,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.adapters.client.connections.scripted_link import made
+from tests.adapters.client.connections.scripted_link import build_entity
 from tests.integration.authorizers import AUTHORIZERS, KINDS
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.security_node import ALICE
@@ -235,7 +235,9 @@ async def set_mutation_quota(servers: str) -> None:
     """Limit every client to one mutation per 100 seconds (AlterClientQuotas)."""
     quota = {"key": "controller_mutation_rate", "value": 0.01, "remove": False}
     entry = {"entity": [{"entity_type": "client-id", "entity_name": None}], "ops": [quota]}
-    request = made(load_request_schema(ALTER_CLIENT_QUOTAS, 1), {"entries": [entry], "validate_only": False})
+    request = build_entity(
+        load_request_schema(ALTER_CLIENT_QUOTAS, 1), {"entries": [entry], "validate_only": False}
+    )
     body = io.BytesIO()
     entity_writer(type(request))(body, request)
     pool = BrokerPool(parse_addresses(servers, "brokers"), PLAINTEXT)

@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.clients.readers import KINDS, Habit
+from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
 from tests.support.network.non_kafka_servers import closed_port
@@ -108,7 +108,7 @@ def test_cluster_list_is_reordered_by_severity_as_clusters_fail_and_recover(
     with ExitStack() as stack:
         groups = stack.enter_context(UnhealthyGroups(sticks.bootstrap_servers))
         group = groups.topic()
-        groups.join(KINDS[0], group, Habit(stuck_at=(0, 30)))
+        groups.join(KINDS[0], group, MemberBehaviour(stuck_at=(0, 30)))
         for count in (10, 20):
             groups.fill(group, {0: 10})
             wait_until(

@@ -16,7 +16,7 @@ from ktui.adapters.problems.model import Severity
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.watching import row
 from tests.support.clients.independent import Librdkafka
-from tests.support.clients.readers import KINDS, Habit
+from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups, healthy
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded, target
@@ -77,7 +77,7 @@ def test_busy_but_healthy_cluster_triggers_no_critical_problem_and_only_brief_wa
             healthy(groups, KINDS[number % len(KINDS)], number)
         restless = groups.topic(2)
         groups.write(restless, {0: 2, 1: 2})
-        groups.join(KINDS[0], restless, Habit(stays_s=45))
+        groups.join(KINDS[0], restless, MemberBehaviour(stays_s=45))
         working = [
             pool.submit(churn_topics, healed.bootstrap_servers, is_over),
             pool.submit(replace_members, groups, is_over),

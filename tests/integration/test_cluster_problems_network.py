@@ -34,7 +34,7 @@ KTUI: Final = (sys.executable, "-m", "ktui", "sandbox")
     params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode]
 )
 def watcher(
-    request: pytest.FixtureRequest, tmp_path: Path, report: Report, doors: dict[int, psutil.Popen]
+    request: pytest.FixtureRequest, tmp_path: Path, report: Report, port_forwarders: dict[int, psutil.Popen]
 ) -> Iterator[Watcher]:
     """Watch a cluster in its own network, with a forwarded port for each broker."""
     place = tmp_path / "cluster"
@@ -49,24 +49,24 @@ def watcher(
             cluster = Sandbox.at(place)
             for node in cluster.status().nodes:
                 if node.role is Role.BROKER:
-                    doors[node.id] = network.expose_port(node.port, "forward", str(node.port))
+                    port_forwarders[node.id] = network.expose_port(node.port, "forward", str(node.port))
             yield from watching_brokers(cluster, tmp_path, report)
         finally:
             run("down", "--delete")
 
 
 @pytest.fixture
-def doors() -> dict[int, psutil.Popen]:
+def port_forwarders() -> dict[int, psutil.Popen]:
     return {}
 
 
 def test_unreachable_brokers_are_reported_as_not_responding(
-    watcher: Watcher, doors: dict[int, psutil.Popen]
+    watcher: Watcher, port_forwarders: dict[int, psutil.Popen]
 ) -> None:
     """The third broker correctly reports a healthy cluster, but ktui cannot verify that."""
     cut = {"broker 2", "broker 3"}
     for broker in (2, 3):
-        doors[broker].send_signal(signal.SIGSTOP)
+        port_forwarders[broker].send_signal(signal.SIGSTOP)
     watcher.wait_for("two of three brokers are cut off", lambda view: cut <= {*view.not_known})
     assert health_verdict(watcher.live.snapshot, watcher.view).tone is not Tone.GOOD
     silent = ("amber broker-not-responding:2", "amber broker-not-responding:3")
@@ -74,5 +74,5 @@ def test_unreachable_brokers_are_reported_as_not_responding(
     watcher.check_late_console(*silent, not_known=cut)
     assert cut <= {*watcher.status_document()["not_known"]}
     for broker in (2, 3):
-        doors[broker].send_signal(signal.SIGCONT)
+        port_forwarders[broker].send_signal(signal.SIGCONT)
     watcher.wait_for("they are reached again", lambda view: view.is_healthy)

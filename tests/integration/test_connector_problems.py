@@ -88,7 +88,7 @@ def test_failed_task_and_failed_connector_are_reported_until_fixed(
     )
     assert reported[lost]["since"] is not None
     connect.real.done("connector", "edit", FAILING_SINK, TEXT, *connect.at)
-    connect.ask("/connectors/lost", method="DELETE")
+    connect.request("/connectors/lost", method="DELETE")
     console.wait("both are mended")
     assert status(connect) == {}
 
@@ -103,10 +103,10 @@ def test_connectors_of_a_dead_connect_worker_are_reported_until_another_worker_t
     two.up()
     connect.wait_until_shared()
     console.wait("two workers share them")
-    (gone,) = {worker for name in connect.ask("/connectors") for worker in workers_of(connect, name)} - {
+    (gone,) = {worker for name in connect.request("/connectors") for worker in workers_of(connect, name)} - {
         connect.url.partition("//")[2]
     }
-    places = {name: workers_of(connect, name) for name in connect.ask("/connectors")}
+    places = {name: workers_of(connect, name) for name in connect.request("/connectors")}
     lost = [f"task-failed:{name}" for name, (_, *tasks) in places.items() if gone in tasks]
     still = [
         f"amber connector-failed:{name}"
@@ -126,5 +126,5 @@ def test_connectors_of_a_dead_connect_worker_are_reported_until_another_worker_t
 
 def workers_of(connect: WithConnect, name: str) -> list[str]:
     """Return the worker of the connector, followed by those of its tasks."""
-    response = connect.ask(f"/connectors/{name}/status")
+    response = connect.request(f"/connectors/{name}/status")
     return [response["connector"]["worker_id"], *(task["worker_id"] for task in response["tasks"])]

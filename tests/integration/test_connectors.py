@@ -17,7 +17,7 @@ from tests.integration.connect_worker import WithConnect
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
-from tests.support.watch import Watch
+from tests.support.watch import ServerPoller
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
@@ -84,8 +84,8 @@ def test_connector_state_change_is_shown_within_three_seconds(
     took: list[float] = []
     console.wait_for(row(SINK, "running"))
     for action, state in (("pause", "paused"), ("resume", "running")) * 3:
-        with Watch({"worker": lambda: connect.states(SINK)}) as watch:
-            connect.ask(f"/connectors/{SINK}/{action}", method="PUT")
+        with ServerPoller({"worker": lambda: connect.states(SINK)}) as watch:
+            connect.request(f"/connectors/{SINK}/{action}", method="PUT")
             observed = watch.first(
                 lambda states, state=state: states[:1] == [state.upper()], SERVER_PATIENCE_S
             )
@@ -108,7 +108,7 @@ def test_console_shows_connectors_as_running_paused_stopped_or_failed(
         ("stop", "stopped"),
         ("resume", "running"),
     ):
-        connect.ask(f"/connectors/{SINK}/{action}", method="PUT")
+        connect.request(f"/connectors/{SINK}/{action}", method="PUT")
         console.wait_for(row(SINK, state))
     connect.fail_connector("lost-its-file")
     console.wait_for(row("lost-its-file", "failed"))
@@ -190,7 +190,7 @@ def test_connector_secrets_appear_in_no_output_or_file(
     ):
         ran = real.ktui("connector", *words, *connect.at, "--log-level", "debug")
         outputs += [ran.stdout, ran.stderr]
-    assert connect.ask("/connectors/planted/config")["access.key"] == PLANTED
+    assert connect.request("/connectors/planted/config")["access.key"] == PLANTED
     assert "/nowhere/***/out" in outputs[-2]
     console.wait_for(row("planted", "failed"))
     console.press(":connector planted", "enter")

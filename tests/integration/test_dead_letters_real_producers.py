@@ -59,7 +59,7 @@ def sink(connect: WithConnect, topic: str, converter: str) -> None:
         "key.converter": "org.apache.kafka.connect.storage.StringConverter", "errors.tolerance": "all",
         "errors.deadletterqueue.topic.name": f"{topic}-dlq", "errors.deadletterqueue.context.headers.enable": "true",
     }  # fmt: skip
-    connect.ask(f"/connectors/{topic}-sink/config", config, "PUT")
+    connect.request(f"/connectors/{topic}-sink/config", config, "PUT")
     connect.wait_for(f"{topic}-sink", "RUNNING", "RUNNING")
 
 
@@ -91,7 +91,7 @@ def test_dlq_redrive_refuses_a_kafka_connect_dead_letter_that_was_already_redriv
         (cause["id"], 9, 2)
     ]
 
-    connect.ask("/connectors/orders-sink", method="DELETE")
+    connect.request("/connectors/orders-sink", method="DELETE")
     wait_until(lambda: not connect.states("orders-sink"), SERVER_PATIENCE_S, "it is gone")
     sink(connect, "orders", "storage.StringConverter")
     # The record that was sent back twice stays behind, so the run is incomplete.

@@ -50,7 +50,7 @@ def seen(wanted: Callable[[Document], bool]) -> Callable[[list[Document]], bool]
     return lambda lines: any(map(wanted, lines))
 
 
-def of(topic: str, kind: str) -> Callable[[Document], bool]:
+def matches_event(topic: str, kind: str) -> Callable[[Document], bool]:
     return lambda line: line.get("topic") == topic and line["kind"] == kind
 
 
@@ -79,14 +79,16 @@ def check_cause_comes_first(healed: Sandbox, *more: str) -> None:
         healed.inject_fault(FaultAction.KILL, f"broker-{BROKER}")
 
         def lost_it(lines: list[Document]) -> bool:
-            shrunk = {line["partition"] for line in lines[start:] if _takes_from(line, BROKER, name)}
-            moved = [line for line in lines[start:] if of(name, "leader-moved")(line)]
+            shrunk = {line["partition"] for line in lines[start:] if _removes_broker(line, BROKER, name)}
+            moved = [line for line in lines[start:] if matches_event(name, "leader-moved")(line)]
             return len(shrunk) == 6 and len(moved) >= 1
 
         lines = reader.wait(lost_it, WITHIN_S)[start:]
         cause = next(number for number, line in enumerate(lines) if line["kind"] in AWAY)
         assert lines[cause]["broker"] == BROKER
-        followed = [(number, line) for number, line in enumerate(lines) if _takes_from(line, BROKER, name)]
+        followed = [
+            (number, line) for number, line in enumerate(lines) if _removes_broker(line, BROKER, name)
+        ]
         assert all(number > cause for number, _ in followed)
         assert {line.get("cause", {}).get("broker") for _, line in followed} == {BROKER}
         assert {line["cause"]["seq"] for _, line in followed} == {lines[cause]["seq"]}
@@ -94,15 +96,17 @@ def check_cause_comes_first(healed: Sandbox, *more: str) -> None:
         healed.inject_fault(FaultAction.RESTART, f"broker-{BROKER}")
 
         def healed_it(lines: list[Document]) -> bool:
-            return {line["partition"] for line in lines if of(name, "isr-expanded")(line)} == set(range(6))
+            return {line["partition"] for line in lines if matches_event(name, "isr-expanded")(line)} == set(
+                range(6)
+            )
 
         lines = reader.wait(healed_it, WITHIN_S)
-        back = [line for line in lines if of(name, "isr-expanded")(line) and BROKER in line["to"]]
+        back = [line for line in lines if matches_event(name, "isr-expanded")(line) and BROKER in line["to"]]
         assert BROKER in {line.get("cause", {}).get("broker") for line in back}
         assert reader.end(signal.SIGINT) == 130
 
 
-def _takes_from(line: Document, broker: int, name: str) -> bool:
+def _removes_broker(line: Document, broker: int, name: str) -> bool:
     """Return whether the event removes this broker as leader or from the ISR."""
     if line.get("topic") != name:
         return False
@@ -116,13 +120,13 @@ def test_events_command_reports_each_change_to_a_topic_from_creation_to_deletion
     name = f"life-{uuid.uuid4().hex[:8]}"
     with watching(cluster, client) as reader:
         create(client, name, 2)
-        lines = reader.wait(seen(of(name, "topic-created")), WITHIN_S)
+        lines = reader.wait(seen(matches_event(name, "topic-created")), WITHIN_S)
         client.create_partitions([NewPartitions(name, 3)])[name].result(WITHIN_S)
-        lines = reader.wait(seen(of(name, "partitions-added")), WITHIN_S)
-        added = next(line for line in lines if of(name, "partitions-added")(line))
+        lines = reader.wait(seen(matches_event(name, "partitions-added")), WITHIN_S)
+        added = next(line for line in lines if matches_event(name, "partitions-added")(line))
         assert (added["from"], added["to"]) == (2, 3)
         client.delete_topics([name])[name].result(WITHIN_S)
-        lines = reader.wait(seen(of(name, "topic-deleted")), WITHIN_S)
+        lines = reader.wait(seen(matches_event(name, "topic-deleted")), WITHIN_S)
         kinds = [line["kind"] for line in lines if line.get("topic") == name]
         assert [kind for kind in kinds if kind.startswith("topic")] == ["topic-created", "topic-deleted"]
         assert not {"leader-moved", "leader-lost", "unclean-election"} & set(kinds)

@@ -71,11 +71,11 @@ def misdiagnoses(made: Sequence[ExpectedCause], servers: str) -> list[str]:
     return [
         f"{one.cause} of {one.group}: {diagnose_lag(seen[one.group])}, from {seen[one.group]}"
         for one in made
-        if not is_right(one, diagnose_lag(seen[one.group]))
+        if not is_correct(one, diagnose_lag(seen[one.group]))
     ]
 
 
-def is_right(sick: ExpectedCause, found: Sequence[Finding]) -> bool:
+def is_correct(sick: ExpectedCause, found: Sequence[Finding]) -> bool:
     """Return whether the cause is reported once, in the right place, with no unexpected other cause."""
     reported = [one for one in found if one.cause is sick.cause]
     others = {one.cause for one in found} - {sick.cause} - sick.besides

@@ -62,15 +62,15 @@ def console(healed: Sandbox) -> Iterator[Console]:
     with Live(target(healed.bootstrap_servers)) as live:
         live.wait(is_fully_loaded)
         made = Console(live)
-        made.wait("nothing at first", lambda rows: not _about_groups(rows))
+        made.wait("nothing at first", lambda rows: not _group_problem_rows(rows))
         yield made
 
 
-def _is_dated(problem: Problem | None) -> bool:
+def _has_known_start(problem: Problem | None) -> bool:
     return problem is not None and not problem.is_at_least
 
 
-def _about_groups(rows: Mapping[str, Any]) -> list[str]:
+def _group_problem_rows(rows: Mapping[str, Any]) -> list[str]:
     return [row for row in rows if row.split()[1].startswith(("group-", "open-transaction:"))]
 
 
@@ -96,24 +96,26 @@ def test_each_kind_of_group_problem_is_listed_with_its_start_time_until_the_grou
         try:
             ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.waits()]
             wanted, began = {row for one in ill for row in one.rows}, time.monotonic()
-            rows = console.wait("all are ill", lambda rows: all(_is_dated(rows.get(row)) for row in wanted))
+            rows = console.wait(
+                "all are ill", lambda rows: all(_has_known_start(rows.get(row)) for row in wanted)
+            )
             report("groups in trouble are in the list", f"{time.monotonic() - began:.1f} s")
             _check(ill, rows)
             problems = json.loads(real.ktui("status", "--json", "--groups", "30s").stdout)["wrong"]
             by_row = {f"{each['severity']} {each['key']}": each for each in problems}
-            assert {*_about_groups(by_row)} == wanted
+            assert {*_group_problem_rows(by_row)} == wanted
             for row in wanted:
                 name = row.rpartition(":")[2]
                 assert by_row[row]["next"] == f"ktui group why {name}"
             began = time.monotonic()
             for one in ill:
                 one.heal()
-            console.wait("all are well", lambda rows: not _about_groups(rows))
+            console.wait("all are well", lambda rows: not _group_problem_rows(rows))
             report("they are well", f"{time.monotonic() - began:.1f} s")
         finally:
             is_over.set()
         report("deployments of a busy group meanwhile", str(deployments.result(SERVER_PATIENCE_S)))
-        assert not [row for row in _about_groups(console.said) if busy in row]
+        assert not [row for row in _group_problem_rows(console.said) if busy in row]
         moments = {row: datetime.fromisoformat(by_row[row]["since"]).timestamp() for row in wanted}
         assert moments == pytest.approx({row: rows[row].since for row in wanted}, abs=SLACK_S)
 

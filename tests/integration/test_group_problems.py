@@ -16,7 +16,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
-from tests.support.clients.readers import KINDS, Habit
+from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -27,7 +27,7 @@ QUICK_S = 2.0
 
 
 @pytest.fixture
-def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
+def short_periods(monkeypatch: pytest.MonkeyPatch) -> None:
     """Shorten the poll periods, and the minute after which a stalled group is stuck, to seconds."""
     monkeypatch.setattr(schedule, "START_S", 0.0)
     for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S", "BACKGROUND_PUBLISH_DELAY_S"):
@@ -38,14 +38,14 @@ def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(health, name, 2 * QUICK_S)
 
 
-@pytest.mark.usefixtures("hurried")
+@pytest.mark.usefixtures("short_periods")
 def test_stuck_group_is_critical_until_it_makes_progress(cluster: Sandbox) -> None:
     """No screen that shows groups is open."""
     states: list[ClusterState] = []
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
-        leave = groups.join(KINDS[0], name, Habit(stuck_at=(1, 7)))
+        leave = groups.join(KINDS[0], name, MemberBehaviour(stuck_at=(1, 7)))
         wait_until(lambda: groups.committed(name, 1) == 7, SERVER_PATIENCE_S, f"{name} stands at the record")
         key = f"group-stuck:{name}"
         feed = Feed(target(cluster.bootstrap_servers))
@@ -67,7 +67,7 @@ def test_stuck_group_is_critical_until_it_makes_progress(cluster: Sandbox) -> No
 
 
 @pytest.fixture
-def feed(cluster: Sandbox, hurried: None) -> Feed:
+def feed(cluster: Sandbox, short_periods: None) -> Feed:
     return Feed(target(cluster.bootstrap_servers))
 
 

@@ -55,7 +55,7 @@ def topic(cluster: Sandbox, new_topic: Topics) -> str:
     return name
 
 
-def assert_harmless(data: bytes) -> None:
+def assert_sanitized(data: bytes) -> None:
     """Check that the output is UTF-8 and has no control characters apart from Textual's own sequences."""
     text = data.decode()
     rest = OWN_CONTROL.sub("", text)
@@ -108,7 +108,7 @@ def test_control_characters_in_records_never_reach_the_terminal(
         terminal.press("q", "q")
         terminal.wait_exit(20)
         data = bytes(terminal.raw)
-    assert_harmless(data)
+    assert_sanitized(data)
     assert b"owned" in data
 
 

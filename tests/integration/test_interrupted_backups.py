@@ -17,7 +17,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network.cutting_proxy import CuttingProxy
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
-from tests.tui.application.interruptions import SIGNALS, WAYS, leave, says
+from tests.tui.application.interruptions import SIGNALS, WAYS, leave, report_contains
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
 
@@ -70,7 +70,7 @@ def interrupt(terminal: Terminal, way: str, message: str) -> None:
     terminal.press("escape")
     terminal.wait_gone("Continue in background")
     leave(terminal, way)
-    terminal.wait_for(says(message))
+    terminal.wait_for(report_contains(message))
     if way != "switch":
         assert terminal.wait_exit() == WAYS[way]
 
@@ -123,7 +123,7 @@ def test_backup_interrupted_by_a_signal_is_reported_and_leaves_no_file(
         wait_for_partial_file(real)
         terminal.signal(number)
         assert terminal.wait_exit() == 128 + number
-        assert terminal.shows(says(f"no backup of {topic} was written"))
+        assert terminal.shows(report_contains(f"no backup of {topic} was written"))
     assert list(real.state.glob("topic.gz*")) == []
     proxy.light()
     again = real.ktui(*command)

@@ -41,16 +41,19 @@ FAILED: Final = "PREAUTH_FAILED"
 
 
 @pytest.fixture(scope="module")
-def centre(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Kdc]:
+def running_kdc(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Kdc]:
     pytest.importorskip("gssapi", reason="the extra kerberos is not installed")
     with Kdc(tmp_path_factory.mktemp("kdc")) as running:
         yield running
 
 
 @pytest.fixture(scope="module")
-def kerberized(centre: Kdc, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
+def kerberized(running_kdc: Kdc, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
     """Start a broker that accepts GSSAPI as well as PLAIN."""
-    login = f'{MODULE} useKeyTab=true storeKey=true keyTab="{centre.keytab_of(SERVICE)}" principal="{SERVICE}@{REALM}";'
+    login = (
+        f'{MODULE} useKeyTab=true storeKey=true keyTab="{running_kdc.keytab_of(SERVICE)}" '
+        f'principal="{SERVICE}@{REALM}";'
+    )
     own = "listener.name.sasl"
     properties = {
         "sasl.enabled.mechanisms": "PLAIN,GSSAPI",
@@ -61,7 +64,7 @@ def kerberized(centre: Kdc, tmp_path_factory: pytest.TempPathFactory) -> Iterato
         "allow.everyone.if.no.acl.found": "true",
     }
     names = ("KRB5_CONFIG", "KRB5CCNAME")
-    env = {name: centre.env[name] for name in names}
+    env = {name: running_kdc.env[name] for name in names}
     made = Secured(
         SandboxMode.KRAFT,
         tmp_path_factory.mktemp("secured"),
@@ -70,7 +73,7 @@ def kerberized(centre: Kdc, tmp_path_factory: pytest.TempPathFactory) -> Iterato
         properties,
     )
     with pytest.MonkeyPatch.context() as patch:
-        realm = f"-Djava.security.krb5.conf={centre.config}"
+        realm = f"-Djava.security.krb5.conf={running_kdc.config}"
         patch.setattr(launch, "SMALL_JVM", (*launch.SMALL_JVM, realm))
         for name, value in env.items():
             patch.setenv(name, value)
@@ -93,16 +96,16 @@ def config(secured: Secured, options: str, name: str) -> Path:
 
 
 def test_kerberos_authentication_succeeds_with_either_a_keytab_or_a_ticket_cache(
-    centre: Kdc, kerberized: Secured
+    running_kdc: Kdc, kerberized: Secured
 ) -> None:
-    keytab = centre.keytab_of(ADMIN)
+    keytab = running_kdc.keytab_of(ADMIN)
     by_tickets = config(kerberized, "useTicketCache=true", "tickets")
     refusal = kerberized.refused(2, "SASL", by_tickets, "status")
     assert "cannot get a Kerberos ticket" in refusal
     assert refusal.endswith("run kinit")
     options = f'useKeyTab=true keyTab="{keytab}" principal="{ADMIN}@{REALM}"'
     check_main_features(kerberized, "SASL", config(kerberized, options, "table"), "by-key-table")
-    centre.get_ticket(ADMIN, keytab)
+    running_kdc.get_ticket(ADMIN, keytab)
     check_main_features(kerberized, "SASL", by_tickets, "by-tickets")
 
 
@@ -111,24 +114,24 @@ def keytab_config(secured: Secured, keytab: Path, principal: str, flag: str = "t
 
 
 def test_kerberos_authentication_succeeds_with_a_librdkafka_style_config_file(
-    centre: Kdc, kerberized: Secured, tmp_path: Path
+    running_kdc: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     client = tmp_path / "kcat.conf"
     client.write_text(
         f"security.protocol=sasl_ssl\nssl.ca.location={kerberized.file('authority.pem')}\n"
-        f"sasl.kerberos.keytab={centre.keytab_of('kcat')}\nsasl.kerberos.principal=kcat@{REALM}\n"
+        f"sasl.kerberos.keytab={running_kdc.keytab_of('kcat')}\nsasl.kerberos.principal=kcat@{REALM}\n"
     )
     kerberized.done("SASL", client, "topic", "list")
-    assert centre.logins("kcat", "ISSUE")
+    assert running_kdc.logins("kcat", "ISSUE")
 
 
 def test_kerberos_error_explains_what_is_wrong_with_the_keytab_or_the_broker_principal(
-    centre: Kdc, kerberized: Secured, tmp_path: Path
+    running_kdc: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     def error(client: Path) -> str:
         return kerberized.refused(2, "SASL", client, "topic", "list")
 
-    keytab, missing = centre.keytab_of("advised"), tmp_path / "missing.keytab"
+    keytab, missing = running_kdc.keytab_of("advised"), tmp_path / "missing.keytab"
     assert f"{missing}: No such file" in error(keytab_config(kerberized, missing, "advised"))
     assert f"{keytab} has no key for other@" in error(keytab_config(kerberized, keytab, "other"))
     client = keytab_config(kerberized, keytab, "advised", "True")
@@ -138,63 +141,65 @@ def test_kerberos_error_explains_what_is_wrong_with_the_keytab_or_the_broker_pri
 
 
 def test_watch_command_renews_the_kerberos_tickets_of_two_profiles_with_different_principals(
-    centre: Kdc, kerberized: Secured, tmp_path: Path
+    running_kdc: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
     profiles = {
-        name: keytab_config(kerberized, centre.keytab_of(name, TICKET_S), name) for name in ("eu", "us")
+        name: keytab_config(kerberized, running_kdc.keytab_of(name, TICKET_S), name) for name in ("eu", "us")
     }
     with watch_profiles(tmp_path, kerberized.at("SASL"), profiles) as watch:
         wait_until(
-            lambda: all(centre.logins(name, "ISSUE") > 1 for name in profiles), SERVER_PATIENCE_S, "renewals"
+            lambda: all(running_kdc.logins(name, "ISSUE") > 1 for name in profiles),
+            SERVER_PATIENCE_S,
+            "renewals",
         )
         wait_until_up(watch, *profiles)
 
 
 def test_watch_command_tries_an_outdated_keytab_only_once_and_reconnects_when_it_is_replaced(
-    centre: Kdc, kerberized: Secured, tmp_path: Path
+    running_kdc: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
-    keytab = centre.keytab_of("ops", TICKET_S)
+    keytab = running_kdc.keytab_of("ops", TICKET_S)
     profiles = dict.fromkeys(("eu", "us"), keytab_config(kerberized, keytab, "ops"))
     with watch_profiles(tmp_path, kerberized.at("SASL"), profiles) as watch:
         wait_until_up(watch, *profiles)
-        rotated = centre.rotate_key("ops", tmp_path / "new.keytab")
+        rotated = running_kdc.rotate_key("ops", tmp_path / "new.keytab")
         wait_until_blind(watch, *profiles)
-        assert centre.logins("ops", FAILED) == 1
+        assert running_kdc.logins("ops", FAILED) == 1
         wait_for_output(watch, f"Preauthentication failed (keytab {keytab})")
         rotated.replace(keytab)
         wait_until_up(watch, *profiles)
-    assert centre.logins("ops", FAILED) == 1
+    assert running_kdc.logins("ops", FAILED) == 1
 
 
 def test_watch_command_retries_a_rejected_keytab_on_sigusr1_but_not_on_restart(
-    centre: Kdc, kerberized: Secured, tmp_path: Path
+    running_kdc: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
-    keytab = centre.keytab_of("stale")
-    rotated = centre.rotate_key("stale", tmp_path / "new.keytab")
+    keytab = running_kdc.keytab_of("stale")
+    rotated = running_kdc.rotate_key("stale", tmp_path / "new.keytab")
     with watch_profiles(
         tmp_path, kerberized.at("SASL"), {"eu": keytab_config(kerberized, keytab, "stale")}
     ) as watch:
         wait_until(lambda: is_retry_suspended(watch), SERVER_PATIENCE_S, "the rejection")
-        assert centre.logins("stale", FAILED) == 1
+        assert running_kdc.logins("stale", FAILED) == 1
         os.kill(watch.pid, signal.SIGUSR1)
-        wait_until(lambda: centre.logins("stale", FAILED) > 1, SERVER_PATIENCE_S, "the retry")
+        wait_until(lambda: running_kdc.logins("stale", FAILED) > 1, SERVER_PATIENCE_S, "the retry")
         watch.end(signal.SIGKILL)
         (tmp_path / "printed").unlink()
         watch.start()
         wait_for_output(watch, f"(keytab {keytab}); ktui will retry when the credentials change")
         rotated.replace(keytab)
         wait_until_up(watch, "eu")
-    assert centre.logins("stale", FAILED) == 2
+    assert running_kdc.logins("stale", FAILED) == 2
 
 
 def test_the_console_asks_for_kinit_when_the_ticket_expires(
-    centre: Kdc, kerberized: Secured, tmp_path: Path
+    running_kdc: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
-    keytab, cache = centre.keytab_of("alice"), f"FILE:{tmp_path / 'tickets'}"
+    keytab, cache = running_kdc.keytab_of("alice"), f"FILE:{tmp_path / 'tickets'}"
     client = config(kerberized, f'useTicketCache=true ticketCache="{cache}"', "alice")
 
     def kinit(lifetime: str) -> None:
-        centre.run("kinit", "-k", "-t", str(keytab), "-c", cache, "-l", lifetime, "alice")
+        running_kdc.run("kinit", "-k", "-t", str(keytab), "-c", cache, "-l", lifetime, "alice")
 
     kinit("1h")
     kerberized.done(

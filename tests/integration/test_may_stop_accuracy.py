@@ -13,9 +13,9 @@ from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-def
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, named, stop_verdicts
+from tests.integration.may_stop_command import PATIENT, affected_partitions, stop_verdicts
 from tests.integration.real import Real
-from tests.support.clients.client_impact import suffering
+from tests.support.clients.client_impact import probe_client_impact
 from tests.support.clients.independent import wait_until
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
@@ -74,7 +74,7 @@ def random_topics() -> Iterator[RandomTopic]:
         yield RandomTopic(f"random-{number}", assignment, chance.randint(1, 3), held_back)
 
 
-def make(real: Real, topics: Collection[RandomTopic]) -> None:
+def create_topics(real: Real, topics: Collection[RandomTopic]) -> None:
     """Create the topics, and set min ISR last so that every throttled replica is really out of sync.
 
     Below min ISR a partition commits nothing, so a replica with all committed records counts as in sync. It would
@@ -84,13 +84,13 @@ def make(real: Real, topics: Collection[RandomTopic]) -> None:
         held = ",".join(f"{index}:{broker}" for index, broker in sorted(topic.held_back))
         settings = {"min.insync.replicas": "1", "follower.replication.throttled.replicas": held}
         real.client.create(topic.name, settings=settings, assignment=topic.assignment)
-    leave_behind(real, topics)
+    make_replicas_lag(real, topics)
     for minimum in (2, 3):
         names = [word for topic in topics if topic.minimum == minimum for word in ("--topic", topic.name)]
         real.done("config", "set", *names, f"min.insync.replicas={minimum}")
 
 
-def leave_behind(real: Real, topics: Collection[RandomTopic]) -> None:
+def make_replicas_lag(real: Real, topics: Collection[RandomTopic]) -> None:
     """Produce while the lagging brokers are down, then let them replicate one byte per second."""
     for broker in LAGGING_BROKERS:
         real.done("config", "set", "--broker", str(broker), "follower.replication.throttled.rate=1")
@@ -125,11 +125,11 @@ def test_safe_to_stop_check_correctly_predicts_which_partitions_fail_when_a_brok
     five: Real, report: Report
 ) -> None:
     topics, servers = list(random_topics()), five.cluster.bootstrap_servers
-    make(five, topics)
+    create_topics(five, topics)
     blocks: set[str] = set()
     warnings: set[str] = set()
     wait_until(lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync")
-    before = suffering(servers)
+    before = probe_client_impact(servers)
     assert not before.offline
     for broker in BROKERS:
         wait_until(
@@ -138,14 +138,17 @@ def test_safe_to_stop_check_correctly_predicts_which_partitions_fail_when_a_brok
         node = stop_verdicts(five, str(broker))[broker]
         five.cluster.inject_fault(FaultAction.KILL, f"broker-{broker}")
         wait_until(lambda: broker not in five.client.brokers(), SERVER_PATIENCE_S, f"{broker} is missed")  # noqa: B023
-        after = suffering(servers)
+        after = probe_client_impact(servers)
         its_own = {
             f"{topic.name}-{index}"
             for topic in topics
             for index, replicas in enumerate(topic.assignment)
             if broker in replicas
         }
-        offline, refusing = named(node, "offline"), named(node, "refuses-writes", "may-be-the-cure")
+        offline, refusing = (
+            affected_partitions(node, "offline"),
+            affected_partitions(node, "refuses-writes", "may-be-the-cure"),
+        )
         assert after.offline == offline, broker
         assert after.refusing == refusing | (before.refusing - its_own), broker
         assert after.stalled == after.refusing, broker

@@ -22,7 +22,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role
 from tests.integration.fault_topologies import SEED, TOPOLOGIES
-from tests.integration.may_stop_command import named
+from tests.integration.may_stop_command import affected_partitions
 from tests.integration.real import Real
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka, becomes_true, wait_until
@@ -68,7 +68,7 @@ def test_stopping_a_node_reported_as_safe_to_stop_causes_no_outage_under_random_
             for action, name in faults:
                 sandbox.inject_fault(action, name)
             print(f"round {number}: {[f'{action} {name}' for action, name in faults]}")  # noqa: T201
-            answers.update(ask_and_stop(real, chance, partitions))
+            answers.update(check_and_stop(real, chance, partitions))
             heal(sandbox)
     finally:
         sandbox.down(deletes_data=True, at_once=True)
@@ -101,8 +101,8 @@ def create_topics(client: Librdkafka, chance: random.Random, prefix: str) -> lis
     return partitions
 
 
-def ask_and_stop(real: Real, chance: random.Random, partitions: Sequence[Partition]) -> Iterator[str]:
-    """Ask about a few running nodes, and yield the answers. A node that gets a yes stays down for the round."""
+def check_and_stop(real: Real, chance: random.Random, partitions: Sequence[Partition]) -> Iterator[str]:
+    """Yield the stop verdicts of a few running nodes. A node that is safe to stop stays down for the round."""
     candidates = running(real.cluster, Role.BROKER, Role.CONTROLLER)
     chance.shuffle(candidates)
     zookeeper = real.cluster.zookeeper
@@ -127,7 +127,7 @@ def check_cluster_works(
     """Check topic creation and acks=all writes, except where a warning or an earlier fault explains a failure."""
     live = running(sandbox, Role.BROKER)
     ids, servers = {node.id for node in live}, ",".join(f"{node.host}:{node.port}" for node in live)
-    warned = named(verdict, "offline", "refuses-writes")
+    warned = affected_partitions(verdict, "offline", "refuses-writes")
     writable = [
         each
         for each in partitions

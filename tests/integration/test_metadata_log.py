@@ -17,10 +17,10 @@ from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.metadata_log_helpers import (
+    collect_events,
     faults_of,
     is_followed,
     log_target,
-    noted_events,
     wait_until_equal,
 )
 from tests.support.clients.independent import becomes_true, quorum_leader, wait_until
@@ -38,7 +38,7 @@ def full_metadata_requests(live: Live) -> int:
     return live.feed.cluster.pool.traffic()[Lane.WHOLE].requests
 
 
-def noted_states(live: Live) -> list[LogState]:
+def collect_states(live: Live) -> list[LogState]:
     """Record the log's states from now on. On a busy machine it can briefly be stale."""
     log = live.feed.cluster.poll.state.log
     states: list[LogState] = []
@@ -71,7 +71,7 @@ def test_state_read_from_the_metadata_log_matches_broker_metadata_after_topic_ch
 ) -> None:
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
-        responses, stood = full_metadata_requests(live), noted_states(live)
+        responses, stood = full_metadata_requests(live), collect_states(live)
         changes.run(15)
         wait_until_equal(live, cluster)
         if LogState.STALE not in stood:
@@ -86,7 +86,7 @@ def test_state_read_from_the_metadata_log_stays_correct_after_a_broker_and_a_con
 ) -> None:
     with Live(log_target(healed)) as live:
         live.wait(is_followed, 60)
-        responses, stood = full_metadata_requests(live), noted_states(live)
+        responses, stood = full_metadata_requests(live), collect_states(live)
         work.run(20)
         wait_until_equal(live, healed)
         healed.inject_fault(FaultAction.KILL, "broker-2")
@@ -121,7 +121,7 @@ def test_ktui_falls_back_from_the_metadata_log_to_polling_brokers_while_the_quor
 ) -> None:
     with Live(log_target(healed)) as live:
         live.wait(is_followed, 60)
-        events = noted_events(live)
+        events = collect_events(live)
         work.run(5)
         leader = quorum_leader(f"{healed.bootstrap_controllers}").id
         nodes = [f"controller-{node}" for node in (101, 102, 103)]
@@ -208,7 +208,7 @@ def test_event_from_the_metadata_log_has_a_timestamp_and_a_log_offset(cluster: S
     work = LogWorkload(cluster.bootstrap_servers, seed=int(time.time()))
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
-        events = noted_events(live)
+        events = collect_events(live)
         work.create()
         (name,) = work.names
         live.wait(lambda s: s.topics.get(name) is not None)

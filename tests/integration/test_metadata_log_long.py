@@ -19,7 +19,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import heal
-from tests.integration.metadata_log_helpers import is_followed, log_target, noted_events, wait_until_equal
+from tests.integration.metadata_log_helpers import collect_events, is_followed, log_target, wait_until_equal
 from tests.support.clients.independent import quorum_leader, wait_until
 from tests.support.clusters.log_workload import LogWorkload
 from tests.support.live import Live
@@ -77,7 +77,7 @@ def test_metadata_log_reader_reports_a_gap_if_it_falls_behind_the_log_start_offs
         live.wait(is_followed)
         log = live.feed.cluster.sources[0]
         assert log is not None
-        follow, events = log._follower.follow, noted_events(live)
+        follow, events = log._follower.follow, collect_events(live)
 
         is_suspended = threading.Event()
 

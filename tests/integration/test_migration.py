@@ -69,7 +69,7 @@ def test_status_shows_the_kraft_controller_and_the_dual_write_offset_during_a_mi
         lambda: status(*addresses), lambda found: (found.get("migration") or {}).get("copied_offset")
     )
     host, _, port = controllers.rpartition(":")
-    leader = RawQuorum(host, int(port)).ask()
+    leader = RawQuorum(host, int(port)).query_leader()
     assert leader is not None
     assert document["mode"] == "migrating"
     assert document["controller"]["source"] == "quorum"

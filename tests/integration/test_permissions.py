@@ -88,7 +88,7 @@ def guest(secured: Secured) -> Iterator[Guest]:
 
 
 def write(secured: Secured, topic: str) -> None:
-    """One record in each of two partitions."""
+    """Write one record to each of two partitions."""
     producer = Producer({"bootstrap.servers": secured.at(PLAINTEXT)})
     for partition in (0, 1):
         producer.produce(topic, b"a record", partition=partition)

@@ -37,7 +37,7 @@ def listed(real: Real) -> list[dict[str, Any]]:
     return quotas
 
 
-def limits(real: Real, **entity: str | None) -> dict[str, float]:
+def quotas_of(real: Real, **entity: str | None) -> dict[str, float]:
     named = {kind.replace("_", "-"): name for kind, name in entity.items()}
     return next((one["limits"] for one in listed(real) if one["entity"] == named), {})
 
@@ -47,13 +47,13 @@ def test_quotas_are_listed_after_being_set_and_disappear_after_being_deleted(rea
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")
     tried = real.done("quota", "set", *ann, *words, "--validate-only")
     assert "can be changed. Nothing was changed" in tried
-    assert limits(real, user="ann", client_id=None) == {}
+    assert quotas_of(real, user="ann", client_id=None) == {}
     real.done("quota", "set", *ann, *words, "--controller-mutation-rate", "10")
     requested = {"producer_byte_rate": 20e6, "consumer_byte_rate": 5e5, "request_percentage": 200.0}
-    assert limits(real, user="ann", client_id=None) == {**requested, "controller_mutation_rate": 10.0}
+    assert quotas_of(real, user="ann", client_id=None) == {**requested, "controller_mutation_rate": 10.0}
     confirmed = ("--confirm", "ann default")
     real.done("quota", "delete", *ann, "--limit", "controller-mutation-rate", *confirmed)
-    assert limits(real, user="ann", client_id=None) == requested
+    assert quotas_of(real, user="ann", client_id=None) == requested
     assert "not confirmed" in real.refused(3, "quota", "delete", *ann)
     real.done("quota", "delete", *ann, *confirmed)
     assert "it has no quotas" in real.refused(1, "quota", "delete", *ann, *confirmed)
@@ -67,8 +67,8 @@ def test_quotas_can_be_set_and_deleted_for_the_default_user_and_for_an_ip_addres
     assert "connection_creation_rate" in real.refused(
         1, "quota", "set", "--ip", "10.1.2.3", "--connection-rate", "5.5"
     )
-    assert limits(real, user=None) == {"producer_byte_rate": 50e6}
-    assert limits(real, ip="10.1.2.3") == {"connection_creation_rate": 50.0}
+    assert quotas_of(real, user=None) == {"producer_byte_rate": 50e6}
+    assert quotas_of(real, ip="10.1.2.3") == {"connection_creation_rate": 50.0}
     real.done("quota", "set", "--ip", "10.1.2.3", "--connection-rate", "none")
     real.done("quota", "delete", "--user-defaults", "--confirm", "default")
     assert listed(real) == []

@@ -301,7 +301,7 @@ def _is_created(client: Librdkafka, name: str) -> bool:
 
 
 def _write_in_transactions(servers: str, name: str, count: int) -> None:
-    """Transactions of a hundred records, every other one aborted."""
+    """Write transactions of a hundred records, and abort every other one."""
     producer = Producer({"bootstrap.servers": servers, "transactional.id": uuid4().hex, "log_level": 0})
     producer.init_transactions(SERVER_PATIENCE_S)
     for number in range(count):

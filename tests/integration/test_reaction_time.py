@@ -19,7 +19,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.conftest import heal
 from tests.integration.live_console import SCREENS, live, wait_for_title
-from tests.integration.metadata_log_helpers import is_followed, log_target, noted_events
+from tests.integration.metadata_log_helpers import collect_events, is_followed, log_target
 from tests.integration.rate_watching import watch as watch_rates
 from tests.support.clients.independent import (
     Librdkafka,
@@ -34,7 +34,7 @@ from tests.support.clients.steady_producer import SteadyProducers
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded
 from tests.support.programs.terminal import Terminal, ktui
-from tests.support.watch import Watch
+from tests.support.watch import ServerPoller
 
 pytestmark = pytest.mark.matrix
 
@@ -52,11 +52,11 @@ TOPICS = 15
 ROUNDS = 3
 
 
-def note_median(report: Report, what: str, seconds: list[float], limit: float) -> None:
+def report_median(report: Report, what: str, seconds: list[float], limit: float) -> None:
     report(f"{what}: median", f"{1000 * statistics.median(seconds):.0f} ms", f"under {1000 * limit:.0f} ms")
 
 
-def note(report: Report, what: str, seconds: list[float], limit: float) -> None:
+def report_times(report: Report, what: str, seconds: list[float], limit: float) -> None:
     report(what, ", ".join(f"{each:.2f} s" for each in seconds), f"under {limit} s")
 
 
@@ -76,7 +76,7 @@ def test_new_quorum_leader_is_shown_promptly(healed: Sandbox, report: Report) ->
                     terminal.wait_for(f"◆ {after.value.id}   epoch {after.value.epoch}", 20, since=after.at)
                 )
             healed.inject_fault(FaultAction.RESTART, f"controller-{before.id}")
-    note(report, "new quorum leader on the screen, after the first independent answer", took, SOON_S)
+    report_times(report, "new quorum leader on the screen, after the first independent answer", took, SOON_S)
     assert max(took) < SOON_S
 
 
@@ -95,7 +95,7 @@ def test_console_shows_the_new_controller_promptly_after_the_controller_znode_ch
             before = plain.controller()
             assert before is not None
             terminal.wait_for(f"◆ {before[0]}   epoch {before[1]}", 20)
-            with Watch({"znode": plain.controller}) as watch:
+            with ServerPoller({"znode": plain.controller}) as watch:
                 killed_at = time.monotonic()
                 healed.inject_fault(FaultAction.KILL, f"broker-{before[0]}")
                 after = watch.first(lambda held, old=before: held[1] > old[1], 30, since=killed_at)
@@ -104,7 +104,7 @@ def test_console_shows_the_new_controller_promptly_after_the_controller_znode_ch
                 )
             healed.inject_fault(FaultAction.RESTART, f"broker-{before[0]}")
             terminal.wait_for("3/3 brokers", 60)
-    note(report, "new /controller on the screen, after the znode changed", took, SOON_S)
+    report_times(report, "new /controller on the screen, after the znode changed", took, SOON_S)
     assert max(took) < SOON_S
 
 
@@ -128,7 +128,7 @@ def test_message_rates_of_a_healthy_broker_keep_updating_while_other_brokers_are
     frames = [frame for frame in rates.tiers[0] if frame.clock > broken_at]
     values = {broker: [frame.value(rates.slots[name]) for frame in frames] for broker, name in names.items()}
     gaps = [frames[values[broker].index(None)].clock - broken_at for broker in (2, 3)]
-    note(report, "gaps of a dead and of a hung broker's topic", gaps, GAP_S)
+    report_times(report, "gaps of a dead and of a hung broker's topic", gaps, GAP_S)
     assert None not in values[1]
     assert max(after.clock - before.clock for before, after in pairwise(frames)) < GAP_S
     assert max(gaps) < GAP_S
@@ -170,7 +170,7 @@ def test_console_shows_a_new_topic_promptly_when_watching_znodes(healed: Sandbox
         for name, drawn, took in created_and_drawn(terminal, healed.bootstrap_servers):
             after_ack.append(took)
             after_write.append(drawn - plain.written_at(f"/brokers/topics/{name}"))
-    note_median(
+    report_median(
         report, "a created topic on the screen (ZooKeeper), after the acknowledgement", after_ack, DRAWN_S
     )
     report("    after its znode was written: median", f"{1000 * statistics.median(after_write):.0f} ms")
@@ -185,7 +185,7 @@ def test_console_shows_a_new_topic_promptly_when_following_the_metadata_log(
         terminal.wait_for(LOGGED, 30)
         terminal.press("3")
         took = [took for _, _, took in created_and_drawn(terminal, healed.bootstrap_servers)]
-    note_median(report, "a created topic on the screen (log), after the acknowledgement", took, LOG_DRAWN_S)
+    report_median(report, "a created topic on the screen (log), after the acknowledgement", took, LOG_DRAWN_S)
     assert statistics.median(took) < LOG_DRAWN_S
 
 
@@ -200,7 +200,7 @@ def test_console_shows_a_broker_as_fenced_promptly_when_following_the_metadata_l
         Terminal(ktui("-b", healed.bootstrap_servers, "--live-log"), columns=160) as terminal,
     ):
         live.wait(is_followed, 60)
-        events = noted_events(live)
+        events = collect_events(live)
         for broker in (1, 2, 3):
             terminal.wait_for(LOGGED, 60)
             terminal.wait_for(shows_broker(broker, "●"), 60)
@@ -211,7 +211,9 @@ def test_console_shows_a_broker_as_fenced_promptly_when_following_the_metadata_l
             wait_until(lambda b=broker: fenced_at(events, b), 20, "the record is read")  # type: ignore[misc]
             took.append(drawn - (fenced_at(events, broker) or 0.0))
             heal(healed)
-    note(report, "a fenced broker on the screen (log), after its record was written", took, LOG_FENCED_S)
+    report_times(
+        report, "a fenced broker on the screen (log), after its record was written", took, LOG_FENCED_S
+    )
     assert statistics.median(took) < LOG_FENCED_S
 
 
@@ -242,7 +244,9 @@ def test_killed_broker_is_shown_as_missing_promptly(healed: Sandbox, report: Rep
                 gone = watch.first(lambda seen, dead=broker: dead not in seen, 30, since=killed_at)
                 took.append(terminal.wait_for(f"Broker {broker} left", 20, since=gone.at))
             healed.inject_fault(FaultAction.RESTART, f"broker-{broker}")
-    note(report, "killed broker missing on the screen, after librdkafka first saw it gone", took, SOON_S)
+    report_times(
+        report, "killed broker missing on the screen, after librdkafka first saw it gone", took, SOON_S
+    )
     assert max(took) < SOON_S
 
 
@@ -260,7 +264,7 @@ def test_every_screen_stays_responsive_while_a_broker_hangs(healed: Sandbox, rep
                     terminal.press("G", "g")
                     took.append(terminal.wait_bytes(pressed_at))
             time.sleep(1)
-    note(report, "a screen by its key while a broker hangs, the longest", [max(took)], FROZEN_S)
+    report_times(report, "a screen by its key while a broker hangs, the longest", [max(took)], FROZEN_S)
     assert max(took) < FROZEN_S
 
 
@@ -276,7 +280,7 @@ def test_quorum_loss_is_shown_promptly(healed: Sandbox, report: Report) -> None:
         took = terminal.wait_for("no active controller", 20, since=killed_at)
         pressed = terminal.press("3")
         answered = terminal.wait_for("Topics ", 5, since=pressed)
-    note(
+    report_times(
         report,
         "no quorum leader on the screen after the last controller died; a key meanwhile",
         [took, answered],

@@ -40,8 +40,8 @@ from ktui.adapters.recordings.session import record_into
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.adapters.connectors.stub_worker import StubWorker
-from tests.integration.recording_helpers import PLANTED, essence, target_of, unpacked
-from tests.support.clients.readers import KINDS, Habit
+from tests.integration.recording_helpers import PLANTED, stable_fields, target_of, unpacked
+from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.live import Live, is_fully_loaded
 from tests.support.patience import SERVER_PATIENCE_S
@@ -77,9 +77,9 @@ def until_same(
 ) -> None:
     """Wait until the recorded state equals the live state."""
     try:
-        until(lambda: recorder.has(lambda s: fact(s) and essence(s) == essence(live.snapshot)))
+        until(lambda: recorder.has(lambda s: fact(s) and stable_fields(s) == stable_fields(live.snapshot)))
     except AssertionError:
-        recorded, lived = essence(end_of(recorder.path).snapshot), essence(live.snapshot)
+        recorded, lived = stable_fields(end_of(recorder.path).snapshot), stable_fields(live.snapshot)
         differing = {key: (recorded[key], lived[key]) for key in lived if recorded[key] != lived[key]}
         pytest.fail(f"{recorder.stderr_path.read_text()}; recorded and live differ: {differing}")
 
@@ -142,7 +142,7 @@ def test_recording_stays_intact_if_the_recorder_is_killed(healed: Sandbox, tmp_p
             ended_at = Recording(path).ends_at
             recorder.end(signal.SIGKILL)
         played = end_of(path)
-        assert essence(played.snapshot) in map(essence, list(live.pictures))
+        assert stable_fields(played.snapshot) in map(stable_fields, list(live.pictures))
     assert played.tape.ends_at >= ended_at
     assert not played.tape.is_damaged
     assert played.rates().per_s(CLUSTER) is not None or played.rates().at > 0
@@ -178,7 +178,7 @@ def test_recording_made_by_the_console_includes_group_lag_and_connector_failures
     with UnhealthyGroups(cluster.bootstrap_servers) as groups, StubWorker() as worker:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
-        groups.join(KINDS[0], name, Habit(stuck_at=(1, 7)))
+        groups.join(KINDS[0], name, MemberBehaviour(stuck_at=(1, 7)))
         worker.put("leaky", "FAILED", **{"db.password": f"{PLANTED}-1", "harmless": f"{PLANTED}-2"})
         worker.connectors["leaky"]["status"]["tasks"][0]["trace"] = f"Exception: {PLANTED}-1 was refused"
         address = worker.url.replace("://", f"://me:{PLANTED}-3@")
@@ -217,7 +217,7 @@ def test_replaying_metadata_log_files_from_disk_reproduces_the_current_cluster_s
             def is_the_same(folder: Path = folder) -> bool:
                 player = Player(MetadataLogTape(folder))
                 player.seek(player.tape.ends_at)
-                reported, now = essence(player.snapshot), essence(live.snapshot)
+                reported, now = stable_fields(player.snapshot), stable_fields(live.snapshot)
                 tables = {name: topic[::2] for name, topic in reported["topics"].items()}
                 lived = {name: topic[::2] for name, topic in now["topics"].items()}
                 return reported["cluster"] == now["cluster"] and (reported["brokers"], tables) == (
@@ -268,7 +268,7 @@ def check_final_state(recorder: Recorder, live: LiveWithHistory) -> None:
     """Kill the recorder, and check that the recording ends in a state that was live."""
     recorder.end(signal.SIGKILL)
     played = end_of(recorder.path)
-    assert essence(played.snapshot) in map(essence, live.pictures)
+    assert stable_fields(played.snapshot) in map(stable_fields, live.pictures)
     assert not played.tape.is_damaged
 
 

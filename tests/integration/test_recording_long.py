@@ -29,7 +29,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.traffic import Traffic
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
-from tests.integration.recording_helpers import PLANTED, essence, target_of, unpacked
+from tests.integration.recording_helpers import PLANTED, stable_fields, target_of, unpacked
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded
 from tests.support.patience import SERVER_PATIENCE_S
@@ -88,7 +88,7 @@ def seen_by_both(
 def shown_by(player: Player) -> dict[str, Any]:
     shown = player.shown
     return {
-        **essence(player.snapshot),
+        **stable_fields(player.snapshot),
         **seen_by_both(shown.groups(), shown.connectors(), problems_in(player)),
     }
 
@@ -98,7 +98,7 @@ def problems_in(player: Player) -> ProblemsSnapshot:
 
 
 class Run:
-    """Injects faults, and notes what the recording showed at certain times."""
+    """Injects faults, and keeps what the recording showed at certain times."""
 
     def __init__(self, busy: WithConnect, live: Live, recorder: Recorder) -> None:
         self.busy, self.live, self.recorder = busy, live, recorder
@@ -118,7 +118,7 @@ class Run:
     def until_same_as_live(self) -> None:
         def lived() -> dict[str, Any]:
             now = self.live.feed.picture
-            return {**essence(now.snapshot), **seen_by_both(now.groups, now.connectors, now.problems)}
+            return {**stable_fields(now.snapshot), **seen_by_both(now.groups, now.connectors, now.problems)}
 
         try:
             self.until_recorded("what is live", lambda player: shown_by(player) == lived())
@@ -141,7 +141,7 @@ class Run:
         sandbox.inject_fault(cure, node)
         self.faults += 1
         with suppress(OSError):  # the worker may be rebalancing
-            self.busy.ask(f"/connectors/{FAILING_SINK}/restart?includeTasks=true", method="POST")
+            self.busy.request(f"/connectors/{FAILING_SINK}/restart?includeTasks=true", method="POST")
         for done in self._admin.create_topics([NewTopic(f"long-{self.faults}", 3, 3)]).values():
             done.exception(SERVER_PATIENCE_S)
         self.live.wait(
@@ -164,7 +164,7 @@ class Run:
 
 
 def plant_a_leak(busy: WithConnect) -> None:
-    """A connector whose task fails with its password in the trace."""
+    """Create a connector whose task fails with its password in the trace."""
     config = {
         "connector.class": "FileStreamSinkConnector",
         "topics": TOPIC,
@@ -175,12 +175,12 @@ def plant_a_leak(busy: WithConnect) -> None:
 
     def is_made() -> bool:
         with suppress(OSError):
-            return bool(busy.ask(f"/connectors/{LEAKY}/config", config, "PUT"))
+            return bool(busy.request(f"/connectors/{LEAKY}/config", config, "PUT"))
         return False
 
     until(is_made, "the connector is made")
     busy.wait_for(LEAKY, "RUNNING", "FAILED")
-    assert PLANTED in busy.ask(f"/connectors/{LEAKY}/status")["tasks"][0]["trace"]
+    assert PLANTED in busy.request(f"/connectors/{LEAKY}/status")["tasks"][0]["trace"]
 
 
 def has_stuck_group(player: Player) -> bool:

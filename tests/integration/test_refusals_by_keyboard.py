@@ -14,9 +14,9 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from tests.integration.keyboard_steps import PATIENCE_S, answer, ask, go, has
+from tests.integration.keyboard_steps import PATIENCE_S, confirm_plan, go, has, submit_form
 from tests.integration.real import WITHIN_S, Real
-from tests.integration.topic_checks import is_taken
+from tests.integration.topic_checks import try_create_topic
 from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -111,8 +111,8 @@ def test_console_refuses_changes_to_a_production_cluster_until_the_cluster_name_
         assert filled.is_untouched()
         assert filled.has_sent_nothing
         terminal.press("+")
-        ask(terminal, "Add partitions: ", "2")
-        answer(terminal, "1 → 2", "yes", "now has 2 partitions")
+        submit_form(terminal, "Add partitions: ", "2")
+        confirm_plan(terminal, "1 → 2", "yes", "now has 2 partitions")
         wait_until(lambda: len(filled.real.client.topic(filled.topic)) == 2, WITHIN_S, "two partitions")
         terminal.press("L")
         terminal.wait_gone("UNLOCKED", PATIENCE_S)
@@ -146,7 +146,7 @@ def test_console_refuses_changes_to_a_protected_topic(filled: FilledTopic) -> No
         terminal.press("escape")
         terminal.wait_gone("╭", PATIENCE_S)
         terminal.press("+")
-        ask(terminal, "Add partitions: ", "3")
+        submit_form(terminal, "Add partitions: ", "3")
         terminal.wait_for("is protected by the pattern 'kept-*'", PATIENCE_S)
     assert filled.is_untouched()
     assert filled.has_sent_nothing
@@ -170,7 +170,7 @@ def test_topic_recreated_while_the_delete_dialog_is_open_is_not_deleted(filled: 
         terminal.press("ctrl+d")
         terminal.wait_for("definition will be saved", PATIENCE_S)
         client.delete(filled.topic)
-        wait_until(lambda: is_taken(client, filled.topic, 2), WITHIN_S, "made anew")
+        wait_until(lambda: try_create_topic(client, filled.topic, 2), WITHIN_S, "made anew")
         terminal.type(filled.topic)
         terminal.wait_for(f"> {filled.topic}", PATIENCE_S)
         terminal.press("enter")

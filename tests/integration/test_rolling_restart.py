@@ -14,7 +14,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, named, stop_verdicts
+from tests.integration.may_stop_command import PATIENT, affected_partitions, stop_verdicts
 from tests.integration.real import ROOT, Real
 from tests.support.clients.independent import wait_until
 from tests.support.clients.rolling_restart import ActiveClients
@@ -71,7 +71,7 @@ def test_rolling_restart_script_from_the_manual_causes_no_rejected_writes(five: 
     five.client.create("orders", assignment=in_a_ring, settings={"min.insync.replicas": "2"})
     five.client.create("alone", assignment=[[2]])
     nodes = stop_verdicts(five, "--wait", "2m")
-    offline = frozenset[str]().union(*(named(node, "offline") for node in nodes.values()))
+    offline = frozenset[str]().union(*(affected_partitions(node, "offline") for node in nodes.values()))
     assert (len(nodes), offline) == (8, {"alone-0"})
     order = sorted(nodes, key=lambda node: (nodes[node]["is_active_controller"], node))
     servers, processes = five.cluster.bootstrap_servers, pids(five)

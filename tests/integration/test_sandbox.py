@@ -159,7 +159,7 @@ def test_sandbox_traffic_populates_the_sample_topics_and_consumer_groups(cluster
 
 
 def records_of(cluster: Sandbox, topic: str, *, isolation: str) -> list[Message]:
-    """Every record of the topic."""
+    """Return every record of the topic."""
     consumer = Consumer(
         {
             "bootstrap.servers": cluster.bootstrap_servers,

@@ -24,10 +24,10 @@ from tests.integration.security_node import (
     SCRAM,
     SESSION_MS,
     Node,
-    ask,
     format_with_users,
     login,
     refusal,
+    request_metadata,
     running,
     server_properties,
     wait_until_responding,
@@ -69,7 +69,7 @@ async def test_client_authenticates_with_sasl_plain_and_both_scram_mechanisms(
     node: Node, properties: str
 ) -> None:
     pool = node.pool("SASL_PLAINTEXT", properties)
-    await ask(pool)
+    await request_metadata(pool)
     await pool.close()
 
 
@@ -107,15 +107,15 @@ async def test_requests_keep_succeeding_while_expiring_sasl_sessions_are_renewed
 
 async def test_request_succeeds_after_the_sasl_session_expired_while_idle(node: Node) -> None:
     pool = node.pool("SASL_PLAINTEXT", ALICE)
-    await ask(pool)
+    await request_metadata(pool)
     await asyncio.sleep(SESSION_MS / 1000 + 0.5)
-    await ask(pool)
+    await request_metadata(pool)
     await pool.close()
 
 
 async def test_client_connects_with_mutual_tls(node: Node) -> None:
     pool = node.pool("SSL", f"security.protocol=SSL\n{TRUST}\n{IDENTITY}")
-    await ask(pool)
+    await request_metadata(pool)
     await pool.close()
 
 
@@ -161,5 +161,5 @@ async def test_connection_error_suggests_authenticating_if_a_sasl_listener_gets_
 ) -> None:
     pool = node.pool("SASL_PLAINTEXT", "")
     with pytest.raises(ConnectionLostError, match="the listener may require authentication"):
-        await ask(pool)
+        await request_metadata(pool)
     await pool.close()

@@ -23,9 +23,9 @@ from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration import secured_zookeeper as zookeeper
 from tests.integration.security_node import (
     Node,
-    ask,
     format_with_users,
     refusal,
+    request_metadata,
     running,
     server_properties,
     wait_until_responding,
@@ -71,7 +71,7 @@ async def test_client_connects_over_mtls_with_every_supported_kind_of_keystore(
     if not (stores / VARIANTS[name].keystore).exists():
         pytest.skip("creating this store needs a JDK")
     pool = node.pool("SSL", VARIANTS[name].properties(stores))
-    await ask(pool)
+    await request_metadata(pool)
     await pool.close()
 
 

@@ -13,7 +13,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from tests.integration.live_console import SCREENS, addressed, live, wait_for_title
+from tests.integration.live_console import SCREENS, console_command, live, wait_for_title
 from tests.support.clients.independent import wait_until
 from tests.support.network import non_kafka_servers
 from tests.support.network.non_kafka_servers import Forwarder, LocalServer
@@ -183,7 +183,7 @@ def test_terminal_hangup_ends_the_console(cluster: Sandbox) -> None:
 
 @pytest.mark.thorough
 def test_console_exits_on_a_terminal_hangup_even_if_sighup_is_ignored(cluster: Sandbox) -> None:
-    command = addressed(cluster)
+    command = console_command(cluster)
     ignoring = f"import os, signal; signal.signal(signal.SIGHUP, signal.SIG_IGN); os.execv({command[0]!r}, {command!r})"
     with Terminal([sys.executable, "-c", ignoring], keeps_bytes=True) as terminal:
         terminal.wait_for("● OK", 60)

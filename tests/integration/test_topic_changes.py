@@ -22,7 +22,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.integration.topic_checks import is_taken
+from tests.integration.topic_checks import try_create_topic
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -188,7 +188,9 @@ async def test_topic_recreated_between_plan_and_confirmation_is_not_deleted(real
         operator = ChangeExecutor(BrokerAdmin(cluster.pool), of, paths=real.paths)
         plan = await operator.plan(DeleteTopic("race"))
         await asyncio.to_thread(real.client.delete, "race")
-        await asyncio.to_thread(wait_until, lambda: is_taken(real.client, "race", 2), WITHIN_S, "made anew")
+        await asyncio.to_thread(
+            wait_until, lambda: try_create_topic(real.client, "race", 2), WITHIN_S, "made anew"
+        )
         with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
             await operator.apply(plan, typed="race")
     assert len(real.client.topic("race")) == 2

@@ -9,7 +9,7 @@ from confluent_kafka.admin import ResourceType  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.broker_configs import ON_BROKER
-from tests.integration.keyboard_steps import PATIENCE_S, answer, ask, go, has
+from tests.integration.keyboard_steps import PATIENCE_S, confirm_plan, go, has, submit_form
 from tests.integration.real import NO_LIMIT, WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import Terminal, ktui
@@ -28,7 +28,7 @@ def test_console_creates_a_topic_by_copying_the_settings_of_an_existing_topic(re
     with Terminal(command, columns=100, rows=34, env=real.env) as terminal:
         terminal.wait_for(has("[partitions]", "live"), 60)
         terminal.press("N")
-        ask(terminal, "Create a topic like model", "copied")
+        submit_form(terminal, "Create a topic like model", "copied")
         terminal.wait_for(lambda lines: lines[2].startswith("copied"), PATIENCE_S)
     assert [len(seen.replicas) for seen in real.client.topic("copied").values()] == [2, 2]
     assert real.client.settings("copied") == real.client.settings("model")
@@ -56,7 +56,7 @@ def test_console_can_reconfigure_and_drain_a_broker_and_delete_records_by_time(r
         terminal.press("escape")
         terminal.wait_for("> 99999999", PATIENCE_S)
         terminal.press("ctrl+s")
-        answer(terminal, "→ 99999999", "yes", "Changed")
+        confirm_plan(terminal, "→ 99999999", "yes", "Changed")
         assert real.dynamic(ResourceType.BROKER, "2", ON_BROKER) == {"log.retention.ms": "99999999"}
         terminal.press("/")
         terminal.type("log.retention.hours")
@@ -70,13 +70,13 @@ def test_console_can_reconfigure_and_drain_a_broker_and_delete_records_by_time(r
         go(terminal, "broker 2", "leaving")
         terminal.press("M")
         # The form starts with the topic under the cursor, which may be one that another test left.
-        ask(terminal, "Reassign partitions", "tab", "tab", "leaving", "tab", "tab", "100")
-        answer(terminal, "leaving-0", "yes", "Reassigned 2 partitions")
+        submit_form(terminal, "Reassign partitions", "tab", "tab", "leaving", "tab", "tab", "100")
+        confirm_plan(terminal, "leaving-0", "yes", "Reassigned 2 partitions")
         real.wait_for_replicas("leaving", {0: {1, 3}, 1: {1, 3}})
 
         go(terminal, "delete-records leaving", "Delete records: leaving")
-        ask(terminal, "Up to", "right", "tab", "now")
-        answer(terminal, "0 → 5", "leaving", "Deleted the oldest records")
+        submit_form(terminal, "Up to", "right", "tab", "now")
+        confirm_plan(terminal, "0 → 5", "leaving", "Deleted the oldest records")
         assert real.bounds("leaving") == (5, 5)
     real.client.delete("leaving")
 

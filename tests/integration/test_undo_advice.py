@@ -172,6 +172,6 @@ async def test_undoing_a_connector_creation_or_offset_change_leaves_other_connec
             real, SetConnectorOffsets(worker, connector, tuple(parse_offsets([f"{name}:0=3"])))
         )
     follow(real, reset, "--confirm", name)
-    assert [len(connect.ask(f"/connectors/{one}/offsets")["offsets"]) for one in (name, other)] == [0, 1]
+    assert [len(connect.request(f"/connectors/{one}/offsets")["offsets"]) for one in (name, other)] == [0, 1]
     follow(real, delete, "--confirm", name)
     assert (connect.states(name), connect.states(other), real.bounds(name)) == ([], ["STOPPED"], (0, 5))

@@ -71,7 +71,7 @@ def ignore_the_dead_broker(cluster: Upgrading) -> None:
 
 
 def finalize_the_migration_too_early(cluster: Upgrading) -> None:
-    """Kafka accepts it. The broker in ZooKeeper mode stays active, but never hears of a change again."""
+    """Kafka accepts it. The broker in ZooKeeper mode stays active, but receives no more metadata updates."""
     cluster.wait_until_in_sync()
     cluster.sandbox.migrate_broker("broker-1")
     cluster.expect("migrate-brokers", "do-not-finalize", *LATER)

@@ -84,7 +84,7 @@ ssl.keystore.location={folder}/client.pem
 
 
 @dataclass(frozen=True)
-class Far:
+class RemoteCluster:
     """The cluster and the route to it. The broker requires mTLS, and its certificate has its remote name."""
 
     network: RemoteNetwork
@@ -130,7 +130,9 @@ def tls_of_broker(folder: Path) -> dict[str, str]:
 
 
 @pytest.fixture(scope="module")
-def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
+def by_ssh(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[RemoteCluster]:
     if (reason := remote_network.skip_reason() or sshd.skip_reason()) is not None:
         pytest.skip(reason)
     mode, folder = request.param, tmp_path_factory.mktemp("far")
@@ -144,11 +146,11 @@ def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         words = ["-b", node.outer, "-c", str(config)]
         if mode is SandboxMode.ZOOKEEPER:
             words += ["-z", node.zookeeper_address.replace("127.0.0.1", NAMES[1])]
-        yield Far(network, gate, node, tuple(words), gate.via)
+        yield RemoteCluster(network, gate, node, tuple(words), gate.via)
 
 
 @pytest.fixture(scope="module")
-def far(request: pytest.FixtureRequest, by_ssh: Far) -> Far:
+def far(request: pytest.FixtureRequest, by_ssh: RemoteCluster) -> RemoteCluster:
     network = by_ssh.network
     if request.param == "command":
         relay = f"{sys.executable} {ROOT}/tests/support/network/relay.py {{host}} {{port}}"
@@ -162,7 +164,7 @@ def far(request: pytest.FixtureRequest, by_ssh: Far) -> Far:
 
 
 @BY_SSH
-def test_remote_cluster_is_unreachable_without_a_tunnel(by_ssh: Far) -> None:
+def test_remote_cluster_is_unreachable_without_a_tunnel(by_ssh: RemoteCluster) -> None:
     for name in NAMES:
         with pytest.raises(socket.gaierror):
             socket.getaddrinfo(name, 1)
@@ -172,7 +174,7 @@ def test_remote_cluster_is_unreachable_without_a_tunnel(by_ssh: Far) -> None:
 
 @pytest.mark.thorough
 @WAYS
-def test_every_screen_opens_without_an_error_through_a_tunnel(far: Far) -> None:
+def test_every_screen_opens_without_an_error_through_a_tunnel(far: RemoteCluster) -> None:
     client = Librdkafka(far.node.inner)
     if not client.topic(TOPIC):
         client.create(TOPIC, 1)
@@ -192,7 +194,9 @@ def test_every_screen_opens_without_an_error_through_a_tunnel(far: Far) -> None:
 
 @pytest.mark.thorough
 @WAYS
-def test_records_are_produced_and_tailed_through_a_tunnel(far: Far, request: pytest.FixtureRequest) -> None:
+def test_records_are_produced_and_tailed_through_a_tunnel(
+    far: RemoteCluster, request: pytest.FixtureRequest
+) -> None:
     """A following tail loses no record."""
     topic = f"records-{request.node.callspec.indices['far']}"  # "ssh" in the name would look like an error
     far.run("topic", "create", topic, "--partitions", "3")
@@ -210,7 +214,7 @@ def test_records_are_produced_and_tailed_through_a_tunnel(far: Far, request: pyt
 
 
 @WAYS
-def test_doctor_reaches_a_tunnelled_broker_by_its_advertised_name(far: Far) -> None:
+def test_doctor_reaches_a_tunnelled_broker_by_its_advertised_name(far: RemoteCluster) -> None:
     assert f"broker 1   {far.node.outer}: connect ok, TLS ok, protocol ok" in far.run("doctor")
     assert "1 of 1 up" in far.run("status")
 
@@ -224,7 +228,7 @@ def is_ssh_master(process: psutil.Process) -> bool:
 
 @pytest.mark.matrix
 @BY_SSH
-def test_console_reconnects_after_an_ssh_outage(by_ssh: Far) -> None:
+def test_console_reconnects_after_an_ssh_outage(by_ssh: RemoteCluster) -> None:
     """Also check that a killed console leaves no ssh process behind."""
     with by_ssh.console() as console:
         console.wait_for("● OK")

@@ -151,7 +151,7 @@ def groups_and_connectors(
     pager.wait("firing", pager.broke("connector-failed:lost"), fail_task(connect, pager))
     kill_and_start(watch)
     for name in ("lost", "choking"):
-        connect.ask(f"/connectors/{name}", method="DELETE")
+        connect.request(f"/connectors/{name}", method="DELETE")
     pager.wait("firing", *keys)
     kill_and_start(watch)
     for one in ill:
@@ -159,9 +159,9 @@ def groups_and_connectors(
 
 
 def fail_task(connect: WithConnect, pager: Pager) -> str:
-    config = connect.ask(f"/connectors/{FAILING_SINK}/config") | {"name": "choking"}
+    config = connect.request(f"/connectors/{FAILING_SINK}/config") | {"name": "choking"}
     del config["value.converter"]
-    connect.ask("/connectors/choking/config", config, "PUT")
+    connect.request("/connectors/choking/config", config, "PUT")
     connect.wait_for("choking", "RUNNING", "FAILED")
     return pager.broke("task-failed:choking")
 

@@ -28,7 +28,7 @@ from tests.integration.offset_commits import commit
 from tests.integration.offset_tool import WITH_TOOL
 from tests.integration.real import Real
 from tests.support.clients.independent import retry_transient, wait_until
-from tests.support.clients.readers import KINDS, Habit
+from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
@@ -174,9 +174,9 @@ def check_offset_metrics(server: Prometheus, tools: KafkasTools, read: str, left
 def check_dashboard_queries(server: Prometheus, port: int, read: str, left: str, busy: str) -> None:
     of, groups = f'{{topic=~"{read}|{left}"}}', f'{{group=~"{read}|{left}"}}'
     for label, value in (("job", "ktui"), ("instance", f"127.0.0.1:{port}")):
-        assert server.ask(f"label/{label}/values", **{"match[]": "kafka_consumergroup_current_offset"}) == [
-            value
-        ]
+        assert server.request(
+            f"label/{label}/values", **{"match[]": "kafka_consumergroup_current_offset"}
+        ) == [value]
     sums = {(read, read): 13, (left, left): 11_996, (ODD, read): 7}
     rate = f'sum(rate(kafka_topic_partition_current_offset{{topic="{busy}"}}[1m])) by (topic)'
     for query, by, wanted in (
@@ -217,7 +217,7 @@ def test_metrics_in_prometheus_match_kafkas_tools(healed: Sandbox, tmp_path: Pat
         groups.write(busy, {0: RATE})
         groups.fill(read, {0: 20})
         groups.fill(left, {0: 12_000, 1: 3})
-        groups.join(KINDS[1], read, Habit(stuck_at=(1, 7)))
+        groups.join(KINDS[1], read, MemberBehaviour(stuck_at=(1, 7)))
         groups.wait_for(read, 20)
         groups.fill(read, {1: 20})
         wait_until(

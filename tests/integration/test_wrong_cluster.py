@@ -34,7 +34,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import HOST, SandboxMode, SandboxSpec
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.in_memory_dead_letters import DLQ
-from tests.integration.keyboard_steps import ask, go, has
+from tests.integration.keyboard_steps import go, has, submit_form
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.backups import FORMAT_1
 from tests.support.clients.dead_letters import connect_headers
@@ -335,13 +335,13 @@ def test_console_refuses_to_produce_a_record_or_create_a_topic_on_a_cluster_id_m
     with Terminal(ktui("-b", crossed.servers, "--topic", "orders"), columns=200, rows=45) as terminal:
         terminal.wait_for(has("[partitions]", f"wrong cluster at {crossed.a.outer}"), SERVER_PATIENCE_S)
         terminal.press("P")
-        ask(terminal, "Produce a record", "k")
+        submit_form(terminal, "Produce a record", "k")
         wait_until(lambda: len(audit_log()) == 1, SERVER_PATIENCE_S, "the refusal of the record")
     with Terminal(ktui("-b", crossed.servers), columns=200, rows=45) as terminal:
         terminal.wait_for(f"wrong cluster at {crossed.a.outer}", SERVER_PATIENCE_S)
         leave_overview(terminal)
         terminal.press("n")
-        ask(terminal, "Create a topic", *"fresh")
+        submit_form(terminal, "Create a topic", *"fresh")
         terminal.wait_for("fresh was not created", SERVER_PATIENCE_S)
     assert [(line["operation"], line["phase"]) for line in audit_log()] == [
         ("produce", "refused"),

@@ -7,7 +7,7 @@ from confluent_kafka import KafkaError, KafkaException
 from tests.support.clients.independent import Librdkafka
 
 
-def is_taken(client: Librdkafka, name: str, partitions: int) -> bool:
+def try_create_topic(client: Librdkafka, name: str, partitions: int) -> bool:
     """Create the topic. Return False if a topic of that name is still being deleted, in ZooKeeper mode."""
     try:
         client.create(name, partitions)

@@ -34,16 +34,16 @@ class LoopSliceProfiler:
                 run(handle)
             finally:
                 self._profile.disable()
-            self._note()
+            self._record_slice()
 
         patch.setattr(Handle, "_run", counted)
-        patch.setattr("ktui.adapters.common.steps.perf_counter", self._look)
+        patch.setattr("ktui.adapters.common.steps.perf_counter", self._read_clock)
 
-    def _look(self) -> float:
+    def _read_clock(self) -> float:
         self._clock += self.look_s
         return self._clock
 
-    def _note(self) -> None:
+    def _record_slice(self) -> None:
         called = self._profile.getstats()
         calls = sum(one.callcount for one in called)
         if calls > self.largest:

@@ -16,7 +16,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
 
 
-class Made(NamedTuple):
+class GeneratedSchema(NamedTuple):
     """A generated schema and its `payload`, which is the bytes after the schema ID."""
 
     kind: str
@@ -25,11 +25,11 @@ class Made(NamedTuple):
     payload: Callable[[random.Random], bytes]
 
 
-def schemas(chance: random.Random) -> Iterator[Made]:
+def schemas(chance: random.Random) -> Iterator[GeneratedSchema]:
     while True:
         yield _avro(chance)
         yield _protobuf(chance)
-        yield Made("JSON", "{}", lambda chance: _json(chance, 3).encode())
+        yield GeneratedSchema("JSON", "{}", lambda chance: _json(chance, 3).encode())
 
 
 TEXTS: Final = ("", "c42", "Zürich \U0001f680", '{"a": 1}', "2026-01-02", "\0\x1b[2J\x7f", "NaN", "5")
@@ -57,7 +57,7 @@ def number(chance: random.Random, bits: int) -> int:
     )
 
 
-def _avro(chance: random.Random) -> Made:
+def _avro(chance: random.Random) -> GeneratedSchema:
     names: list[str] = []
     schema = _type(chance, 3, names) if chance.random() < 0.3 else _record(chance, 3, names)
     known: dict[str, Any] = {}
@@ -68,7 +68,7 @@ def _avro(chance: random.Random) -> Made:
         fastavro.schemaless_writer(target, plain, _value(chance, plain, known))  # type: ignore[arg-type]
         return target.getvalue()
 
-    return Made("AVRO", json.dumps(schema), payload)
+    return GeneratedSchema("AVRO", json.dumps(schema), payload)
 
 
 def _record(chance: random.Random, depth: int, names: list[str]) -> Any:
@@ -181,7 +181,7 @@ _STRING: Final = 9
 _REPEATED: Final = 3
 
 
-def _protobuf(chance: random.Random) -> Made:
+def _protobuf(chance: random.Random) -> GeneratedSchema:
     """Generate a file with several messages, some of which have the same fields."""
     file = descriptor_pb2.FileDescriptorProto(name="order.proto", package="shop", syntax="proto3")
     file.dependency.extend(BUILTIN_DESCRIPTORS)
@@ -208,7 +208,7 @@ def _protobuf(chance: random.Random) -> Made:
         unknown = b"\xfa\x01\x01x" if chance.random() < 0.1 else b""
         return (bytes((2, 2 * index)) if index else b"\0") + content.SerializeToString() + unknown
 
-    return Made("PROTOBUF", base64.b64encode(file.SerializeToString()).decode(), payload)
+    return GeneratedSchema("PROTOBUF", base64.b64encode(file.SerializeToString()).decode(), payload)
 
 
 def _fields(chance: random.Random, made: Any, messages: list[str]) -> None:

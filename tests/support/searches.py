@@ -13,7 +13,7 @@ from ktui.adapters.records.reading.scan import scan
 from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import job
 
 
@@ -31,7 +31,7 @@ async def search(
     run = TailContext(spec, RecordBuffer(1 << 26, None))
     adapt = make_filter_adapter(registry_for(target or ConnectionConfig()), run, target)
     run.spec = TailSpec(topic, filter=adapt(parse_filter(text, 0)), formats=formats)
-    made = [Made(each.offset, 1, each.key, each.value, list(each.headers)) for each in records]
+    made = [SampleRecord(each.offset, 1, each.key, each.value, list(each.headers)) for each in records]
     for step in scan(job(b"".join(batch(made[at : at + 4]) for at in range(0, len(made), 4))), run):
         if step.missing is not None:
             await step.missing.over()

@@ -59,7 +59,7 @@ def _run_inline(work: Callable[[], T], name: str) -> asyncio.Future[T | Exceptio
     return future
 
 
-async def _alone(work: Coroutine[Any, Any, T]) -> T:
+async def _run_and_clean_up(work: Coroutine[Any, Any, T]) -> T:
     """Run `work`, and then clean up the tasks that it leaves behind."""
     try:
         return await work
@@ -79,6 +79,6 @@ def run_virtual(work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -
         with monkeypatch.context() as patch:
             patch.setattr(time, "monotonic", loop.time)
             patch.setattr(daemon_thread, "start", _run_inline)
-            return loop.run_until_complete(_alone(work))
+            return loop.run_until_complete(_run_and_clean_up(work))
     finally:
         loop.close()

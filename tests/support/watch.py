@@ -17,7 +17,7 @@ PERIOD_S: Final = 0.1
 
 
 @dataclass(frozen=True, slots=True)
-class Answer(Generic[T]):
+class PollResponse(Generic[T]):
     """One server's response."""
 
     at: float
@@ -26,13 +26,13 @@ class Answer(Generic[T]):
     who: str
 
 
-class Watch(Generic[T]):
+class ServerPoller(Generic[T]):
     """Polls each server ten times per second. A server that hangs does not delay the others."""
 
     def __init__(self, ask: Mapping[str, Callable[[], T | None]], *, period_s: float = PERIOD_S) -> None:
         """`ask` maps names to polling functions, which return None if there is no response."""
         self._period_s = period_s
-        self._answers: list[Answer[T]] = []
+        self._answers: list[PollResponse[T]] = []
         self._changed = threading.Condition()
         self._is_over = threading.Event()
         for who, question in ask.items():
@@ -50,14 +50,14 @@ class Watch(Generic[T]):
         """Stop polling. Requests in flight finish by themselves."""
         self._is_over.set()
 
-    def answers(self) -> list[Answer[T]]:
+    def responses(self) -> list[PollResponse[T]]:
         """Return all responses so far, oldest first."""
         with self._changed:
             return list(self._answers)
 
     def first(
         self, is_wanted: Callable[[T], bool], within_s: float, *, since: float | None = None
-    ) -> Answer[T]:
+    ) -> PollResponse[T]:
         """Wait for the first matching response that is not older than `since` (default: now), and return it."""
         start = time.monotonic() if since is None else since
         within_s = patient(within_s)
@@ -84,6 +84,6 @@ class Watch(Generic[T]):
             at = time.monotonic()
             if value is not None:
                 with self._changed:
-                    self._answers.append(Answer(at, value, who))
+                    self._answers.append(PollResponse(at, value, who))
                     self._changed.notify_all()
             self._is_over.wait(max(0.0, started + self._period_s - time.monotonic()))

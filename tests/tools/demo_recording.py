@@ -68,7 +68,7 @@ INVOICES_CREATED: Final = threading.Event()
 
 
 def rate(topic: str, second: float) -> float:
-    """Records per second: waves of different periods, and one job that runs occasionally."""
+    """Return the records per second: waves of different periods, and one job that runs occasionally."""
     match topic:
         case "payments":
             return 420 + 260 * math.sin(second / 9)
@@ -304,7 +304,7 @@ async def recorded(
         recording.cancel()
 
 
-def make(
+def write_recording(
     spec: SandboxSpec, file: Path, record: Callable[[Sandbox, AdminClient, Path], Coroutine[None, None, None]]
 ) -> None:
     """Write the recording from a new cluster with topics and traffic."""
@@ -329,4 +329,6 @@ def make(
 
 
 if __name__ == "__main__":
-    make(SandboxSpec(SandboxMode.KRAFT, FOLDER, properties=TIMEOUTS, connect_workers=1), FILE, record)
+    write_recording(
+        SandboxSpec(SandboxMode.KRAFT, FOLDER, properties=TIMEOUTS, connect_workers=1), FILE, record
+    )

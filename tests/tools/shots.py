@@ -83,7 +83,7 @@ class Studio:
 
 
 async def save(pilot: Pilot[Any], name: str, showing: str, after_s: float) -> None:
-    """Waits until the screen has the text `showing`, and then `after_s` for the rest of it."""
+    """Save a screenshot `after_s` seconds after the text `showing` appears."""
     until = time.monotonic() + PATIENCE_S
     while showing not in (text := "\n".join(s.text for s in pilot.app.screen._compositor.render_strips())):
         assert time.monotonic() < until, f"{name} does not show {showing!r}:\n{text}"
@@ -112,7 +112,7 @@ def fill(servers: str) -> None:
 
 
 def dead_letters() -> Iterator[Written]:
-    """Records of `invoices`, each followed by its dead letter."""
+    """Yield records for `invoices`, each followed by its dead-letter record."""
     failures = ((exception, message) for count, exception, message in FAILURES for _ in range(count))
     for offset, (exception, message) in enumerate(failures):
         order = 1_000 + offset
@@ -124,7 +124,7 @@ def dead_letters() -> Iterator[Written]:
         yield Written("invoices-dlt", 0, b"c40", value, headers)
 
 
-async def photograph(sandbox: Sandbox, work: Callable[[Studio], Awaitable[None]]) -> None:
+async def take_screenshots(sandbox: Sandbox, work: Callable[[Studio], Awaitable[None]]) -> None:
     feed = Feed(target(sandbox.bootstrap_servers, zookeeper=sandbox.zookeeper))
     app = KtuiApp(feed, ConsoleSettings(name="sandbox", connection_words=("-b", "localhost:9092")), zone=UTC)
     async with app.run_test(size=SIZE) as pilot:
@@ -221,7 +221,7 @@ def main() -> None:
 
 
 async def _session(sandbox: Sandbox, mode: SandboxMode) -> None:
-    await photograph(sandbox, lambda studio: SHOTS[mode](sandbox, studio))
+    await take_screenshots(sandbox, lambda studio: SHOTS[mode](sandbox, studio))
 
 
 if __name__ == "__main__":

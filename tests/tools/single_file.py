@@ -31,7 +31,7 @@ def run(command: Sequence[object], env: dict[str, str], cwd: Path) -> str:
     return done.stdout + done.stderr
 
 
-def make(elsewhere: Path, file: Path) -> str:
+def build_file(elsewhere: Path, file: Path) -> str:
     """Build the file, and return the builder's error output, which is empty on success."""
     (site_packages,) = (elsewhere / "venv").glob("lib/python*/site-packages")
     shiv = elsewhere / "shiv"
@@ -81,7 +81,7 @@ def failures(elsewhere: Path, file: Path) -> list[str]:
 
 def main(elsewhere: Path, file: Path) -> int:
     """Build the file, test it and report any failures."""
-    failure = make(elsewhere, file)
+    failure = build_file(elsewhere, file)
     found = [failure] if failure else failures(elsewhere, file)
     sys.stderr.write("".join(f"{message}\n" for message in found))
     return 1 if found else 0

@@ -115,7 +115,7 @@ class Tails:
         return len(self.started)
 
 
-def take_over(monkeypatch: pytest.MonkeyPatch) -> Tails:
+def patch_tails(monkeypatch: pytest.MonkeyPatch) -> Tails:
     from ktui.adapters.records.reading import start
     from ktui.adapters.records.search import start as search_start
 

@@ -84,7 +84,7 @@ async def render_location(shown: Console, place: Location) -> list[Strip]:
 
 
 def assert_fills_window(strips: list[Strip], columns: int, rows: int) -> None:
-    """Every line fills the window and no more."""
+    """Assert that every line is exactly as wide as the window."""
     assert len(strips) == rows
     assert {strip.cell_length for strip in strips} == {columns}
 

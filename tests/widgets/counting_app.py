@@ -39,11 +39,11 @@ class CountingApp(FlowControlledApp[None]):
         self.call_after_refresh(self.exit)
 
 
-def left_for_the_shell() -> str:
+def unread_input() -> str:
     tty.setcbreak(0, termios.TCSANOW)
     return sys.stdin.read(1) if select.select([0], [], [], 0.5)[0] else "nothing"
 
 
 if __name__ == "__main__":
     CountingApp().run()
-    print("left:", repr(left_for_the_shell()))  # noqa: T201
+    print("left:", repr(unread_input()))  # noqa: T201

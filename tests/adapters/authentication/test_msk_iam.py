@@ -18,7 +18,7 @@ from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import AwsLogin
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.errors import ConfigError, ConnectError
-from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, offers, verdict
+from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, handshake_response, verdict
 from tests.adapters.client.connections.stub import Stub, running
 
 AS_JAVA: Final = """
@@ -61,7 +61,9 @@ def aws_credentials(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def stub() -> Stub:
-    return Stub(responses={HANDSHAKE: offers("OAUTHBEARER", "AWS_MSK_IAM"), AUTHENTICATE: verdict()})
+    return Stub(
+        responses={HANDSHAKE: handshake_response("OAUTHBEARER", "AWS_MSK_IAM"), AUTHENTICATE: verdict()}
+    )
 
 
 async def token_sent(properties: str) -> str:

@@ -42,7 +42,7 @@ def path(tmp_path: Path) -> Path:
     return tmp_path / "backups" / "orders.gz"
 
 
-async def take(
+async def take_backup(
     cluster: LogCluster, path: Path, progress: Callable[[], Any] = lambda: None, size: int = 0, **options: Any
 ) -> BackupResult:
     topic = await cluster.client.describe_topic("orders")
@@ -72,19 +72,19 @@ async def test_backup_is_complete_even_if_compaction_removed_the_last_offsets_of
     for index, log in enumerate(cluster.create("orders", 40)):
         log.append([(None, bytes([index]))])
         log.append_gap(5)
-    result = await take(cluster, path)
+    result = await take_backup(cluster, path)
     assert (result.is_complete, result.trailer.records) == (True, [1] * 40)
     assert (files(path), result.path.stat().st_mode & 0o777) == ([path.name], 0o600)
 
 
 async def test_a_failure_to_list_groups_is_recorded_in_the_backup(cluster: LogCluster, path: Path) -> None:
-    assert len((await take(cluster, path)).header.group_errors) == 2
+    assert len((await take_backup(cluster, path)).header.group_errors) == 2
 
 
 async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: LogCluster, path: Path) -> None:
     batches = cluster.topics["orders"][0].batches
     batches[1] = batches[1]._replace(data=batches[1].data[:-2] + b"x\0")
-    result = await take(cluster, path)
+    result = await take_backup(cluster, path)
     assert [(gap.start, gap.end) for gap in result.trailer.gaps] == [(1, 2)]
     assert (await values(result), files(path)) == ([b"a", b"c"], ["orders.gz.incomplete"])
 
@@ -96,7 +96,7 @@ async def test_backup_reports_an_offset_gap_if_corruption_sets_the_control_bit_o
     data = bytearray(batches[1].data)
     data[22] |= 0x20  # The control bit of the batch's attributes.
     batches[1] = batches[1]._replace(data=bytes(data))
-    result = await take(cluster, path)
+    result = await take_backup(cluster, path)
     assert [(gap.start, gap.end) for gap in result.trailer.gaps] == [(1, 2)]
 
 
@@ -104,7 +104,7 @@ async def test_backup_omits_aborted_records_and_transaction_markers(cluster: Log
     (log,) = cluster.topics["orders"]
     log.begin_transaction()
     log.end_transaction(commit=False)
-    result = await take(cluster, path)
+    result = await take_backup(cluster, path)
     assert (result.is_complete, await values(result)) == (True, [b"a", b"b", b"c"])
 
 
@@ -114,7 +114,7 @@ async def test_backup_waits_for_an_open_transaction_to_commit_and_includes_its_r
     (log,) = cluster.topics["orders"]
     log.begin_transaction(value=b"d")
     asyncio.get_running_loop().call_later(0.1, lambda: log.end_transaction(commit=True))
-    result = await take(cluster, path)
+    result = await take_backup(cluster, path)
     assert (result.is_complete, (await values(result))[-1]) == (True, b"d")
 
 
@@ -122,9 +122,9 @@ async def test_backup_fails_before_fetching_if_the_topic_is_larger_than_the_free
     cluster: LogCluster, path: Path
 ) -> None:
     with pytest.raises(ConfigError, match="--skip-space-check"):
-        await take(cluster, path, size=1 << 60)
+        await take_backup(cluster, path, size=1 << 60)
     assert (cluster.fetches, files(path)) == ([], [])
-    assert (await take(cluster, path, size=1 << 60, checks_space=False)).is_complete
+    assert (await take_backup(cluster, path, size=1 << 60, checks_space=False)).is_complete
 
 
 @pytest.mark.parametrize(
@@ -138,12 +138,12 @@ async def test_backup_leaves_no_file_when_the_disk_is_full(
     cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, fault: tuple[Any, str, Any]
 ) -> None:
     with pytest.raises(ConfigError, match="space"):
-        await take(cluster, path, lambda: monkeypatch.setattr(*fault))
+        await take_backup(cluster, path, lambda: monkeypatch.setattr(*fault))
     assert files(path) == []
 
 
 async def test_cancelled_backup_leaves_no_file(cluster: LogCluster, path: Path) -> None:
-    task = asyncio.create_task(take(cluster, path))
+    task = asyncio.create_task(take_backup(cluster, path))
     cluster.on_next_fetch = Mock(side_effect=task.cancel)
     await asyncio.wait([task])
     assert (task.cancelled(), files(path)) == (True, [])
@@ -156,14 +156,14 @@ async def test_backup_fails_instead_of_overwriting_a_file_that_appears_during_th
     if not has_hard_links:
         monkeypatch.setattr(os, "link", Mock(side_effect=PermissionError))
     with pytest.raises(ConfigError, match="exists"):
-        await take(cluster, path, lambda: path.write_text("theirs"))
+        await take_backup(cluster, path, lambda: path.write_text("theirs"))
     assert (await asyncio.to_thread(path.read_text), files(path)) == ("theirs", [path.name])
-    assert await values(await take(cluster, path.with_name("other"))) == [b"a", b"b", b"c"]
+    assert await values(await take_backup(cluster, path.with_name("other"))) == [b"a", b"b", b"c"]
 
 
 async def test_backup_is_refused_if_the_topic_has_masked_fields(cluster: LogCluster, path: Path) -> None:
     with pytest.raises(GuardError, match="masks"):
-        await take(cluster, path, mask_rules=(MaskRule("ORD*", ".card"),))
+        await take_backup(cluster, path, mask_rules=(MaskRule("ORD*", ".card"),))
     assert files(path) == []
 
 
@@ -172,10 +172,10 @@ async def test_backup_fails_if_a_record_exceeds_the_line_size_limit_of_the_file_
 ) -> None:
     monkeypatch.setattr(file_writer, "MAX_LINE_BYTES", 3_000)
     cluster.topics["orders"][0].append([(None, bytes(2_000))])
-    assert (await values(await take(cluster, path)))[-1] == bytes(2_000)
+    assert (await values(await take_backup(cluster, path)))[-1] == bytes(2_000)
     cluster.topics["orders"][0].append([(None, bytes(3_000))])
     with pytest.raises(NotSupportedError, match="offset 4"):
-        await take(cluster, path.with_name("other"))
+        await take_backup(cluster, path.with_name("other"))
     assert files(path) == [path.name]
 
 
@@ -189,9 +189,9 @@ async def test_backup_fails_if_the_topic_is_recreated_midway_on_a_cluster_withou
             log.append([(None, value)])
 
     cluster.disable_topic_ids()
-    assert (await take(cluster, path)).is_complete
+    assert (await take_backup(cluster, path)).is_complete
     with pytest.raises(AdapterError, match="recreated"):
-        await take(cluster, path.with_name("other"), recreate)
+        await take_backup(cluster, path.with_name("other"), recreate)
     assert files(path) == [path.name]
 
 
@@ -200,7 +200,7 @@ async def test_newer_group_offsets_can_be_merged_into_a_finished_backup(
 ) -> None:
     earlier = TopicGroups({"stopped": {0: 1}, "moving": {0: 1}, "unread": {0: 2}}, active=["stopped"])
     monkeypatch.setattr(backup, "read_topic_groups", AsyncMock(return_value=earlier))
-    result = await take(cluster, path)
+    result = await take_backup(cluster, path)
     assert [note.rpartition(": ")[2] for note in result.trailer.notes] == ["stopped."]
     await save_final_offsets(result, TopicGroups({"stopped": {0: 1}, "moving": {0: 3}, "new": {0: 0}}))
     saved = await verify_backup(path)
@@ -221,7 +221,7 @@ async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(
         cluster.topics.clear()
         cluster.topic_ids.clear()
 
-    result = await take(cluster, path, delete)
+    result = await take_backup(cluster, path, delete)
     assert (result.is_complete, files(path)) == (False, [f"{path.name}.incomplete"])
     assert [(gap.partition, gap.start, gap.end) for gap in result.trailer.gaps] == [(16, 0, 1)]
     assert await values(result) == [b"a"] * 16

@@ -80,7 +80,7 @@ from tests.support.backups import FORMAT_1
 INTERNAL = "__consumer_offsets"
 
 
-def _nothing(admin: FakeAdmin) -> None:
+def _no_setup(admin: FakeAdmin) -> None:
     del admin
 
 
@@ -122,7 +122,7 @@ def _quotas(admin: FakeAdmin) -> None:
     InMemoryQuotas(admin)
 
 
-def _letters(admin: FakeAdmin) -> None:
+def _dead_letters(admin: FakeAdmin) -> None:
     with_dead_letters(admin)
 
 
@@ -147,7 +147,7 @@ def _transactions(admin: FakeAdmin) -> None:
     InMemoryTransactions(admin)
 
 
-def _of_topics(*names: str) -> AlterConfigs:
+def _alter_retention(*names: str) -> AlterConfigs:
     return AlterConfigs(tuple(AlterConfig(ConfigOwner.topic(name), {"retention.ms": "5"}) for name in names))
 
 
@@ -210,7 +210,7 @@ class Given:
 
 
 EXAMPLES: dict[str, Example] = {
-    "create-topic": Example(CreateTopic("orders", 1, 1), _nothing, CreateTopic(INTERNAL, 1, 1)),
+    "create-topic": Example(CreateTopic("orders", 1, 1), _no_setup, CreateTopic(INTERNAL, 1, 1)),
     "delete-topic": Example(DeleteTopic("orders"), internal=DeleteTopic(INTERNAL)),
     "delete-topics": Example(
         DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))),
@@ -222,7 +222,9 @@ EXAMPLES: dict[str, Example] = {
         AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}),
         internal=AlterConfig(ConfigOwner.topic(INTERNAL), {"retention.ms": "5"}),
     ),
-    "alter-configs": Example(_of_topics("orders", "others"), internal=_of_topics("orders", INTERNAL)),
+    "alter-configs": Example(
+        _alter_retention("orders", "others"), internal=_alter_retention("orders", INTERNAL)
+    ),
     "delete-records": Example(DeleteRecords("orders", 5), internal=DeleteRecords(INTERNAL, 5)),
     "elect-leaders": Example(ElectLeaders({"orders": (0,)}), _moving, ElectLeaders({INTERNAL: (0,)})),
     "elect-unclean": Example(ElectUnclean("orders"), _offline, ElectUnclean("__transaction_state")),
@@ -271,7 +273,9 @@ EXAMPLES: dict[str, Example] = {
     ),
     "set-compatibility": Example(SetCompatibility(REGISTRY, "orders-value", "FULL"), REGISTRY.reset_for),
     "delete-schema": Example(DeleteSchema(REGISTRY, "orders-value", for_good=True), REGISTRY.reset_for),
-    "send-back": Example(SendBack(DLQ, rate=8, to="orders", wait_s=0), _letters, SendBack(DLQ, to=INTERNAL)),
+    "send-back": Example(
+        SendBack(DLQ, rate=8, to="orders", wait_s=0), _dead_letters, SendBack(DLQ, to=INTERNAL)
+    ),
     "produce": Example(
         Produce("orders", Given(NewRecord(b"v"))),
         internal=Produce("__consumer_offsets", Given(NewRecord(b"v"))),

@@ -59,10 +59,10 @@ class StubWorker:
         stub = self
 
         class Handler(BaseHTTPRequestHandler):
-            def _answer(self) -> None:
-                stub._answer(self)
+            def _respond(self) -> None:
+                stub._respond(self)
 
-            do_GET = do_PUT = do_POST = do_PATCH = do_DELETE = _answer
+            do_GET = do_PUT = do_POST = do_PATCH = do_DELETE = _respond
 
             def log_message(self, *_: Any) -> None:
                 pass
@@ -120,7 +120,7 @@ class StubWorker:
             },
         }
 
-    def _answer(self, request: BaseHTTPRequestHandler) -> None:
+    def _respond(self, request: BaseHTTPRequestHandler) -> None:
         path = unquote(urlsplit(request.path).path)
         request_line = f"{request.command} {path}"
         self.received.append(f"{request.command} {unquote(request.path)}")

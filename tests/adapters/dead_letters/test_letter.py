@@ -28,7 +28,7 @@ from tests.support.clients.dead_letters import (
 OWN = (("traceparent", b"00-1"), ("x-original-url", b"/cart"), ("kafka_correlationId", b"\0"), ("", None))
 
 
-def letter(headers: Headers) -> DeadLetter:
+def dead_letter(headers: Headers) -> DeadLetter:
     return parse_dead_letter(Record("dlq", 0, 1, 2, TimestampType.CREATE, b"k", b"v", tuple(headers)))
 
 
@@ -49,7 +49,7 @@ def test_dead_letter_origin_and_cause_are_parsed_from_the_headers_of_each_framew
     headers_of: Callable[..., Headers],
 ) -> None:
     headers = (*OWN[:2], *headers_of("orders", 3, 12_345, "com.shop.Unknown", "no customer c42"), *OWN[2:])
-    read = letter(headers)
+    read = dead_letter(headers)
     assert read.origin == ("orders", 3, 12_345)
     assert read.cause[1:4] == ("orders", "com.shop.Unknown", "no customer #")
     assert read.message == "no customer c42"
@@ -68,7 +68,7 @@ def test_dead_letter_origin_and_cause_are_parsed_from_the_headers_of_each_framew
 def test_dead_letter_is_partly_parsed_if_its_framework_omits_the_offset_or_error_message(
     headers: dict[str, bytes], origin: object, message: str | None
 ) -> None:
-    read = letter([*headers.items()])
+    read = dead_letter([*headers.items()])
     assert (read.origin, read.cause.message) == (origin, message)
     assert application_headers(tuple(headers.items())) == ()
 
@@ -76,28 +76,28 @@ def test_dead_letter_is_partly_parsed_if_its_framework_omits_the_offset_or_error
 def test_twice_failed_dead_letter_reports_the_original_topic_and_the_latest_error() -> None:
     for second in (connect_headers, spring_headers):
         headers = (*connect_headers("orders", 1, 2, "A", "first"), *second("orders-dlq", 0, 9, "B", "second"))
-        assert letter(headers).origin == ("orders", 1, 2)
-        assert letter(headers).cause[1:4] == ("orders", "B", "second")
+        assert dead_letter(headers).origin == ("orders", 1, 2)
+        assert dead_letter(headers).cause[1:4] == ("orders", "B", "second")
         assert application_headers(headers) == ()
 
 
 def test_source_topic_and_offset_headers_alone_do_not_make_a_record_a_dead_letter() -> None:
     headers = (("source_topic", b"orders"), ("source_offset", b"5"))
-    assert letter(headers).convention is None
+    assert dead_letter(headers).convention is None
     assert application_headers(headers) == headers
 
 
 def test_known_dead_letter_cause_always_hashes_to_the_same_id() -> None:
     """Scripts store the ID: a prefix of the SHA-256 of the three NUL-separated texts."""
     headers = connect_headers("orders", 1, 2, "X", "no customer c42")
-    assert letter(headers).cause.outer_id == "3efe96c7"
-    assert letter(headers[:-1]).cause.id == "3efe96c7"
+    assert dead_letter(headers).cause.outer_id == "3efe96c7"
+    assert dead_letter(headers[:-1]).cause.id == "3efe96c7"
 
 
 def with_trace(headers_of: Callable[..., Headers], *lines: str) -> DeadLetter:
     trace = "\r\n".join(("a.Wrapper: failed", "\tat a.B.c(B.java:1)", *lines)).encode()
     headers = headers_of("orders", 0, 0, "a.Wrapper", "failed")
-    return letter([(name, trace if name.endswith("stacktrace") else value) for name, value in headers])
+    return dead_letter([(name, trace if name.endswith("stacktrace") else value) for name, value in headers])
 
 
 @pytest.mark.parametrize(
@@ -119,7 +119,7 @@ def test_dead_letters_with_the_same_outer_exception_are_grouped_by_root_cause(
 
 
 def test_quarkus_dead_letter_root_cause_is_read_from_headers() -> None:
-    assert letter(quarkus_headers("orders", 0, 0, "X", "no")).cause[4:] == (
+    assert dead_letter(quarkus_headers("orders", 0, 0, "X", "no")).cause[4:] == (
         "java.sql.SQLException",
         "no rows",
     )
@@ -167,7 +167,7 @@ def test_arbitrary_dead_letter_headers_cause_no_error_and_no_negative_offset() -
     values = (None, b"", b"-1", b"\xff" * 4, b"\xff" * 8, b"9" * 5_000, "²".encode(), b"7")
     for _ in range(500):
         headers = tuple((chance.choice(names), chance.choice(values)) for _ in range(12))
-        origin = letter(headers).origin
+        origin = dead_letter(headers).origin
         assert origin is None or min(origin.partition or 0, origin.offset or 0) >= 0
         assert times_sent_back(headers) in (0, 7)
 
@@ -188,5 +188,5 @@ def test_twice_failed_quarkus_record_reports_the_original_topic_and_the_latest_e
         quarkus_headers("orders-dlq", 0, 9, "B", "second"),
         quarkus_headers("orders", 1, 2, "A", "first"),
     )
-    read = letter((*second, *first))
+    read = dead_letter((*second, *first))
     assert (read.origin, read.cause.exception, read.message) == (("orders", 1, 2), "B", "second")

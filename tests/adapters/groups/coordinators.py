@@ -18,7 +18,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 
 FETCH, LIST_OFFSETS, OFFSET_FETCH, DESCRIBE, LIST = 1, 2, 9, 15, 16
 RANGES: Final = {FETCH: (4, 12), LIST_OFFSETS: (1, 7), OFFSET_FETCH: (1, 8), DESCRIBE: (0, 5), LIST: (0, 5)}
@@ -92,7 +92,7 @@ class Coordinator(Stub):
                 "partition_index": part.partition,
                 "high_watermark": END,
                 "last_stable_offset": END,
-                "records": batch([Made(part.fetch_offset, WRITTEN_MS, None, b"", [])]),
+                "records": batch([SampleRecord(part.fetch_offset, WRITTEN_MS, None, b"", [])]),
             }
             for part in read(asked).topics[0].partitions
         ]

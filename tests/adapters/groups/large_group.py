@@ -20,7 +20,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.groups.coordinators import TOPIC
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 
 VERSIONS: Final = {
     ApiKey.FETCH: 12,
@@ -56,7 +56,7 @@ class LargeGroup(KnownBrokers):
             brokers_loaded=True,
         )
         self.response_cache: dict[object, bytes] = {}
-        self._record = batch([Made(COMMITTED, WRITTEN_MS, None, b"", [])])
+        self._record = batch([SampleRecord(COMMITTED, WRITTEN_MS, None, b"", [])])
 
     def link(self, node: object, *_: object, **__: object) -> _Link:
         return _Link(self, node)

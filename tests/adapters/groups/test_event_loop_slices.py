@@ -21,33 +21,33 @@ MOST_CALLS = 60_000
 
 
 @pytest.fixture
-def pieces(monkeypatch: pytest.MonkeyPatch) -> LoopSliceProfiler:
+def profiler(monkeypatch: pytest.MonkeyPatch) -> LoopSliceProfiler:
     return LoopSliceProfiler(monkeypatch)
 
 
-async def test_reading_the_lag_of_a_large_group_yields_to_the_event_loop(pieces: LoopSliceProfiler) -> None:
-    with pieces.left_out():
-        cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
+async def test_reading_the_lag_of_a_large_group_yields_to_the_event_loop(profiler: LoopSliceProfiler) -> None:
+    with profiler.left_out():
+        cluster = LargeGroup(MEMBERS, PARTITIONS, profiler)
         reader = GroupReader(cluster, cluster.snapshot, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
     detail = (await reader.details([await reader.find(NAME)]))[NAME]
     assert (detail.lag, detail.behind_s is not None) == (PARTITIONS * (END - COMMITTED), True)
-    assert await pieces.most() < MOST_CALLS, pieces.where
+    assert await profiler.most() < MOST_CALLS, profiler.where
 
 
 @pytest.mark.thorough
-async def test_parsing_many_rebalances_yields_to_the_event_loop(pieces: LoopSliceProfiler) -> None:
+async def test_parsing_many_rebalances_yields_to_the_event_loop(profiler: LoopSliceProfiler) -> None:
     """Ten megabytes of rebalances."""
-    with pieces.left_out():
+    with profiler.left_out():
         value = rebalance(MEMBERS)
         key = struct.pack(">hh5s", 2, 5, NAME.encode())
         records = [
             GroupMetadataRecord(number, 1_000 * number, key, value)
             for number in range(10_000_000 // len(value))
         ]
-    pieces.look_s = STEP_S  # A record of this size is more than a step.
+    profiler.look_s = STEP_S  # A record of this size is more than a step.
     folded = await run_steps(build_generations(records, 0, {}, is_complete=True))
     assert {len(one.members or ()) for one in folded.generations} == {MEMBERS}
-    assert await pieces.most() < MOST_CALLS, pieces.where
+    assert await profiler.most() < MOST_CALLS, profiler.where
 
 
 def rebalance(members: int) -> bytes:
@@ -67,11 +67,11 @@ def rebalance(members: int) -> bytes:
 
 
 @pytest.mark.thorough
-async def test_inspecting_a_large_group_yields_to_the_event_loop(pieces: LoopSliceProfiler) -> None:
-    with pieces.left_out():
-        cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
+async def test_inspecting_a_large_group_yields_to_the_event_loop(profiler: LoopSliceProfiler) -> None:
+    with profiler.left_out():
+        cluster = LargeGroup(MEMBERS, PARTITIONS, profiler)
         inspection = GroupInspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
     facts = await inspection.poll()
-    with pieces.left_out():
+    with profiler.left_out():
         assert sum(part.lag for part in facts.parts) == PARTITIONS * (END - COMMITTED)
-    assert await pieces.most() < MOST_CALLS, pieces.where
+    assert await profiler.most() < MOST_CALLS, profiler.where

@@ -31,7 +31,7 @@ def listed(name: str, coordinator: int = 1, state: str = "Stable") -> GroupListi
     return GroupListing(name, coordinator, GroupType.CLASSIC, "consumer", state)
 
 
-def take(
+def store_group(
     book: GroupStore,
     name: str,
     seen: GroupDescription | None,
@@ -41,7 +41,7 @@ def take(
     book.take_groups({name: GroupReport(seen, offsets, reason)}, 1.0)
 
 
-def take_ends(
+def store_end_offsets(
     book: GroupStore, name: str, ends: Ends, requested: Collection[TopicPartition] | None = None
 ) -> None:
     """Store end offsets for partitions that all start at 0."""
@@ -60,12 +60,12 @@ def seen(name: str, *members: Member) -> GroupDescription:
 def test_group_details_show_lag_and_owner_per_partition() -> None:
     book = GroupStore()
     ours = member("m", orders=(0, 2))
-    take(book, "g", seen("g", ours), {("orders", 0): Committed(5), ("orders", 1): Committed(7)})
+    store_group(book, "g", seen("g", ours), {("orders", 0): Committed(5), ("orders", 1): Committed(7)})
     detail = book.view.details["g"]
     assert detail.lag is None
     keys = book.keys_of("g")
     assert keys == {("orders", 0), ("orders", 1), ("orders", 2)}
-    take_ends(book, "g", {("orders", 0): (9, 1.0), ("orders", 1): (9, 1.0), ("orders", 2): (3, 1.0)})
+    store_end_offsets(book, "g", {("orders", 0): (9, 1.0), ("orders", 1): (9, 1.0), ("orders", 2): (3, 1.0)})
     detail = book.view.details["g"]
     assert [(p.index, p.committed, p.lag, p.member) for p in detail.parts or ()] == [
         (0, 5, 4, ours),
@@ -77,8 +77,8 @@ def test_group_details_show_lag_and_owner_per_partition() -> None:
 
 def test_lag_is_unknown_if_the_committed_offset_is_beyond_the_log_end() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
-    take_ends(book, "g", {("t", 0): (9, 1.0), ("t", 1): (3, 1.0)})
+    store_group(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
+    store_end_offsets(book, "g", {("t", 0): (9, 1.0), ("t", 1): (3, 1.0)})
     detail = book.view.details["g"]
     assert [(p.committed, p.end, p.lag, p.trend, p.status) for p in detail.parts or ()] == [
         (5, 9, 4, None, None),
@@ -89,17 +89,17 @@ def test_lag_is_unknown_if_the_committed_offset_is_beyond_the_log_end() -> None:
 
 def test_commit_made_while_end_offsets_are_requested_is_not_reported_as_beyond_the_log_end() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(5)})
+    store_group(book, "g", None, {("t", 0): Committed(5)})
     before = book.committed(["g"])
-    take(book, "g", None, {("t", 0): Committed(12)})
+    store_group(book, "g", None, {("t", 0): Committed(12)})
     book.take_ends(before, {("t", 0)}, {("t", 0): (10, 1.0)}, {})
     assert (book.view.details["g"].lag, book.view.details["g"].status) == (5, None)
 
 
 def test_share_group_lag_comes_from_the_coordinator() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(5, told_lag=3)})
-    take_ends(book, "g", {("t", 0): (10, 1.0)})
+    store_group(book, "g", None, {("t", 0): Committed(5, told_lag=3)})
+    store_end_offsets(book, "g", {("t", 0): (10, 1.0)})
     (part,) = book.view.details["g"].parts or ()
     assert (part.committed, part.end, part.lag) == (5, 10, 3)
 
@@ -107,8 +107,8 @@ def test_share_group_lag_comes_from_the_coordinator() -> None:
 def test_group_with_steadily_falling_lag_is_ok_and_gets_a_catch_up_estimate() -> None:
     book = GroupStore()
     for number in range(5):
-        take(book, "g", seen("g", member("m", t=(0,))), {("t", 0): Committed(20 * number)})
-        take_ends(book, "g", {("t", 0): (100 + 10 * number, 10.0 * number)})
+        store_group(book, "g", seen("g", member("m", t=(0,))), {("t", 0): Committed(20 * number)})
+        store_end_offsets(book, "g", {("t", 0): (100 + 10 * number, 10.0 * number)})
     detail = book.view.details["g"]
     assert (detail.lag, detail.trend, detail.catch_up_s) == (60, -1.0, 60.0)
     assert detail.status is LagStatus.OK
@@ -116,21 +116,21 @@ def test_group_with_steadily_falling_lag_is_ok_and_gets_a_catch_up_estimate() ->
 
 def test_lag_becomes_unknown_when_the_end_offset_is_missing() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(5)}, "not described")
-    take_ends(book, "g", {("t", 0): (6, 1.0)})
+    store_group(book, "g", None, {("t", 0): Committed(5)}, "not described")
+    store_end_offsets(book, "g", {("t", 0): (6, 1.0)})
     assert book.view.details["g"].lag == 1
-    take_ends(book, "g", {}, {("t", 0)})
+    store_end_offsets(book, "g", {}, {("t", 0)})
     assert book.view.details["g"].lag is None
     assert book.view.details["g"].reason == "not described"
 
 
 def test_previous_lag_is_shown_until_end_offsets_are_newer_than_the_commit() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(500)})
-    take_ends(book, "g", {("t", 0): (2_000, 1.0)})
-    take(book, "g", None, {("t", 0): Committed(5_500)})
+    store_group(book, "g", None, {("t", 0): Committed(500)})
+    store_end_offsets(book, "g", {("t", 0): (2_000, 1.0)})
+    store_group(book, "g", None, {("t", 0): Committed(5_500)})
     assert book.view.details["g"].lag == 1_500
-    take_ends(book, "g", {("t", 0): (7_100, 6.0)})
+    store_end_offsets(book, "g", {("t", 0): (7_100, 6.0)})
     assert book.view.details["g"].lag == 1_600
 
 
@@ -140,7 +140,7 @@ def test_details_of_the_oldest_groups_are_evicted_when_the_cache_is_full(
     monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 100)
     book = GroupStore()
     for number in range(110):
-        take(book, f"g{number}", None, {("t", 0): Committed(5)})
+        store_group(book, f"g{number}", None, {("t", 0): Committed(5)})
     assert len(book.view.details) <= 100
     assert "g0" not in book.view.details
     assert "g109" in book.view.details
@@ -150,7 +150,7 @@ def test_details_of_a_deleted_group_are_removed_from_the_cache() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"), listed("b")), [1])
     for name in ("a", "b"):
-        take(book, name, None, {("t", 0): Committed(5)})
+        store_group(book, name, None, {("t", 0): Committed(5)})
     requested = book.committed(["a", "b"])
     book.take_list(1, (listed("b"),), [1])
     book.take_ends(requested, {("t", 0)}, {("t", 0): (10, 1.0)}, {("t", 0): 0})
@@ -163,7 +163,7 @@ def test_lag_of_an_off_screen_group_is_published_once_end_offsets_arrive() -> No
     book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, 1.0, shows=False)
     assert not book.view.details
     for at in (0.0, 60.0):
-        take_ends(book, "a", {("t", 0): (10, at)})
+        store_end_offsets(book, "a", {("t", 0): (10, at)})
     detail = book.view.details["a"]
     assert (detail.lag, detail.status, [lag for _, lag in detail.past]) == (5, LagStatus.STOPPED, [5])
 
@@ -174,15 +174,15 @@ def test_ten_minutes_of_lag_history_are_kept_for_off_screen_groups(monkeypatch: 
     for minute in range(15):
         monkeypatch.setattr(time, "time", lambda at=now + 60 * minute: at)
         book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, time.time(), shows=False)
-        take_ends(book, "a", {("t", 0): (10 + minute, 60.0 * minute)})
+        store_end_offsets(book, "a", {("t", 0): (10 + minute, 60.0 * minute)})
     assert [lag for _, lag in book.view.details["a"].past] == list(range(10, 20))
 
 
 def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
+    store_group(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
     now = time.monotonic()
-    take_ends(book, "g", {("t", 0): (10, now - 1), ("t", 1): (10, now - 1)})
+    store_end_offsets(book, "g", {("t", 0): (10, now - 1), ("t", 1): (10, now - 1)})
     place = PartitionOffset("t", 0, 5)
     assert book.offsets_to_fetch(["g"]) == {place}
     written_ms = round(1_000 * (time.time() - 90))
@@ -190,35 +190,35 @@ def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
     detail = book.view.details["g"]
     assert detail.behind_s == pytest.approx(90, abs=2)
     assert [part.behind_s for part in detail.parts or ()] == [detail.behind_s, 0.0]
-    take_ends(book, "g", {("t", 0): (12, now), ("t", 1): (10, now)})
+    store_end_offsets(book, "g", {("t", 0): (12, now), ("t", 1): (10, now)})
     assert book.offsets_to_fetch(["g"]) == set()
 
 
 def test_time_lag_is_interpolated_from_earlier_end_offsets_without_fetching_a_record() -> None:
     book, now = GroupStore(), time.monotonic()
     for end, at in ((100, now - 10), (200, now - 5), (300, now)):
-        take(book, "g", None, {("t", 0): Committed(150)})
-        take_ends(book, "g", {("t", 0): (end, at)})
+        store_group(book, "g", None, {("t", 0): Committed(150)})
+        store_end_offsets(book, "g", {("t", 0): (end, at)})
     assert book.offsets_to_fetch(["g"]) == set()
     assert book.view.details["g"].behind_s == pytest.approx(7.5, abs=1)
 
 
 def test_transaction_markers_are_not_lag() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(5)})
-    take_ends(book, "g", {("t", 0): (6, 1.0)})
+    store_group(book, "g", None, {("t", 0): Committed(5)})
+    store_end_offsets(book, "g", {("t", 0): (6, 1.0)})
     (place,) = book.offsets_to_fetch(["g"])
     book.take_records(["g"], {place: FirstRecord(6, None, 6)})
     detail = book.view.details["g"]
     assert (detail.lag, detail.behind_s, detail.status) == (0, 0.0, LagStatus.OK)
-    take_ends(book, "g", {("t", 0): (8, 2.0)})
+    store_end_offsets(book, "g", {("t", 0): (8, 2.0)})
     assert book.view.details["g"].lag == 3
 
 
 def test_group_at_the_last_stable_offset_is_reported_as_blocked_by_an_open_transaction() -> None:
     book = GroupStore()
-    take(book, "g", None, {("t", 0): Committed(5)})
-    take_ends(book, "g", {("t", 0): (9, 1.0)})
+    store_group(book, "g", None, {("t", 0): Committed(5)})
+    store_end_offsets(book, "g", {("t", 0): (9, 1.0)})
     (place,) = book.offsets_to_fetch(["g"])
     book.take_records(["g"], {place: FirstRecord(5, 1_000, 5)})
     assert book.view.details["g"].status is LagStatus.OPEN_TRANSACTION
@@ -255,8 +255,8 @@ def test_offset_cache_stays_bounded_while_topics_are_created_and_deleted() -> No
     kept = set()
     for day in range(5_000):
         key = (f"tmp-{day}", 0)
-        take(book, "g", None, {key: Committed(1)})
-        take_ends(book, "g", {key: (5, float(day))})
+        store_group(book, "g", None, {key: Committed(1)})
+        store_end_offsets(book, "g", {key: (5, float(day))})
         kept.add(book._ranges.count)
     assert max(kept) <= 1_100
     assert {len(table) for table in (book._reports, book._series, book._series["g"])} == {1}
@@ -267,8 +267,8 @@ def test_group_store_keeps_no_state_for_removed_groups_and_coordinators() -> Non
     for number in range(3_000):
         name, broker = f"g-{number}", number // 10
         book.take_list(broker, (listed(name, broker),), [broker], now + 10 * number)
-        take(book, name, None, {("t", number): Committed(1)})
-        take_ends(book, name, {("t", number): (5, float(number))})
+        store_group(book, name, None, {("t", number): Committed(1)})
+        store_end_offsets(book, name, {("t", number): (5, float(number))})
     tables = [book.view.by_name, book.view.details, book._reports, book._series, *vars(book._lists).values()]
     assert max(len(table) for table in tables if isinstance(table, Mapping)) <= 2
     assert book._ranges.count <= 1_100
@@ -278,11 +278,11 @@ def test_a_group_larger_than_the_cache_is_still_shown(monkeypatch: pytest.Monkey
     monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 10)
     book = GroupStore()
     for name in ("one", "two"):
-        take(book, name, None, {("t", index): Committed(5) for index in range(11)})
+        store_group(book, name, None, {("t", index): Committed(5) for index in range(11)})
         assert name in book.view.details
     assert book.view.details.keys() == {"two"}
     book.in_sight = frozenset({"two", "three"})
-    take(book, "three", None, {("t", index): Committed(5) for index in range(11)})
+    store_group(book, "three", None, {("t", index): Committed(5) for index in range(11)})
     assert book.view.details.keys() == {"two", "three"}
 
 
@@ -290,9 +290,9 @@ def test_background_poll_does_not_overwrite_the_details_of_an_on_screen_group() 
     book = GroupStore()
     book.in_sight = frozenset({"g"})
     ours = seen("g", member("m", t=(0,)))
-    take(book, "g", ours, {("t", 0): Committed(5)})
+    store_group(book, "g", ours, {("t", 0): Committed(5)})
     book.take_groups({"g": GroupReport(None, {("t", 0): Committed(4)})}, 2.0, shows=False)
-    take_ends(book, "g", {("t", 0): (10, 1.0)})
+    store_end_offsets(book, "g", {("t", 0): (10, 1.0)})
     assert (book.view.details["g"].seen, book.view.details["g"].lag) == (ours, 5)
 
 
@@ -304,8 +304,8 @@ def test_time_lag_includes_the_time_that_the_host_was_asleep(monkeypatch: pytest
 
     def poll(passed_s: float, slept_s: float = 0.0, end: int = 10) -> float | None:
         clocks[0], clocks[1] = clocks[0] + passed_s, clocks[1] + passed_s + slept_s
-        take(book, "g", None, {("t", 0): Committed(5)})
-        take_ends(book, "g", {("t", 0): (end, clocks[0])})
+        store_group(book, "g", None, {("t", 0): Committed(5)})
+        store_end_offsets(book, "g", {("t", 0): (end, clocks[0])})
         if book.offsets_to_fetch(["g"]):
             book.take_records(["g"], {place: FirstRecord(5, 1_700_000_000_000 - 60_000, 10)})
         return book.view.details["g"].behind_s
@@ -365,8 +365,8 @@ async def test_group_store_accepts_updates_after_a_queued_update_is_cancelled() 
 @pytest.mark.parametrize(("first_record", "lost"), [(6, 0), (5, 1)], ids=["marker", "record"])
 def test_expired_transaction_marker_does_not_count_as_a_lost_record(first_record: int, lost: int) -> None:
     book, key = GroupStore(), ("t", 0)
-    take(book, "g", None, {key: Committed(5)})
-    take_ends(book, "g", {key: (6, time.monotonic())})
+    store_group(book, "g", None, {key: Committed(5)})
+    store_end_offsets(book, "g", {key: (6, time.monotonic())})
     (place,) = book.offsets_to_fetch(["g"])
     book.take_records(["g"], {place: FirstRecord(first_record, None, 6)})
     for _ in range(2):

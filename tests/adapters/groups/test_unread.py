@@ -16,7 +16,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import read_first_records
 from tests.adapters.client.connections.scripted_link import Sent, response
-from tests.adapters.records.reading.batch_builders import Made, batch, legacy
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 
 TRANSACTIONAL = 0x10
 CONTROL = 0x30
@@ -45,7 +45,7 @@ class Leader:
         sent = Sent(api_key, version, body, is_flexible).read()
         parts = [part for topic in sent.topics for part in topic.partitions]
         self.asked.append([(part.partition, part.fetch_offset) for part in parts])
-        rows = [self._answer(part, is_first=part is parts[0]) for part in parts]
+        rows = [self._respond(part, is_first=part is parts[0]) for part in parts]
         for row in rows if self.aborted is not None else ():
             row["last_stable_offset"] = row["high_watermark"]
             row["aborted_transactions"] = self.aborted if sent.isolation_level else []
@@ -55,7 +55,7 @@ class Leader:
         ]
         return response(api_key, version, {"responses": topics[::-1]})
 
-    def _answer(self, part: Any, *, is_first: bool) -> dict[str, object]:
+    def _respond(self, part: Any, *, is_first: bool) -> dict[str, object]:
         data = b""
         log = self.logs.get(part.partition, [])
         for batch_at in log:
@@ -74,7 +74,7 @@ class Leader:
 
 
 def batch_at(first: int, *times: int, size: int = 10, **given: int) -> bytes:
-    records = [Made(first + n, at, None, b"x" * size, []) for n, at in enumerate(times)]
+    records = [SampleRecord(first + n, at, None, b"x" * size, []) for n, at in enumerate(times)]
     return batch(records, **given)
 
 
@@ -101,7 +101,7 @@ async def test_unread_record_timestamps_are_read_from_compressed_batches(codec: 
 
 
 async def test_unread_record_timestamps_are_read_from_legacy_message_formats() -> None:
-    log = [legacy([Made(0, 100, None, b"x", []), Made(1, 200, None, b"x", [])], magic=1)]
+    log = [legacy([SampleRecord(0, 100, None, b"x", []), SampleRecord(1, 200, None, b"x", [])], magic=1)]
     assert await times(Leader({0: log}), (0, 1)) == {(0, 1): 200}
 
 

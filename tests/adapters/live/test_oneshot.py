@@ -64,7 +64,7 @@ class SlowZooKeeper:
         return None
 
 
-def opened_by_hand(cluster: Any) -> OpenCluster:
+def open_fake_cluster(cluster: Any) -> OpenCluster:
     changed = asyncio.Event()
     cluster.pictures = StatePublisher(lambda cluster_state: changed.set())
     cluster.run = lambda **wanted: LiveCluster.run(cluster, **wanted)
@@ -89,7 +89,7 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
         close=nothing,
         last_error=lambda: None,
     )
-    opened = opened_by_hand(cluster)
+    opened = open_fake_cluster(cluster)
     try:
         async with asyncio.timeout(PATIENCE_S):
             controller = (await opened.snapshot()).controller
@@ -129,7 +129,7 @@ async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_tim
         sources=[SlowSettings()], zookeeper=None, poll=polling, pool=BrokerPool(()), target=target
     )
     cluster.close, cluster.last_error = _nothing, lambda: None
-    opened = opened_by_hand(cluster)
+    opened = open_fake_cluster(cluster)
     opened._publisher.is_held = lambda: is_held
     try:
         async with asyncio.timeout(PATIENCE_S):

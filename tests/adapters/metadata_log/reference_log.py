@@ -117,7 +117,7 @@ def varint(value: int) -> bytes:
     return uvarint((value << 1) ^ (value >> 63))
 
 
-def written(kind: str, value: Value) -> bytes:
+def encode_value(kind: str, value: Value) -> bytes:
     """Encode a value of this type."""
     if kind in _NUMBERS:
         return struct.pack(_NUMBERS[kind], value)
@@ -127,9 +127,9 @@ def written(kind: str, value: Value) -> bytes:
         if value is None:
             return b"\0"
         inner = kind.strip("[]?")
-        return uvarint(len(value) + 1) + b"".join(written(inner, one) for one in value)
+        return uvarint(len(value) + 1) + b"".join(encode_value(inner, one) for one in value)
     if kind in _STRUCTS:
-        return b"".join(written(f.type, value[f.name]) for f in _STRUCTS[kind]) + b"\0"
+        return b"".join(encode_value(f.type, value[f.name]) for f in _STRUCTS[kind]) + b"\0"
     if value is None:
         return b"\0"
     raw = value.encode() if isinstance(value, str) else value
@@ -140,9 +140,9 @@ def value_of(record: Record) -> bytes:
     """Encode a record's value: the frame, followed by the fields of its version."""
     _, fields = SCHEMAS[record.type]
     known = [field for field in fields if field.since <= record.version]
-    plain = b"".join(written(f.type, record.fields[f.name]) for f in known if f.tag is None)
+    plain = b"".join(encode_value(f.type, record.fields[f.name]) for f in known if f.tag is None)
     tags = [
-        (f.tag, written(f.type, record.fields[f.name]))
+        (f.tag, encode_value(f.type, record.fields[f.name]))
         for f in known
         if f.tag is not None and record.fields.get(f.name, f.default) != f.default
     ]
@@ -191,7 +191,7 @@ def leader_change(leader: int, base: int, *, epoch: int, at_ms: int = 1_000) -> 
     return batch_bytes([value], base, epoch=epoch, at_ms=at_ms, keys=[struct.pack(">hh", 0, 2)])
 
 
-class Broken(Exception):
+class SchemaMismatch(Exception):
     """The bytes do not match the schema."""
 
 
@@ -204,7 +204,7 @@ class ReferenceReader:
 
     def take(self, size: int) -> bytes:
         if size < 0 or self.at + size > len(self.data):
-            raise Broken
+            raise SchemaMismatch
         self.at += size
         return self.data[self.at - size : self.at]
 
@@ -215,7 +215,7 @@ class ReferenceReader:
             value |= (byte & 0x7F) << shift
             if byte < 0x80:
                 return value
-        raise Broken
+        raise SchemaMismatch
 
     def varint(self) -> int:
         value = self.uvarint()
@@ -240,24 +240,24 @@ class ReferenceReader:
         try:
             return raw if kind == "bytes" else raw.decode()
         except UnicodeDecodeError:
-            raise Broken from None
+            raise SchemaMismatch from None
 
     def tags(self, *, is_ordered: bool = False) -> dict[int, bytes]:
         tags = [(self.uvarint(), self.take(self.uvarint())) for _ in range(self.uvarint())]
         numbers = [tag for tag, _ in tags]
         if is_ordered and numbers != sorted(set(numbers)):
-            raise Broken
+            raise SchemaMismatch
         return dict(tags)
 
 
 def read_value(data: bytes) -> Record:
-    """Decode a record's value. Raises Broken if no schema matches."""
+    """Decode a record's value. Raises SchemaMismatch if no schema matches."""
     reader = ReferenceReader(data)
     if reader.uvarint() != 1:
-        raise Broken
+        raise SchemaMismatch
     kind, version = reader.uvarint(), reader.uvarint()
     if kind not in SCHEMAS or version > SCHEMAS[kind][0]:
-        raise Broken
+        raise SchemaMismatch
     fields = [field for field in SCHEMAS[kind][1] if field.since <= version]
     read = {f.name: reader.value(f.type) for f in fields if f.tag is None}
     tags = reader.tags(is_ordered=True)
@@ -268,7 +268,7 @@ def read_value(data: bytes) -> Record:
                 inner = ReferenceReader(tags[f.tag])
                 read[f.name] = inner.value(f.type)
                 if inner.at != len(inner.data):
-                    raise Broken
+                    raise SchemaMismatch
     if reader.at != len(data):
-        raise Broken
+        raise SchemaMismatch
     return Record(kind, read, version)

@@ -21,7 +21,7 @@ async def no_response(*_: object) -> None:
     raise NoResponseError("no broker tells")
 
 
-async def held(*_: object) -> None:
+async def hang(*_: object) -> None:
     await asyncio.Event().wait()
 
 
@@ -32,7 +32,7 @@ async def test_controller_discovery_combines_bootstrap_controllers_with_those_in
     async def settings(_: PollState) -> ConfiguredControllers:
         return ConfiguredControllers({102: LEADER}, ())
 
-    monkeypatch.setattr(module, "describe_quorum", held)
+    monkeypatch.setattr(module, "describe_quorum", hang)
     monkeypatch.setattr(module, "QUORUM_TIMEOUT_S", 0.0)
     monkeypatch.setattr(module, "fetch_configured_controllers", settings)
     made, _ = poll_state(bootstrap_servers=(BROKER,), bootstrap_controllers=named)

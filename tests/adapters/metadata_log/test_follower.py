@@ -48,17 +48,17 @@ class Following:
         return sorted(state.name for state in self.follower.image.state.topics.by_id.values())
 
 
-def of(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
+def events_of_type(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
     return [event for event in events if isinstance(event, kind)]
 
 
 async def test_loading_a_short_metadata_log_publishes_all_topics_and_the_controller() -> None:
     following = Following(sample_log_batches())
     await following.load()
-    (event,) = of(following.told, TopicsReplaced)
+    (event,) = events_of_type(following.told, TopicsReplaced)
     assert event.is_complete
     assert [state.name for state in event.topics] == ["orders"]
-    (controller,) = of(following.told, ControllerChanged)
+    (controller,) = events_of_type(following.told, ControllerChanged)
     assert (controller.controller.id, controller.controller.epoch) == (101, 1)
     assert controller.controller.endpoint == "quorum:1"
 
@@ -81,10 +81,10 @@ async def test_new_topic_is_published_only_after_its_metadata_record_is_committe
     following = Following(sample_log_batches())
     await following.load()
     following.quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1, is_committed=False)
-    assert of(await following.follow(), TopicsReplaced) == []
+    assert events_of_type(await following.follow(), TopicsReplaced) == []
     assert following.names() == ["orders"]
     following.quorum.high_watermark = 4
-    assert [s.name for s in of(await following.follow(), TopicsReplaced)[0].topics] == ["later"]
+    assert [s.name for s in events_of_type(await following.follow(), TopicsReplaced)[0].topics] == ["later"]
 
 
 async def test_uncommitted_metadata_records_are_discarded_if_the_new_quorum_leader_lacks_them() -> None:
@@ -98,9 +98,9 @@ async def test_uncommitted_metadata_records_are_discarded_if_the_new_quorum_lead
     await following.follow()
     quorum.append(batch_of([topic("kept", b"k" * 16)], 3, epoch=2), 1)
     events = await following.follow()
-    assert [s.name for s in of(events, TopicsReplaced)[0].topics] == ["kept"]
+    assert [s.name for s in events_of_type(events, TopicsReplaced)[0].topics] == ["kept"]
     assert following.names() == ["kept", "orders"]
-    assert of(following.told, Gap) == []
+    assert events_of_type(following.told, Gap) == []
 
 
 async def test_new_quorum_leader_is_found_after_the_old_leader_goes_down() -> None:
@@ -108,9 +108,9 @@ async def test_new_quorum_leader_is_found_after_the_old_leader_goes_down() -> No
     await following.load()
     following.quorum.leader, following.quorum.epoch = 103, 5
     following.quorum.down.add(101)
-    (event,) = of(await following.follow(), ControllerChanged)
+    (event,) = events_of_type(await following.follow(), ControllerChanged)
     assert (event.controller.id, event.controller.epoch, event.controller.endpoint) == (103, 5, "quorum:3")
-    assert of(await following.follow(), ControllerChanged) == []
+    assert events_of_type(await following.follow(), ControllerChanged) == []
 
 
 @pytest.mark.parametrize("is_missed", [True, False])
@@ -127,7 +127,7 @@ async def test_leader_of_a_recreated_quorum_is_accepted_despite_its_lower_epoch(
     else:
         following.poll_state.cluster_id = "new"
     following.quorum.leader, following.quorum.epoch = 102, 1
-    (event,) = of(await following.follow(), ControllerChanged)
+    (event,) = events_of_type(await following.follow(), ControllerChanged)
     assert (event.controller.id, event.controller.epoch) == (102, 1)
 
 
@@ -136,7 +136,7 @@ async def test_metadata_log_follower_skips_an_address_taken_over_by_another_clus
     await following.load()
     following.quorum.leader, following.quorum.epoch = 102, 2
     following.quorum.strangers.add(101)
-    (event,) = of(await following.follow(), ControllerChanged)
+    (event,) = events_of_type(await following.follow(), ControllerChanged)
     assert event.controller.endpoint == "quorum:2"
 
 
@@ -170,13 +170,13 @@ async def test_metadata_log_reader_loads_a_snapshot_after_falling_behind_the_log
     quorum.snapshot = (900, 1, EMPTY + batch_of(records) + END)
     quorum.log, quorum.end, quorum.high_watermark = [], 900, 900
     events = await following.follow()
-    (gap,) = of(events, Gap)
+    (gap,) = events_of_type(events, Gap)
     assert "from offset 3 to 900 are unknown" in gap.reason
-    (event,) = of(events, TopicsReplaced)
+    (event,) = events_of_type(events, TopicsReplaced)
     assert sorted(state.name for state in event.topics) == ["new", "orders"]
     assert events.index(gap) < events.index(event)
     quorum.append(batch_of([change(0, isr=[1, 2])], 900), 1)
-    assert of(await following.follow(), Gap) == []
+    assert events_of_type(await following.follow(), Gap) == []
 
 
 async def test_metadata_log_is_reloaded_if_it_diverges_from_the_records_already_applied() -> None:
@@ -187,8 +187,8 @@ async def test_metadata_log_is_reloaded_if_it_diverges_from_the_records_already_
     quorum.append(batch_of([topic("other", b"z" * 16)], 0), 1)
     quorum.diverging = (1, 1)
     events = await following.follow()
-    assert of(events, Gap)
-    assert of(events, TopicsReplaced)[0].removed == ["orders"]
+    assert events_of_type(events, Gap)
+    assert events_of_type(events, TopicsReplaced)[0].removed == ["orders"]
 
 
 @pytest.mark.parametrize(("code", "error"), [(31, AuthorizationError), (104, RequestError)])
@@ -236,6 +236,6 @@ async def test_unknown_metadata_records_are_skipped() -> None:
     await following.load()
     following.quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)
     following.quorum.append(batch_of([Record(9, {"topic": b"o" * 16})], 4), 1)
-    assert of(await following.follow(), TopicsReplaced)[0].removed == ["orders"]
+    assert events_of_type(await following.follow(), TopicsReplaced)[0].removed == ["orders"]
     assert following.follower.image is not None
     assert following.follower.image.state.unreadable == {(99, 0): 1}

@@ -15,7 +15,7 @@ GB = 10**9
 
 @dataclass(frozen=True)
 class Cluster:
-    """Equal brokers that take turns in the racks, and their partitions."""
+    """Identical brokers, assigned to racks round-robin, and their partitions."""
 
     brokers: int
     racks: int

@@ -16,7 +16,7 @@ OFF_3 = parse("8@1,3 6@2,3 4@3,4 2@1,2 5@1,4", 4)
 CORDONED = (disk(1_000, 0, is_cordoned=True),)
 
 
-def afters(plan: PlacementPlan) -> list[Replicas]:
+def target_replicas(plan: PlacementPlan) -> list[Replicas]:
     return [move.after for move in plan.moves]
 
 
@@ -47,13 +47,13 @@ def test_broker_drain_leaves_other_topics_and_unselected_partitions_alone() -> N
 
 
 def test_drain_leaves_an_existing_imbalance_between_other_brokers_alone() -> None:
-    assert afters(plan_drain(parse("100@1 " + "5@2 " * 40, 3), 1)) == [(3,)]
+    assert target_replicas(plan_drain(parse("100@1 " + "5@2 " * 40, 3), 1)) == [(3,)]
 
 
 def test_cordoned_broker_receives_no_replicas() -> None:
     layout = with_broker(parse("10@1 10@1 50@2", 3), 3, directories=CORDONED)
-    assert afters(plan_drain(layout, 1)) == [(2,), (2,)]
-    assert afters(plan_replication_factor(layout, 2)) == [(1, 2), (1, 2), (2, 1)]
+    assert target_replicas(plan_drain(layout, 1)) == [(2,), (2,)]
+    assert target_replicas(plan_replication_factor(layout, 2)) == [(1, 2), (1, 2), (2, 1)]
     with pytest.raises(ConfigError, match="remaining brokers are cordoned or offline"):
         plan_replication_factor(layout, 3)
 
@@ -68,7 +68,7 @@ def test_drain_is_refused_if_the_replicas_do_not_fit_within_the_disk_limit() -> 
     layout = parse("40@1 50@2", 2, 100)
     with pytest.raises(ConfigError, match=r"limit of 85% leaves no room for t-0 on broker 2\. Raise"):
         plan_drain(layout, 1)
-    assert afters(plan_drain(layout, 1, limit=0.9)) == [(2,)]
+    assert target_replicas(plan_drain(layout, 1, limit=0.9)) == [(2,)]
 
 
 def test_full_disks_block_adding_replicas_but_not_removing_them() -> None:
@@ -88,7 +88,7 @@ def test_drain_is_refused_if_the_only_broker_that_preserves_rack_spread_is_too_f
 
 def test_drain_plan_warns_about_rack_spread_if_the_broker_is_the_last_in_its_rack() -> None:
     plan = plan_drain(parse("10@1,2", 3, racks="abb"), 1)
-    assert afters(plan) == [(3, 2)]
+    assert target_replicas(plan) == [(3, 2)]
     assert "The rack spread of 1 partition gets worse" in plan.notes[0]
 
 
@@ -107,13 +107,13 @@ def test_drain_evens_out_replica_counts_if_partition_sizes_are_unknown() -> None
 
 
 def test_drain_prefers_a_half_full_broker_to_one_with_unknown_disk_usage() -> None:
-    assert afters(plan_drain(unreadable(parse("10@1 500@2", 3), 3), 1)) == [(2,)]
+    assert target_replicas(plan_drain(unreadable(parse("10@1 500@2", 3), 3), 1)) == [(2,)]
 
 
 def test_drain_plan_for_a_dead_broker_warns_that_leaderless_partitions_cannot_be_copied() -> None:
     layout = with_broker(parse("50@1,2 9@1 100@3", 4), 1, is_up=False, directories=(), stored_bytes=None)
     plan = plan_drain(with_partition(layout, 1, size=None, state=PartitionState.OFFLINE), 1)
-    assert afters(plan)[0] == (4, 2)
+    assert target_replicas(plan)[0] == (4, 2)
     assert "Reassigning 1 partition cannot finish while there is no leader to copy from." in plan.notes
 
 
@@ -133,8 +133,8 @@ def test_planning_fails_if_there_are_too_few_brokers_or_the_named_broker_does_no
 
 
 def test_raising_the_replication_factor_spreads_new_replicas_across_racks() -> None:
-    assert afters(plan_replication_factor(parse("5@1 9@3,4", 4, racks="aabb"), 2)) == [(1, 3)]
-    (after,) = afters(plan_replication_factor(parse("5@1", 4, racks="aabb"), 3))
+    assert target_replicas(plan_replication_factor(parse("5@1 9@3,4", 4, racks="aabb"), 2)) == [(1, 3)]
+    (after,) = target_replicas(plan_replication_factor(parse("5@1", 4, racks="aabb"), 3))
     assert (after[0], sorted(Counter("aabb"[broker - 1] for broker in after).values())) == (1, [1, 2])
 
 
@@ -154,7 +154,7 @@ def test_lowering_the_replication_factor_prefers_to_keep_healthy_replicas_in_dif
 ) -> None:
     layout = with_broker(with_partition(parse("5@1,2,3", 3, racks="aab"), 0, isr=isr), 1, is_up=is_up)
     plan = plan_replication_factor(layout, factor)
-    assert (afters(plan), plan.moved_bytes) == ([left], 0)
+    assert (target_replicas(plan), plan.moved_bytes) == ([left], 0)
 
 
 def test_plan_warns_if_a_lower_replication_factor_leaves_a_topic_on_a_single_broker() -> None:

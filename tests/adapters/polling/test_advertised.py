@@ -23,7 +23,7 @@ from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
-from tests.tui.clusters.known_clusters import KnownClustersFactory, becomes, profile
+from tests.tui.clusters.known_clusters import KnownClustersFactory, profile, wait_for_summary
 from tests.tui.clusters.known_clusters import make_known_clusters as make_known_clusters
 
 
@@ -96,11 +96,11 @@ def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address
         "ktui.adapters.live.poll_source.PollSource.refresh", lambda source: source.brokers.hurry()
     )
     known = make_known_clusters(profile("a", server.address))
-    silent = becomes(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)
+    silent = wait_for_summary(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)
     assert silent.trouble == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
     del server.elsewhere[3]
     known.by_name["a"].refresh(with_login=False)
-    becomes(known, "a", lambda glance: glance.is_answering)
+    wait_for_summary(known, "a", lambda glance: glance.is_answering)
 
 
 def test_watcher_reports_a_cluster_with_unreachable_advertised_addresses_as_down(

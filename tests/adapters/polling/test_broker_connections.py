@@ -15,7 +15,7 @@ from ktui.adapters.cluster.events import SourceState
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.polling import brokers
 from tests.adapters.client.connections.authenticating_cluster import Cluster, login
-from tests.adapters.client.connections.pool_helpers import ask
+from tests.adapters.client.connections.pool_helpers import send_raw_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE
 from tests.adapters.polling.poll_states import EmittedEvents, state
 from tests.support.patience import PATIENCE_S
@@ -32,7 +32,7 @@ async def connected_poller(
     )
 
     async def describe(link: Link) -> ClusterDescription:
-        await ask(link)
+        await send_raw_request(link)
         return ClusterDescription("c", listed, tells_fenced=True)
 
     monkeypatch.setattr(brokers, "describe_cluster", describe)
@@ -75,7 +75,7 @@ async def test_hung_authentication_is_not_reported_as_a_cluster_outage(
             del node.responses[AUTHENTICATE]
         await cluster.cut()
         for _ in range(3):
-            other_poll = ask(cluster.pool.bootstrap_link(Lane.READ, timeout_s=0.5))
+            other_poll = send_raw_request(cluster.pool.bootstrap_link(Lane.READ, timeout_s=0.5))
             error = (await asyncio.gather(other_poll, poller.poll(), return_exceptions=True))[1]
             assert isinstance(error, AdapterError)
             poller.on_failure(error)

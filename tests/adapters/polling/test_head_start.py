@@ -10,12 +10,12 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.polling.head_start import prefetch_metadata
 from tests.adapters.client.connections.stub import METADATA, Stub, running
-from tests.adapters.client.requests.metadata.responses import answer
+from tests.adapters.client.requests.metadata.responses import metadata_response
 from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.patience import PATIENCE_S
 
 ID_VERSION = 4
-NO_TOPICS = answer(ID_VERSION, [])
+NO_TOPICS = metadata_response(ID_VERSION, [])
 ASK = f"""
 import asyncio, sys
 from ktui.adapters.common.addresses import parse_addresses

@@ -19,7 +19,7 @@ from ktui.adapters.polling import hidden_topics, mode_and_log_dirs
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
 from ktui.adapters.polling.topics import TopicsPoller
-from tests.adapters.client.requests.metadata.responses import T, answer, topic
+from tests.adapters.client.requests.metadata.responses import T, metadata_response, topic
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 VERSION = 12
@@ -40,10 +40,12 @@ class Brokers:
 
     async def metadata(self, _: object, names: Sequence[str] | None) -> RawMetadata:
         if names is None:
-            return RawMetadata(VERSION, answer(VERSION, map(self._topic, sorted(self.there & self.seen))))
+            return RawMetadata(
+                VERSION, metadata_response(VERSION, map(self._topic, sorted(self.there & self.seen)))
+            )
         if self.silence is not None:
             raise self.silence
-        return RawMetadata(VERSION, answer(VERSION, map(self._topic, names)))
+        return RawMetadata(VERSION, metadata_response(VERSION, map(self._topic, names)))
 
     def _topic(self, name: str) -> T:
         if name not in self.seen:

@@ -9,7 +9,7 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.polling.named_topics import NamedTopicsPoller
 from ktui.adapters.polling.scope import Scope
 from tests.adapters.client.connections.scripted_link import Sent
-from tests.adapters.client.requests.metadata.responses import answer, topic
+from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import state
 
 OFFSETS = "__consumer_offsets"
@@ -29,7 +29,9 @@ class Broker:
         entries = Sent(api_key, version, body, is_flexible).read().topics
         names = None if entries is None else [entry.name for entry in entries]
         self.requested.append(names)
-        return answer(version, [topic(name, 2) for name in names or ("orders", "payments", OFFSETS)])
+        return metadata_response(
+            version, [topic(name, 2) for name in names or ("orders", "payments", OFFSETS)]
+        )
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,7 @@ TOPIC = Topic(
 )  # fmt: skip
 
 
-def wrote(producer: int, at: int, open_since: int = -1, epoch: int = 0) -> Mapping[str, Any]:
+def producer_state(producer: int, at: int, open_since: int = -1, epoch: int = 0) -> Mapping[str, Any]:
     return {
         "producer_id": producer, "producer_epoch": epoch, "last_sequence": 3, "last_timestamp": at,
         "coordinator_epoch": 0, "current_txn_start_offset": open_since,
@@ -72,8 +72,9 @@ async def test_producers_are_listed_with_partitions_and_open_transactions() -> N
     }  # fmt: skip
     coordinator = [(LIST_TRANSACTIONS, listed), (DESCRIBE_TRANSACTIONS, {"transaction_states": [seen]})]
     pool = Pool({
-        1: leader({0: [wrote(7, 10, epoch=4), wrote(8, 99)], 2: [wrote(7, 30, 12, epoch=5)]}, *coordinator),
-        2: leader({1: [wrote(8, 50), wrote(9, 100)]}),
+        1: leader({0: [producer_state(7, 10, epoch=4), producer_state(8, 99)],
+                   2: [producer_state(7, 30, 12, epoch=5)]}, *coordinator),
+        2: leader({1: [producer_state(8, 50), producer_state(9, 100)]}),
     })  # fmt: skip
     result = await fetch_topic_producers(pool, TOPIC, [1, 2], timeout_s=1)
     assert [(one.id, sorted(one.on), one.last_write_ms) for one in result.producers] == [
@@ -89,7 +90,7 @@ async def test_producers_are_listed_with_partitions_and_open_transactions() -> N
 
 async def test_producer_listing_omits_only_the_partitions_of_an_unresponsive_leader() -> None:
     result = await fetch_topic_producers(
-        Pool({1: leader({0: [wrote(7, 10)], 2: []}), 2: Silent()}), TOPIC, [1, 2], timeout_s=1
+        Pool({1: leader({0: [producer_state(7, 10)], 2: []}), 2: Silent()}), TOPIC, [1, 2], timeout_s=1
     )
     assert [one.id for one in result.producers] == [7]
     assert [(fault.where, fault.reason) for fault in result.faults] == [

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import TopicsReplaced
 from ktui.adapters.polling.topics import TopicsPoller
-from tests.adapters.client.requests.metadata.responses import answer, topic
+from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import state
 
 VERSION = 12
@@ -30,7 +30,7 @@ async def test_topic_poller_can_publish_topic_names_in_batches_while_it_parses_m
         heard.append(fresh)
 
     topics = [topic(f"t{number}", 100, isr=(1, 2)) for number in range(TOPICS)]
-    raw = RawMetadata(VERSION, answer(VERSION, topics))
+    raw = RawMetadata(VERSION, metadata_response(VERSION, topics))
     request = asyncio.create_task(asyncio.sleep(0, raw))
     await TopicsPoller(room, on_names, request, names_come_first=names_come_first).poll()
     assert sum(map(len, heard)) == TOPICS
@@ -50,7 +50,9 @@ async def test_processing_many_topics_yields_to_other_tasks(monkeypatch: pytest.
         order.append(f"noted {len(fresh)}")
 
     room, _ = state()
-    raw = RawMetadata(VERSION, answer(VERSION, [topic(f"t{number}", 1) for number in range(TOPICS)]))
+    raw = RawMetadata(
+        VERSION, metadata_response(VERSION, [topic(f"t{number}", 1) for number in range(TOPICS)])
+    )
     running = asyncio.create_task(other())
     await TopicsPoller(room, on_names, asyncio.create_task(asyncio.sleep(0, raw))).poll()
     turns.set()

@@ -16,7 +16,7 @@ from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.log_coverage import LogState
-from tests.adapters.client.requests.metadata.responses import answer, topic
+from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.cluster.clusters import stamp, state
 from tests.adapters.polling.poll_states import NowherePool
 
@@ -38,7 +38,7 @@ class Console:
         self.log_is_given_up()
 
     async def fetch(self, *_: object) -> RawMetadata:
-        return RawMetadata(VERSION, answer(VERSION, [topic("orders", 3)]))
+        return RawMetadata(VERSION, metadata_response(VERSION, [topic("orders", 3)]))
 
     def log_is_given_up(self) -> None:
         self.reducer.apply([SourceState(LOG, "metadata log", "controllers", "no leader now", blocks=True)])

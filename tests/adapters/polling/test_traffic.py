@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling.poller import BURST_WINDOW_S
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
-from tests.adapters.client.requests.metadata.responses import answer, topic
+from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import EmittedEvents
 
 METADATA, DESCRIBE_CLUSTER = 3, 60
@@ -46,7 +46,7 @@ class Busy(Stub):
         if not self.whole:
             here = ((1, self.address.host, self.address.port, None),)
             topics = [topic(f"t{number:04}", 3) for number in range(TOPICS)]
-            self.whole = b"\0" + answer(VERSION, topics, brokers=here)
+            self.whole = b"\0" + metadata_response(VERSION, topics, brokers=here)
         if self.keys().count(METADATA) == ASKED:
             self.is_enough.set()
         return self.whole

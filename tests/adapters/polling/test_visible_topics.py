@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
-from tests.adapters.client.requests.metadata.responses import T, answer, topic
+from tests.adapters.client.requests.metadata.responses import T, metadata_response, topic
 from tests.adapters.polling.poll_states import EmittedEvents, state
 
 VERSION = 12
@@ -42,12 +42,14 @@ class Harness:
         return self.reducer.snapshot.topics
 
     async def poll_all(self, *topics: T, brokers: Sequence[int] = (1, 2, 3)) -> None:
-        self._answer = answer(VERSION, topics, brokers=[(b, f"host{b}", 9092, None) for b in brokers])
+        self._answer = metadata_response(
+            VERSION, topics, brokers=[(b, f"host{b}", 9092, None) for b in brokers]
+        )
         await self.whole.poll()
         self.whole.bytes = LARGE
 
     async def poll_visible(self, *topics: T) -> None:
-        self._answer = answer(VERSION, topics)
+        self._answer = metadata_response(VERSION, topics)
         await self.visible.poll()
 
     async def _fetch(self, *_: object) -> RawMetadata:
@@ -56,13 +58,13 @@ class Harness:
     async def see(self, leader: int, *, controller: int = 1) -> int:
         """Poll with this response, and return the number of published topics."""
         self.whole.bytes = LARGE
-        self._answer = answer(VERSION, [topic("orders", 3, leader=leader)], controller=controller)
+        self._answer = metadata_response(VERSION, [topic("orders", 3, leader=leader)], controller=controller)
         self.told.clear()
         await self.visible.poll()
         return topics_in(self.told)
 
     async def see_all(self, leader: int) -> None:
-        self._answer = answer(VERSION, [topic("orders", 3, leader=leader)])
+        self._answer = metadata_response(VERSION, [topic("orders", 3, leader=leader)])
         await self.whole.poll()
 
 
@@ -129,7 +131,7 @@ async def test_metadata_from_a_starting_broker_does_not_mark_topics_as_deleted(
     assert len(harness.topics) == 2
 
     async def gone(_: object, names: Sequence[str]) -> RawMetadata:
-        return RawMetadata(VERSION, answer(VERSION, [T(name, error=3) for name in names]))
+        return RawMetadata(VERSION, metadata_response(VERSION, [T(name, error=3) for name in names]))
 
     monkeypatch.setattr(missing, "fetch_metadata", gone)
     harness.state.on_disk.update(dict.fromkeys(harness.state.brokers, ()))

@@ -18,7 +18,7 @@ def moving() -> Cluster:
     return cluster
 
 
-def take(cluster: Cluster, *brokers: int) -> None:
+def feed_counters(cluster: Cluster, *brokers: int) -> None:
     for broker in brokers:
         for at in (0, 2):
             counters = BrokerCounters(1000.0 * at, 10.0 * at, {"t": 300.0 * at}, {"t": 5.0 * at}, 0.5)
@@ -27,7 +27,7 @@ def take(cluster: Cluster, *brokers: int) -> None:
 
 def test_byte_rates_come_from_broker_metrics_if_all_brokers_provide_metrics() -> None:
     cluster = moving()
-    take(cluster, 1, 2)
+    feed_counters(cluster, 1, 2)
     view = cluster.tick({"t": [60, 60]})
     assert view.bytes_per_s("t") == (600, RateMethod.METRICS)
     assert view.bytes_per_s(1) == (1000, RateMethod.METRICS)
@@ -61,7 +61,7 @@ def test_counter_growth_during_system_sleep_gives_no_rate(monkeypatch: pytest.Mo
 
 def test_cluster_byte_rate_is_unknown_if_only_some_brokers_provide_metrics() -> None:
     cluster = moving()
-    take(cluster, 1)
+    feed_counters(cluster, 1)
     view = cluster.tick({"t": [60, 60]})
     assert view.bytes_per_s(1) == (1000, RateMethod.METRICS)
     assert view.bytes_per_s("t") is view.bytes_per_s(CLUSTER) is view.bytes_per_s(2) is None
@@ -70,11 +70,11 @@ def test_cluster_byte_rate_is_unknown_if_only_some_brokers_provide_metrics() -> 
 
 def test_broker_byte_rate_is_unknown_if_its_counters_were_reset_or_are_stale() -> None:
     cluster = moving()
-    take(cluster, 1)
+    feed_counters(cluster, 1)
     cluster.store.exact.update(1, BrokerCounters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)
     view = cluster.tick({"t": [60, 60]})
     assert view.bytes_per_s(1) is None
-    take(cluster, 1)
+    feed_counters(cluster, 1)
     assert cluster.store.exact.snapshot(cluster.clock + MAX_AGE_S + 1) == {}
 
 

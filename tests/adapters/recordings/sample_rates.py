@@ -18,7 +18,7 @@ def comparable_series(snapshot: SeriesSnapshot[Any]) -> Any:
     return dict(snapshot.slots), tiers, bits(snapshot.shown)
 
 
-def everything(view: RatesSnapshot) -> dict[str, Any]:
+def comparable_rates(view: RatesSnapshot) -> dict[str, Any]:
     return {
         "heads": (
             view.at,

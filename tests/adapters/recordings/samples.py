@@ -60,10 +60,10 @@ def bare(kind: Any) -> Any:
         for field in dataclasses.fields(kind)
         if field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING
     ]
-    return kind(**{field.name: _least(hints[field.name], field.name) for field in needed})
+    return kind(**{field.name: _minimal_value(hints[field.name], field.name) for field in needed})
 
 
-def _least(hint: Any, name: str) -> Any:
+def _minimal_value(hint: Any, name: str) -> Any:
     if get_origin(hint) in (Union, types.UnionType) and type(None) in get_args(hint):
         return None
     origin = get_origin(hint)

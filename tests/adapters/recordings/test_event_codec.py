@@ -21,7 +21,7 @@ from tests.adapters.recordings.samples import bare, filled
 KIND_OF_EVENT = list(EVENT_CLASSES.values())
 
 
-def through_a_file(event: ClusterEvent) -> ClusterEvent | None:
+def round_trip(event: ClusterEvent) -> ClusterEvent | None:
     blobs: Blobs = []
     document, found = unpack_payload(pack_payload([encode_event(event, blobs)], blobs))
     return decode_event(document[0], found)
@@ -33,7 +33,7 @@ def test_every_event_type_round_trips_through_the_recording_codec(
     kind: type[ClusterEvent], make: object
 ) -> None:
     event = filled(kind) if make is filled else bare(kind)
-    assert through_a_file(event) == event
+    assert round_trip(event) == event
 
 
 def test_recording_codec_raises_type_error_for_an_unsupported_python_type() -> None:
@@ -69,7 +69,7 @@ def test_topics_lacking_an_id_or_partitions_round_trip_through_the_recording_cod
         TopicState("c\udc80", None, False, table(), (), True),
     )
     event = TopicsReplaced(stamp(), topics, ("d",), is_complete=True, unclean=(("a", 3),))
-    assert through_a_file(event) == event
+    assert round_trip(event) == event
 
 
 def test_recording_codec_ignores_unknown_events_and_fields() -> None:

@@ -21,7 +21,7 @@ from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.event_group import TimelineSnapshot
 from tests.adapters.cluster.clusters import broker, partition
 from tests.adapters.cluster.histories import BEGAN, snapshot_content
-from tests.adapters.recordings.sample_rates import everything
+from tests.adapters.recordings.sample_rates import comparable_rates
 from tests.adapters.recordings.studio import Studio
 
 
@@ -32,7 +32,7 @@ def path(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def studio(path: Path) -> Iterator[Studio]:
-    """Two minutes of any kind of change."""
+    """Record two minutes of changes of all kinds."""
     made = Studio(path)
     made.seconds(120)
     made.recorder.close()
@@ -57,7 +57,7 @@ def test_seeking_forward_or_back_in_a_replay_restores_the_state_at_the_target_ti
 
 def test_replay_seek_restores_the_recorded_rates(studio: Studio, player: Player) -> None:
     player.seek(studio.now)
-    assert everything(player.rates()) == everything(studio.views[-1])
+    assert comparable_rates(player.rates()) == comparable_rates(studio.views[-1])
     assert player.rates() is player.rates()
 
 
@@ -263,7 +263,7 @@ def test_seeking_to_the_end_of_a_long_recording_reads_only_the_last_few_minutes(
 
 
 def entries(view: TimelineSnapshot) -> list[tuple[object, ...]]:
-    """Everything on a timeline, in any order."""
+    """Return all entries of a timeline, ignoring their order."""
     grouped = (group.entry(index) for group in view for index in range(group.size))
     return sorted((str(e.kind), e.at, e.broker, e.topic, str(e.before), str(e.after)) for e in grouped)
 

@@ -19,11 +19,11 @@ from ktui.adapters.recordings.rates_codec import (
 from ktui.adapters.recordings.rates_state import RatesState
 from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, Cluster, topic
-from tests.adapters.recordings.sample_rates import everything
+from tests.adapters.recordings.sample_rates import comparable_rates
 
 
 class Recorded:
-    """A store whose views are written, and what was read again."""
+    """A store whose snapshots are encoded, and the decoded results."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -76,7 +76,7 @@ def test_replayed_rates_match_the_live_rates(seed: int) -> None:
         sampled = {name: offsets[name] for name in names if rng.random() < 0.8}
         failed = {name: [0] for name in names if rng.random() < 0.05}
         cluster.tick(sampled, failed=failed)
-        assert everything(recorded.take()) == everything(cluster.view)
+        assert comparable_rates(recorded.take()) == comparable_rates(cluster.view)
 
 
 def test_replayed_rates_are_the_same_when_replay_starts_in_the_middle() -> None:
@@ -89,11 +89,11 @@ def test_replayed_rates_are_the_same_when_replay_starts_in_the_middle() -> None:
     blobs: Blobs = []
     payload = pack_payload(encode_rates(cluster.view, blobs), blobs)
     other = decode_rates(*unpack_payload(payload))
-    assert everything(other.view()) == everything(cluster.view)
+    assert comparable_rates(other.view()) == comparable_rates(cluster.view)
     recorded.state = other
     for second in range(350, 450):
         cluster.tick({"a": [second * 3, second], "b": [second]})
-        assert everything(recorded.take()) == everything(cluster.view)
+        assert comparable_rates(recorded.take()) == comparable_rates(cluster.view)
     assert cluster.view.history("a", 300)[-1].value == pytest.approx(4.0)
     assert other.view().per_s(CLUSTER) == cluster.view.per_s(CLUSTER)
 
@@ -157,12 +157,12 @@ def test_rates_that_are_lower_bounds_round_trip_through_a_recording() -> None:
     for second in range(15):
         live = cluster.tick({"t": [10 * second, None]})
         replayed = recorded.take()
-    assert everything(replayed) == everything(live)
+    assert comparable_rates(replayed) == comparable_rates(live)
     assert (replayed.with_lower_bounds.per_s(CLUSTER), replayed.unmeasured) == (LowerBound(10), ("t-1", 1))
 
     blobs: Blobs = []
     encoded = encode_rates(live, blobs)
-    assert everything(decode_rates(encoded, blobs).view()) == everything(live)
+    assert comparable_rates(decode_rates(encoded, blobs).view()) == comparable_rates(live)
     del encoded["totals"]["lower_bounds"]
     earlier = decode_rates(encoded, blobs).view()
     assert {earlier.with_lower_bounds.per_s(CLUSTER), *earlier.with_lower_bounds.spark(CLUSTER, 15)} == {None}

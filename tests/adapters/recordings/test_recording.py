@@ -29,7 +29,7 @@ from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
 from tests.adapters.cluster.clusters import stamp
 from tests.adapters.cluster.histories import snapshot_content
-from tests.adapters.recordings.sample_rates import everything
+from tests.adapters.recordings.sample_rates import comparable_rates
 from tests.adapters.recordings.studio import PLENTY, Studio
 
 MAPS = Path("/proc/self/maps")
@@ -100,7 +100,7 @@ def test_replay_matches_the_live_session_when_started_from_any_full_snapshot(
         for step in steps:
             if isinstance(step, RatesStep):
                 step.apply(opening.rates)
-        assert everything(opening.rates.view()) == everything(studio.views[-1])
+        assert comparable_rates(opening.rates.view()) == comparable_rates(studio.views[-1])
 
 
 @pytest.mark.thorough
@@ -198,7 +198,7 @@ def test_replay_of_a_corrupt_recording_never_shows_a_state_that_was_not_recorded
 
 
 def test_files_that_are_not_recordings_are_rejected_with_a_reason(path: Path) -> None:
-    whole = make(path)
+    whole = write_recording(path)
     cases = {
         b"": "is empty",
         b"#!/bin/sh\necho": "is not a ktui recording",
@@ -217,7 +217,7 @@ def test_files_that_are_not_recordings_are_rejected_with_a_reason(path: Path) ->
         Recording(path.parent)
 
 
-def make(path: Path, seconds: int = 5) -> bytes:
+def write_recording(path: Path, seconds: int = 5) -> bytes:
     studio = Studio(path)
     studio.seconds(seconds)
     studio.recorder.close()
@@ -228,7 +228,7 @@ def test_recording_with_a_newer_format_version_is_rejected(
     path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.frames.VERSION", VERSION + 1)
-    make(path)
+    write_recording(path)
     monkeypatch.undo()
     with pytest.raises(ConfigError, match="uses format 2, but this version of ktui reads format 1"):
         Recording(path)
@@ -289,7 +289,7 @@ def test_recording_stays_in_chronological_order_when_the_clock_is_set_back(
 def test_recorder_refuses_to_append_to_a_recording_of_another_cluster(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
-    before = make(path)
+    before = write_recording(path)
     studio = studio_of(path)
     studio.reducer.apply(studio.batches[0])
     studio.reducer.apply([ClusterIdentified(stamp(), "another", None)])

@@ -17,7 +17,7 @@ from ktui.adapters.recordings.writer import RecordingFile
 from tests.support.patience import PATIENCE_S
 
 
-def made_up_session(folder: Path, publisher: StatePublisher) -> RecordingSession:
+def fake_session(folder: Path, publisher: StatePublisher) -> RecordingSession:
     poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
     cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
     cluster.pictures, cluster.heard_at = publisher, lambda: None
@@ -29,7 +29,7 @@ async def test_a_finished_recorder_receives_no_more_updates(
 ) -> None:
     publisher, reported = StatePublisher(), list[object]()
     monkeypatch.setattr(Recorder, "rates", reported.append)
-    session = made_up_session(tmp_path, publisher)
+    session = fake_session(tmp_path, publisher)
     publisher.take_rates(EMPTY_RATES)
     session.finish()
     publisher.take_rates(EMPTY_RATES)
@@ -41,7 +41,7 @@ async def test_recording_stops_after_the_requested_duration_even_if_the_clock_is
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.session.FRAME_INTERVAL_S", 0.01)
     monkeypatch.setattr(time, "time", lambda: 0.0)
-    session = made_up_session(tmp_path, StatePublisher())
+    session = fake_session(tmp_path, StatePublisher())
     frames: list[float] = []
     # The session's own clock advances only with its frames, so their number is exact.
     clock = SimpleNamespace(monotonic=lambda: len(frames) * 0.01, time=time.time)

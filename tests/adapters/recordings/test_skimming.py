@@ -28,7 +28,7 @@ from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S
 
 
-def all_of(player: Player) -> dict[str, Any]:
+def player_state(player: Player) -> dict[str, Any]:
     stories = [
         (story.is_open, [story.entry(number) for number in range(story.size)]) for story in player.timeline()
     ]
@@ -47,7 +47,7 @@ def assert_jumps_arrive(tape: Recording) -> None:
         jumped = Player(tape)
         jumped.at = tape.ends_at  # so that it goes back
         jumped.seek(chapter.at)
-        assert all_of(jumped) == all_of(played)
+        assert player_state(jumped) == player_state(played)
     assert len(played.timeline().stories) > 2
 
 

@@ -209,8 +209,8 @@ def test_unquoted_operators_in_random_filters_are_never_treated_as_search_text()
     assert understood > 150
 
 
-def made(chance: random.Random, depth: int) -> tuple[str, bool]:
-    """A filter, and whether a record of the key k with {"n": 5, "s": "x y"} matches it."""
+def random_filter(chance: random.Random, depth: int) -> tuple[str, bool]:
+    """Return a filter, and whether a record with the key k and the value {"n": 5, "s": "x y"} matches it."""
     kind = chance.randint(0, 3) if depth else 3
     blank = chance.choice(["", " "])
     if kind == 3:
@@ -225,10 +225,10 @@ def made(chance: random.Random, depth: int) -> tuple[str, bool]:
                 ("'x y'", True),
             ]
         )
-    left, holds = made(chance, depth - 1)
+    left, holds = random_filter(chance, depth - 1)
     if kind == 2:
         return f"{chance.choice(['!', 'not '])}({left})", not holds
-    right, holds_too = made(chance, depth - 1)
+    right, holds_too = random_filter(chance, depth - 1)
     if kind == 1:
         return f"({left}{chance.choice([' or ', ' OR ', '||', ' || '])}{right})", holds or holds_too
     return f"({left}{chance.choice([' ', ' and ', ' AND ', '&&'])}{right})", holds and holds_too
@@ -239,7 +239,7 @@ def test_random_boolean_filter_expressions_evaluate_to_their_known_truth_values(
     one = record(key=b"k", value=b'{"n": 5, "s": "x y"}')
     answers = set()
     for _ in range(200):
-        typed, holds = made(chance, 3)
+        typed, holds = random_filter(chance, 3)
         assert parse_filter(typed, NOW).matches(one) is holds, typed
         answers.add(holds)
     assert answers == {True, False}

@@ -14,7 +14,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
-from tests.adapters.client.requests.metadata.responses import T, answer
+from tests.adapters.client.requests.metadata.responses import T, metadata_response
 
 _RANGES = {ApiKey.METADATA: 12, ApiKey.DESCRIBE_LOG_DIRS: 4, ApiKey.DESCRIBE_QUORUM: 1}
 
@@ -55,7 +55,7 @@ class FakeBrokers(KnownBrokers):
         assert node is not None
         if (node, key) in self.errors:
             raise self.errors[node, key]
-        return answer(12, self.topics[node]) if key == ApiKey.METADATA else self._log_dirs(node)
+        return metadata_response(12, self.topics[node]) if key == ApiKey.METADATA else self._log_dirs(node)
 
     def _quorum(self) -> bytes:
         if self.quorum_error is not None:

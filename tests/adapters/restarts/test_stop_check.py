@@ -24,7 +24,7 @@ SHORT = (T("orders", (P(0), P(1, isr=(1, 2)))),)
 
 
 @pytest.fixture(autouse=True)
-def _at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def _no_recheck_delay(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(stop_check, "RECHECK_DELAY_S", 0)
 
 

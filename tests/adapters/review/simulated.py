@@ -28,7 +28,7 @@ from ktui.adapters.review.model import DAY_MS, DEFAULT_IDLE_MS, Finding, Finding
 from ktui.adapters.review.names import is_managed
 from ktui.adapters.review.offsets import OffsetReader
 from ktui.adapters.review.reviewer import judge_topics
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.tui.builders import GIB, NOW, topic
 
 NOW_MS: Final = round(NOW * 1000)
@@ -76,7 +76,7 @@ class Log:
     def fetch(self, offset: int) -> RecordSet:
         """Return the records from an offset on, each in a batch of its own."""
         data = b"".join(
-            batch([Made(n, -1 if age_ms is None else NOW_MS - age_ms, None, b"", [])])
+            batch([SampleRecord(n, -1 if age_ms is None else NOW_MS - age_ms, None, b"", [])])
             for n, age_ms in enumerate(self.ages_ms, self.start)
             if n >= offset
         )

@@ -309,7 +309,7 @@ class StatefulRegistry:
 
 def _handler(registry: StatefulRegistry) -> type[BaseHTTPRequestHandler]:
     class Handler(BaseHTTPRequestHandler):
-        def _answer(self) -> None:
+        def _respond(self) -> None:
             length = int(self.headers.get("Content-Length") or 0)
             sent = json.loads(self.rfile.read(length)) if length else None
             status, answer = registry.answer(self.command, self.path, sent)
@@ -320,7 +320,7 @@ def _handler(registry: StatefulRegistry) -> type[BaseHTTPRequestHandler]:
                 self.end_headers()
                 self.wfile.write(body)
 
-        do_GET = do_POST = do_PUT = do_DELETE = _answer
+        do_GET = do_POST = do_PUT = do_DELETE = _respond
 
         def log_message(self, *_: Any) -> None:
             pass

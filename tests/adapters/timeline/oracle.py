@@ -85,10 +85,10 @@ def differences(
         elif before[name][0] != after[name][0]:
             yield (EventKind.TOPIC_RECREATED, name, None, None, None)
         else:
-            yield from _of_partitions(name, before[name][1], after[name][1])
+            yield from _partition_events(name, before[name][1], after[name][1])
 
 
-def _of_partitions(name: str, before: list[Partition], after: list[Partition]) -> Iterator[Row]:
+def _partition_events(name: str, before: list[Partition], after: list[Partition]) -> Iterator[Row]:
     if len(after) > len(before):
         yield (EventKind.PARTITIONS_ADDED, name, None, len(before), len(after))
     for was, now in zip(before, after, strict=False):

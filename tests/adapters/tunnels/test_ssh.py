@@ -191,7 +191,7 @@ async def test_ssh_askpass_supplies_the_passphrase_without_a_terminal(
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
         assert "Permission denied" in await refusal(there, broker)
-        monkeypatch.setenv("SSH_ASKPASS", server.answering("open sesame"))
+        monkeypatch.setenv("SSH_ASKPASS", server.askpass_program("open sesame"))
         there.retry_now()
         (await reconnected(there, broker)).abort()
 

@@ -111,10 +111,10 @@ class FakeServer:
             request = await reader.readexactly(length)
             if self.is_silent:
                 continue
-            if not self._answer(writer, request, watches):
+            if not self._respond(writer, request, watches):
                 return
 
-    def _answer(self, writer: asyncio.StreamWriter, request: bytes, watches: set[tuple[str, str]]) -> bool:
+    def _respond(self, writer: asyncio.StreamWriter, request: bytes, watches: set[tuple[str, str]]) -> bool:
         xid, opcode = struct.unpack_from("!ii", request)
         body = request[8:]
         if opcode != 11:

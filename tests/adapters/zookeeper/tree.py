@@ -193,7 +193,7 @@ class FakeSession:
         return ConnectError(str(self._ensemble), ConnectStep.CONNECT, "no answer")
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
-        await self._answer(path)
+        await self._respond(path)
         if watch:
             self._watched.add(("data", path))
         if path in self._tree.hidden:
@@ -201,7 +201,7 @@ class FakeSession:
         return self._tree.nodes.get(path)
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
-        await self._answer(path)
+        await self._respond(path)
         if path in self._tree.hidden:
             raise AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by a ZooKeeper ACL")
         if watch:
@@ -209,11 +209,11 @@ class FakeSession:
         return self._tree.names(path) if path in self._tree.nodes else None
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
-        await self._answer("many")
+        await self._respond("many")
         return build_multi_read_response(self._one(path) for path in paths)
 
     async def watch_tree(self, path: str) -> bool:
-        await self._answer(f"tree {path}")
+        await self._respond(f"tree {path}")
         if self._tree.has_tree_watches:
             self._trees.add(path)
         return self._tree.has_tree_watches
@@ -224,7 +224,7 @@ class FakeSession:
         node = self._tree.nodes.get(path)
         return NO_NODE if node is None else got_data(node)
 
-    async def _answer(self, asked: str) -> None:
+    async def _respond(self, asked: str) -> None:
         self.received[asked] += 1
         question = object()
         self._open[question] = time.monotonic()

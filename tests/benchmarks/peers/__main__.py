@@ -15,9 +15,9 @@ from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers import commands, consoles, exporters, least, many, remote
 from tests.benchmarks.peers.curves import CURVES, chart_svg
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import PLACES, READY_S, Place
+from tests.benchmarks.peers.places import PLACES, READY_S, BenchCluster
 from tests.benchmarks.peers.table import lines, with_figures
-from tests.benchmarks.peers.tools import FOLDER, Tool, found
+from tests.benchmarks.peers.tools import FOLDER, Tool, find_tools
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import ROOT
 
@@ -34,7 +34,7 @@ def main() -> None:
         sys.stderr.write(f"{time.monotonic() - began:6.0f} s  {text}\n")
         sys.stderr.flush()
 
-    tools, versions = found(say)
+    tools, versions = find_tools(say)
     figures = Figures(given.json, versions, keeps_others=bool(given.only))
     failed = []
     for name in given.only or PLACES:
@@ -53,7 +53,9 @@ def main() -> None:
         sys.exit(f"Not all was measured, and the manual is unchanged. For the rest, add: {' '.join(failed)}")
 
 
-def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Callable[[str], None]) -> None:
+def measure(
+    tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, say: Callable[[str], None]
+) -> None:
     """Run every measurement that applies to this cluster."""
     figures.begin(place)
     runs = 5 if place.is_small else 3
@@ -61,20 +63,20 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Call
         remote.measure(tools, place, figures, 3)
         return
     if not place.servers:
-        least.of_zookeeper(place, figures, runs)
+        least.compare_zookeeper_load(place, figures, runs)
         return
     say(f"{place.name}: commands")
-    commands.whole_cluster(tools, place, figures, runs)
+    commands.measure_listing(tools, place, figures, runs)
     if not place.is_small:
-        least.of_state(tools["ktui"], place, figures, runs)
+        least.compare_status(tools["ktui"], place, figures, runs)
     else:
         commands.controller(tools, place, figures)
         commands.dead_address(tools, place, figures, 3)
     if place.is_small and place.mode is SandboxMode.KRAFT:
         say(f"{place.name}: a key among {commands.RECORDS:,} records")
         commands.search(tools, place, figures, 2)
-        least.of_search(tools["ktui"], place, figures, 7)
-        least.of_offsets(figures)
+        least.compare_search(tools["ktui"], place, figures, 7)
+        least.compare_offsets(figures)
     say(f"{place.name}: consoles")
     consoles.measure([tools[name] for name in consoles.CONSOLES if name in tools], place, figures, runs)
     if place.is_small and place.mode is SandboxMode.KRAFT:

@@ -13,8 +13,8 @@ from confluent_kafka import Producer
 
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import Place
-from tests.benchmarks.peers.runs import WAIT_S, Command, Words, at_once, in_turn
+from tests.benchmarks.peers.places import BenchCluster
+from tests.benchmarks.peers.runs import WAIT_S, Command, Words, in_parallel, time_interleaved
 from tests.benchmarks.peers.tools import Tool
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper, quorum_leader, wait_until
 from tests.support.programs.terminal import ROOT
@@ -35,7 +35,7 @@ KILLED: Final = 1
 """The broker that is first in the bootstrap list."""
 
 
-def listings(tools: Mapping[str, Tool], place: Place, *, is_whole: bool) -> dict[str, Command]:
+def listings(tools: Mapping[str, Tool], place: BenchCluster, *, is_whole: bool) -> dict[str, Command]:
     """Return each tool's command to list all partitions. Unless `is_whole`, `ktui status` may exit 1."""
     ours = (*tools["ktui"].words, "status", *place.address_words)
     found = {"ktui": Command(ours, f"^Partitions +{place.partitions} in", codes=(0,) if is_whole else (0, 1))}
@@ -52,9 +52,9 @@ def listings(tools: Mapping[str, Tool], place: Place, *, is_whole: bool) -> dict
     return found
 
 
-def whole_cluster(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
+def measure_listing(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
     commands = listings(tools, place, is_whole=place.is_small)
-    in_turn(commands, figures, "listing", runs, memory_row="listing_memory")
+    time_interleaved(commands, figures, "listing", runs, memory_row="listing_memory")
 
 
 def fill(servers: str, topic: str, partitions: int, records: int) -> None:
@@ -78,19 +78,21 @@ def fill(servers: str, topic: str, partitions: int, records: int) -> None:
         raise RuntimeError("the records to be searched were not written")
 
 
-def tail(tool: Tool, place: Place, topics: str, *options: str, times: int = 1) -> Command:
+def tail(tool: Tool, place: BenchCluster, topics: str, *options: str, times: int = 1) -> Command:
     return Command(
         (*tool.words, "tail", topics, "--key", WANTED, *options, "-b", place.servers), FOUND, times
     )
 
 
-def kcat_and_grep(tool: Tool, place: Place, topics: Sequence[str]) -> Command:
+def kcat_and_grep(tool: Tool, place: BenchCluster, topics: Sequence[str]) -> Command:
     """Return a command that searches all topics in parallel."""
     kcat = f"{shlex.join(tool.words)} -C -b {place.servers} -o beginning -e -q -K : {NO_PAUSES}"
-    return Command(at_once(f"{kcat} -t {topic} | grep ^{WANTED}:" for topic in topics), FOUND, len(topics))
+    return Command(
+        in_parallel(f"{kcat} -t {topic} | grep ^{WANTED}:" for topic in topics), FOUND, len(topics)
+    )
 
 
-def search(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
+def search(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
     """Time a key search. No tool knows that the key occurs only once, so none can stop early."""
     fill(place.servers, SEARCHED, 3, RECORDS)
     commands = {"ktui": tail(tools["ktui"], place, SEARCHED, "--all-partitions")}
@@ -102,21 +104,21 @@ def search(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int)
             f" --bootstrap-server {place.servers} --from-beginning --max-messages {RECORDS}"
             " --formatter-property print.key=true --formatter-property key.separator=:"
         )
-        commands[java.name] = Command(at_once([f"{consumer} | grep ^{WANTED}:"]), FOUND)
-    in_turn(commands, figures, "search", runs)
-    in_turn({"ktui": tail(tools["ktui"], place, SEARCHED)}, figures, "search_one", runs)
+        commands[java.name] = Command(in_parallel([f"{consumer} | grep ^{WANTED}:"]), FOUND)
+    time_interleaved(commands, figures, "search", runs)
+    time_interleaved({"ktui": tail(tools["ktui"], place, SEARCHED)}, figures, "search_one", runs)
 
 
-def dead_address(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
+def dead_address(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
     """Time the listings while the first bootstrap server is down."""
     place.kill(KILLED)
     try:
-        in_turn(listings(tools, place, is_whole=False), figures, "dead_address", runs)
+        time_interleaved(listings(tools, place, is_whole=False), figures, "dead_address", runs)
     finally:
         place.revive(KILLED)
 
 
-def controller(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
+def controller(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures) -> None:
     """Count how many of ten queries return the controller that the quorum or ZooKeeper reports."""
     questions: dict[str, Callable[[], int | None]] = {
         "ktui": lambda: _json_output(tools["ktui"], ("status", "--json", *place.address_words))["controller"][
@@ -136,7 +138,7 @@ def _json_output(tool: Tool, words: Words) -> Any:
     return json.loads(done.stdout)
 
 
-def true_controller(place: Place) -> int:
+def true_controller(place: BenchCluster) -> int:
     if place.mode is SandboxMode.KRAFT:
         return quorum_leader(place.coordinators).id
     with PlainZooKeeper(place.coordinators) as client:

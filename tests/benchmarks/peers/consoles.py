@@ -22,7 +22,7 @@ from typing import Final, Self
 import psutil
 
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import Place
+from tests.benchmarks.peers.places import BenchCluster
 from tests.benchmarks.peers.runs import ONCE_S
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import speed
@@ -46,7 +46,7 @@ SEEN_TO_DIE: Final = 3
 class Console:
     """The arguments that open a tool's topic list, and the patterns of its rows."""
 
-    words: Callable[[Place], tuple[str, ...]]
+    words: Callable[[BenchCluster], tuple[str, ...]]
     whole_row: str
     """A pattern with the name of a topic, its partitions, and its replicas in sync."""
     fewer_in_sync: str
@@ -73,7 +73,7 @@ CONSOLES: Final[Mapping[str, Console]] = {
 """kaskade uses its shortest refresh interval."""
 
 
-class Bounds:
+class ResourceLimiter:
     """Kills a console that exceeds the time or memory limit."""
 
     def __init__(self, terminal: Terminal) -> None:
@@ -104,7 +104,7 @@ class Bounds:
 
 
 @contextmanager
-def opened(tool: Tool, place: Place) -> Iterator[Terminal]:
+def open_console(tool: Tool, place: BenchCluster) -> Iterator[Terminal]:
     """Open a console with a temporary home directory, so that runs share no state."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as home:
         settings = Path(home, ".config", "kafui", "config.yaml")
@@ -122,26 +122,26 @@ def opened(tool: Tool, place: Place) -> Iterator[Terminal]:
             yield terminal
 
 
-def measure(tools: Sequence[Tool], place: Place, figures: Figures, runs: int) -> None:
+def measure(tools: Sequence[Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
     """Measure the consoles on one cluster, skipping those that failed on a smaller cluster."""
     spared = [tool for tool in tools if figures.has_failed_below(place.partitions, "first_row", tool.name)]
     for tool in spared:  # The broker would work for minutes on what such a console leaves behind.
         figures.note("first_row", tool.name, "not tried")
     able = _first_rows([tool for tool in tools if tool not in spared], place, figures, runs)
     for tool in able:
-        with opened(tool, place) as terminal:
+        with open_console(tool, place) as terminal:
             until_first_row(tool, place, terminal)
             time.sleep(SETTLED_S)
             figures.note("memory", tool.name, _memory_mb(terminal.pid))
             figures.note("idle", tool.name, _idle_percent(terminal.pid))
-            keys = _keys(terminal)
+            keys = _key_latencies(terminal)
             figures.note("key", tool.name, 1000 * statistics.median(keys))
             figures.note("slowest_key", tool.name, 1000 * max(keys))
     if place.is_small:
-        _death(able, place, figures)
+        _measure_broker_failure(able, place, figures)
 
 
-def _first_rows(tools: Sequence[Tool], place: Place, figures: Figures, runs: int) -> list[Tool]:
+def _first_rows(tools: Sequence[Tool], place: BenchCluster, figures: Figures, runs: int) -> list[Tool]:
     """Time the first row in turns, after a warm-up round, and return the tools that showed it."""
     frames: dict[str, list[float]] = {tool.name: [] for tool in tools}
     taken: dict[str, list[float]] = {tool.name: [] for tool in tools}
@@ -150,15 +150,17 @@ def _first_rows(tools: Sequence[Tool], place: Place, figures: Figures, runs: int
         for tool in tuple(able):
             if taken[tool.name] and taken[tool.name][0] > ONCE_S:
                 continue
-            with opened(tool, place) as terminal, Bounds(terminal) as bounds:
+            with open_console(tool, place) as terminal, ResourceLimiter(terminal) as bounds:
                 try:
-                    frame = terminal.wait_for(_has_words, WAIT_S, since=terminal.started_at)
+                    frame = terminal.wait_for(_has_text, WAIT_S, since=terminal.started_at)
                     seconds = until_first_row(tool, place, terminal)
                 except NeverShown:
                     figures.note("first_row", tool.name, bounds.reason or "it ended by itself")
                     able.remove(tool)
                     wait_until(
-                        partial(_is_free, place.servers), FREE_S, "the broker has done what it was left with"
+                        partial(_is_responsive, place.servers),
+                        FREE_S,
+                        "the broker has done what it was left with",
                     )
                     continue
             if turn or seconds > ONCE_S:
@@ -170,7 +172,7 @@ def _first_rows(tools: Sequence[Tool], place: Place, figures: Figures, runs: int
     return able
 
 
-def _is_free(servers: str) -> bool:
+def _is_responsive(servers: str) -> bool:
     """Return whether the broker responds again. It keeps processing the requests of killed consoles."""
     try:
         time_listing(servers)
@@ -179,11 +181,11 @@ def _is_free(servers: str) -> bool:
     return True
 
 
-def _has_words(lines: Sequence[str]) -> bool:
+def _has_text(lines: Sequence[str]) -> bool:
     return any(map(str.isalpha, "".join(lines)))
 
 
-def until_first_row(tool: Tool, place: Place, terminal: Terminal) -> float:
+def until_first_row(tool: Tool, place: BenchCluster, terminal: Terminal) -> float:
     """Return the seconds from the start of the process to its first topic row."""
     pattern = _pattern(CONSOLES[tool.name].whole_row, place)
     return terminal.wait_for(
@@ -191,24 +193,24 @@ def until_first_row(tool: Tool, place: Place, terminal: Terminal) -> float:
     )
 
 
-def _pattern(text: str, place: Place) -> re.Pattern[str]:
+def _pattern(text: str, place: BenchCluster) -> re.Pattern[str]:
     return re.compile(text.replace("{topic}", place.first_topic).replace("{rows}", str(place.rows)))
 
 
-def _family(pid: int) -> list[psutil.Process]:
+def _process_tree(pid: int) -> list[psutil.Process]:
     process = psutil.Process(pid)
     return [process, *process.children(recursive=True)]
 
 
 def _memory_mb(pid: int) -> float:
-    return sum(float(process.memory_info().rss) for process in _family(pid)) / 1e6
+    return sum(float(process.memory_info().rss) for process in _process_tree(pid)) / 1e6
 
 
 def _idle_percent(pid: int) -> float:
     """Return the idle CPU use as a percentage of a typical core, so that machines can be compared."""
 
     def spent() -> float:
-        return sum(sum(process.cpu_times()[:2]) for process in _family(pid))
+        return sum(sum(process.cpu_times()[:2]) for process in _process_tree(pid))
 
     before, began, speeds = spent(), time.monotonic(), []
     while time.monotonic() < began + IDLE_S:
@@ -217,7 +219,7 @@ def _idle_percent(pid: int) -> float:
     return 100 * statistics.mean(speeds) * (spent() - before) / (time.monotonic() - began)
 
 
-def _keys(terminal: Terminal) -> list[float]:
+def _key_latencies(terminal: Terminal) -> list[float]:
     """Press keys at random times over more than two refreshes, and return the seconds to each first byte."""
     chance = random.Random(1)
     answers = []
@@ -228,10 +230,10 @@ def _keys(terminal: Terminal) -> list[float]:
     return answers
 
 
-def _death(tools: Sequence[Tool], place: Place, figures: Figures) -> None:
+def _measure_broker_failure(tools: Sequence[Tool], place: BenchCluster, figures: Figures) -> None:
     """Kill a broker while all consoles are open, and time how soon each shows the failure."""
     with ExitStack() as stack:
-        terminals = {tool.name: stack.enter_context(opened(tool, place)) for tool in tools}
+        terminals = {tool.name: stack.enter_context(open_console(tool, place)) for tool in tools}
         for tool in tools:
             until_first_row(tool, place, terminals[tool.name])
         time.sleep(SETTLED_S)

@@ -9,7 +9,7 @@ from math import ceil, floor, log10
 from typing import Any, Final
 
 from tests.benchmarks.peers.figures import LEAST, ROWS
-from tests.benchmarks.peers.table import COLUMNS, written
+from tests.benchmarks.peers.table import COLUMNS, format_number
 
 WIDTH, HEIGHT = 860, 420
 LEFT, RIGHT, TOP, BOTTOM = 70, 190, 50, 60
@@ -120,7 +120,7 @@ def _lines(drawn: Mapping[str, Points], across: _Axis, up: _Axis) -> Iterator[st
         x, y = places[-1]
         y = max(y, taken[-1] + CLOSEST) if taken else y
         taken.append(y)
-        yield _text(x + 12, y + 4, f"{tool}  {written(points[-1][1])}", colour)
+        yield _text(x + 12, y + 4, f"{tool}  {format_number(points[-1][1])}", colour)
 
 
 def _text(x: float, y: float, text: str, colour: str, *, anchor: str = "start", size: int = 13) -> str:

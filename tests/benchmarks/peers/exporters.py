@@ -17,13 +17,13 @@ from confluent_kafka import ConsumerGroupTopicPartitions, Producer, TopicPartiti
 from confluent_kafka.admin import AdminClient
 
 from tests.benchmarks.peers.figures import Figures, Value
-from tests.benchmarks.peers.places import READY_S, TOPICS, Place
+from tests.benchmarks.peers.places import READY_S, TOPICS, BenchCluster
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import resident_mb, typical_core_seconds
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import becomes_true
 from tests.support.programs.terminal import ROOT
-from tests.support.programs.watch_process import HOST, answers, fetch, free_port
+from tests.support.programs.watch_process import HOST, fetch, free_port, is_responding
 
 FIRST_RESPONSE_S: Final = 60.0
 SCRAPE_S: Final = 15.0
@@ -36,7 +36,7 @@ Lags = dict[frozenset[str], float]
 """Lag by set of labels, because exporters order their labels differently."""
 
 
-def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
+def measure(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures) -> None:
     """Measure the exporters in turn. Every scrape must have the true lag of each group and partition."""
     truth = make_groups(place)
     for tool in (tools[name] for name in ("ktui", "kafka_exporter") if name in tools):
@@ -49,7 +49,7 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
 def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] | None:
     """Return the costs after the first correct scrape, or None if a scrape is wrong."""
     if not becomes_true(
-        lambda: answers(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_RESPONSE_S
+        lambda: is_responding(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_RESPONSE_S
     ):
         return None
     before, began, waited_ms = sum(process.cpu_times()[:2]), time.monotonic(), []
@@ -72,7 +72,7 @@ def lags(page: str) -> Lags:
     return {frozenset(labels.split(",")): float(lag) for labels, lag in _LAG.findall(page)}
 
 
-def make_groups(place: Place) -> Lags:
+def make_groups(place: BenchCluster) -> Lags:
     """Create groups that each have offsets on all partitions of one topic, and return their lag."""
     assert place.sandbox is not None
     commit(place.sandbox, "group-000", place.first_topic, {0: 0})  # waits for the topic of the offsets
@@ -96,7 +96,7 @@ def make_groups(place: Place) -> Lags:
 
 
 @contextmanager
-def _started(tool: Tool, place: Place) -> Iterator[tuple[psutil.Process, int]]:
+def _started(tool: Tool, place: BenchCluster) -> Iterator[tuple[psutil.Process, int]]:
     port = free_port()
     if tool.name == "ktui":
         words = ["watch", "--interval", f"{SCRAPE_S:g}s", "--listen", f"{HOST}:{port}", "-b", place.servers]

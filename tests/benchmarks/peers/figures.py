@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from tests.benchmarks.peers.places import Place
+from tests.benchmarks.peers.places import BenchCluster
 from tests.benchmarks.process_costs import typical_core_seconds
 
 Value = float | str
@@ -80,7 +80,7 @@ class Figures:
             "places": before.get("places", {}),
         }
 
-    def begin(self, place: Place) -> None:
+    def begin(self, place: BenchCluster) -> None:
         """Start recording results for this cluster."""
         self._rows = {}
         self.document["places"][place.name] = {

@@ -20,8 +20,8 @@ from tests.benchmarks.observed_source import loaded_source
 from tests.benchmarks.offsets_sweep import NEWEST, Sweep
 from tests.benchmarks.peers.commands import SEARCHED, listings, tail
 from tests.benchmarks.peers.figures import LEAST, Figures
-from tests.benchmarks.peers.places import Place
-from tests.benchmarks.peers.runs import Command, Ran, run
+from tests.benchmarks.peers.places import BenchCluster
+from tests.benchmarks.peers.runs import Command, RunCost, run
 from tests.benchmarks.peers.tools import Tool
 from tests.support.network.non_kafka_servers import black_hole
 from tests.support.network.recorded_traffic import PART, RecordingProxy
@@ -30,13 +30,13 @@ from tests.support.programs.terminal import ROOT
 PARTITIONS_A_TOPIC: Final = 20
 
 
-def of_state(tool: Tool, place: Place, figures: Figures, runs: int) -> None:
+def compare_status(tool: Tool, place: BenchCluster, figures: Figures, runs: int) -> None:
     """Compare `ktui status` with its baseline."""
     status = listings({tool.name: tool}, place, is_whole=False)[tool.name]
-    _beside_least(status, place, figures, "connected", runs)
+    _compare_with_baseline(status, place, figures, "connected", runs)
 
 
-def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
+def compare_zookeeper_load(place: BenchCluster, figures: Figures, runs: int) -> None:
     """Compare the console's initial load from ZooKeeper with its baseline."""
 
     async def load(config: ZkConfig = NO_ZK_CONFIG) -> float:
@@ -51,18 +51,22 @@ def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
     figures.note("connected", LEAST, [least for _, least in taken])
 
 
-def of_search(tool: Tool, place: Place, figures: Figures, runs: int) -> None:
+def compare_search(tool: Tool, place: BenchCluster, figures: Figures, runs: int) -> None:
     """Compare a key search of all partitions with its baseline."""
-    _beside_least(tail(tool, place, SEARCHED, "--all-partitions"), place, figures, "search_connected", runs)
+    _compare_with_baseline(
+        tail(tool, place, SEARCHED, "--all-partitions"), place, figures, "search_connected", runs
+    )
 
 
-def _beside_least(command: Command, place: Place, figures: Figures, row: str, runs: int) -> None:
+def _compare_with_baseline(
+    command: Command, place: BenchCluster, figures: Figures, row: str, runs: int
+) -> None:
     with RecordingProxy() as proxy:
         ran = run(replace(command, words=(*command.words, "--via", f"socks5://{proxy.address}")))
         ours: list[float] = []
         least: list[float] = []
-        while isinstance(ran, Ran) and len(ours) < runs:
-            if isinstance(ran := run(command), Ran):
+        while isinstance(ran, RunCost) and len(ours) < runs:
+            if isinstance(ran := run(command), RunCost):
                 ours.append(ran.seconds - _until_connecting(command.words, place))
                 least.append(proxy.time_replay()[0])
     if isinstance(ran, str):
@@ -72,7 +76,7 @@ def _beside_least(command: Command, place: Place, figures: Figures, row: str, ru
         figures.note(row, LEAST, least)
 
 
-def _until_connecting(words: Sequence[str], place: Place) -> float:
+def _until_connecting(words: Sequence[str], place: BenchCluster) -> float:
     """Return the seconds from the start of the command to its first connection."""
     with black_hole() as server:
         addresses = (place.servers, place.coordinators)
@@ -91,7 +95,7 @@ def _until_connecting(words: Sequence[str], place: Place) -> float:
         return server.connected_at[0] - began
 
 
-def of_offsets(figures: Figures) -> None:
+def compare_offsets(figures: Figures) -> None:
     """Compare decoding the end offsets of 200,000 partitions with only receiving them."""
     sweep = Sweep(NEWEST, PARTITIONS_A_TOPIC)
     sweep.run()
@@ -101,12 +105,12 @@ def of_offsets(figures: Figures) -> None:
         began = time.monotonic()
         sweep.run()
         ours.append(1000 * (time.monotonic() - began))
-        least.append(1000 * received(sweep.answers))
+        least.append(1000 * seconds_to_receive(sweep.answers))
     figures.note("offsets", "ktui", statistics.median(ours))
     figures.note("offsets", LEAST, statistics.median(least))
 
 
-def received(answers: Sequence[bytes]) -> float:
+def seconds_to_receive(answers: Sequence[bytes]) -> float:
     """Return the seconds that it takes to read these responses from a socket."""
     source, sink = socket.socketpair()
     with source, sink:

@@ -10,8 +10,8 @@ from typing import Final
 
 from tests.benchmarks.peers.commands import RECORDS, fill, kcat_and_grep, tail
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import Place
-from tests.benchmarks.peers.runs import Command, at_once, in_turn
+from tests.benchmarks.peers.places import BenchCluster
+from tests.benchmarks.peers.runs import Command, in_parallel, time_interleaved
 from tests.benchmarks.peers.tools import Tool
 from tests.support.clients.independent import Librdkafka
 
@@ -20,19 +20,19 @@ PARTITIONS: Final = 12
 CLUSTERS: Final = 20
 
 
-def topics(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
+def topics(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
     """Search for a key that is in each topic once. For the comparison with kcat, ktui reads all partitions."""
     for topic in TOPICS:
         fill(place.servers, topic, PARTITIONS, RECORDS // len(TOPICS))
     commands = {"ktui": tail(tools["ktui"], place, "step-*", "--all-partitions", times=len(TOPICS))}
     if "kcat" in tools:
         commands["kcat"] = kcat_and_grep(tools["kcat"], place, TOPICS)
-    in_turn(commands, figures, "search_many", runs)
+    time_interleaved(commands, figures, "search_many", runs)
     by_key = tail(tools["ktui"], place, "step-*", times=len(TOPICS))
-    in_turn({"ktui": by_key}, figures, "search_many_one", runs)
+    time_interleaved({"ktui": by_key}, figures, "search_many_one", runs)
 
 
-def clusters(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
+def clusters(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
     """Query one cluster through twenty profiles with separate connections. kcat runs in parallel."""
     partitions = len(Librdkafka(place.servers).metadata().partitions)
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
@@ -44,6 +44,8 @@ def clusters(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: in
         ours = (*home, *tools["ktui"].words, "status", "--all-profiles")
         commands = {"ktui": Command(ours, rf" 3/3 +\d+ +{partitions:,}\b", CLUSTERS)}
         if "kcat" in tools:
-            theirs = at_once([f"{shlex.join(tools['kcat'].words)} -L -m 60 -b {place.servers}"] * CLUSTERS)
+            theirs = in_parallel(
+                [f"{shlex.join(tools['kcat'].words)} -L -m 60 -b {place.servers}"] * CLUSTERS
+            )
             commands["kcat"] = Command(theirs, r"partition \d+, leader", CLUSTERS * partitions)
-        in_turn(commands, figures, "clusters", runs)
+        time_interleaved(commands, figures, "clusters", runs)

@@ -25,7 +25,7 @@ READY_S: Final = 180
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class BenchCluster:
     """A running cluster and its addresses."""
 
     name: str
@@ -73,7 +73,7 @@ LOG_FROM: Final = 1_000_000
 
 
 @contextmanager
-def small(mode: SandboxMode) -> Iterator[Place]:
+def small(mode: SandboxMode) -> Iterator[BenchCluster]:
     """Start three real brokers."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         sandbox = Sandbox(SandboxSpec(mode, Path(folder) / "data", controllers=1), is_guarded=True)
@@ -84,7 +84,7 @@ def small(mode: SandboxMode) -> Iterator[Place]:
             sandbox.down(deletes_data=True)
 
 
-def with_topics(sandbox: Sandbox, mode: SandboxMode) -> Place:
+def with_topics(sandbox: Sandbox, mode: SandboxMode) -> BenchCluster:
     """Create the topics on three running brokers, and wait until they are in sync."""
     servers = sandbox.bootstrap_servers
     names = [f"topic-{number:03}" for number in range(TOPICS)]
@@ -94,7 +94,7 @@ def with_topics(sandbox: Sandbox, mode: SandboxMode) -> Place:
     )
     for made in futures.values():
         made.result()
-    place = Place(
+    place = BenchCluster(
         f"{TOPICS} topics, {_KIND[mode]}",
         mode,
         TOPICS * ROWS,
@@ -109,14 +109,14 @@ def with_topics(sandbox: Sandbox, mode: SandboxMode) -> Place:
 
 
 @contextmanager
-def remote(rtt_s: float) -> Iterator[Place]:
+def remote(rtt_s: float) -> Iterator[BenchCluster]:
     """Start the small KRaft cluster, to be reached through a delaying proxy."""
     with small(SandboxMode.KRAFT) as place:
         yield replace(place, name=f"{TOPICS} topics, {1000 * rtt_s:.0f} ms away", rtt_s=rtt_s)
 
 
 @contextmanager
-def big(name: str, topics: int, rows: int) -> Iterator[Place]:
+def big(name: str, topics: int, rows: int) -> Iterator[BenchCluster]:
     """Start a real controller and one real broker, with the partitions on simulated brokers."""
     with BigCluster(topics, rows, session_timeout_s=20.0) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
@@ -125,7 +125,7 @@ def big(name: str, topics: int, rows: int) -> Iterator[Place]:
             READY_S,
             "all partitions are reported",
         )
-        yield Place(
+        yield BenchCluster(
             name,
             SandboxMode.KRAFT,
             cluster.partitions,
@@ -137,10 +137,10 @@ def big(name: str, topics: int, rows: int) -> Iterator[Place]:
 
 
 @contextmanager
-def only_zookeeper(topics: int, rows: int) -> Iterator[Place]:
+def only_zookeeper(topics: int, rows: int) -> Iterator[BenchCluster]:
     """Start a real ZooKeeper with a cluster's znodes but no broker, which only ktui can read."""
     with BigZooKeeper(topics, rows) as servers:
-        yield Place(
+        yield BenchCluster(
             f"{servers.total:,} partitions in ZooKeeper",
             SandboxMode.ZOOKEEPER,
             servers.total,
@@ -153,7 +153,7 @@ def only_zookeeper(topics: int, rows: int) -> Iterator[Place]:
 
 _KIND: Final = {SandboxMode.KRAFT: "KRaft", SandboxMode.ZOOKEEPER: "ZooKeeper"}
 
-PLACES: Final[dict[str, Callable[[], AbstractContextManager[Place]]]] = {
+PLACES: Final[dict[str, Callable[[], AbstractContextManager[BenchCluster]]]] = {
     "kraft": lambda: small(SandboxMode.KRAFT),
     "zookeeper": lambda: small(SandboxMode.ZOOKEEPER),
     "remote": lambda: remote(0.3),

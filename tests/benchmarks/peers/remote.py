@@ -9,8 +9,8 @@ from typing import Final
 from tests.benchmarks.peers.commands import FOUND, NO_PAUSES, SEARCHED, WANTED, fill
 from tests.benchmarks.peers.exporters import make_groups
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import TOPICS, Place
-from tests.benchmarks.peers.runs import Command, at_once, in_turn
+from tests.benchmarks.peers.places import TOPICS, BenchCluster
+from tests.benchmarks.peers.runs import Command, in_parallel, time_interleaved
 from tests.benchmarks.peers.tools import Tool
 from tests.support.network.slow_link import SlowLink
 
@@ -22,7 +22,7 @@ _GROUP_COMMAND: Final = "org.apache.kafka.tools.consumer.group.ConsumerGroupComm
 _LAST: Final = 5
 
 
-def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
+def measure(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
     """Run each command through a delaying proxy."""
     make_groups(place)
     fill(place.servers, SEARCHED, 1, RECORDS)
@@ -35,11 +35,11 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int
                 arguments, expected, times = by_tool[name]
                 option = "--bootstrap-server" if name == JAVA else "-b"
                 line = f"{shlex.join(tools[name].words)} {arguments} {option} {server} <<< record && echo succeeded"
-                commands[name] = Command(at_once([line]), expected, times)
-            in_turn(commands, figures, row, runs)
+                commands[name] = Command(in_parallel([line]), expected, times)
+            time_interleaved(commands, figures, row, runs)
 
 
-def commands_by_row(place: Place) -> dict[str, dict[str, tuple[str, str, int]]]:
+def commands_by_row(place: BenchCluster) -> dict[str, dict[str, tuple[str, str, int]]]:
     """Return each tool's arguments by row, with a pattern and the number of times that it must be printed."""
     topic, rows, consume = place.first_topic, place.rows, f"-C -t {SEARCHED} -e -q -K : {NO_PAUSES}"
     return {

@@ -38,21 +38,21 @@ class Command:
 
 
 @dataclass(frozen=True, slots=True)
-class Ran:
+class RunCost:
     """The time and memory that a process used."""
 
     seconds: float
     memory_mb: float
 
 
-def at_once(lines: Iterable[str]) -> Words:
+def in_parallel(lines: Iterable[str]) -> Words:
     """Return a command that runs shell lines in parallel, each into its own file, and fails if any fails."""
     # Without the subshell, `wait` ignores `pipefail` for a pipeline that has already ended.
     started = "".join(f"( {line} ) >{number} & all+=($!); " for number, line in enumerate(lines))
     return "bash", "-o", "pipefail", "-c", started + 'for one in "${all[@]}"; do wait "$one" || exit; done'
 
 
-def run(command: Command) -> Ran | str:
+def run(command: Command) -> RunCost | str:
     """Run a command, and return its cost or the reason why it failed."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         code, ran = _timed(command.words, Path(folder))
@@ -66,7 +66,7 @@ def run(command: Command) -> Ran | str:
     return "wrong answer" if code in command.codes else f"failed with {code}"
 
 
-def _timed(words: Words, folder: Path) -> tuple[int, Ran]:
+def _timed(words: Words, folder: Path) -> tuple[int, RunCost]:
     env = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
     env["PYTHONPATH"] = str(ROOT / "src")
     with (folder / "printed").open("wb") as file:
@@ -81,18 +81,18 @@ def _timed(words: Words, folder: Path) -> tuple[int, Ran]:
                 most = max(most, watched.memory_info().rss)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(0.005)
-        ran = Ran(time.monotonic() - began, most / 1e6)
+        ran = RunCost(time.monotonic() - began, most / 1e6)
     finally:
         if process.returncode is None:
             os.killpg(process.pid, signal.SIGKILL)
     return process.wait(), ran
 
 
-def in_turn(
+def time_interleaved(
     commands: Mapping[str, Command], figures: Figures, row: str, runs: int, *, memory_row: str | None = None
 ) -> None:
     """Time the commands in turns, after a warm-up round. A tool that fails once gets no timing."""
-    taken: dict[str, list[Ran]] = {name: [] for name in commands}
+    taken: dict[str, list[RunCost]] = {name: [] for name in commands}
     for turn in range(runs + 1):
         for name, before in tuple(taken.items()):
             if before and before[0].seconds > ONCE_S:

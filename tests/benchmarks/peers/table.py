@@ -57,7 +57,7 @@ def _cell(values: Mapping[str, Value], name: str, row: Row) -> str:
         return ""
     if isinstance(value, str):
         return value
-    text = written(value)
+    text = format_number(value)
     return f"**{text}**" if name == best(values, row) else text
 
 
@@ -70,7 +70,7 @@ def best(values: Mapping[str, Value], row: Row) -> str | None:
     return choose(numbers, key=lambda name: numbers[name])
 
 
-def written(value: float) -> str:
+def format_number(value: float) -> str:
     """Format a number with up to two decimals, and fewer for larger values."""
     if value == int(value) or abs(value) >= 100:
         return f"{value:,.0f}"

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from tests.benchmarks.peers.runs import Command, Ran, at_once, run
+from tests.benchmarks.peers.runs import Command, RunCost, in_parallel, run
 
 
 def test_peer_benchmark_checks_the_combined_output_of_parallel_commands() -> None:
-    assert isinstance(run(Command(at_once(["echo found", "echo found | cat"]), "^found$", 2)), Ran)
+    assert isinstance(run(Command(in_parallel(["echo found", "echo found | cat"]), "^found$", 2)), RunCost)
 
 
 @pytest.mark.parametrize(
@@ -19,4 +19,4 @@ def test_peer_benchmark_yields_no_timing_if_a_command_fails_or_prints_wrong_outp
     second: str, told: str
 ) -> None:
     slower = "(sleep 0.1; echo found)"  # The second line then ends before the shell waits for it.
-    assert run(Command(at_once([slower, second]), "^found$", 2)) == told
+    assert run(Command(in_parallel([slower, second]), "^found$", 2)) == told

@@ -9,7 +9,7 @@ import pytest
 
 from tests.benchmarks.peers.curves import CURVES, chart_svg, series
 from tests.benchmarks.peers.figures import LEAST, ROWS
-from tests.benchmarks.peers.table import BEGIN, END, best, lines, with_figures, written
+from tests.benchmarks.peers.table import BEGIN, END, best, format_number, lines, with_figures
 
 DOCUMENT: Final[dict[str, Any]] = {
     "made": "2026-01-31",
@@ -70,7 +70,7 @@ def test_best_tool_is_declared_the_winner_only_if_at_least_two_tools_were_benchm
 
 
 def test_larger_benchmark_figures_are_printed_with_fewer_decimal_places() -> None:
-    assert [written(value) for value in (0.123, 3.456, 34.56, 3456.7, 10.0)] == [
+    assert [format_number(value) for value in (0.123, 3.456, 34.56, 3456.7, 10.0)] == [
         "0.12",
         "3.46",
         "34.6",

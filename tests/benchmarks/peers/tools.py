@@ -33,7 +33,7 @@ _TOOLS_JAR: Final = LockedJar(
 """The classes behind kafka-topics and its like, which the servers do not need."""
 
 
-class Missing(Exception):
+class ToolUnavailable(Exception):
     """A tool is unavailable. The message gives the reason."""
 
 
@@ -46,7 +46,7 @@ class Tool:
     words: tuple[str, ...]
 
 
-def found(say: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
+def find_tools(say: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
     """Return the available tools by name, and each tool's version or the reason why it is unavailable."""
     tools = {"ktui": Tool("ktui", __version__, (sys.executable, "-m", "ktui"))}
     versions = {"ktui": __version__}
@@ -54,7 +54,7 @@ def found(say: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
         try:
             tools[name] = find(say)
             versions[name] = tools[name].version
-        except Missing as missing:
+        except ToolUnavailable as missing:
             versions[name] = f"not measured: {missing}"
             say(f"{name} is {versions[name]}")
     return tools, versions
@@ -74,7 +74,7 @@ def _kafui(say: Callable[[str], None]) -> Tool:
     program = shutil.which("kafui")
     if program is None:
         if (go := shutil.which("go")) is None:
-            raise Missing("it is not on PATH, and there is no Go to install it with")
+            raise ToolUnavailable("it is not on PATH, and there is no Go to install it with")
         say("installing kafui")
         _run([go, "install", f"{KAFUI}@latest"], GOBIN=str(FOLDER / "bin"))
         program = str(FOLDER / "bin" / "kafui")
@@ -91,7 +91,7 @@ def _version_of(program: str) -> str:
 def _kcat(_: Callable[[str], None]) -> Tool:
     program = shutil.which("kcat") or shutil.which("kafkacat")
     if program is None:
-        raise Missing("it is not on PATH; Debian, Homebrew and others have a package of this name")
+        raise ToolUnavailable("it is not on PATH; Debian, Homebrew and others have a package of this name")
     output = subprocess.run([program, "-V"], capture_output=True, text=True, check=False).stdout
     version = next(
         (word for line in output.splitlines() if "Version" in line for word in line.split()[1:2]), "?"
@@ -101,7 +101,7 @@ def _kcat(_: Callable[[str], None]) -> Tool:
 
 def _kafka_exporter(_: Callable[[str], None]) -> Tool:
     if (program := shutil.which("kafka_exporter")) is None:
-        raise Missing("it is not on PATH")
+        raise ToolUnavailable("it is not on PATH")
     output = subprocess.run([program, "--version"], capture_output=True, text=True, check=False)
     version = re.search(r"version (\d\S*)", output.stdout + output.stderr)
     return Tool("kafka_exporter", version[1] if version else "built from source", (program,))
@@ -116,7 +116,7 @@ def kafka_tools(say: Callable[[str], None]) -> Tool:
         )
         java = find_java().program
     except SandboxError as error:
-        raise Missing(str(error)) from error
+        raise ToolUnavailable(str(error)) from error
     words = (java, "-Xmx2g", "-cp", os.pathsep.join(map(str, jars)))
     return Tool("Kafka's tools", _TOOLS_JAR.version, words)
 
@@ -142,7 +142,7 @@ def _run(command: Sequence[str], **environment: str) -> None:
             check=False,
         )
     except (OSError, subprocess.TimeoutExpired) as error:
-        raise Missing(f"it could not be installed: {error}") from error
+        raise ToolUnavailable(f"it could not be installed: {error}") from error
     if done.returncode:
         last = (done.stderr.strip().splitlines() or ["no reason was given"])[-1].strip(" \t.")
-        raise Missing(f"it could not be installed: {last}")
+        raise ToolUnavailable(f"it could not be installed: {last}")

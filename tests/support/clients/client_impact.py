@@ -30,7 +30,7 @@ class ClientImpact:
     """Consumers do not receive a record that was accepted with acks=1."""
 
 
-def suffering(servers: str) -> ClientImpact:
+def probe_client_impact(servers: str) -> ClientImpact:
     """Probe every partition, except those of internal topics."""
     seen = Librdkafka(servers).metadata().partitions
     places = [(topic, index) for topic, index in seen if not topic.startswith("__")]

@@ -28,7 +28,7 @@ from kazoo.exceptions import KazooException, NoNodeError
 from tests.support.clients.each_broker import all_report_leaders, is_absent_everywhere
 from tests.support.clients.raw_quorum import Leader, RawQuorum
 from tests.support.patience import SERVER_PATIENCE_S, patient
-from tests.support.watch import Watch
+from tests.support.watch import ServerPoller
 
 T = TypeVar("T")
 
@@ -260,15 +260,15 @@ class PlainZooKeeper:
         self._client.close()
 
 
-def watch_quorum(addresses: str) -> Watch[Leader]:
+def watch_quorum(addresses: str) -> ServerPoller[Leader]:
     """Poll the comma-separated brokers and controllers for the quorum leader, ten times per second."""
     nodes = [RawQuorum(host, int(port)) for host, port in map(_split, addresses.split(","))]
-    return Watch({node.name: node.ask for node in nodes})
+    return ServerPoller({node.name: node.query_leader for node in nodes})
 
 
-def watch_brokers(addresses: str) -> Watch[frozenset[int]]:
+def watch_brokers(addresses: str) -> ServerPoller[frozenset[int]]:
     """Poll every broker for the live brokers ten times per second, each with a separate librdkafka client."""
-    return Watch({address: _asks_for_brokers(address) for address in addresses.split(",")})
+    return ServerPoller({address: _broker_poller(address) for address in addresses.split(",")})
 
 
 def quorum_leader(addresses: str, within_s: float = TIMEOUT_S) -> Leader:
@@ -340,7 +340,7 @@ def _librdkafka() -> str:
     return str(next(iter(sorted(beside.glob("librdkafka*"))), "librdkafka.so.1"))
 
 
-def _asks_for_brokers(address: str) -> Callable[[], frozenset[int] | None]:
+def _broker_poller(address: str) -> Callable[[], frozenset[int] | None]:
     client = Librdkafka(address, **{"socket.timeout.ms": 1_000})
 
     def ask() -> frozenset[int] | None:

@@ -20,7 +20,7 @@ Records = dict[tuple[str, int, int], tuple[bytes, int]]
 """The key and the checksum of the value, by topic, partition and offset."""
 
 
-def _note(records: Records, message: Message) -> None:
+def _add_record(records: Records, message: Message) -> None:
     place = str(message.topic()), int(message.partition() or 0), int(message.offset() or 0)
     records[place] = message.key() or b"", zlib.crc32(message.value() or b"")
 
@@ -70,7 +70,7 @@ class Ledger:
             while not stop.is_set():
                 for message in consumer.consume(500, 0.2):
                     if message.error() is None:
-                        _note(consumed, message)
+                        _add_record(consumed, message)
 
         try:
             with _in_background(run):
@@ -95,7 +95,7 @@ class Ledger:
 
     def _on_delivery(self, error: KafkaError | None, message: Message) -> None:
         if error is None:
-            _note(self.acknowledged, message)
+            _add_record(self.acknowledged, message)
         else:
             self.failures.append(error)
 

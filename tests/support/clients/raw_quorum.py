@@ -35,7 +35,7 @@ class RawQuorum:
         self._socket: socket.socket | None = None
         self._correlation = 0
 
-    def ask(self) -> Leader | None:
+    def query_leader(self) -> Leader | None:
         """Return the leader, or None if the node does not respond or does not know it."""
         try:
             return _leader_in(self._exchange())

@@ -39,7 +39,7 @@ KINDS: Final = (Kind(Library.AIOKAFKA), Kind(Library.LIBRDKAFKA), Kind(Library.L
 
 
 @dataclass(frozen=True)
-class Habit:
+class MemberBehaviour:
     """A member's behaviour. By default it is fast and commits after each record."""
 
     pause_s: float = 0.0
@@ -55,7 +55,7 @@ class Habit:
     reads_committed: bool = False
 
 
-WELL: Final = Habit()
+WELL: Final = MemberBehaviour()
 
 
 class Readers:
@@ -90,7 +90,7 @@ class Readers:
         self._loop_thread.join(SERVER_PATIENCE_S)
         self._loop.close()
 
-    def join(self, kind: Kind, group: str, topic: str, habit: Habit = WELL) -> Callable[[], None]:
+    def join(self, kind: Kind, group: str, topic: str, habit: MemberBehaviour = WELL) -> Callable[[], None]:
         """Start a member, and return a function that makes it leave."""
         self.read.setdefault(group, 0)
         if kind.library is Library.AIOKAFKA:
@@ -112,7 +112,7 @@ class Readers:
     # librdkafka
 
     def _librdkafka(
-        self, protocol: str, group: str, topic: str, habit: Habit, leaves: threading.Event
+        self, protocol: str, group: str, topic: str, habit: MemberBehaviour, leaves: threading.Event
     ) -> None:
         settings = {
             "bootstrap.servers": self._servers, "group.id": group, "client.id": f"{group}-1",
@@ -130,7 +130,7 @@ class Readers:
             if habit.stays_s is None:
                 return
 
-    def _poll(self, consumer: Consumer, group: str, habit: Habit, leaves: threading.Event) -> None:
+    def _poll(self, consumer: Consumer, group: str, habit: MemberBehaviour, leaves: threading.Event) -> None:
         began_at = committed_at = time.monotonic()
         is_new = False
         while not (self._is_over.is_set() or leaves.is_set()):
@@ -163,7 +163,7 @@ class Readers:
         if self._members:
             await asyncio.wait(self._members, timeout=SERVER_PATIENCE_S)
 
-    async def _aiokafka(self, group: str, topic: str, habit: Habit) -> None:
+    async def _aiokafka(self, group: str, topic: str, habit: MemberBehaviour) -> None:
         member = asyncio.current_task()
         assert member is not None
         self._members.append(member)
@@ -188,7 +188,11 @@ class Readers:
                 await asyncio.shield(consumer.stop())  # noqa: TID251 - an independent client
 
     async def _iterate(
-        self, consumer: aiokafka.AIOKafkaConsumer, group: str, habit: Habit, stays: _RebalanceBlocker | None
+        self,
+        consumer: aiokafka.AIOKafkaConsumer,
+        group: str,
+        habit: MemberBehaviour,
+        stays: _RebalanceBlocker | None,
     ) -> None:
         committed_at = time.monotonic()
         is_new = False

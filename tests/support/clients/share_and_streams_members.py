@@ -10,7 +10,7 @@ from typing import Any, Final
 from kio.index import load_request_schema, load_response_schema
 from kio.static.primitive import i32Timedelta
 
-from tests.adapters.client.connections.scripted_link import made
+from tests.adapters.client.connections.scripted_link import build_entity
 from tests.support.clusters.simulated_brokers import ControllerSocket
 
 SHARE_HEARTBEAT, SHARE_FETCH, SHARE_ACKNOWLEDGE, STREAMS_HEARTBEAT = 76, 78, 79, 88
@@ -18,10 +18,10 @@ _VERSIONS: Final = {SHARE_HEARTBEAT: 1, SHARE_FETCH: 1, SHARE_ACKNOWLEDGE: 1, ST
 _ACCEPT, _REJECT = 1, 3
 
 
-def ask(broker: ControllerSocket, api_key: int, **values: Any) -> Any:
+def send_request(broker: ControllerSocket, api_key: int, **values: Any) -> Any:
     """Send a request and return its response, which must not be an error."""
     version = _VERSIONS[api_key]
-    request = made(load_request_schema(api_key, version), values)
+    request = build_entity(load_request_schema(api_key, version), values)
     answer = broker.exchange(request, load_response_schema(api_key, version))
     assert int(answer.error_code) == 0, answer
     return answer
@@ -38,7 +38,7 @@ class ShareMember:
         self._session = 0
 
     def _heartbeat(self, epoch: int, topics: Sequence[str] | None = None) -> Any:
-        return ask(
+        return send_request(
             self._broker, SHARE_HEARTBEAT, group_id=self._group, member_id=self.id, member_epoch=epoch,
             subscribed_topic_names=topics,
         )  # fmt: skip
@@ -54,7 +54,7 @@ class ShareMember:
     def fetch(self, topic_id: bytes, partition: int) -> list[tuple[int, int]]:
         """Fetch, and return the first and last offset of each acquired range."""
         part = {"partition_index": partition, "acknowledgement_batches": []}
-        answer = ask(
+        answer = send_request(
             self._broker, SHARE_FETCH, group_id=self._group, member_id=self.id, share_session_epoch=self._session,
             max_wait=_milliseconds(200), min_bytes=1, max_bytes=1_000_000, max_records=100, batch_size=100,
             topics=[{"topic_id": uuid.UUID(bytes=topic_id), "partitions": [part]}], forgotten_topics_data=[],
@@ -72,7 +72,7 @@ class ShareMember:
     def _acknowledge(self, topic_id: bytes, partition: int, first: int, last: int, how: int) -> None:
         batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [how]}
         part = {"partition_index": partition, "acknowledgement_batches": [batch]}
-        ask(
+        send_request(
             self._broker, SHARE_ACKNOWLEDGE, group_id=self._group, member_id=self.id,
             share_session_epoch=self._session,
             topics=[{"topic_id": uuid.UUID(bytes=topic_id), "partitions": [part]}],
@@ -119,7 +119,7 @@ class StreamsMember:
                 "task_end_offsets",
             )
         )
-        return ask(
+        return send_request(
             self._broker, STREAMS_HEARTBEAT, group_id=self._group, member_id=self.id, member_epoch=epoch,
             **{**absent, **given},
         )  # fmt: skip

@@ -103,13 +103,13 @@ def produce(notes: IO[str], servers: str, seconds: float, acks: str, rates: Mapp
                 topic.sent += 1
         if now - noted_at >= NOTE_S:
             noted_at = now
-            _note(notes, topics)
+            _log_counts(notes, topics)
         producer.poll(0.005)
     producer.flush(120)
-    _note(notes, topics)
+    _log_counts(notes, topics)
 
 
-def _note(notes: IO[str], topics: Sequence[_Topic]) -> None:
+def _log_counts(notes: IO[str], topics: Sequence[_Topic]) -> None:
     notes.writelines(f"{time.monotonic():.4f} {topic.name} {topic.acknowledged}\n" for topic in topics)
 
 

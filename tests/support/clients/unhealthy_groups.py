@@ -19,7 +19,7 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.groups.causes.finding import LagCause
 from tests.support.clients.dying_member import dying_member
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.clients.readers import WELL, Habit, Kind, Readers
+from tests.support.clients.readers import WELL, Kind, MemberBehaviour, Readers
 from tests.support.clients.writers import HOT_KEY, Writers, fill
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -94,7 +94,7 @@ class UnhealthyGroups:
         self._topics.append(name)
         return name
 
-    def join(self, kind: Kind, name: str, habit: Habit = WELL) -> Callable[[], None]:
+    def join(self, kind: Kind, name: str, habit: MemberBehaviour = WELL) -> Callable[[], None]:
         return self._readers.join(kind, name, name, habit)
 
     def write(self, name: str, rates: Mapping[int, float]) -> None:
@@ -141,7 +141,7 @@ class UnhealthyGroups:
     def stuck_record(self, kind: Kind) -> ExpectedCause:
         name = self.topic(3)
         self.fill(name, {0: 20, 1: 20, 2: 20})
-        self.join(kind, name, Habit(stuck_at=(1, 7)))
+        self.join(kind, name, MemberBehaviour(stuck_at=(1, 7)))
         wait_until(lambda: self.committed(name, 1) == 7, SERVER_PATIENCE_S, f"{name} stands at the record")
         return ExpectedCause(name, LagCause.STUCK_RECORD, 1, 7, key=b"k-7")
 
@@ -151,7 +151,7 @@ class UnhealthyGroups:
         self._open.append(transaction)
         transaction.commit({0: 5, 1: 5, 2: 5})
         transaction.begin({2: 4})
-        self.join(kind, name, Habit(reads_committed=True))
+        self.join(kind, name, MemberBehaviour(reads_committed=True))
         self.wait_for(name, 15)
         # The first transaction's marker follows five records.
         return ExpectedCause(name, LagCause.OPEN_TRANSACTION, 2, 6, transaction.producer_id)
@@ -159,26 +159,26 @@ class UnhealthyGroups:
     def members_come_and_go(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
         self.write(name, {0: 5, 1: 5})
-        self.join(kind, name, Habit(stays_s=1.5))
+        self.join(kind, name, MemberBehaviour(stays_s=1.5))
         return ExpectedCause(name, LagCause.MEMBERS_COME_AND_GO)
 
     def too_few_members(self, kind: Kind) -> ExpectedCause:
         name = self.topic(4)
         self.write(name, dict.fromkeys(range(4), 8.0))
-        self.join(kind, name, Habit(pause_s=0.15))
+        self.join(kind, name, MemberBehaviour(pause_s=0.15))
         return ExpectedCause(name, LagCause.TOO_FEW_MEMBERS)
 
     def hot_partition(self, kind: Kind) -> ExpectedCause:
         name = self.topic(3)
         self.write(name, {0: 1, 1: 30, 2: 1})
         for _ in range(3):
-            self.join(kind, name, Habit(pause_s=0.15))
+            self.join(kind, name, MemberBehaviour(pause_s=0.15))
         return ExpectedCause(name, LagCause.HOT_PARTITION, 1, key=HOT_KEY)
 
     def too_slow(self, kind: Kind) -> ExpectedCause:
         name = self.topic()
         self.write(name, {0: 20})
-        self.join(kind, name, Habit(pause_s=0.2))
+        self.join(kind, name, MemberBehaviour(pause_s=0.2))
         return ExpectedCause(name, LagCause.TOO_SLOW, 0)
 
     def no_members(self, kind: Kind) -> ExpectedCause:
@@ -198,7 +198,7 @@ class UnhealthyGroups:
     def rebalancing(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
         self.fill(name, {0: 5, 1: 5})
-        self.join(kind, name, Habit(stops_after=3))
+        self.join(kind, name, MemberBehaviour(stops_after=3))
         self.wait_for(name, 3)
         wait_until(
             lambda: sum(max(0, self.committed(name, index) or 0) for index in (0, 1)) == 3,
@@ -229,7 +229,7 @@ class UnhealthyGroups:
     def stuck_at_the_first(self, kind: Kind) -> ExpectedCause:
         """Create a group that is stuck at its first record and has never committed."""
         name = self.topic()
-        self.join(kind, name, Habit(stuck_at=(0, 0)))
+        self.join(kind, name, MemberBehaviour(stuck_at=(0, 0)))
         wait_until(lambda: self._has_members(name), SERVER_PATIENCE_S, f"{name} has a member")
         since = time.monotonic()
         wait_until(lambda: time.monotonic() - since > BEGINS_S, SERVER_PATIENCE_S, f"{name} has begun")
@@ -325,7 +325,8 @@ class Transaction:
 
 
 HABITS: Final = (
-    Habit(), Habit(pause_s=0.02), Habit(batch_s=5), Habit(batch_s=12), Habit(reads_committed=True),
+    MemberBehaviour(), MemberBehaviour(pause_s=0.02), MemberBehaviour(batch_s=5),
+    MemberBehaviour(batch_s=12), MemberBehaviour(reads_committed=True),
 )  # fmt: skip
 """The behaviours of healthy members."""
 
@@ -349,6 +350,6 @@ def healthy(groups: UnhealthyGroups, kind: Kind, number: int) -> str:
         groups.wait_for(name, 10)
     else:
         groups.fill(name, {0: 3_000, 1: 3_000})
-        groups.join(kind, name, Habit(batch_s=1))
+        groups.join(kind, name, MemberBehaviour(batch_s=1))
         groups.wait_for(name, 1)
     return name

@@ -18,7 +18,7 @@ from kio.serial import entity_reader, entity_writer
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.addresses import Address
-from tests.adapters.client.connections.scripted_link import made
+from tests.adapters.client.connections.scripted_link import build_entity
 from tests.support.network.non_kafka_servers import LocalServer
 
 MISSING: Final = None
@@ -97,11 +97,11 @@ class Foreign:
     def _serve(self, connection: socket.socket) -> None:
         with connection, connection.makefile("rb") as stream:
             while len(head := stream.read(4)) == 4:
-                answer = self._answer(stream.read(int.from_bytes(head, "big")))
+                answer = self._respond(stream.read(int.from_bytes(head, "big")))
                 time.sleep(self.throttle_ms / 1000)
                 connection.sendall(struct.pack(">i", len(answer)) + answer)
 
-    def _answer(self, frame: bytes) -> bytes:
+    def _respond(self, frame: bytes) -> bytes:
         key, version, correlation = struct.unpack_from(">hhi", frame)
         (length,) = struct.unpack_from(">h", frame, 8)
         at = 10 + max(length, 0)
@@ -115,7 +115,7 @@ class Foreign:
         else:
             values |= _ANSWERS[key](self, request)
         stream = io.BytesIO()
-        entity_writer(response_type)(stream, made(response_type, values))
+        entity_writer(response_type)(stream, build_entity(response_type, values))
         has_tags = response_type.__flexible__ and key != ApiKey.API_VERSIONS
         return struct.pack(">i", correlation) + (b"\0" if has_tags else b"") + stream.getvalue()
 

@@ -25,7 +25,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
-from tests.adapters.records.reading.batch_builders import Made, batch, signed
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch, with_checksum
 
 NOW_MS: Final = 1_798_000_000_000
 BROKERS: Final = (1, 2)
@@ -84,7 +84,7 @@ class FakePartition:
     ) -> None:
         """Append one batch of keys and values."""
         made = [
-            Made(offset, timestamp or NOW_MS + offset, key, value, [])
+            SampleRecord(offset, timestamp or NOW_MS + offset, key, value, [])
             for offset, (key, value) in enumerate(records, self.high_watermark)
         ]
         data = batch(
@@ -95,17 +95,19 @@ class FakePartition:
 
     def append_at(self, *timestamps: int, size: int = 1) -> None:
         """Append one batch with a record for each timestamp."""
-        made = [Made(n, at, None, bytes(size), []) for n, at in enumerate(timestamps, self.high_watermark)]
+        made = [
+            SampleRecord(n, at, None, bytes(size), []) for n, at in enumerate(timestamps, self.high_watermark)
+        ]
         offsets = range(made[0].offset, made[-1].offset + 1)
         self.batches.append(StoredBatch(offsets, batch(made), timestamps, max(timestamps)))
 
     def append_emptied(self, max_timestamp: int) -> None:
         """Append what compaction keeps of an idempotent producer's last batch: a header without records."""
         offset = self.high_watermark
-        header = bytearray(batch([Made(offset, max_timestamp, None, None, [])])[:61])
+        header = bytearray(batch([SampleRecord(offset, max_timestamp, None, None, [])])[:61])
         struct.pack_into(">i", header, 8, len(header) - 12)
         struct.pack_into(">i", header, 57, 0)
-        self.batches.append(StoredBatch(range(offset, offset + 1), signed(header), (), max_timestamp))
+        self.batches.append(StoredBatch(range(offset, offset + 1), with_checksum(header), (), max_timestamp))
 
     def roll(self) -> None:
         """Start a new segment."""

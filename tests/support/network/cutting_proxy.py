@@ -59,7 +59,7 @@ class CuttingProxy:
         self._held, self.is_holding = frozenset(), False
 
     def hold(self, api_key: int) -> None:
-        """Neither forward nor answer these requests until `light`."""
+        """Neither forward nor respond to these requests until `light`."""
         self._held = frozenset({api_key})
 
     def listen_to(self, *api_keys: int) -> None:

@@ -18,7 +18,7 @@ PASSWORD: Final = "hunter 2"
 _SOCKS_OF: Final[dict[type[OSError], int]] = {ConnectionRefusedError: 5, socket.gaierror: 4}
 
 
-def behind(host: str) -> str:
+def resolve_proxied_host(host: str) -> str:
     """Return the local address that a host behind the proxy resolves to."""
     return "127.0.0.1" if host.endswith(".invalid") else host
 
@@ -47,7 +47,7 @@ class _Proxy(LocalServer):
 
     def _reach(self, host: str, port: int) -> socket.socket:
         self.received.append((host, port))
-        return socket.create_connection((behind(host), port))
+        return socket.create_connection((resolve_proxied_host(host), port))
 
 
 class Socks(_Proxy):

@@ -71,7 +71,7 @@ class Conversation:
                 if not noted.is_in(again):
                     raise ConnectionError(f"of {noted.size:,} bytes that were noted others came again")
 
-    def ask_again(self, *, at_once: int = 8) -> int:
+    def replay_requests(self, *, at_once: int = 8) -> int:
         """Replay the requests without checking the responses, and return the number of bytes received."""
         waiting, total, under_way = deque(question for question, _ in self._kept()), 0, 0
         room = bytearray(PART)
@@ -128,7 +128,7 @@ class RecordingProxy(Socks):
         received: list[int] = []
 
         def ask(conversation: Conversation) -> None:
-            received.append(conversation.ask_again())
+            received.append(conversation.replay_requests())
 
         threads = [threading.Thread(target=ask, args=(one,)) for one in large]
         began = time.monotonic()

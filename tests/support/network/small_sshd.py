@@ -31,7 +31,7 @@ class Gate(asyncssh.SSHServer):
         return True
 
     def auth_completed(self) -> None:
-        say("Accepted publickey")
+        write_log("Accepted publickey")
 
     async def connection_requested(
         self, dest_host: str, dest_port: int, orig_host: str, orig_port: int
@@ -44,7 +44,7 @@ class Gate(asyncssh.SSHServer):
             raise asyncssh.ChannelOpenError(asyncssh.OPEN_CONNECT_FAILED, "Connection refused") from None
 
 
-def say(text: str) -> None:
+def write_log(text: str) -> None:
     """Write a line to the log."""
     sys.stderr.write(f"{text}\n")
 
@@ -57,7 +57,7 @@ async def serve(listening: socket.socket, folder: Path, names: list[str]) -> Non
         process_factory=lambda process: process.exit(0),  # regardless of the command
         server_host_keys=keys,
     )
-    say("listening on 127.0.0.1")
+    write_log("listening on 127.0.0.1")
     await asyncio.Event().wait()
 
 

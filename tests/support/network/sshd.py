@@ -164,7 +164,7 @@ class Sshd:
         words = ["ssh-keygen", "-qp", "-P", "", "-N", password, "-f", str(self._folder / "user")]
         subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
 
-    def answering(self, password: str) -> str:
+    def askpass_program(self, password: str) -> str:
         """Return an askpass program that prints this password."""
         program = self._folder / "askpass"
         program.write_text(f"#!/bin/sh\necho '{password}'\n")

@@ -33,7 +33,7 @@ _JSON_TOTALS: Final = {
 
 
 def _continuous(check: PartitionCheck) -> Check:
-    """Adapt a check of the console or the exporter. While no broker runs, librdkafka has no truth to offer."""
+    """Adapt a check of the console or the exporter. While no broker runs, librdkafka gives no ground truth."""
 
     @wraps(check)
     def adapted(truth: ClusterTruth, output: str) -> Iterable[str]:

@@ -81,5 +81,5 @@ def topic_states(partitions: Collection[PartitionTruth]) -> dict[str, tuple[str,
 
 
 def without_min_isr(partitions: Sequence[PartitionTruth]) -> list[PartitionTruth]:
-    """Return the truth as far as a client can know it that cannot read topic configs."""
+    """Return the ground truth as seen by a client that cannot read topic configs."""
     return [replace(each, min_isr=None) for each in partitions]

@@ -15,7 +15,7 @@ import pytest
 
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.programs.watch_process import HOST, ROOT, answers, fetch, free_port
+from tests.support.programs.watch_process import HOST, ROOT, fetch, free_port, is_responding
 
 RULES = ROOT / "docs" / "ktui-rules.yml"
 
@@ -47,7 +47,7 @@ def _running(words: Sequence[str], folder: Path, config: object, port: int | Non
         process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
     try:
         wait_until(
-            lambda: process.poll() is not None or answers(port, "/-/ready"), SERVER_PATIENCE_S, words[0]
+            lambda: process.poll() is not None or is_responding(port, "/-/ready"), SERVER_PATIENCE_S, words[0]
         )
         assert process.poll() is None, (folder / "log").read_text()
         yield port
@@ -63,12 +63,12 @@ class Prometheus:
     def __init__(self, port: int) -> None:
         self._port = port
 
-    def ask(self, path: str, **parameters: str) -> Any:
+    def request(self, path: str, **parameters: str) -> Any:
         return json.loads(fetch(self._port, f"/api/v1/{path}?{urlencode(parameters)}"))["data"]
 
     def values(self, query: str, *by: str) -> Mapping[tuple[str, ...], float]:
         """Return the query's results, keyed by the values of these labels."""
-        rows = self.ask("query", query=query)["result"]
+        rows = self.request("query", query=query)["result"]
         found = {tuple(row["metric"].get(name) for name in by): float(row["value"][1]) for row in rows}
         assert len(found) == len(rows), rows
         return found
@@ -99,7 +99,7 @@ def alertmanager(folder: Path, webhook: str) -> Iterator[str]:
 
 @contextmanager
 def alertmanager_with(config: object, folder: Path, port: int | None = None) -> Iterator[str]:
-    """Run an Alertmanager and yield its alerts URL. Pass the same folder and port again to restart it."""
+    """Run an Alertmanager and yield its alerts URL. Pass the same directory and port to restart it."""
     name = program("prometheus-alertmanager", "alertmanager")
     with _running(
         [name, "--cluster.listen-address=", f"--storage.path={folder}"], folder, config, port

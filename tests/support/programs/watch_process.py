@@ -36,7 +36,7 @@ def fetch(port: int, path: str) -> str:
         return str(answer.read().decode())
 
 
-def answers(port: int, path: str) -> bool:
+def is_responding(port: int, path: str) -> bool:
     try:
         fetch(port, path)
     except OSError as error:
@@ -83,7 +83,9 @@ class WatchProcess:
                 stderr=printed,
             )
         wait_until(
-            lambda: process.poll() is not None or answers(self.port, "/"), PROCESS_PATIENCE_S, "it listens"
+            lambda: process.poll() is not None or is_responding(self.port, "/"),
+            PROCESS_PATIENCE_S,
+            "it listens",
         )
         assert process.poll() is None, self.printed
 

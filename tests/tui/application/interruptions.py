@@ -49,7 +49,7 @@ def leave(console: Terminal, way: str) -> None:
     console.type("yes\r")
 
 
-def says(text: str) -> Callable[[list[str]], bool]:
+def report_contains(text: str) -> Callable[[list[str]], bool]:
     """Return a check for a report that contains this text, wherever its lines are broken."""
     wanted = "".join(text.split())
     return lambda lines: wanted in (shown := "".join("".join(lines).split())) and "stillworking" not in shown

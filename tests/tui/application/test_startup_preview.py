@@ -26,7 +26,7 @@ def drawn(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return texts
 
 
-def take(
+def show_preview(
     snapshot: ClusterSnapshot, size: tuple[int, int], *, has_topics: bool = True, has_colours: bool = True
 ) -> None:
     around = HeaderContext("local", age=age_line(0.0, 1.0))
@@ -49,7 +49,7 @@ def shown(text: str, size: tuple[int, int]) -> list[str]:
 async def test_preview_drawn_during_startup_has_the_same_header_and_rows_as_the_topics_screen(
     drawn: list[str], snapshot: ClusterSnapshot, size: tuple[int, int]
 ) -> None:
-    take(snapshot, size)
+    show_preview(snapshot, size)
     early = shown(drawn[0], size)
     async with console(snapshot, size=size, first_screen="topics") as ui:
         later = ui.lines
@@ -63,7 +63,7 @@ async def test_preview_drawn_during_startup_has_the_same_header_and_rows_as_the_
 def test_startup_preview_shows_only_the_header_unless_ktui_opens_on_the_topics_screen(
     drawn: list[str],
 ) -> None:
-    take(small(), (80, 24), has_topics=False)
+    show_preview(small(), (80, 24), has_topics=False)
     lines = shown(drawn[0], (80, 24))
     assert "OK" in lines[0]
     assert not any(lines[1:])
@@ -80,7 +80,7 @@ def test_startup_preview_is_drawn_exactly_once_after_the_broker_list_has_loaded(
 
 
 def test_the_startup_preview_has_no_colours_when_they_are_disabled(drawn: list[str]) -> None:
-    take(without_broker_2(small()), (80, 24), has_colours=False)
+    show_preview(without_broker_2(small()), (80, 24), has_colours=False)
     assert "\x1b[1;3" not in drawn[0]
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.stub import METADATA, Stub, running
-from tests.adapters.client.requests.metadata.responses import answer, topic
+from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.network.non_kafka_servers import closed_port
@@ -102,7 +102,7 @@ async def test_advertised_host_cannot_inject_options_into_the_via_command(tmp_pa
     note.write_text(f'#!/bin/sh\necho "$@" >> {heard}\nexec "$@"\n')
     note.chmod(0o700)
     host = "-oProxyCommand=id"
-    known = answer(9, [topic("t", 1, replicas=(1,), isr=(1,))], brokers=((1, host, 9092, None),))
+    known = metadata_response(9, [topic("t", 1, replicas=(1,), isr=(1,))], brokers=((1, host, 9092, None),))
     broker = Stub(versions={METADATA: (9, 9), 1: (4, 11), 2: (1, 5)}, responses={METADATA: b"\0" + known})
     async with running(broker):
         words = ("tail", "t", "-b", f"b1.invalid:{broker.address.port}", "--via", f"{note} {RELAY}")

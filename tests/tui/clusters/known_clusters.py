@@ -44,6 +44,8 @@ def make_known_clusters(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iter
         known.stop()
 
 
-def becomes(known: KnownClusters, name: str, fact: Callable[[ClusterSummary], bool]) -> ClusterSummary:
+def wait_for_summary(
+    known: KnownClusters, name: str, fact: Callable[[ClusterSummary], bool]
+) -> ClusterSummary:
     wait_until(lambda: fact(known.by_name[name].summary(time.time())), PATIENCE_S, f"{name} is as expected")
     return known.by_name[name].summary(time.time())

@@ -29,9 +29,9 @@ from tests.support.patience import PATIENCE_S
 from tests.tui.clusters.known_clusters import (
     TYPED_PASSWORD,
     KnownClustersFactory,
-    becomes,
     make_known_clusters,
     profile,
+    wait_for_summary,
 )
 
 __all__ = ["make_known_clusters"]
@@ -59,14 +59,17 @@ def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
             profile("out", untouched.address, "all_clusters = false"),
             profile("well", server.address),
         )
-        becomes(known, "well", lambda glance: glance.is_answering)
+        wait_for_summary(known, "well", lambda glance: glance.is_answering)
         assert (
-            "refused" in becomes(known, "dead", lambda glance: glance.health is ClusterHealth.SILENT).reason
+            "refused"
+            in wait_for_summary(known, "dead", lambda glance: glance.health is ClusterHealth.SILENT).reason
         )
-        becomes(known, "typed", lambda glance: glance.health is ClusterHealth.NEEDS_LOGIN)
+        wait_for_summary(known, "typed", lambda glance: glance.health is ClusterHealth.NEEDS_LOGIN)
         assert (
             "nowhere"
-            in becomes(known, "broken", lambda glance: glance.health is ClusterHealth.BAD_PROFILE).reason
+            in wait_for_summary(
+                known, "broken", lambda glance: glance.health is ClusterHealth.BAD_PROFILE
+            ).reason
         )
         assert known.by_name["waits"].summary(time.time()).health is ClusterHealth.CONNECTING
         (tmp_path / "never").write_text("")
@@ -78,12 +81,12 @@ def test_cluster_list_keeps_the_last_known_brokers_of_a_cluster_that_stops_respo
 ) -> None:
     with Foreign() as server:
         known = make_known_clusters(profile("a", server.address))
-        becomes(known, "a", lambda glance: glance.is_answering)
+        wait_for_summary(known, "a", lambda glance: glance.is_answering)
         for connection in server._stranger._held:
             with suppress(OSError):
                 connection.shutdown(socket.SHUT_RDWR)
     known.by_name["a"].refresh(with_login=False)
-    gone = becomes(
+    gone = wait_for_summary(
         known, "a", lambda glance: len(glance.day.stretches) > 1 and glance.health is ClusterHealth.SILENT
     )
     assert (gone.is_answering, gone.worst, len(gone.picture.snapshot.brokers)) == (False, None, 3)
@@ -134,8 +137,8 @@ def test_health_history_keeps_recording_an_outage_while_the_cluster_is_unreachab
 ) -> None:
     monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
     known = make_known_clusters(profile("a", closed_port()))
-    first = becomes(known, "a", lambda glance: bool(glance.day.stretches)).day.stretches[0]
-    becomes(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
+    first = wait_for_summary(known, "a", lambda glance: bool(glance.day.stretches)).day.stretches[0]
+    wait_for_summary(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
 
 
 def test_read_only_flag_applies_even_if_the_profile_allows_writes(
@@ -168,7 +171,7 @@ def test_cluster_list_loads_the_health_history_saved_by_the_watch_command(
         time.time(), day.HealthState.RED, "broker-missing:1", "broker 1 is missing"
     )
     memory.write(day.FILE, history.document())
-    assert becomes(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == history
+    assert wait_for_summary(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == history
 
 
 async def test_cluster_list_retries_rejected_credentials_only_when_the_user_asks(
@@ -185,7 +188,7 @@ async def test_cluster_list_retries_rejected_credentials_only_when_the_user_asks
         cluster = known.by_name["a"]
         for tries in (1, 2):
             glance = await asyncio.to_thread(
-                becomes,
+                wait_for_summary,
                 known,
                 "a",
                 lambda one: one.trouble == "authentication failed" and cluster.feed is None,
@@ -205,7 +208,7 @@ def test_refresh_resets_the_kafka_connect_login_backoff_only_for_the_refreshed_c
     own, other = (login_gate_for(known.config.profile(name).connect[0]).tries for name in "ab")
     for tries in (own, other):
         tries.restore(3, float("inf"))
-    becomes(known, "a", lambda glance: bool(glance.day.stretches))
+    wait_for_summary(known, "a", lambda glance: bool(glance.day.stretches))
     known.by_name["a"].refresh(with_login=True)
     wait_until(lambda: own.wait_s == 0, PATIENCE_S, "its own login may be tried")
     assert other.wait_s == float("inf")

@@ -27,7 +27,7 @@ from ktui.adapters.records.record import Headers
 from ktui.adapters.records.writing.lines import JsonLineParser
 from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
-from tests.support.random_schemas import Made, schemas, text, without_logical
+from tests.support.random_schemas import GeneratedSchema, schemas, text, without_logical
 from tests.support.records import record
 
 READ, WRITTEN = 7, 9
@@ -42,21 +42,21 @@ def stub() -> Iterator[StubRegistry]:
 
 
 def headers(chance: random.Random) -> Headers:
-    """Repeated, nameless, empty, null and binary."""
+    """Return repeated, nameless, empty, null and binary headers."""
     return tuple(
         (chance.choice(("a", "a", "", "ü")), chance.choice((None, b"", b"\xff", text(chance).encode())))
         for _ in range(chance.randrange(4))
     )
 
 
-def add(stub: StubRegistry, topic: str, number: int, made: Made) -> None:
+def add(stub: StubRegistry, topic: str, number: int, made: GeneratedSchema) -> None:
     stub.add_subject(f"{topic}-value", made.schema, kind=made.kind)
     stub.responses[f"/subjects/{topic}-value/versions/latest"] |= {"id": number, "guid": str(GUIDS[number])}
     stub.add(number, made.schema, made.kind)
     stub.add(str(GUIDS[number]), made.schema, made.kind)
 
 
-def framed(made: Made, payload: bytes, number: int, *, in_headers: bool) -> tuple[bytes, Headers]:
+def framed(made: GeneratedSchema, payload: bytes, number: int, *, in_headers: bool) -> tuple[bytes, Headers]:
     """Return the framed value and the headers that identify its schema."""
     if not in_headers:
         return b"\0\0\0\0" + bytes((number,)) + payload, ()
@@ -170,7 +170,12 @@ Edit = Callable[[Any], object]
 
 
 async def copied(
-    stub: StubRegistry, old: Made, new: Made, payload: bytes, edit: Edit = lambda _: None, **given: Any
+    stub: StubRegistry,
+    old: GeneratedSchema,
+    new: GeneratedSchema,
+    payload: bytes,
+    edit: Edit = lambda _: None,
+    **given: Any,
 ) -> bytes | None:
     """Return the copied value without its schema ID, after `edit` changes the line. Raises ConfigError."""
     add(stub, "old", READ, old)
@@ -187,8 +192,8 @@ async def copied(
     return copy.value and copy.value[5:]
 
 
-def avro(schema: object) -> Made:
-    return Made("AVRO", json.dumps(schema), random.Random.randbytes)  # type: ignore[arg-type]
+def avro(schema: object) -> GeneratedSchema:
+    return GeneratedSchema("AVRO", json.dumps(schema), random.Random.randbytes)  # type: ignore[arg-type]
 
 
 def event(name: str, kind: object = "long") -> dict[str, Any]:
@@ -199,14 +204,14 @@ CHARGE, REFUND = event("Charge"), event("Refund")
 PROTO = 'syntax = "proto3"; package shop; message {} {{ int64 cents = 1; }} message {} {{ int64 cents = 1; }}'
 
 
-def proto(*names: str) -> Made:
-    return Made("PROTOBUF", PROTO.format(*names), random.Random.randbytes)  # type: ignore[arg-type]
+def proto(*names: str) -> GeneratedSchema:
+    return GeneratedSchema("PROTOBUF", PROTO.format(*names), random.Random.randbytes)  # type: ignore[arg-type]
 
 
 async def test_copying_does_not_turn_an_avro_or_json_null_into_a_tombstone(stub: StubRegistry) -> None:
     """A tombstone would delete the key from a compacted topic."""
     assert await copied(stub, avro(["null", "string"]), avro(["null", "string"]), b"\0") == b"\0"
-    by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
+    by_json = GeneratedSchema("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
     assert await copied(stub, by_json, by_json, b"null") == b"null"
 
 
@@ -326,7 +331,7 @@ async def test_produce_accepts_records_exported_by_earlier_ktui_releases(
 async def test_copying_a_too_deeply_nested_json_value_gives_an_error_instead_of_a_crash(
     stub: StubRegistry,
 ) -> None:
-    by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
+    by_json = GeneratedSchema("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
     # Deep enough to parse but not to serialize. Before Python 3.12, a comprehension takes a frame of its own.
     depth = 700 if sys.version_info < (3, 12) else 1_200
     deep = '{"a":' * depth + "1" + "}" * depth

@@ -27,7 +27,7 @@ def verdict_for(snapshot: ClusterSnapshot, **fields: object) -> HealthIndicator:
     return health_verdict(snapshot, problems, times=TimeFormatter(is_utc=True), now=NOW, **fields)  # type: ignore[arg-type]
 
 
-def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> HealthIndicator:
+def verdict_from_problems(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> HealthIndicator:
     return health_verdict(small(), ProblemTracker().take(problems, not_known, NOW), now=NOW)
 
 
@@ -89,23 +89,24 @@ def test_header_prioritizes_an_offline_topic_over_a_stuck_consumer_group() -> No
         effect=replace(several, topic="audit"),
     )
     stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
-    assert of([stuck, down]).run.text == "✕ audit is offline (+1 more)"
+    assert verdict_from_problems([stuck, down]).run.text == "✕ audit is offline (+1 more)"
     assert (
-        of([replace(down, effect=ProblemImpact(refuse_writes=4))]).words == "4 partitions are under min ISR"
+        verdict_from_problems([replace(down, effect=ProblemImpact(refuse_writes=4))]).words
+        == "4 partitions are under min ISR"
     )
-    assert of([stuck]).words == "group reports is stuck"
+    assert verdict_from_problems([stuck]).words == "group reports is stuck"
 
 
 def test_header_truncates_a_long_group_name_from_the_left() -> None:
     long = Problem(
         ProblemKind.GROUP_STUCK, ProblemSubject(group=f"{'team.platform.' * 9}reports"), Severity.RED
     )
-    assert of([long]).words == "group …rm.team.platform.reports is stuck"
+    assert verdict_from_problems([long]).words == "group …rm.team.platform.reports is stuck"
 
 
 def test_header_shows_ok_if_the_only_problem_is_informational() -> None:
     note = Problem(ProblemKind.ONE_COPY, ProblemSubject(topic="audit"), Severity.NOTE)
-    assert of([note]).words == "OK"
+    assert verdict_from_problems([note]).words == "OK"
 
 
 def no_problems_text(snapshot: ClusterSnapshot) -> str:

@@ -81,7 +81,7 @@ def test_ssh_askpass_is_used_for_an_explicit_login_but_not_for_a_background_conn
         server.lock_key("open sesame")
         monkeypatch.setenv("PATH", server.path)
         monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
-        monkeypatch.setenv("SSH_ASKPASS", server.answering("open sesame"))
+        monkeypatch.setenv("SSH_ASKPASS", server.askpass_program("open sesame"))
         monkeypatch.setenv("SSH_ASKPASS_REQUIRE", "force")
         via = unattended_connection_config(Profile("p", via=server.via)).via
         assert via is not None

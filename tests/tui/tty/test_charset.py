@@ -23,7 +23,7 @@ UTF8 = {"LANG": "en_US.UTF-8", "TERM": "xterm-256color"}
 
 
 @pytest.fixture(autouse=True)
-def show_everything_again() -> Iterator[None]:
+def restore_printable_check() -> Iterator[None]:
     yield
     sanitise.set_printable_check(str.isprintable)
 

@@ -28,6 +28,6 @@ async def replay(path: Path, **options: Any) -> AsyncIterator[Console]:
         yield running
 
 
-async def reach(console: Console, part: str) -> None:
+async def wait_for_header(console: Console, part: str) -> None:
     """Wait until the header contains this text."""
     await console.until(lambda: part in console.header)

@@ -35,15 +35,15 @@ async def on_brokers(
         yield ui
 
 
-async def see(ui: Console, text: str) -> None:
+async def wait_for_text(ui: Console, text: str) -> None:
     await ui.until(lambda: text in ui.text)
 
 
 async def open_plan(ui: Console, shown: str) -> None:
     await ui.press("Z")
-    await see(ui, "Review plan")
+    await wait_for_text(ui, "Review plan")
     await ui.press("ctrl+s")
-    await see(ui, shown)
+    await wait_for_text(ui, shown)
 
 
 async def confirm(ui: Console) -> None:
@@ -63,11 +63,11 @@ async def test_confirmed_balance_runs_in_the_background_and_shows_its_progress()
         await ui.until(lambda: not ui.app.has_dialog and ui.app.page_stack.here.screen == "moves")
         await ui.until(lambda: RUNNING[ui.feed].progress.startswith("Reassigning"))
         await ui.pass_time(1)
-        await see(ui, "Reassigning: 0 of 3 partitions done")
+        await wait_for_text(ui, "Reassigning: 0 of 3 partitions done")
         await ui.press("Z")
-        await see(ui, "A balance is already running.")
+        await wait_for_text(ui, "A balance is already running.")
         cluster.unstall()
-        await see(ui, "Reassigned 3 partitions.")
+        await wait_for_text(ui, "Reassigned 3 partitions.")
         await ui.pass_time(1)
         await ui.until(lambda: "Balancing disks" not in ui.text and "unfinished" not in ui.text)
     assert (cluster.replica_counts(), cluster.throttles, take_interruptions()) == ([3, 3, 3, 3], {}, ())
@@ -81,9 +81,9 @@ async def test_cancel_balance_command_stops_the_reassignments_and_removes_the_th
         await confirm(ui)
         await ui.until(lambda: bool(cluster.copying) and not ui.app.has_dialog)
         await ui.command("cancel-balance")
-        await see(ui, "Cancels 3 moves in progress")
+        await wait_for_text(ui, "Cancels 3 moves in progress")
         await confirm(ui)
-        await see(ui, "Cancelled the reassignment")
+        await wait_for_text(ui, "Cancelled the reassignment")
         assert "another ktui process" not in ui.text
     assert (cluster.replica_counts(), cluster.throttles, cluster.journal()) == ([4, 4, 4, 0], {}, None)
 
@@ -97,16 +97,16 @@ async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.
         await confirm(ui)
         await ui.until(lambda: bool(cluster.copying) and ui.app.page_stack.here.screen == "moves")
         await ui.press("q", "q")
-        await see(ui, "throttle stays set")
+        await wait_for_text(ui, "throttle stays set")
         assert "--resume" in ui.text
         await ui.press("escape")
         assert (exits, ui.app.has_dialog) == ([], False)
         await ui.command("quit")
-        await see(ui, "Type yes to quit")
+        await wait_for_text(ui, "Type yes to quit")
         await confirm(ui)
         await ui.until(lambda: exits == [0])
         cluster.unstall()
-        await see(ui, "Reassigned 3 partitions.")
+        await wait_for_text(ui, "Reassigned 3 partitions.")
         await ui.command("quit")
         assert (exits, ui.app.has_dialog) == ([0, 0], False)
 
@@ -122,7 +122,7 @@ async def test_quitting_from_a_replay_needs_confirmation_if_a_background_operati
         with track("Balance disks", lambda: "Interrupted.") if is_running else nullcontext():
             await ui.command("quit")
             if is_running:
-                await see(ui, "return to the live console")
+                await wait_for_text(ui, "return to the live console")
                 assert exits == []
                 await confirm(ui)
         await ui.until(lambda: exits == [0])
@@ -136,11 +136,11 @@ async def test_disk_balance_keeps_running_if_the_user_cancels_switching_clusters
         await confirm(ui)
         await ui.until(lambda: bool(cluster.copying) and not ui.app.has_dialog)
         await ui.command("clusters")
-        await see(ui, "Type yes to switch clusters")
+        await wait_for_text(ui, "Type yes to switch clusters")
         await ui.press("escape")
         assert not ui.app.wants_another_cluster
         cluster.unstall()
-        await see(ui, "Reassigned 3 partitions.")
+        await wait_for_text(ui, "Reassigned 3 partitions.")
 
 
 async def test_console_offers_to_resume_an_unfinished_balance_and_completes_it() -> None:
@@ -151,13 +151,13 @@ async def test_console_offers_to_resume_an_unfinished_balance_and_completes_it()
     async with open_journal(change.journal):
         pass
     async with on_brokers(cluster) as ui:
-        await see(ui, "Z resumes it")
+        await wait_for_text(ui, "Z resumes it")
         await ui.press("Z")
-        await see(ui, "3 of 3 partitions left, throttle 50 MB/s")
+        await wait_for_text(ui, "3 of 3 partitions left, throttle 50 MB/s")
         await ui.press("ctrl+s")
-        await see(ui, "Moves the remaining 3 partitions")
+        await wait_for_text(ui, "Moves the remaining 3 partitions")
         await confirm(ui)
-        await see(ui, "Reassigned 3 partitions.")
+        await wait_for_text(ui, "Reassigned 3 partitions.")
     assert cluster.audit()[-1]["operation"] == "resume-balance"
 
 
@@ -189,26 +189,26 @@ async def test_balance_defaults_to_an_80_percent_limit_when_opened_from_a_disk_u
         await ui.press("1")
         assert "balance" in ui.app.dispatch.offered()
         await ui.press("5")
-        await see(ui, "press Z to balance disks")
+        await wait_for_text(ui, "press Z to balance disks")
         assert ":review" in ui.text
         await open_plan(ui, "is more than 80% full")
-        await see(ui, "nothing to move")
+        await wait_for_text(ui, "nothing to move")
         assert "Type yes" not in ui.text
 
 
 async def test_balance_form_prefills_the_marked_brokers_as_destinations() -> None:
     async with on_brokers(UnevenCluster()) as ui:
         await ui.press("G", "space", "Z")
-        await see(ui, "Review plan")
+        await wait_for_text(ui, "Review plan")
         assert ui.line_with("To brokers").split()[4] == "4"
 
 
 async def test_plan_for_draining_a_broker_shows_the_change_in_disk_usage() -> None:
     async with on_brokers(UnevenCluster(), size=(160, 45)) as ui:
         await ui.press("M")
-        await see(ui, "Review plan")
+        await wait_for_text(ui, "Review plan")
         await ui.press("ctrl+s")
-        await see(ui, "limit 85%")
+        await wait_for_text(ui, "limit 85%")
         figures = ui.line_with(" 1  -----").split()[-10:-1]
         assert figures == ["3.9Ki", "50%", "3.9Ki", "50%", "0", "0%", "2", "→", "0"]
 
@@ -216,4 +216,4 @@ async def test_plan_for_draining_a_broker_shows_the_change_in_disk_usage() -> No
 async def test_disk_balancing_is_refused_in_a_read_only_console() -> None:
     async with on_brokers(UnevenCluster(), is_read_only=True) as ui:
         await ui.press("Z")
-        await see(ui, "This console is read-only.")
+        await wait_for_text(ui, "This console is read-only.")

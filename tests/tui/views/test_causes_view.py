@@ -15,7 +15,15 @@ from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.views.causes import view as causes_view
-from tests.adapters.groups.causes.fact_builders import NOW, commits, group, member, part, unread, written
+from tests.adapters.groups.causes.fact_builders import (
+    NOW,
+    commits,
+    end_offset_samples,
+    group,
+    member,
+    part,
+    unread,
+)
 from tests.tui.builders import small, without_broker_2
 from tests.tui.group_builders import detail, listed, view
 from tests.tui.group_builders import part as lagging
@@ -175,8 +183,10 @@ async def test_lag_diagnosis_shows_an_error_if_reading_the_group_times_out(
 async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
-    hot = part(1, ends=written(90), moves=commits(1, 9), busy_key=HotKey(b"customer-1", 0.8))
-    responses[:] = [group(hot, part(0, ends=written(2), moves=commits(1, 2.13), owner=member("b")))]
+    hot = part(1, ends=end_offset_samples(90), moves=commits(1, 9), busy_key=HotKey(b"customer-1", 0.8))
+    responses[:] = [
+        group(hot, part(0, ends=end_offset_samples(2), moves=commits(1, 2.13), owner=member("b")))
+    ]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "80% of the records have the key customer-1." in " ".join(ui.text.split()))

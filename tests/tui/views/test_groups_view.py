@@ -13,7 +13,7 @@ from tests.tui.group_builders import BILLING, READER, detail, listed, part, topi
 from tests.tui.harness import Console, console
 
 
-async def give(ui: Console, groups: GroupsSnapshot) -> None:
+async def publish_groups(ui: Console, groups: GroupsSnapshot) -> None:
     ui.feed.publish(groups=groups)
     await ui.settle()
 
@@ -22,7 +22,7 @@ async def test_each_group_has_a_row_with_its_lag_and_status() -> None:
     async with console(small(), size=(84, 24)) as ui:
         await ui.press("6")
         assert "Loading consumer groups" in ui.text
-        await give(ui, view())
+        await publish_groups(ui, view())
         assert ui.lines[2].startswith("Groups  3 of 3")
         assert ui.line_with("billing").split() == ["billing", "catching", "up", "40s", "100", "-2.0/s", "2"]
         archiver = ui.line_with("archiver").split()
@@ -34,7 +34,7 @@ async def test_each_group_has_a_row_with_its_lag_and_status() -> None:
 async def test_group_rows_show_consume_and_produce_rates() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await ui.press("6")
-        await give(ui, view())
+        await publish_groups(ui, view())
         reads, written = (
             ui.line_with("PRODUCED").index(word) + len(word) for word in ("CONSUMED", "PRODUCED")
         )
@@ -54,7 +54,7 @@ async def test_only_visible_groups_are_polled() -> None:
         assert ui.feed.wanted_groups is NO_INTEREST
         await ui.press("6")
         assert ui.feed.wanted_groups == GroupInterest(has_list=True)
-        await give(ui, view(*many))
+        await publish_groups(ui, view(*many))
         # Requested immediately, not on the next tick, because rows without lag are of little use.
         await ui.until(lambda: "g00000" in ui.feed.wanted_groups.groups)
         assert "Groups  10,000 of 10,000" in ui.text
@@ -71,21 +71,21 @@ async def test_cursor_follows_the_group_with_the_highest_time_lag_until_the_user
     groups = view()
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, replace(groups, revision=2, details={"billing": BILLING}))
+        await publish_groups(ui, replace(groups, revision=2, details={"billing": BILLING}))
         assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing")
-        await give(ui, replace(groups, revision=3))
+        await publish_groups(ui, replace(groups, revision=3))
         assert ui.app.pages.view.current_selection().resource == SelectedGroup("archiver")
         later = {**groups.details, "billing": detail("billing", part(0, 900, 1_000, behind_s=99_999.0))}
-        await give(ui, replace(groups, revision=4, details=later))
+        await publish_groups(ui, replace(groups, revision=4, details=later))
         await ui.pass_time(RESORT_S)
         assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing"), (
             "another one is the worst by now"
         )
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, replace(groups, revision=2, details={"billing": BILLING}))
+        await publish_groups(ui, replace(groups, revision=2, details={"billing": BILLING}))
         await ui.press("g")
-        await give(ui, replace(groups, revision=3))
+        await publish_groups(ui, replace(groups, revision=3))
         assert "archiver" in ui.lines[4]
         assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing")
 
@@ -94,7 +94,7 @@ async def test_cursor_follows_the_group_with_the_highest_time_lag_until_the_user
 async def test_group_list_keeps_a_half_typed_filter_when_a_row_is_double_clicked() -> None:
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, view())
+        await publish_groups(ui, view())
         await ui.press("slash")
         await ui.type("bill")
         await ui.pilot.click(ui.app.pages.view.table, offset=(5, 1), times=2)
@@ -108,7 +108,7 @@ async def test_group_list_keeps_a_half_typed_filter_when_a_row_is_double_clicked
 async def test_groups_can_be_filtered_and_sorted() -> None:
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, view())
+        await publish_groups(ui, view())
         await ui.press("slash")
         await ui.type("bill")
         assert "archiver" not in ui.text
@@ -128,7 +128,7 @@ async def test_groups_of_an_unresponsive_coordinator_are_marked_as_stale() -> No
     groups = view(listed("a"), listed("b", coordinator=2), stale_coordinators=frozenset({2}), faults=(fault,))
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, groups)
+        await publish_groups(ui, groups)
         assert ui.line_with(" b ").startswith(" ▲ b")
         assert not ui.line_with(" a ").startswith(" ▲")
         assert "▲ list of groups, broker 2: did not answer in 5 s" in ui.text
@@ -137,14 +137,14 @@ async def test_groups_of_an_unresponsive_coordinator_are_marked_as_stale() -> No
 async def test_empty_group_list_mentions_that_the_user_may_lack_permission() -> None:
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, replace(EMPTY_GROUPS, is_listed=True))
+        await publish_groups(ui, replace(EMPTY_GROUPS, is_listed=True))
         assert "No consumer groups exist, or you are not authorized to describe any." in ui.text
 
 
 async def test_empty_group_list_says_it_is_incomplete_if_a_coordinator_is_unresponsive() -> None:
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1})))
+        await publish_groups(ui, replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1})))
         assert "No consumer groups exist" not in ui.text
         assert "some brokers have not reported their groups" in ui.text
 
@@ -152,7 +152,7 @@ async def test_empty_group_list_says_it_is_incomplete_if_a_coordinator_is_unresp
 async def test_group_page_lists_partitions_and_members() -> None:
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, view())
+        await publish_groups(ui, view())
         await ui.press("j", "enter")
         assert ui.lines[2].startswith("billing  classic")
         assert ui.lines[3] == "Stable   2 members   assignor range   coordinator: broker 1"
@@ -183,7 +183,7 @@ async def test_group_page_says_when_the_requested_group_does_not_exist() -> None
         await ui.press("colon")
         await ui.type("group nope")
         await ui.press("enter")
-        await give(ui, view())
+        await publish_groups(ui, view())
         assert "Group nope does not exist, or you are not authorized to describe it." in ui.text
 
 
@@ -193,15 +193,15 @@ async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
         assert "[groups]" in ui.text
         assert ui.feed.wanted_groups.topic == "orders"
         assert "Checking consumer groups" in ui.text
-        await give(ui, view(readers=topic_consumers("billing", is_complete=False, asked=1)))
+        await publish_groups(ui, view(readers=topic_consumers("billing", is_complete=False, asked=1)))
         assert "1 of 3 groups checked" in ui.text
         assert ui.line_with("billing").split() == [
             "billing", "Stable", "2", "40s", "100", "-2.0/s", "catching", "up",
         ]  # fmt: skip
         assert ui.feed.wanted_groups.groups == {"billing"}
-        await give(ui, view(readers=topic_consumers()))
+        await publish_groups(ui, view(readers=topic_consumers()))
         assert "No group that you are authorized to describe consumes this topic" in ui.text
-        await give(ui, view(readers=topic_consumers("billing")))
+        await publish_groups(ui, view(readers=topic_consumers("billing")))
         await ui.press("enter")
         assert ui.lines[2].startswith("billing")
 
@@ -210,17 +210,17 @@ async def test_groups_tab_of_a_topic_excludes_lag_on_other_topics() -> None:
     both = detail("billing", part(0, 0, 7), part(5, 0, 90, topic="payments"))
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "tab")
-        await give(ui, view(readers=topic_consumers("billing"), details={"billing": both}))
+        await publish_groups(ui, view(readers=topic_consumers("billing"), details={"billing": both}))
         assert ui.line_with("billing").split()[:5] == ["billing", "Stable", "1", "?", "7"]
 
 
 async def test_paused_groups_screen_polls_nothing_and_keeps_its_rows() -> None:
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, view())
+        await publish_groups(ui, view())
         await ui.press("p")
         assert ui.feed.wanted_groups is NO_INTEREST
-        await give(ui, view(listed("other")))
+        await publish_groups(ui, view(listed("other")))
         assert "billing" in ui.text
         await ui.press("p")
         assert "other" in ui.text
@@ -232,7 +232,7 @@ async def test_control_characters_in_group_fields_are_escaped() -> None:
     made = replace(BILLING, name=bad, seen=replace(detail(bad, members=(member,)).seen, state="\x1bSt"))  # type: ignore[type-var]
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, view(listed(bad, "\x1bSt"), details={bad: made}))
+        await publish_groups(ui, view(listed(bad, "\x1bSt"), details={bad: made}))
         await ui.press("enter", "tab")
         for line in ui.lines:
             assert line.isprintable()
@@ -241,7 +241,7 @@ async def test_control_characters_in_group_fields_are_escaped() -> None:
 async def test_partitions_of_the_selected_group_are_shown_below_the_group_list() -> None:
     async with console(small()) as ui:
         await ui.press("6")
-        await give(ui, view())
+        await publish_groups(ui, view())
         assert "─ archiver " in ui.text
         await ui.press("j")
         await ui.until(lambda: "─ billing " in ui.text)
@@ -252,5 +252,5 @@ async def test_empty_group_list_explains_that_the_offsets_topic_cannot_be_create
     fault = ReadFailure(INTERNAL_TOPIC, "__consumer_offsets", "offsets.topic.replication.factor is 4", NOW)
     async with console(replace(small(), faults=(fault,))) as ui:
         await ui.press("6")
-        await give(ui, replace(EMPTY_GROUPS, is_listed=True))
+        await publish_groups(ui, replace(EMPTY_GROUPS, is_listed=True))
         assert "No groups: __consumer_offsets cannot be created. Press 5 for the cause." in ui.text

@@ -11,7 +11,7 @@ from ktui.adapters.recordings.documents import SourceHealth
 from tests.adapters.cluster.clusters import broker
 from tests.adapters.recordings.studio import Studio
 from tests.tui.harness import Console
-from tests.tui.views.replay_console import reach, replay
+from tests.tui.views.replay_console import replay, wait_for_header
 
 
 @pytest.fixture(scope="module")
@@ -43,35 +43,35 @@ async def test_review_command_is_refused_in_a_replay(path: Path) -> None:
 
 async def test_header_shows_the_replay_time_and_playback_state(path: Path) -> None:
     async with replay(path) as console:
-        await reach(console, "REPLAY 22:13:20Z PAUSED")
+        await wait_for_header(console, "REPLAY 22:13:20Z PAUSED")
         assert "made-up" in console.header
         assert "read-only" not in console.header
         await console.press("p")
         await console.until(lambda: "PAUSED" not in console.header)
         assert "REPLAY 22:13:2" in console.header
         await console.press(">", ">")
-        await reach(console, "4x")
+        await wait_for_header(console, "4x")
         await console.press("p")
-        await reach(console, "PAUSED")
+        await wait_for_header(console, "PAUSED")
 
 
 async def test_playback_position_can_be_moved_forward_and_back_from_the_keyboard(path: Path) -> None:
     async with replay(path) as console:
         await console.press("!")
-        await reach(console, "broker 2 is missing")
-        await reach(console, "REPLAY 22:13:41Z PAUSED")
+        await wait_for_header(console, "broker 2 is missing")
+        await wait_for_header(console, "REPLAY 22:13:41Z PAUSED")
         await console.press("2")
         assert "missing 0s" in console.line_with("host2")
         await console.press("right", "right")
-        await reach(console, "REPLAY 22:14:01Z PAUSED")
+        await wait_for_header(console, "REPLAY 22:14:01Z PAUSED")
         await console.until(lambda: "missing 20s" in console.text)
         await console.press(".")
-        await reach(console, "REPLAY 22:14:11Z PAUSED")
+        await wait_for_header(console, "REPLAY 22:14:11Z PAUSED")
         assert "MISSING" not in console.header
         await console.press(",")
-        await reach(console, "REPLAY 22:13:41Z PAUSED")
+        await wait_for_header(console, "REPLAY 22:13:41Z PAUSED")
         await console.press("left")
-        await reach(console, "REPLAY 22:13:31Z PAUSED")
+        await wait_for_header(console, "REPLAY 22:13:31Z PAUSED")
 
 
 async def test_seek_command_jumps_to_a_time_and_refuses_invalid_ones(path: Path) -> None:
@@ -80,7 +80,7 @@ async def test_seek_command_jumps_to_a_time_and_refuses_invalid_ones(path: Path)
             await console.press("colon")
             await console.type(f"seek {text}")
             await console.press("enter")
-            await reach(console, f"REPLAY {shown}")
+            await wait_for_header(console, f"REPLAY {shown}")
         await console.press("colon")
         await console.type("seek 02:14")
         await console.press("enter")
@@ -133,7 +133,7 @@ async def test_replay_sparklines_and_charts_show_the_recorded_rates(path: Path) 
         await console.press("colon")
         await console.type("seek 22:14:10")
         await console.press("enter")
-        await reach(console, "REPLAY 22:14:10Z")
+        await wait_for_header(console, "REPLAY 22:14:10Z")
         assert re.search(r"3\.0 [▁▂▃▄▅▆▇█]{8}", console.line_with("topic-1"))
         await console.press("colon")
         await console.type("chart topic-1")

@@ -12,7 +12,7 @@ from ktui.adapters.recordings.directories.writer import RecordingDirectory, Reco
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, group, groups, incident
 from tests.tui.harness import Console, console
-from tests.tui.views.replay_console import reach, replay
+from tests.tui.views.replay_console import replay, wait_for_header
 
 
 async def command(running: Console, text: str) -> None:
@@ -29,7 +29,7 @@ async def test_replay_shows_a_recorded_stuck_group_and_failed_connector_task(tmp
     incident(tmp_path / "r")
     async with replay(tmp_path / "r", first_screen="groups") as running:
         running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]
-        await reach(running, "REPLAY 22:14:05Z")
+        await wait_for_header(running, "REPLAY 22:14:05Z")
         await running.press("6")
         await running.until(lambda: "8,642" in running.text)
         await command(running, "group reports")
@@ -81,7 +81,7 @@ async def test_replay_suggests_no_shortcut_that_needs_a_live_cluster(tmp_path: P
     incident(tmp_path / "r")
     async with replay(tmp_path / "r") as running:
         running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]
-        await reach(running, "REPLAY 22:14:05Z")
+        await wait_for_header(running, "REPLAY 22:14:05Z")
         for key, part in (("1", "press enter to inspect"), ("5", "enter inspect"), ("6", "not committing")):
             await running.press(key)
             await shows(running, "reports", part)

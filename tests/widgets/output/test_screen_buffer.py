@@ -45,7 +45,7 @@ def whole(dice: random.Random) -> LayoutUpdate:
 
 
 def part(dice: random.Random) -> ChopsUpdate:
-    """Some columns of one row."""
+    """Return an update for some columns of one row."""
     row, start = dice.randrange(SIZE.height), dice.randrange(EDGE, SIZE.width - 1)
     end = dice.randrange(start + 1, SIZE.width + 1)
     if dice.random() < 0.3:

@@ -48,7 +48,7 @@ def operator(tmp_path: Path) -> ChangeExecutor:
 
 
 @pytest.fixture
-def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator[Make]:
+def apply_change(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator[Make]:
     """Apply connector changes, then check that no secret appears in any output or in the audit
     log.
     """
@@ -68,24 +68,26 @@ def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator
 
 
 async def test_connector_edit_does_not_overwrite_secrets_with_their_masked_placeholders(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     sets = {"topics": Secret("new"), "pin": Secret("***"), "url": Secret("http://***@s3/")}
-    assert await make(partial(EditConnector, sets=sets)) == "to-s3 was changed and is running."
+    assert await apply_change(partial(EditConnector, sets=sets)) == "to-s3 was changed and is running."
     config = {"connector.class": KIND, "topics": "new", "pin": "hunter1", "url": "http://me:hunter4@s3/"}
     assert stub.sent[-1] == config
-    await make(partial(EditConnector, deletes=("url",), sets={"pin": Secret("hunter5")}))
+    await apply_change(partial(EditConnector, deletes=("url",), sets={"pin": Secret("hunter5")}))
     assert stub.sent[-1] == {"connector.class": KIND, "topics": "new", "pin": "hunter5"}
     with pytest.raises(RequestError, match="it already has these values"):
-        await make(partial(EditConnector, sets={"pin": Secret("***")}))
+        await apply_change(partial(EditConnector, sets={"pin": Secret("***")}))
 
 
 async def test_connector_validation_errors_are_listed_per_config_without_secrets(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     stub.required = {"bucket": "Where it writes."}
     with pytest.raises(InvalidConnectorConfigError) as refused:
-        await make(partial(EditConnector, sets={"pin.max": Secret("hunter6"), "pin": Secret("hunter6")}))
+        await apply_change(
+            partial(EditConnector, sets={"pin.max": Secret("hunter6"), "pin": Secret("hunter6")})
+        )
     assert [setting.name for setting in refused.value.settings] == ["pin.max", "bucket"]
     assert "pin.max: Invalid value *** for configuration pin.max: Not a number." in str(refused.value)
     assert stub.changes == []
@@ -140,22 +142,22 @@ async def test_failure_of_a_new_connector_is_reported_even_if_the_creation_respo
     assert outcome.sentence == "new was created and failed: no bucket orders (LoginException)"
 
 
-async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, make: Make) -> None:
+async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, apply_change: Make) -> None:
     del stub.connectors["to-s3"]
     kind = partial(CreateConnector, values=NEW, initial_state="STOPPED")
-    assert await make(kind) == "to-s3 was created and is still stopped."
+    assert await apply_change(kind) == "to-s3 was created and is still stopped."
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
 async def test_connector_creation_is_refused_if_the_name_is_taken_or_a_value_is_still_masked(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     with pytest.raises(RequestError, match="Connector to-s3 already exists at"):
-        await make(partial(CreateConnector, values=NEW))
+        await apply_change(partial(CreateConnector, values=NEW))
     del stub.connectors["to-s3"]
     with pytest.raises(ConfigError, match=r"pin contains \*\*\*"):
-        await make(partial(CreateConnector, values={**NEW, "pin": Secret("***")}))
-    assert await make(partial(CreateConnector, values=NEW)) == "to-s3 was created and is running."
+        await apply_change(partial(CreateConnector, values={**NEW, "pin": Secret("***")}))
+    assert await apply_change(partial(CreateConnector, values=NEW)) == "to-s3 was created and is running."
     assert stub.sent[-1] == {
         "name": "to-s3",
         "config": {"connector.class": KIND, "db.password": "hunter2", "pin": "hunter3"},
@@ -199,19 +201,21 @@ async def test_connector_offset_reset_warns_if_offsets_may_also_be_stored_extern
 
 
 async def test_connector_offsets_can_be_changed_only_while_the_connector_is_stopped(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     wanted = tuple(parse_offsets(["orders:0=7"]))
     with pytest.raises(RequestError, match=r"the connector is running\. Stop it first"):
-        await make(partial(SetConnectorOffsets, offsets=wanted))
+        await apply_change(partial(SetConnectorOffsets, offsets=wanted))
     stub.put("to-s3", state="STOPPED")
-    assert await make(partial(SetConnectorOffsets, offsets=wanted)) == "to-s3 is set to these offsets."
+    assert (
+        await apply_change(partial(SetConnectorOffsets, offsets=wanted)) == "to-s3 is set to these offsets."
+    )
     assert stub.offsets == [
         {"partition": {"kafka_topic": "orders", "kafka_partition": 0}, "offset": {"kafka_offset": 7}}
     ]
     with pytest.raises(RequestError, match="already has these offsets"):
-        await make(partial(SetConnectorOffsets, offsets=wanted))
-    assert await make(ResetConnectorOffsets) == "to-s3 is reset."
+        await apply_change(partial(SetConnectorOffsets, offsets=wanted))
+    assert await apply_change(ResetConnectorOffsets) == "to-s3 is reset."
     assert stub.offsets == []
 
 

@@ -36,7 +36,7 @@ def stub() -> Iterator[StubWorker]:
 
 
 @pytest.fixture
-def make(stub: StubWorker, tmp_path: Path) -> Make:
+def apply_change(stub: StubWorker, tmp_path: Path) -> Make:
     admin = FakeAdmin()
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
@@ -50,57 +50,57 @@ def make(stub: StubWorker, tmp_path: Path) -> Make:
 
 
 async def test_connector_restart_asks_the_worker_to_restart_only_what_has_failed(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
-    outcome = await make(RestartConnector)
+    outcome = await apply_change(RestartConnector)
     assert outcome == ChangeOutcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
     with pytest.raises(RequestError, match="neither to-s3 nor any of its tasks has failed"):
-        await make(RestartConnector)
+        await apply_change(RestartConnector)
 
 
 async def test_connector_restart_reports_the_error_if_the_connector_fails_again(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     stub.takes_effect = False
-    outcome = await make(RestartConnector)
+    outcome = await apply_change(RestartConnector)
     text = "to-s3 was restarted and failed again: no bucket orders (LoginException)"
     assert outcome == ChangeOutcome(OutcomeState.INCOMPLETE, text)
 
 
 async def test_connector_tasks_are_restarted_individually_before_kafka_3(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     stub.restarts_alone = True
-    assert await make(RestartConnector) == ChangeOutcome(
+    assert await apply_change(RestartConnector) == ChangeOutcome(
         OutcomeState.DONE, "to-s3 was restarted and is running."
     )
     assert stub.changes[1:] == ["POST /connectors/to-s3/tasks/1/restart"]
 
 
 async def test_connector_restart_has_an_unknown_outcome_if_a_task_restart_returns_http_500(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     stub.restarts_alone = True
     stub.refuses["POST /connectors/to-s3/tasks"] = (500, {"message": "no"})
     with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was restarted"):
-        await make(RestartConnector)
+        await apply_change(RestartConnector)
 
 
 async def test_resuming_a_paused_connector_succeeds_even_if_it_has_no_tasks(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     """An example is a source connector whose tables do not exist yet."""
     stub.put("to-s3", state="PAUSED")
-    assert await make(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
+    assert await apply_change(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
 
 
 async def test_resuming_a_connector_warns_that_failed_tasks_need_a_restart(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     stub.put("to-s3", "PAUSED", "FAILED", state="PAUSED")
     stub.takes_effect = False
-    making = asyncio.create_task(make(ResumeConnector))
+    making = asyncio.create_task(apply_change(ResumeConnector))
     while not stub.changes:  # noqa: ASYNC110 - a value of the double
         await asyncio.sleep(0.001)
     stub.put("to-s3", "RUNNING", "FAILED")
@@ -111,46 +111,48 @@ async def test_resuming_a_connector_warns_that_failed_tasks_need_a_restart(
     )
 
 
-async def test_connector_can_be_paused_resumed_stopped_and_deleted(stub: StubWorker, make: Make) -> None:
+async def test_connector_can_be_paused_resumed_stopped_and_deleted(
+    stub: StubWorker, apply_change: Make
+) -> None:
     for kind, words in (
         (PauseConnector, "paused"),
         (ResumeConnector, "resumed"),
         (StopConnector, "stopped"),
         (DeleteConnector, "deleted"),
     ):
-        assert await make(kind) == ChangeOutcome(OutcomeState.DONE, f"to-s3 is {words}.")
+        assert await apply_change(kind) == ChangeOutcome(OutcomeState.DONE, f"to-s3 is {words}.")
     assert stub.connectors == {}
 
 
 @pytest.mark.parametrize("kind", [PauseConnector, StopConnector, DeleteConnector])
 async def test_connector_change_is_incomplete_if_the_worker_accepts_it_but_the_state_stays_the_same(
-    stub: StubWorker, make: Make, kind: type[ConnectorChange]
+    stub: StubWorker, apply_change: Make, kind: type[ConnectorChange]
 ) -> None:
     stub.takes_effect = False
-    assert (await make(kind)).state is OutcomeState.INCOMPLETE
+    assert (await apply_change(kind)).state is OutcomeState.INCOMPLETE
 
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_connector_change_is_refused_if_the_worker_belongs_to_another_kafka_cluster(
-    stub: StubWorker, make: Make, kind: type[ConnectorChange]
+    stub: StubWorker, apply_change: Make, kind: type[ConnectorChange]
 ) -> None:
     stub.refuses["GET /"] = (200, {"kafka_cluster_id": "other"})
     with pytest.raises(GuardError, match="belongs to cluster other, not cluster-a"):
-        await make(kind)
+        await apply_change(kind)
     assert stub.changes == []
 
 
 async def test_pausing_a_connector_fails_with_advice_to_retry_while_the_workers_rebalance(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     stub.refuses["PUT"] = (409, {"message": "rebalance"})
     with pytest.raises(RequestError, match="rebalancing; try again"):
-        await make(PauseConnector)
+        await apply_change(PauseConnector)
 
 
 async def test_connector_change_has_an_unknown_outcome_if_forwarding_to_the_leader_fails(
-    stub: StubWorker, make: Make
+    stub: StubWorker, apply_change: Make
 ) -> None:
     stub.refuses["PUT"] = (500, {"message": "IO Error trying to forward REST request: refused"})
     with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was paused"):
-        await make(PauseConnector)
+        await apply_change(PauseConnector)

@@ -34,7 +34,7 @@ BOB = SetUser("bob", password=Secret(NEW))
 
 @pytest.fixture
 def users(admin: FakeAdmin) -> InMemoryUsers:
-    """`ann` has a password for SHA-256."""
+    """Return users in which `ann` has a SCRAM-SHA-256 password."""
     return with_users(admin)
 
 

@@ -21,19 +21,26 @@ from ktui.adapters.client.batches.python_reader import read_plain_records
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, parse_batches
 from ktui.adapters.client.protocol.compression import decompress
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
-from tests.adapters.records.reading.batch_builders import Made, batch, legacy, oracle, signed, some_records
+from tests.adapters.records.reading.batch_builders import (
+    SampleRecord,
+    batch,
+    legacy,
+    oracle,
+    some_records,
+    with_checksum,
+)
 
 CODECS = range(5)
 
 
-def read(data: bytes) -> list[Made]:
+def read(data: bytes) -> list[SampleRecord]:
     found = []
     for one in parse_batches(data, 0, len(data)):
         assert is_intact(data, one)
         if not one.is_control:
             for chunk in iter_record_chunks(data, one):
                 found += [
-                    Made(
+                    SampleRecord(
                         r.offset, -1 if r.timestamp is None else r.timestamp, r.key, r.value, list(r.headers)
                     )
                     for r in chunk
@@ -92,7 +99,7 @@ def test_batch_header_and_records_are_decoded_with_every_codec(codec: int) -> No
         assert list(iter_record_chunks(data, one, decompress_records(data, one)))
     else:
         plain = data
-    slowly = [Made(*record[:2], *record[3:]) for record in read_plain_records(plain, one)]
+    slowly = [SampleRecord(*record[:2], *record[3:]) for record in read_plain_records(plain, one)]
     assert slowly == records
 
 
@@ -104,11 +111,11 @@ def test_batch_reader_yields_no_empty_chunk_at_an_exact_multiple_of_the_chunk_si
 
 
 def test_header_name_that_is_not_utf8_is_decoded_losslessly() -> None:
-    records = [Made(n, 5, b"k%d" % n, b"v", [("name", b"x")] if n == 3 else []) for n in range(6)]
+    records = [SampleRecord(n, 5, b"k%d" % n, b"v", [("name", b"x")] if n == 3 else []) for n in range(6)]
     data = bytearray(batch(records))
     at = data.index(b"name")
     data[at : at + 4] = b"\xff\xfen\x00"
-    whole = signed(data)
+    whole = with_checksum(data)
     (one,) = parse_batches(whole, 0, len(whole))
     found = [record for chunk in iter_record_chunks(whole, one) for record in chunk]
     assert [record.offset for record in found] == list(range(6))
@@ -119,7 +126,7 @@ def test_header_name_that_is_not_utf8_is_decoded_losslessly() -> None:
 
 def test_legacy_lz4_batch_is_decoded_despite_its_nonstandard_frame_checksum() -> None:
     """Old Kafka clients and librdkafka write a nonstandard frame checksum in this format."""
-    messages = b"".join(legacy([Made(n, -1, b"k", b"lz4-" * n, [])], magic=0) for n in range(40))
+    messages = b"".join(legacy([SampleRecord(n, -1, b"k", b"lz4-" * n, [])], magic=0) for n in range(40))
     positions = [one.start for one in parse_batches(messages, 0, len(messages))]
     numbered = bytearray(messages)
     for offset, at in enumerate(positions):
@@ -137,7 +144,7 @@ def test_legacy_lz4_batch_is_decoded_despite_its_nonstandard_frame_checksum() ->
 def test_crc_check_detects_a_flipped_bit() -> None:
     for made in (
         batch(some_records(random.Random(2), 0, 20)),
-        legacy([Made(0, 1, b"k", b"v" * 50, [])], magic=1),
+        legacy([SampleRecord(0, 1, b"k", b"v" * 50, [])], magic=1),
     ):
         (one,) = parse_batches(made, 0, len(made))
         assert is_intact(made, one)

@@ -16,7 +16,7 @@ from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     HANDSHAKE,
     PLAIN,
-    offers,
+    handshake_response,
     verdict,
 )
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
@@ -44,7 +44,7 @@ class Cluster:
             self.refused.append(number)
             return verdict(58, "no such user or password")
 
-        return Stub(responses={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: judge})
+        return Stub(responses={HANDSHAKE: handshake_response("PLAIN"), AUTHENTICATE: judge})
 
     @asynccontextmanager
     async def reached_by(self, security: Security) -> AsyncIterator[None]:

@@ -31,7 +31,7 @@ def responding_stub(text: bytes = b"yes") -> Stub:
     return Stub(responses={METADATA: text, CREATE_TOPICS: text})
 
 
-async def ask(link: Link, api_key: int = METADATA) -> bytes:
+async def send_raw_request(link: Link, api_key: int = METADATA) -> bytes:
     return await link.request(api_key, 5, b"?", is_flexible=False)
 
 

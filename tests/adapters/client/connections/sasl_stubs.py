@@ -23,7 +23,7 @@ def text(value: str | None) -> bytes:
     return struct.pack(">h", -1) if value is None else struct.pack(">h", len(value)) + value.encode()
 
 
-def offers(*mechanisms: str, error: int = 0) -> bytes:
+def handshake_response(*mechanisms: str, error: int = 0) -> bytes:
     return struct.pack(">hi", error, len(mechanisms)) + b"".join(map(text, mechanisms))
 
 
@@ -39,7 +39,10 @@ def verdict(error: int = 0, message: str | None = None, data: bytes = b"", lifet
 
 def stub(authenticate: Responder | bytes, handshake: bytes | None = None) -> Stub:
     return Stub(
-        responses={HANDSHAKE: handshake or offers("PLAIN", "OAUTHBEARER"), AUTHENTICATE: authenticate}
+        responses={
+            HANDSHAKE: handshake or handshake_response("PLAIN", "OAUTHBEARER"),
+            AUTHENTICATE: authenticate,
+        }
     )
 
 

@@ -57,11 +57,11 @@ def response(api_key: int, version: int, values: Mapping[str, Any]) -> bytes:
     """Encode a response. Omitted fields are empty, 0 or false, and fields that the version lacks are ignored."""
     cls = load_response_schema(api_key, version)
     stream = io.BytesIO()
-    entity_writer(cls)(stream, made(cls, values))
+    entity_writer(cls)(stream, build_entity(cls, values))
     return stream.getvalue()
 
 
-def made(cls: type[Any], values: Mapping[str, Any]) -> Any:
+def build_entity(cls: type[Any], values: Mapping[str, Any]) -> Any:
     given = {}
     for field in fields(cls):
         nested = _entity_in(field.type)
@@ -69,9 +69,9 @@ def made(cls: type[Any], values: Mapping[str, Any]) -> Any:
             value = values[field.name]
             if nested is not None and value is not None:
                 value = (
-                    made(nested, value)
+                    build_entity(nested, value)
                     if isinstance(value, Mapping)
-                    else tuple(made(nested, v) for v in value)
+                    else tuple(build_entity(nested, v) for v in value)
                 )
             elif field.type is ErrorCode:
                 value = ErrorCode(value)

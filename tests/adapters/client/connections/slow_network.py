@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses
-from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, offers, verdict
+from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, handshake_response, verdict
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
@@ -17,7 +17,9 @@ SHORT_S = 0.4
 
 
 @asynccontextmanager
-async def behind(link: SlowLink, *stubs: Stub, security: Security = PLAINTEXT) -> AsyncIterator[BrokerPool]:
+async def pool_via_link(
+    link: SlowLink, *stubs: Stub, security: Security = PLAINTEXT
+) -> AsyncIterator[BrokerPool]:
     """Yield a pool that reaches the stubs through the link, as brokers 1, 2 and so on."""
     async with running(*stubs):
         with link:
@@ -32,4 +34,4 @@ async def behind(link: SlowLink, *stubs: Stub, security: Security = PLAINTEXT) -
 
 def with_sasl(lifetime_ms: int = 0) -> Stub:
     accepted = verdict(lifetime_ms=lifetime_ms)
-    return Stub(responses={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: accepted, METADATA: b"yes"})
+    return Stub(responses={HANDSHAKE: handshake_response("PLAIN"), AUTHENTICATE: accepted, METADATA: b"yes"})

@@ -114,7 +114,7 @@ class Stub:
                 self.received.append(request)
                 if api_key == self.closes_at:
                     return
-                answer = self._answer(request)
+                answer = self._respond(request)
                 moved = len(frame) + 4 + (0 if answer is None else len(answer) + 8)
                 self.bytes_moved += moved
                 self.bytes_of_logins += moved if api_key == API_VERSIONS else 0
@@ -128,7 +128,7 @@ class Stub:
             self._writers.discard(writer)
             writer.transport.abort()
 
-    def _answer(self, asked: ReceivedRequest) -> bytes | None:
+    def _respond(self, asked: ReceivedRequest) -> bytes | None:
         if self.is_hung:
             return None
         answer = self.responses.get(asked.api_key)

@@ -23,7 +23,7 @@ from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     HANDSHAKE,
     PLAIN,
-    offers,
+    handshake_response,
 )
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 
@@ -127,7 +127,9 @@ async def test_corrected_password_is_picked_up_even_if_the_properties_file_was_b
 async def test_authentication_is_attempted_only_three_times_if_the_broker_never_answers() -> None:
     """Some directory services delay the response to a wrong password."""
     requests: list[ReceivedRequest] = []
-    node = Stub(responses={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: requests.append(each)})
+    node = Stub(
+        responses={HANDSHAKE: handshake_response("PLAIN"), AUTHENTICATE: lambda each: requests.append(each)}
+    )
     now = [0.0]
     async with running(node):
         opener = ConnectionOpener(login("old"), clock=lambda: now[0])

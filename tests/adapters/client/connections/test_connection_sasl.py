@@ -22,8 +22,8 @@ from tests.adapters.client.connections.sasl_stubs import (
     PLAIN,
     TokenEndpoint,
     another_endpoint,
+    handshake_response,
     oauth,
-    offers,
     stub,
     verdict,
 )
@@ -136,7 +136,7 @@ async def test_sasl_rejection_without_a_message_is_reported_as_authentication_fa
 
 
 async def test_disabled_mechanism_error_lists_the_enabled_mechanisms() -> None:
-    node = stub(verdict(), handshake=offers("SCRAM-SHA-256", "SCRAM-SHA-512", error=33))
+    node = stub(verdict(), handshake=handshake_response("SCRAM-SHA-256", "SCRAM-SHA-512", error=33))
     assert (
         await refusal(node) == "PLAIN is not enabled on this listener (enabled: SCRAM-SHA-256, SCRAM-SHA-512)"
     )
@@ -144,7 +144,7 @@ async def test_disabled_mechanism_error_lists_the_enabled_mechanisms() -> None:
 
 async def test_error_points_to_security_protocol_if_the_listener_does_not_use_sasl() -> None:
     expected = "this listener does not use SASL, but security.protocol is SASL_PLAINTEXT"
-    assert await refusal(stub(verdict(), handshake=offers(error=34))) == expected
+    assert await refusal(stub(verdict(), handshake=handshake_response(error=34))) == expected
 
 
 async def test_error_points_to_security_protocol_if_the_node_lacks_the_sasl_apis() -> None:
@@ -184,7 +184,7 @@ async def test_connection_times_out_at_the_sasl_step_if_authentication_gets_no_r
 
 async def test_malformed_scram_response_fails_authentication() -> None:
     scram = PLAIN.replace("=PLAIN", "=SCRAM-SHA-256").replace("plain.PlainLogin", "scram.ScramLogin")
-    node = stub(verdict(data=b"hello"), handshake=offers("SCRAM-SHA-256"))
+    node = stub(verdict(data=b"hello"), handshake=handshake_response("SCRAM-SHA-256"))
     assert await refusal(node, scram) == "malformed authentication response"
 
 

@@ -27,7 +27,7 @@ from tests.adapters.client.connections.stub import (
     Stub,
     running,
 )
-from tests.adapters.client.requests.metadata.responses import answer
+from tests.adapters.client.requests.metadata.responses import metadata_response
 from tests.support.patience import PATIENCE_S
 
 NO_TAGS = b"\0"
@@ -35,7 +35,9 @@ CLUSTER_AUTHORIZATION_FAILED = 31
 
 
 def metadata_of(cluster_id: str | None) -> Responder:
-    return lambda asked: NO_TAGS * (asked.version >= 9) + answer(asked.version, [], cluster_id=cluster_id)
+    return lambda asked: (
+        NO_TAGS * (asked.version >= 9) + metadata_response(asked.version, [], cluster_id=cluster_id)
+    )
 
 
 def broker(cluster_id: str | None) -> Stub:

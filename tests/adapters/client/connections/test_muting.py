@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.muting import throttle_s
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.common.errors import RequestError
-from tests.adapters.client.connections.pool_helpers import ask, pool_of, responding_stub
+from tests.adapters.client.connections.pool_helpers import pool_of, responding_stub, send_raw_request
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA
 
 
@@ -25,10 +25,10 @@ async def test_changes_are_refused_but_reads_succeed_during_a_long_quota_throttl
     async with pool_of(stub) as pool:
         pool.shares_connections = is_shared
         link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
-        await ask(link, CREATE_TOPICS)
-        await ask(pool.link(stub.address, Lane.READ, timeout_s=5))
+        await send_raw_request(link, CREATE_TOPICS)
+        await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=5))
         with pytest.raises(RequestError, match="controller_mutation_rate") as caught:
-            await ask(link, CREATE_TOPICS)
+            await send_raw_request(link, CREATE_TOPICS)
         assert caught.value.name == "THROTTLING_QUOTA_EXCEEDED"
         assert (stub.keys(), stub.connections) == ([CREATE_TOPICS, METADATA], 2)
 
@@ -38,9 +38,9 @@ async def test_client_waits_out_a_short_quota_throttle() -> None:
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
         muted_until = time.monotonic() + 0.2
-        await ask(link, CREATE_TOPICS)
+        await send_raw_request(link, CREATE_TOPICS)
         stub.responses[CREATE_TOPICS] = lambda _: b"no" if time.monotonic() < muted_until else b"yes"
-        assert await ask(link, CREATE_TOPICS) == b"yes"
+        assert await send_raw_request(link, CREATE_TOPICS) == b"yes"
 
 
 def test_throttle_time_is_extracted_from_every_version_of_every_admin_response() -> None:

@@ -28,7 +28,12 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.live.advice import with_advice
 from tests.adapters.client.connections.blocking.guard_helpers import until
-from tests.adapters.client.connections.pool_helpers import ask, pool_of, responding_stub, wait_for_request
+from tests.adapters.client.connections.pool_helpers import (
+    pool_of,
+    responding_stub,
+    send_raw_request,
+    wait_for_request,
+)
 from tests.adapters.client.connections.stub import (
     CREATE_TOPICS,
     DESCRIBE_QUORUM,
@@ -57,7 +62,7 @@ async def test_requests_by_address_and_by_broker_id_share_a_connection() -> None
             link = pool.link(node, Lane.READ, timeout_s=5)
             assert link.address == stub.address
             assert (await link.versions())[METADATA] == VersionRange(0, 13)
-            assert await ask(link) == b"yes"
+            assert await send_raw_request(link) == b"yes"
         assert stub.connections == 1
         assert pool.known() == {1: stub.address}
 
@@ -65,9 +70,9 @@ async def test_requests_by_address_and_by_broker_id_share_a_connection() -> None
 async def test_request_to_an_unknown_broker_id_fails_saying_that_the_address_is_unknown() -> None:
     async with pool_of() as pool:
         with pytest.raises(ConnectError, match="broker 7: name: its address is unknown"):
-            await ask(pool.link(7, Lane.READ, timeout_s=5))
+            await send_raw_request(pool.link(7, Lane.READ, timeout_s=5))
         with pytest.raises(ConnectError, match="no broker address is known"):
-            await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+            await send_raw_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
 
 
 async def test_request_is_not_sent_if_the_broker_does_not_support_its_api_or_version() -> None:
@@ -75,10 +80,10 @@ async def test_request_is_not_sent_if_the_broker_does_not_support_its_api_or_ver
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         with pytest.raises(NotSupportedError, match="does not support API key 75"):
-            await ask(link, api_key=75)
+            await send_raw_request(link, api_key=75)
         with pytest.raises(NotSupportedError, match="supports versions 0 to 13 of API key 3, not 14"):
             await link.request(METADATA, 14, b"", is_flexible=True)
-        assert await ask(link) == b"yes"
+        assert await send_raw_request(link) == b"yes"
         assert stub.keys() == [METADATA]
 
 
@@ -88,7 +93,7 @@ async def test_hung_quorum_request_does_not_block_a_metadata_request_to_the_same
     async with pool_of(stub) as pool:
         slow = asyncio.ensure_future(quorum(pool, stub))
         await wait_for_request(stub, DESCRIBE_QUORUM)
-        assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
+        assert await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
         assert stub.connections == 2
         slow.cancel()
 
@@ -98,10 +103,10 @@ async def test_quorum_request_timeout_leaves_the_metadata_connection_open() -> N
     stub.responses[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
         read = pool.link(stub.address, Lane.READ, timeout_s=5)
-        await ask(read)
+        await send_raw_request(read)
         with pytest.raises(ConnectionLostError, match=r"no response within 0\.\d+ s"):
             await quorum(pool, stub, timeout_s=0.1)
-        await ask(read)
+        await send_raw_request(read)
         assert stub.connections == 2
         stub.responses[DESCRIBE_QUORUM] = b"\0leader"
         assert await quorum(pool, stub) == b"leader"
@@ -112,23 +117,25 @@ async def test_next_request_uses_a_new_connection_after_an_unanswered_request_is
     stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
-        cancelled = asyncio.ensure_future(ask(link))
+        cancelled = asyncio.ensure_future(send_raw_request(link))
         await wait_for_request(stub, METADATA)
         cancelled.cancel()
         with pytest.raises(asyncio.CancelledError):
             await cancelled
         stub.responses[METADATA] = b"fresh"
-        assert await ask(link) == b"fresh"
+        assert await send_raw_request(link) == b"fresh"
         assert [request.connection for request in stub.received if request.api_key == METADATA] == [1, 2]
 
 
 async def test_running_request_continues_if_a_request_queued_behind_it_times_out() -> None:
     stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
-        first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S)))
+        first = asyncio.ensure_future(
+            send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S))
+        )
         await wait_for_request(stub, METADATA)
         with pytest.raises(NoResponseError, match="still busy with an earlier request") as caught:
-            await ask(pool.link(stub.address, Lane.READ, timeout_s=0.05))
+            await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=0.05))
         assert not isinstance(caught.value, ConnectionLostError)
         assert not first.done()
         first.cancel()
@@ -142,9 +149,9 @@ async def test_request_after_a_cancelled_request_does_not_get_the_stale_response
 
     async def read_twice() -> bytes:
         with contextlib.suppress(asyncio.CancelledError):
-            await ask(link)
+            await send_raw_request(link)
         reader.uncancel()
-        return await ask(link)
+        return await send_raw_request(link)
 
     stub = Stub(responses={METADATA: cancel_and_respond})
     async with pool_of(stub) as pool:
@@ -157,11 +164,11 @@ async def test_next_request_succeeds_promptly_after_a_large_download_is_cancelle
     stub = Stub(responses={METADATA: bytes(500_000)}, sends_bytes=1_000)
     async with pool_of(stub) as pool, asyncio.timeout(PATIENCE_S):
         link = pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S)
-        first = asyncio.create_task(ask(link))
+        first = asyncio.create_task(send_raw_request(link))
         await until(lambda: pool.network.node(stub.address).is_receiving)
         first.cancel()
         stub.responses[METADATA] = b"fresh"
-        assert await ask(link) == b"fresh"
+        assert await send_raw_request(link) == b"fresh"
 
 
 async def test_stalled_response_to_a_cancelled_request_does_not_block_the_next_request(monkeypatch):
@@ -172,9 +179,9 @@ async def test_stalled_response_to_a_cancelled_request_does_not_block_the_next_r
 
     async def read_twice():
         with contextlib.suppress(asyncio.CancelledError):
-            await ask(link)
+            await send_raw_request(link)
         first.uncancel()
-        return await ask(link)
+        return await send_raw_request(link)
 
     monkeypatch.setattr("ktui.adapters.client.connections.lane_connection._BULK_GRACE_S", FOREVER_S)
     stub = Stub(responses={METADATA: cancel_and_respond}, sends_bytes=1_000)
@@ -192,17 +199,17 @@ async def test_expensive_request_is_not_resent_while_the_broker_has_not_answered
             each(Lane.BULK, timeout_s=0.1) for each in (partial(pool.link, stub.address), pool.bootstrap_link)
         ]
         with pytest.raises(ConnectionLostError, match="no response within"):
-            await ask(links[0])
+            await send_raw_request(links[0])
         for link in links:
             with pytest.raises(NoResponseError, match="still busy with an earlier request"):
-                await ask(link)
+                await send_raw_request(link)
         assert stub.keys() == [METADATA]
         stub.responses[METADATA] = b"yes"
         stub.cut()
         async with asyncio.timeout(PATIENCE_S):
             while stub.connections == 1:
                 with contextlib.suppress(NoResponseError):
-                    assert await ask(links[0]) == b"yes"
+                    assert await send_raw_request(links[0]) == b"yes"
                 await asyncio.sleep(0)
 
 
@@ -214,9 +221,9 @@ async def test_pool_reconnects_for_the_next_request_after_the_broker_closes_the_
     stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, lane, timeout_s=5)
-        await ask(link)
+        await send_raw_request(link)
         stub.cut()
-        assert await ask(link) == b"yes"
+        assert await send_raw_request(link) == b"yes"
         assert stub.connections == 2
 
 
@@ -224,10 +231,10 @@ async def test_read_is_retried_once_if_the_connection_closes() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
-        await ask(link)
+        await send_raw_request(link)
         stub.closes_at = METADATA
         with pytest.raises(ConnectionLostError):
-            await ask(link)
+            await send_raw_request(link)
         assert stub.keys() == [METADATA] * 3
 
 
@@ -236,10 +243,10 @@ async def test_change_request_is_not_retried_if_the_connection_closes_before_the
     stub = responding_stub()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, lane, timeout_s=5)
-        await ask(link, CREATE_TOPICS)
+        await send_raw_request(link, CREATE_TOPICS)
         stub.closes_at = CREATE_TOPICS
         with pytest.raises(ConnectionLostError):
-            await ask(link, CREATE_TOPICS)
+            await send_raw_request(link, CREATE_TOPICS)
         assert stub.keys() == [CREATE_TOPICS] * 2
 
 
@@ -250,16 +257,18 @@ async def test_request_during_backoff_fails_at_once_with_the_last_error(
     stub = Stub(is_hung=True)
     async with pool_of(stub) as pool:
         with pytest.raises(ConnectError, match=r"protocol: no response within [\d.]+ s") as first:
-            await ask(pool.link(stub.address, Lane.READ, timeout_s=1))
+            await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=1))
         before = stub.connections
         with pytest.raises(ConnectError) as second:
-            await ask(pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S))
+            await send_raw_request(pool.link(stub.address, Lane.BULK, timeout_s=FOREVER_S))
         assert str(second.value) == str(first.value)
         assert stub.connections == before
         stub.is_hung = False
         stub.responses[METADATA] = b"yes"
-        assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5, is_urgent=True)) == b"yes"
-        assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
+        assert (
+            await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=5, is_urgent=True)) == b"yes"
+        )
+        assert await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
 
 
 async def test_re_registered_broker_is_tried_without_backoff() -> None:
@@ -268,11 +277,11 @@ async def test_re_registered_broker_is_tried_without_backoff() -> None:
         pool.learn({1: stub.address})
         stub.is_hung = True
         with pytest.raises(ConnectError):
-            await ask(pool.link(1, Lane.READ, timeout_s=0.3))
+            await send_raw_request(pool.link(1, Lane.READ, timeout_s=0.3))
         stub.is_hung = False
         pool.learn({})
         pool.learn({1: stub.address})
-        assert await ask(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
+        assert await send_raw_request(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
 
 
 async def test_closing_the_pool_also_closes_dedicated_connections() -> None:
@@ -290,9 +299,9 @@ async def test_connection_pool_follows_a_broker_to_its_new_address() -> None:
     async with running(new), pool_of() as pool, running(old):
         pool.learn({1: old.address})
         link = pool.link(1, Lane.READ, timeout_s=5)
-        assert await ask(link) == b"old"
+        assert await send_raw_request(link) == b"old"
         pool.learn({1: new.address})
-        assert await ask(link) == b"new"
+        assert await send_raw_request(link) == b"new"
         assert link.address == new.address
 
 
@@ -301,17 +310,17 @@ async def test_unregistered_broker_is_still_reachable_at_its_last_known_address(
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
         pool.learn({})
-        assert await ask(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
+        assert await send_raw_request(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
         assert pool.known() == {}
 
 
 async def test_error_names_the_broker_whose_advertised_address_does_not_resolve() -> None:
     bootstrap = responding_stub()
     async with pool_of(bootstrap) as pool:
-        await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+        await send_raw_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn({1: UNRESOLVABLE})
         with pytest.raises(AdvertisedAddressError) as caught:
-            await ask(pool.link(1, Lane.READ, timeout_s=5))
+            await send_raw_request(pool.link(1, Lane.READ, timeout_s=5))
         assert str(caught.value) == (
             f"bootstrap server {bootstrap.address} responded, but broker 1's advertised address "
             "broker1.invalid:9092 does not resolve"
@@ -327,7 +336,7 @@ async def test_suggested_address_override_uses_the_bootstrap_address_if_there_is
     await gone.start()
     await gone.stop()
     async with pool_of(bootstrap) as pool:
-        await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+        await send_raw_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn(dict.fromkeys(range(brokers), gone.address))
         with pytest.raises(AdvertisedAddressError) as caught:
             await pool.link(0, Lane.READ, timeout_s=5).versions()
@@ -340,7 +349,7 @@ async def test_error_names_the_broker_whose_advertised_address_refuses_connectio
     await gone.start()
     await gone.stop()
     async with pool_of(bootstrap) as pool:
-        await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+        await send_raw_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn({1: gone.address})
         with pytest.raises(
             AdvertisedAddressError,
@@ -353,13 +362,13 @@ async def test_stopped_broker_that_was_reachable_before_is_not_reported_as_wrong
     bootstrap, broker = responding_stub(), responding_stub()
     async with pool_of(bootstrap) as pool:
         await broker.start()
-        await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+        await send_raw_request(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn({1: broker.address})
         link = pool.link(1, Lane.READ, timeout_s=5)
-        await ask(link)
+        await send_raw_request(link)
         await broker.stop()
         with pytest.raises(ConnectError) as caught:
-            await ask(link)
+            await send_raw_request(link)
         assert type(caught.value) is ConnectError
         assert caught.value.reason == "connection refused"
 
@@ -368,11 +377,11 @@ async def test_connection_pool_closes_idle_connections() -> None:
     stub = responding_stub()
     async with pool_of(stub, idle_s=0.05) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
-        await ask(link)
+        await send_raw_request(link)
         async with asyncio.timeout(PATIENCE_S):
             while stub.open_connections:  # noqa: ASYNC110 - the stub has no events
                 await asyncio.sleep(0.005)
-        assert await ask(link) == b"yes"
+        assert await send_raw_request(link) == b"yes"
         assert stub.connections == 2
 
 
@@ -380,7 +389,7 @@ async def test_idle_timeout_does_not_close_a_connection_that_is_waiting_for_a_re
     stub = Stub(responses={METADATA: lambda request: None})
     async with pool_of(stub, idle_s=0.02) as pool:
         with pytest.raises(ConnectionLostError, match="no response within"):
-            await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
+            await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=0.2))
 
 
 async def test_fetch_fails_without_being_sent_while_the_connection_is_throttled() -> None:
@@ -390,11 +399,11 @@ async def test_fetch_fails_without_being_sent_while_the_connection_is_throttled(
     )
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.FETCH, timeout_s=5)
-        assert await ask(link, ApiKey.FETCH) == throttled
+        assert await send_raw_request(link, ApiKey.FETCH) == throttled
         with pytest.raises(ThrottledError):
-            await ask(link, ApiKey.FETCH)
+            await send_raw_request(link, ApiKey.FETCH)
         assert pool.traffic()[Lane.FETCH].requests == 1
-        assert await ask(pool.link(stub.address, Lane.BULK, timeout_s=5)) == b"yes"
+        assert await send_raw_request(pool.link(stub.address, Lane.BULK, timeout_s=5)) == b"yes"
 
 
 async def test_pool_counts_requests_and_bytes_separately_for_each_request_category() -> None:
@@ -402,7 +411,7 @@ async def test_pool_counts_requests_and_bytes_separately_for_each_request_catego
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=5)
         for _ in range(3):
-            await ask(link)
+            await send_raw_request(link)
         traffic = pool.traffic()[Lane.BULK]
         assert (traffic.connections, traffic.requests) == (1, 3)
         assert traffic.bytes_received == 3 * (8 + 5)
@@ -415,10 +424,14 @@ async def test_closing_the_pool_promptly_fails_the_requests_waiting_for_hung_bro
     hung = Stub(is_hung=True)
     async with pool_of(silent, hung) as pool:
         waiting = [
-            asyncio.ensure_future(ask(pool.link(silent.address, Lane.READ, timeout_s=FOREVER_S))),
-            asyncio.ensure_future(ask(pool.link(silent.address, Lane.READ, timeout_s=FOREVER_S))),
-            asyncio.ensure_future(ask(pool.link(hung.address, Lane.BULK, timeout_s=FOREVER_S))),
-            asyncio.ensure_future(ask(pool.bootstrap_link(Lane.FORWARD, timeout_s=FOREVER_S))),
+            asyncio.ensure_future(
+                send_raw_request(pool.link(silent.address, Lane.READ, timeout_s=FOREVER_S))
+            ),
+            asyncio.ensure_future(
+                send_raw_request(pool.link(silent.address, Lane.READ, timeout_s=FOREVER_S))
+            ),
+            asyncio.ensure_future(send_raw_request(pool.link(hung.address, Lane.BULK, timeout_s=FOREVER_S))),
+            asyncio.ensure_future(send_raw_request(pool.bootstrap_link(Lane.FORWARD, timeout_s=FOREVER_S))),
         ]
         await wait_for_request(silent, METADATA)
         await wait_for_request(hung, 18)
@@ -427,7 +440,7 @@ async def test_closing_the_pool_promptly_fails_the_requests_waiting_for_hung_bro
         outcomes = await asyncio.gather(*waiting, return_exceptions=True)
         assert all(isinstance(outcome, NoResponseError) for outcome in outcomes), outcomes
         with pytest.raises(NoResponseError, match="closed"):
-            await ask(pool.link(silent.address, Lane.READ, timeout_s=5))
+            await send_raw_request(pool.link(silent.address, Lane.READ, timeout_s=5))
 
 
 async def test_pool_stays_usable_after_a_request_is_cancelled_at_any_point() -> None:
@@ -435,12 +448,12 @@ async def test_pool_stays_usable_after_a_request_is_cancelled_at_any_point() -> 
     async with pool_of(stub) as pool:
         for steps in range(60):
             address = Address("localhost", stub.address.port)
-            call = asyncio.ensure_future(ask(pool.link(address, Lane.READ, timeout_s=5)))
+            call = asyncio.ensure_future(send_raw_request(pool.link(address, Lane.READ, timeout_s=5)))
             for _ in range(steps):
                 await asyncio.sleep(0)
             call.cancel()
             await asyncio.wait([call])
-        assert await ask(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
+        assert await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
 
 
 async def test_pool_forgets_the_certificate_expiry_of_a_broker_that_left_the_cluster() -> None:

@@ -46,7 +46,7 @@ async def send_request(link: AnyLink, api_key: int = METADATA) -> int:
     return int(await link.request(api_key, 5, b"", is_flexible=False))
 
 
-def learn(pool: BrokerPool, stubs: Sequence[Stub]) -> None:
+def register_brokers(pool: BrokerPool, stubs: Sequence[Stub]) -> None:
     pool.learn({number: stub.address for number, stub in enumerate(stubs)})
 
 
@@ -56,7 +56,7 @@ async def test_pool_sticks_to_the_first_bootstrap_broker_that_responds() -> None
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
         assert link.address is None
         first = await send_request(link)
-        learn(pool, stubs)
+        register_brokers(pool, stubs)
         assert {await send_request(link) for _ in range(20)} == {first}
         assert link.address == stubs[first].address
         assert sum(stub.connections for stub in stubs) == 1
@@ -67,7 +67,7 @@ async def test_broker_marked_to_be_avoided_is_used_only_if_no_other_is_reachable
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
         assert await send_request(link) == 0
-        learn(pool, stubs)
+        register_brokers(pool, stubs)
         pool.choice.avoid(frozenset({stubs[0].address}))
         assert await send_request(link) == 1
         await stubs[1].stop()
@@ -79,7 +79,7 @@ async def test_request_fails_over_to_another_broker_when_the_current_broker_stop
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
         first = await send_request(link)
-        learn(pool, stubs)
+        register_brokers(pool, stubs)
         await stubs[first].stop()
         second = await send_request(link)
         assert second != first
@@ -92,7 +92,7 @@ async def test_api_versions_are_renegotiated_after_failover_to_an_older_broker()
     async with running(new, old), pool_of(new.address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
         assert await send_request(link) == 0
-        learn(pool, [new, old])
+        register_brokers(pool, [new, old])
         await new.stop()
         with pytest.raises(NoResponseError, match="supports versions 0 to 4 of API key 3, not 5"):
             await send_request(link)
@@ -104,7 +104,7 @@ async def test_next_request_goes_to_another_broker_after_a_timeout_on_a_hung_bro
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
         first = await send_request(link)
-        learn(pool, stubs)
+        register_brokers(pool, stubs)
         stubs[first].is_hung = True
         with pytest.raises(ConnectionLostError, match="no response within"):
             await send_request(pool.bootstrap_link(Lane.READ, timeout_s=0.3))

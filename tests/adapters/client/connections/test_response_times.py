@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.response_times import Timing, record_timing, timed
-from tests.adapters.client.connections.pool_helpers import ask, pool_of, responding_stub
+from tests.adapters.client.connections.pool_helpers import pool_of, responding_stub, send_raw_request
 
 LATE_S = 0.05
 
@@ -31,7 +31,7 @@ async def test_measured_round_trip_excludes_the_time_to_connect_and_to_process_t
         link = pool.link(pool.choice._bootstrap()[0].address, lane, timeout_s=20)
         with timed() as timing:
             began = time.monotonic()
-            await ask(link)
+            await send_raw_request(link)
             time.sleep(LATE_S)  # noqa: ASYNC251 - the program is busy with something else
             ended = time.monotonic()
     assert timing.came_at is not None

@@ -18,8 +18,8 @@ from ktui.adapters.common.errors import ConnectError, FailureKind
 from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     another_endpoint,
+    handshake_response,
     oauth,
-    offers,
     stub,
     verdict,
 )
@@ -88,7 +88,10 @@ async def test_rejected_oauth_token_is_refetched_only_if_the_rejection_came_from
     has_sasl: bool, is_broker: bool, fetches: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
-    broker, other = stub(verdict()), stub(verdict(58), handshake=None if has_sasl else offers(error=34))
+    broker, other = (
+        stub(verdict()),
+        stub(verdict(58), handshake=None if has_sasl else handshake_response(error=34)),
+    )
     with another_endpoint() as issuer:
         client = Client(oauth(issuer.url))
         async with running(broker, other):
@@ -104,7 +107,7 @@ async def test_rejected_oauth_token_is_refetched_only_if_the_rejection_came_from
 async def test_timeout_waiting_for_the_kdc_is_reported_as_a_kerberos_failure(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    is_over, node = threading.Event(), stub(verdict(), handshake=offers("GSSAPI"))
+    is_over, node = threading.Event(), stub(verdict(), handshake=handshake_response("GSSAPI"))
 
     def wait_for_kdc(*_: object) -> Iterator[tuple[bytes, bool]]:
         yield b"", is_over.wait(PATIENCE_S)

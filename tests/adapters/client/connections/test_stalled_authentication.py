@@ -10,9 +10,9 @@ from ktui.adapters.authentication import login_limiter
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep
 from tests.adapters.client.connections.authenticating_cluster import MINUTE, Cluster, login
-from tests.adapters.client.connections.pool_helpers import ask, wait_for_request
+from tests.adapters.client.connections.pool_helpers import send_raw_request, wait_for_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, verdict
-from tests.adapters.client.connections.slow_network import SHORT_S, behind, with_sasl
+from tests.adapters.client.connections.slow_network import SHORT_S, pool_via_link, with_sasl
 from tests.adapters.client.connections.stub import Stub
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
@@ -76,9 +76,9 @@ async def test_revoked_password_is_tried_at_most_three_times_even_while_another_
 async def test_wrong_password_is_reported_even_if_the_rejection_takes_longer_than_the_timeout() -> None:
     stub = with_sasl()
     stub.responses[AUTHENTICATE] = verdict(58, "wrong password")
-    async with behind(SlowLink(login_s=2 * SHORT_S), stub, security=login("old")) as pool:
+    async with pool_via_link(SlowLink(login_s=2 * SHORT_S), stub, security=login("old")) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=SHORT_S, is_urgent=True)
-        errors = await asyncio.gather(ask(link), ask(link), return_exceptions=True)
+        errors = await asyncio.gather(send_raw_request(link), send_raw_request(link), return_exceptions=True)
     assert [type(error) for error in errors] == [AuthenticationError] * 2
 
 

@@ -22,7 +22,7 @@ from ktui.adapters.client.protocol.compression import (
     max_decompressed_size,
 )
 from ktui.adapters.common.errors import AdapterError, ProtocolError
-from tests.adapters.records.reading.batch_builders import Made, batch, legacy
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 
 COMPRESS: Final[dict[int, Callable[[bytes], bytes]]] = {
     1: lambda data: bytes(cramjam.gzip.compress(data)),
@@ -104,7 +104,7 @@ def test_small_multi_member_gzip_is_fully_decompressed() -> None:
 def test_batch_above_the_decompression_limit_is_skipped_with_an_error(
     magic: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    records = [Made(7, 5, b"k", bytes(8 << 20), [])]
+    records = [SampleRecord(7, 5, b"k", bytes(8 << 20), [])]
     for codec in (1, 2, 3, 4) if magic > 1 else (1, 2, 3):
         data = batch(records, codec=codec) if magic > 1 else legacy(records, magic=magic, codec=codec)
         (one,) = parse_batches(data, 0, len(data))

@@ -28,7 +28,7 @@ NULLABLE = {
 
 
 def random_entity(cls: Any, rng: random.Random) -> Any:
-    """An entity with a value in every field."""
+    """Return an entity with a value in every field."""
     return cls(**{field.name: _value(field, field.type, rng) for field in fields(cls)})
 
 

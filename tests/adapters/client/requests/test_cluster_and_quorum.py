@@ -17,7 +17,7 @@ from ktui.adapters.client.requests.describe_quorum import NotQuorumLeaderError, 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, scripted
-from tests.adapters.client.requests.metadata.responses import answer
+from tests.adapters.client.requests.metadata.responses import metadata_response
 
 KEYS = [{"api_key": 3, "min_version": 0, "max_version": 12}]
 
@@ -91,7 +91,7 @@ async def test_cluster_id_of_a_controller_is_unknown_if_describe_cluster_is_deni
 
 
 async def test_describe_cluster_falls_back_to_metadata_before_kafka_2_8() -> None:
-    link = ScriptedLink({3: VersionRange(0, 9)}, [answer(9, [])])
+    link = ScriptedLink({3: VersionRange(0, 9)}, [metadata_response(9, [])])
     response = await describe_cluster(link)
     assert response.brokers == (DescribedBroker(1, "one", 9092, None), DescribedBroker(2, "two", 9092, "r2"))
     assert response.cluster_id == "cluster"

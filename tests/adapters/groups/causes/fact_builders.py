@@ -16,7 +16,7 @@ def member(name: str = "reader", *indexes: int, session_s: float | None = 10.0) 
     return Member(f"{name}-id", None, name, "10.0.0.1", {TOPIC: indexes}, session_s)
 
 
-def written(per_s: float, for_s: float = 320.0) -> tuple[OffsetMove, ...]:
+def end_offset_samples(per_s: float, for_s: float = 320.0) -> tuple[OffsetMove, ...]:
     """Return a partition's end offset every 5 s, starting at 0."""
     steps = int(for_s / 5)
     return tuple(OffsetMove(NOW - for_s + 5 * step, round(5 * step * per_s)) for step in range(steps + 1))

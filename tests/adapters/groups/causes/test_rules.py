@@ -31,11 +31,11 @@ from tests.adapters.groups.causes.fact_builders import (
     NOW,
     TOPIC,
     commits,
+    end_offset_samples,
     group,
     member,
     part,
     unread,
-    written,
 )
 
 
@@ -59,7 +59,7 @@ def test_consumer_is_diagnosed_as_stuck_on_the_record_at_which_its_commits_stopp
 
 def test_consumer_retrying_a_record_is_diagnosed_as_stuck_while_other_partitions_progress() -> None:
     stuck = part(1, end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60))
-    other = part(0, ends=written(1), moves=commits(1, 1.06), owner=stuck.owner)
+    other = part(0, ends=end_offset_samples(1), moves=commits(1, 1.06), owner=stuck.owner)
     assert (only(group(other, stuck)).partition, only(group(other, stuck)).offset) == (1, 7)
 
 
@@ -106,8 +106,10 @@ def test_consumer_that_reads_in_batches_is_not_stuck(age_s: float) -> None:
 
 
 def test_consumer_that_processes_its_partitions_one_at_a_time_is_not_stuck() -> None:
-    waits = part(0, ends=written(10), moves=commits(0.1, 10, 20, NOW - 30), unread=unread(200, 200))
-    read = part(1, ends=written(10), moves=commits(0.1, 10, 30), owner=waits.owner)
+    waits = part(
+        0, ends=end_offset_samples(10), moves=commits(0.1, 10, 20, NOW - 30), unread=unread(200, 200)
+    )
+    read = part(1, ends=end_offset_samples(10), moves=commits(0.1, 10, 30), owner=waits.owner)
     assert LagCause.STUCK_RECORD not in {one.cause for one in diagnose_lag(group(waits, read))}
 
 
@@ -236,7 +238,7 @@ def test_group_whose_flapping_member_stays_away_is_diagnosed_as_having_no_member
 
 def slow(index: int, name: str, written_per_s: float = 50, read_per_s: float = 5) -> PartitionFacts:
     moves = commits(1, read_per_s)
-    return part(index, ends=written(written_per_s), moves=moves, owner=member(name))
+    return part(index, ends=end_offset_samples(written_per_s), moves=moves, owner=member(name))
 
 
 def test_consumers_that_lag_with_one_partition_each_are_diagnosed_as_too_slow() -> None:
@@ -280,7 +282,8 @@ def test_diagnosis_of_too_few_consumers_says_how_many_are_needed() -> None:
 def test_backlog_on_partitions_without_commits_is_attributed_to_too_few_consumers() -> None:
     read = slow(0, "a", 10, 4)
     waits = [
-        part(n, ends=written(10), unread=unread(100, 300), begins_at=100, owner=read.owner) for n in (1, 2)
+        part(n, ends=end_offset_samples(10), unread=unread(100, 300), begins_at=100, owner=read.owner)
+        for n in (1, 2)
     ]
     assert only(group(read, *waits)).cause is LagCause.TOO_FEW_MEMBERS
     not_yet = group(read, *(replace(one, begins_at=3_180) for one in waits))
@@ -289,16 +292,20 @@ def test_backlog_on_partitions_without_commits_is_attributed_to_too_few_consumer
 
 
 def test_lag_on_one_partition_does_not_mean_too_few_consumers() -> None:
-    late = part(0, ends=written(2), moves=commits(1, 1.2), owner=member("a"))
-    read = part(1, ends=written(2), moves=commits(1, 2.13), owner=late.owner)
+    late = part(0, ends=end_offset_samples(2), moves=commits(1, 1.2), owner=member("a"))
+    read = part(1, ends=end_offset_samples(2), moves=commits(1, 2.13), owner=late.owner)
     assert LagCause.TOO_FEW_MEMBERS not in {one.cause for one in diagnose_lag(group(late, read))}
 
 
 def test_diagnosis_of_a_hot_partition_names_the_most_frequent_key() -> None:
     hot = part(
-        1, ends=written(90), moves=commits(1, 9), owner=member("b"), busy_key=HotKey(b"customer-1", 0.8)
+        1,
+        ends=end_offset_samples(90),
+        moves=commits(1, 9),
+        owner=member("b"),
+        busy_key=HotKey(b"customer-1", 0.8),
     )
-    calm = [part(i, ends=written(2), moves=commits(1, 2.13), owner=member(str(i))) for i in (0, 2)]
+    calm = [part(i, ends=end_offset_samples(2), moves=commits(1, 2.13), owner=member(str(i))) for i in (0, 2)]
     found = only(group(calm[0], hot, calm[1]))
     assert (found.cause, found.partition, found.key) == (LagCause.HOT_PARTITION, 1, b"customer-1")
 
@@ -309,12 +316,12 @@ def test_diagnosis_finds_no_problem_if_the_group_keeps_up(every_s: float) -> Non
     moves = tuple(
         OffsetMove(at, max(0, offset - 100)) for at, offset in commits(every_s, 50, until=NOW - every_s / 2)
     )
-    assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
+    assert diagnose_lag(group(part(ends=end_offset_samples(50), moves=moves))) == ()
 
 
 def test_diagnosis_finds_no_problem_if_the_group_is_catching_up() -> None:
     moves = tuple(OffsetMove(NOW - 30 + step, 200 * step) for step in range(30))
-    assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
+    assert diagnose_lag(group(part(ends=end_offset_samples(50), moves=moves))) == ()
 
 
 def test_diagnosis_finds_no_problem_while_the_group_works_through_a_burst() -> None:
@@ -392,7 +399,10 @@ def test_unreachable_broker_is_diagnosed_as_a_cause_of_group_lag() -> None:
 def test_local_clock_skew_does_not_make_a_healthy_group_stuck(ahead_s: float) -> None:
     """The group commits every 5 s, and its newest commits are known only from the log."""
     reads = part(
-        ends=written(100), moves=commits(5, 100, until=NOW - 2), unread=unread(30_000, 2), watched_s=0.0
+        ends=end_offset_samples(100),
+        moves=commits(5, 100, until=NOW - 2),
+        unread=unread(30_000, 2),
+        watched_s=0.0,
     )
     seen = replace(group(reads), now=NOW + ahead_s)
     assert diagnose_lag(seen) == ()
@@ -402,7 +412,9 @@ def test_local_clock_skew_does_not_make_a_healthy_group_stuck(ahead_s: float) ->
 
 
 def test_group_is_diagnosed_as_stuck_only_after_being_watched_for_over_a_commit_interval() -> None:
-    stands = part(ends=written(100), moves=commits(5, 100, until=NOW - 90), unread=unread(30_000, 90))
+    stands = part(
+        ends=end_offset_samples(100), moves=commits(5, 100, until=NOW - 90), unread=unread(30_000, 90)
+    )
     diagnoses = [diagnose_lag(group(replace(stands, watched_s=watched_s))) for watched_s in (0.0, 7.0, 8.0)]
     assert [[str(one.cause) for one in found] for found in diagnoses] == [[], [], ["stuck-record"]]
 

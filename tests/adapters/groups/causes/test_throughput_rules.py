@@ -6,7 +6,15 @@ import pytest
 
 from ktui.adapters.groups.causes.finding import LagCause
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from tests.adapters.groups.causes.fact_builders import NOW, commits, group, member, part, unread, written
+from tests.adapters.groups.causes.fact_builders import (
+    NOW,
+    commits,
+    end_offset_samples,
+    group,
+    member,
+    part,
+    unread,
+)
 
 
 @pytest.mark.parametrize(("watched_s", "told"), [(600, {LagCause.STUCK_RECORD}), (1, set())])
@@ -18,6 +26,8 @@ def test_consumer_that_was_slow_and_then_stopped_is_no_longer_diagnosed_as_slow(
         moves = commits(5, 2, for_s=100, until=NOW - 180 - 2 * index)
         left = unread(moves[-1].offset, 290)
         parts.append(
-            part(index, ends=written(10), moves=moves, unread=left, owner=owner, watched_s=watched_s)
+            part(
+                index, ends=end_offset_samples(10), moves=moves, unread=left, owner=owner, watched_s=watched_s
+            )
         )
     assert {finding.cause for finding in diagnose_lag(group(*parts))} == told

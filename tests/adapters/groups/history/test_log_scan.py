@@ -12,7 +12,7 @@ from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.history.commits import Commit, Commits
 from ktui.adapters.groups.history.log_scan import LogScan
 from ktui.adapters.groups.history.offsets_topic import partition_of
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 
 TRANSACTIONAL, CONTROL = 0x10, 0x30
 COMMIT, ABORT = 1, 0
@@ -22,15 +22,15 @@ def text(value: str) -> bytes:
     return struct.pack(">h", len(value)) + value.encode()
 
 
-def commit(at: int, offset: int, group: str = "g", partition: int = 0) -> Made:
+def commit(at: int, offset: int, group: str = "g", partition: int = 0) -> SampleRecord:
     """Return the record at log offset `at`, committed at time `10 * at`."""
     key = struct.pack(">h", 1) + text(group) + text("t") + struct.pack(">i", partition)
     value = struct.pack(">hqi", 3, offset, -1) + text("") + struct.pack(">q", at * 10)
-    return Made(at, at * 10, key, value, [])
+    return SampleRecord(at, at * 10, key, value, [])
 
 
-def ending(at: int, kind: int, producer: int) -> bytes:
-    record = Made(at, at * 10, struct.pack(">hh", 0, kind), struct.pack(">hi", 0, 0), [])
+def transaction_marker(at: int, kind: int, producer: int) -> bytes:
+    record = SampleRecord(at, at * 10, struct.pack(">hh", 0, kind), struct.pack(">hi", 0, 0), [])
     return batch([record], attributes=CONTROL, producer_id=producer)
 
 
@@ -75,7 +75,8 @@ def test_transactional_offset_commit_applies_only_at_its_commit_marker() -> None
         return batch([commit(at, at)], attributes=TRANSACTIONAL, producer_id=producer)
 
     _, result = read(
-        inside(0, 7), ending(1, COMMIT, 7), inside(2, 7), inside(3, 8), ending(4, ABORT, 7), ending(5, COMMIT, 8),
+        inside(0, 7), transaction_marker(1, COMMIT, 7), inside(2, 7), inside(3, 8),
+        transaction_marker(4, ABORT, 7), transaction_marker(5, COMMIT, 8),
         inside(6, 7), end=7,
     )  # fmt: skip
     assert result == {("t", 0): (Commit(10, 0), Commit(50, 3))}
@@ -83,7 +84,7 @@ def test_transactional_offset_commit_applies_only_at_its_commit_marker() -> None
 
 def test_transactional_commit_begun_before_a_plain_commit_does_not_override_it() -> None:
     begun = batch([commit(0, 100)], attributes=TRANSACTIONAL, producer_id=7)
-    _, result = read(begun, batch([commit(1, 5)]), ending(2, COMMIT, 7), end=3)
+    _, result = read(begun, batch([commit(1, 5)]), transaction_marker(2, COMMIT, 7), end=3)
     assert result == {("t", 0): (Commit(10, 5),)}
 
 

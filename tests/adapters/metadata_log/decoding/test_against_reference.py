@@ -22,9 +22,9 @@ from ktui.adapters.metadata_log.decoding.records import UnreadableRecord
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import (
     SCHEMAS,
-    Broken,
     Record,
     ReferenceReader,
+    SchemaMismatch,
     batch_bytes,
     batch_of,
     read_value,
@@ -105,7 +105,7 @@ def reference_decode(batch: bytes) -> tuple[list[Record], int]:
     for number in range(count):
         try:
             length = reader.varint()
-        except Broken:
+        except SchemaMismatch:
             return records, unreadable + count - number
         end = reader.at + length
         if length <= 0 or end > len(batch):
@@ -113,16 +113,16 @@ def reference_decode(batch: bytes) -> tuple[list[Record], int]:
         try:
             value = _value(batch, reader, end)
             if not (value[:1] == b"\x01" and value[1:2] in SKIPPED_TYPES and value[2:3] == b"\0"):
-                records.append(_possible(read_value(value)))
-        except Broken:
+                records.append(_check_partition_index(read_value(value)))
+        except SchemaMismatch:
             unreadable += 1
         reader.at = end
     return records, unreadable
 
 
-def _possible(record: Record) -> Record:
+def _check_partition_index(record: Record) -> Record:
     if not 0 <= record.fields.get("partition", 0) < MOST_PARTITIONS:
-        raise Broken
+        raise SchemaMismatch
     return record
 
 
@@ -135,7 +135,7 @@ def _value(batch: bytes, reader: ReferenceReader, end: int) -> bytes:
     reader.take(max(0, size))
     value = reader.take(reader.varint())
     if reader.at + 1 != end or batch[reader.at]:
-        raise Broken
+        raise SchemaMismatch
     return value
 
 
@@ -205,7 +205,7 @@ def every_version() -> list[tuple[int, int]]:
 
 
 def sample_fields(kind: int) -> dict[str, object]:
-    """A value for every field."""
+    """Return a sample value for every field."""
     values: dict[str, object] = {
         "i8": 1, "i16": 2, "u16": 40_000, "i32": 3, "i64": 4, "f64": 5.5, "bool": True, "str": "text",
         "str?": "more", "uuid": bytes(16), "bytes": b"raw", "[i32]": [1, 2], "[i32]?": [1],

@@ -22,7 +22,7 @@ from tests.adapters.metadata_log.reference_log import Record, batch_of
 
 
 def topic_of(number: int, sizes: Sequence[int], version: int, **more: Any) -> Iterator[Record]:
-    """A topic; `sizes`: how many replicas of each partition are in sync."""
+    """Build a topic. `sizes` holds the ISR size of each partition."""
     rng = random.Random(number)
     topic = rng.randbytes(16)
     yield Record(2, {"name": f"topic-{'x' * (number % 90)}-{number}", "id": topic})

@@ -23,7 +23,7 @@ from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannel
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
-from tests.adapters.client.requests.offsets.responses import Row, answer
+from tests.adapters.client.requests.offsets.responses import Row, offsets_response
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.polling.poll_states import EmittedEvents
 from tests.support.patience import PATIENCE_S
@@ -76,7 +76,7 @@ class Leaders:
             (str(t.name), [self._row(broker, str(t.name), p.partition_index) for p in t.partitions])
             for t in request.topics
         ]
-        return b"\0" + answer(VERSION, rows)
+        return b"\0" + offsets_response(VERSION, rows)
 
     def _row(self, broker: int, name: str, index: int) -> Row:
         self.asked[name, index] += 1

@@ -48,7 +48,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 @pytest.fixture
-def place() -> Iterator[str]:
+def base_url() -> Iterator[str]:
     Handler.hold.clear()
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
@@ -58,18 +58,18 @@ def place() -> Iterator[str]:
     server.server_close()
 
 
-async def test_broker_counters_are_fetched_from_the_metrics_endpoint(place: str) -> None:
-    counters = await MetricsEndpoint(f"{place}/metrics").fetch()
+async def test_broker_counters_are_fetched_from_the_metrics_endpoint(base_url: str) -> None:
+    counters = await MetricsEndpoint(f"{base_url}/metrics").fetch()
     assert counters.topic_bytes_in["orders"] == 1000
     assert counters.handler_idle == 0.97
 
 
-async def test_metrics_url_credentials_are_sent_but_left_out_of_error_messages(place: str) -> None:
-    counters = await MetricsEndpoint(place.replace("//", "//me:hunter2@") + "/locked").fetch()
+async def test_metrics_url_credentials_are_sent_but_left_out_of_error_messages(base_url: str) -> None:
+    counters = await MetricsEndpoint(base_url.replace("//", "//me:hunter2@") + "/locked").fetch()
     assert counters.handler_idle == 0.97
     with pytest.raises(NoResponseError) as caught:
-        await MetricsEndpoint(place.replace("//", "//me:hunter3@") + "/locked").fetch()
-    assert str(caught.value) == f"{place}/locked: HTTP 401 Unauthorized"
+        await MetricsEndpoint(base_url.replace("//", "//me:hunter3@") + "/locked").fetch()
+    assert str(caught.value) == f"{base_url}/locked: HTTP 401 Unauthorized"
 
 
 @pytest.mark.parametrize(
@@ -82,10 +82,10 @@ async def test_metrics_url_credentials_are_sent_but_left_out_of_error_messages(p
     ],
 )
 async def test_invalid_metrics_responses_raise_descriptive_errors(
-    place: str, path: str, error: type[Exception], words: str
+    base_url: str, path: str, error: type[Exception], words: str
 ) -> None:
     with pytest.raises(error, match=words):
-        await MetricsEndpoint(place + path).fetch()
+        await MetricsEndpoint(base_url + path).fetch()
 
 
 async def test_refused_metrics_connection_raises_a_no_response_error() -> None:
@@ -94,9 +94,9 @@ async def test_refused_metrics_connection_raises_a_no_response_error() -> None:
 
 
 async def test_repeated_scrapes_of_a_hung_metrics_endpoint_time_out_without_piling_up_threads(
-    place: str,
+    base_url: str,
 ) -> None:
-    counters = MetricsEndpoint(f"{place}/hangs")
+    counters = MetricsEndpoint(f"{base_url}/hangs")
     before = threading.active_count()
     for _ in range(3):
         with pytest.raises(NoResponseError, match=r"within 0\.05 s"):
@@ -116,6 +116,6 @@ def test_invalid_metrics_urls_are_rejected(url: str) -> None:
 
 
 async def test_broker_counters_are_fetched_from_a_jolokia_url_that_lacks_the_trailing_slash(
-    place: str,
+    base_url: str,
 ) -> None:
-    assert (await MetricsEndpoint(f"{place}/agent/jolokia").fetch()).bytes_in == 7
+    assert (await MetricsEndpoint(f"{base_url}/agent/jolokia").fetch()).bytes_in == 7

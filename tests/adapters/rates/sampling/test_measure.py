@@ -20,7 +20,7 @@ from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.adapters.rates.sampling import measure as module
 from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
 from tests.adapters.client.connections.stub import Stub
-from tests.adapters.client.requests.offsets.responses import Row, answer
+from tests.adapters.client.requests.offsets.responses import Row, offsets_response
 from tests.adapters.rates.sampling.leaders import VERSION, Leaders, topic, watched
 
 SECONDS = 0.3
@@ -129,7 +129,7 @@ class LateProgram:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         sent_at, self.now = self.now, self.now + 0.001
-        response = answer(version, [("orders", [Row(0, round(self.now * 1000))])])
+        response = offsets_response(version, [("orders", [Row(0, round(self.now * 1000))])])
         self.now += next(self._late_s)
         record_timing(sent_at, self.now)
         return response

@@ -93,7 +93,7 @@ async def test_rate_sampling_backs_off_after_repeated_failures_to_reach_a_leader
             await stub.stop()
         tried = Counter[int]()
         for line in cluster.rates.lines.known.values():
-            monkeypatch.setattr(line, "send", partial(_noted, tried, line.broker, line.send))
+            monkeypatch.setattr(line, "send", partial(_count_request, tried, line.broker, line.send))
         for _ in range(BACKOFF_AFTER_FAILURES + 3):
             view = await cluster.tick()
         assert set(tried.values()) == {BACKOFF_AFTER_FAILURES}
@@ -112,7 +112,7 @@ async def test_rate_sampling_backs_off_after_repeated_failures_to_reach_a_leader
         assert (view.per_s("t00000"), view.per_s("t00500")) == (0, 0)
 
 
-def _noted(
+def _count_request(
     tried: Counter[int],
     broker: int,
     ask: Callable[[LeaderOffsetsRequest], Awaitable[RawOffsetsResponse]],

@@ -69,11 +69,11 @@ class StubRegistry:
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                stub._answer(self)
+                stub._respond(self)
 
             def do_POST(self) -> None:
                 stub.sent.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-                stub._answer(self)
+                stub._respond(self)
 
             def log_message(self, *_: Any) -> None:
                 pass
@@ -131,7 +131,7 @@ class StubRegistry:
         if rule is not None:
             self.responses[f"/config/{name}"] = {"compatibilityLevel": rule}
 
-    def _answer(self, request: BaseHTTPRequestHandler) -> None:
+    def _respond(self, request: BaseHTTPRequestHandler) -> None:
         parts = urlsplit(request.path)
         path = unquote(parts.path)
         self.received.append(path)

@@ -42,7 +42,7 @@ FAR = {"seconds": "253402300800", "nanos": 0}
 
 @pytest.fixture(scope="module")
 def order() -> Any:
-    """The class of the message."""
+    """Return the message class."""
     made = parse_proto(TEXT)
     made.name = "order.proto"
     pool = descriptor_pool.Default()

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from ktui.adapters.records.filters.parser import parse_filter
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 
 PHP = r'{"t":"https:\/\/shop\/Z\u00fcrich"}'
@@ -36,7 +36,7 @@ def test_filter_finds_text_regardless_of_json_escaping(
 ) -> None:
     typed = condition.format(json.dumps(text, ensure_ascii=False))
     values = [b"something else", written.encode()]
-    data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)], codec=codec)
+    data = batch([SampleRecord(n, 1, b"k", value, []) for n, value in enumerate(values)], codec=codec)
     assert [record.offset for record in scanned(job(data), Wanted(parse_filter(typed, 0)))[1]] == [1]
 
 

@@ -14,7 +14,7 @@ from aiokafka.record.memory_records import _MemoryRecordsPy
 Headers = list[tuple[str, bytes | None]]
 
 
-class Made(NamedTuple):
+class SampleRecord(NamedTuple):
     """A record that was put into a batch."""
 
     offset: int
@@ -25,7 +25,7 @@ class Made(NamedTuple):
 
 
 def batch(
-    records: Sequence[Made],
+    records: Sequence[SampleRecord],
     *,
     codec: int = 0,
     attributes: int = 0,
@@ -46,10 +46,10 @@ def batch(
     struct.pack_into(">q", data, 0, first)
     struct.pack_into(">h", data, 21, codec | attributes)
     struct.pack_into(">i", data, 23, highest - first)
-    return signed(data)
+    return with_checksum(data)
 
 
-def signed(data: bytearray) -> bytes:
+def with_checksum(data: bytearray) -> bytes:
     """Return the batch with a correct checksum."""
     from aiokafka.record.util import calc_crc32c
 
@@ -57,7 +57,7 @@ def signed(data: bytearray) -> bytes:
     return bytes(data)
 
 
-def legacy(records: Sequence[Made], *, magic: int, codec: int = 0) -> bytes:
+def legacy(records: Sequence[SampleRecord], *, magic: int, codec: int = 0) -> bytes:
     """Build messages of magic 0 or 1. Compressed messages are nested in a wrapper message."""
     builder = LegacyRecordBatchBuilder(magic=magic, compression_type=codec, batch_size=1 << 26)
     first = records[0].offset if codec and magic else 0
@@ -69,9 +69,9 @@ def legacy(records: Sequence[Made], *, magic: int, codec: int = 0) -> bytes:
     return bytes(data)
 
 
-def oracle(data: bytes) -> list[Made]:
+def oracle(data: bytes) -> list[SampleRecord]:
     """Decode a record set with aiokafka, including checksums and control batches."""
-    found: list[Made] = []
+    found: list[SampleRecord] = []
     # The compiled reader assumes that all batches have the first one's format.
     memory = _MemoryRecordsPy(data)
     while memory.has_next():
@@ -80,13 +80,17 @@ def oracle(data: bytes) -> list[Made]:
         if isinstance(one, DefaultRecordBatch) and one.is_control_batch:
             continue
         found += [
-            Made(r.offset, -1 if r.timestamp is None else r.timestamp, r.key, r.value, list(r.headers))
+            SampleRecord(
+                r.offset, -1 if r.timestamp is None else r.timestamp, r.key, r.value, list(r.headers)
+            )
             for r in one
         ]
     return found
 
 
-def some_records(chance: random.Random, first: int, count: int, *, has_headers: bool = True) -> list[Made]:
+def some_records(
+    chance: random.Random, first: int, count: int, *, has_headers: bool = True
+) -> list[SampleRecord]:
     """Generate records with offset gaps, and with empty and null keys and values."""
     found, offset = [], first
     for _ in range(count):
@@ -94,7 +98,7 @@ def some_records(chance: random.Random, first: int, count: int, *, has_headers: 
         if has_headers and chance.random() < 0.3:
             headers = [(f"h{i}", chance.choice([None, b"", b"value"])) for i in range(chance.randint(1, 3))]
         found.append(
-            Made(
+            SampleRecord(
                 offset,
                 chance.randint(0, 2_000_000_000_000),
                 chance.choice([None, b"", b"c42", b"key-%d" % chance.randint(0, 50)]),

@@ -20,7 +20,7 @@ from ktui.adapters.records.reading.start import LiveTail
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.unconnected import Unconnected
 from tests.support.patience import PATIENCE_S
 
@@ -46,7 +46,7 @@ def values() -> list[bytes]:
 
 
 def record_set() -> bytes:
-    return batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values())])
+    return batch([SampleRecord(n, 1, b"k", value, []) for n, value in enumerate(values())])
 
 
 async def matching_offsets(run: TailContext) -> list[int]:

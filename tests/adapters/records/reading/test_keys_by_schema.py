@@ -29,7 +29,7 @@ from ktui.adapters.records.reading.undecodable import (
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import job
 
 
@@ -52,7 +52,7 @@ def batches(codec: int) -> bytes:
         None,
     ]
     return b"".join(
-        batch([Made(n, 1, key, b'{"id": 1}' if n else b"plain", [])], codec=codec)
+        batch([SampleRecord(n, 1, key, b'{"id": 1}' if n else b"plain", [])], codec=codec)
         for n, key in enumerate(keys)
     )
 
@@ -84,7 +84,9 @@ async def test_key_filter_finds_a_schema_encoded_key_if_the_batch_starts_with_a_
     )
     run.spec = TailSpec("t", filter=wanted)
     keys = [first, framed(2, avro("long", 42)), framed(2, avro("long", 43))]
-    data = batch([Made(n, 1 + n * 400, key, b'{"id":1}', []) for n, key in enumerate(keys)], codec=codec)
+    data = batch(
+        [SampleRecord(n, 1 + n * 400, key, b'{"id":1}', []) for n, key in enumerate(keys)], codec=codec
+    )
     for step in scan(job(data), run):
         if step.missing is not None:
             await step.missing.over()
@@ -132,7 +134,8 @@ async def test_key_filter_matches_keys_decoded_with_a_schema_file(
     )
     assert run.filter.exact_key is None
     data = b"".join(
-        batch([Made(n, 1, avro("string", key), b"v", [])], codec=codec) for n, key in enumerate(("c42", "c4"))
+        batch([SampleRecord(n, 1, avro("string", key), b"v", [])], codec=codec)
+        for n, key in enumerate(("c42", "c4"))
     )
     for step in scan(job(data), run):
         if step.missing is not None:
@@ -161,8 +164,8 @@ def test_key_filter_gives_up_on_schema_decoding_after_many_failed_lookups() -> N
 
 
 def test_schema_encoded_keys_are_detected_in_a_batch_by_the_key_schema_id_header() -> None:
-    named = batch([Made(0, 1, b"c42", b"v", [("__key_schema_id", bytes(5))])])
-    plain = batch([Made(0, 1, b"c42", b"v", [("__value_schema_id", bytes(5))])])
+    named = batch([SampleRecord(0, 1, b"c42", b"v", [("__key_schema_id", bytes(5))])])
+    plain = batch([SampleRecord(0, 1, b"c42", b"v", [("__value_schema_id", bytes(5))])])
     assert [has_schema_keys(data, job(data).batches[0], None) for data in (named, plain)] == [True, False]
 
 
@@ -197,7 +200,7 @@ def test_single_schema_encoded_key_is_detected_among_keyless_records() -> None:
         at = chance.choice((-1, chance.randrange(1, count + 1)))
         schema = chance.choice((1, 300, 100_001, 1 << 23)).to_bytes(4, "big")
         made = [
-            Made(
+            SampleRecord(
                 n,
                 1 + n * chance.choice((0, 1, 90)),
                 b"\0" + schema if n == at else None,

@@ -28,7 +28,7 @@ from ktui.adapters.records.reading.undecodable import NO_TIME
 from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from tests.adapters.records.reading.batch_builders import Made, batch, legacy
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 from tests.support.patience import PATIENCE_S
 
 
@@ -54,7 +54,7 @@ def fetch_response(records: bytes = b"", **given: Any) -> FetchResponse:
     return FetchResponse(records, 0, 0, (FetchedPartition(**whole),))
 
 
-DATA = batch([Made(n, 1, b"k", b"v", []) for n in range(3)], last=5)
+DATA = batch([SampleRecord(n, 1, b"k", b"v", []) for n in range(3)], last=5)
 
 
 async def test_tail_position_advances_past_the_fetched_batch() -> None:
@@ -74,7 +74,7 @@ async def test_tail_position_advances_past_the_fetched_batch() -> None:
 
 @pytest.mark.parametrize("magic", [0, 2])
 async def test_time_filter_skips_records_that_lack_timestamps_and_adds_a_notice(magic: int) -> None:
-    untimed = [Made(0, -1, b"k", b"v", [])]
+    untimed = [SampleRecord(0, -1, b"k", b"v", [])]
     data = batch(untimed) if magic else legacy(untimed, magic=0)
     run, cursor, reader = single_partition_reader()
     run.spec = TailSpec("t", EARLIEST, Filter((InTimeRange(since=5),)))
@@ -93,7 +93,7 @@ async def test_tail_fails_if_the_filter_regex_times_out(text: str, monkeypatch: 
     run, cursor, reader = single_partition_reader()
     run.spec = TailSpec("t", EARLIEST, parse_filter(text, 0))
     reader._claim_partitions()
-    data = batch([Made(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
+    data = batch([SampleRecord(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
     await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
     assert run.stopped is StopReason.FAILED
     assert "is too slow on a text of" in str(run.sentence)
@@ -113,7 +113,7 @@ async def test_tail_retries_a_timed_out_regex_search_and_misses_no_match(
     run.spec = TailSpec("t", EARLIEST, parse_filter("value~a+b+!", 0))
     reader._claim_partitions()
     values = [b"a" * 7_000 + end * n for n in range(1, 4) for end in (b"b!", b"c!")]
-    data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)])
+    data = batch([SampleRecord(n, 1, b"k", value, []) for n, value in enumerate(values)])
     await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
     assert (run.stopped, run.seen, len(run.order)) == (None, 6, 3)
     assert 3 <= len(settled) <= 6

@@ -10,12 +10,12 @@ from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record, TimestampType
-from tests.adapters.records.reading.batch_builders import Made, batch, legacy, some_records
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy, some_records
 from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 
 
 def reference_search(
-    records: list[Made], wanted: Filter, first: int = 0, stop: int | None = None
+    records: list[SampleRecord], wanted: Filter, first: int = 0, stop: int | None = None
 ) -> list[int]:
     found = []
     for made in records:
@@ -37,7 +37,7 @@ FILTERS = ["", "key=c42", "key=null", "key^=key-1", r"key~key-\d7", "value*=\"a\
 def test_batch_scan_finds_the_same_records_as_filtering_each_record_separately(text: str, codec: int) -> None:
     chance, wanted = random.Random(codec), parse_filter(text, 1_700_000_000_000)
     for _ in range(15):
-        records: list[Made] = []
+        records: list[SampleRecord] = []
         data, offset = b"", 50
         for _ in range(chance.randint(1, 6)):
             part = some_records(chance, offset, chance.randint(1, 30))
@@ -53,7 +53,7 @@ def test_batch_scan_finds_the_same_records_as_filtering_each_record_separately(t
 
 
 def test_scanned_records_keep_all_their_fields() -> None:
-    made = Made(7, 99, b"k", None, [("a", b"1"), ("a", None)])
+    made = SampleRecord(7, 99, b"k", None, [("a", b"1"), ("a", None)])
     for attributes, kind in ((0, TimestampType.CREATE), (0x08, TimestampType.LOG_APPEND)):
         _, (record,), _ = scanned(job(batch([made], attributes=attributes)), Wanted())
         assert record == Record("t", 3, 7, 99, kind, b"k", None, (("a", b"1"), ("a", None)))
@@ -65,7 +65,7 @@ def test_scanned_records_keep_all_their_fields() -> None:
 def test_batch_scan_finds_records_in_message_formats_v0_and_v1(
     magic: int, at: int, kind: TimestampType
 ) -> None:
-    made = [Made(10 + n, 99, b"k%d" % n, b"v", []) for n in range(10)]
+    made = [SampleRecord(10 + n, 99, b"k%d" % n, b"v", []) for n in range(10)]
     wanted = Wanted(parse_filter("key~k[3-9]", 0))
     seen, found, _ = scanned(
         job(legacy(made, magic=magic, codec=1 if magic else 0), first=12, stop=15), wanted
@@ -76,7 +76,7 @@ def test_batch_scan_finds_records_in_message_formats_v0_and_v1(
 
 def test_batch_scan_skips_control_batches_and_aborted_transactions() -> None:
     def of(offset: int, producer: int, attributes: int) -> bytes:
-        return batch([Made(offset, 1, b"k", b"v", [])], attributes=attributes, producer_id=producer)
+        return batch([SampleRecord(offset, 1, b"k", b"v", [])], attributes=attributes, producer_id=producer)
 
     transactional, control = 0x10, 0x30
     data = (
@@ -89,33 +89,35 @@ def test_batch_scan_skips_control_batches_and_aborted_transactions() -> None:
 
 
 def test_batch_scan_reports_a_corrupt_batch_and_reads_the_rest() -> None:
-    parts = [batch([Made(n, 1, b"k%d" % n, b"value", [])]) for n in range(3)]
+    parts = [batch([SampleRecord(n, 1, b"k%d" % n, b"value", [])]) for n in range(3)]
     broken = bytearray(parts[1])
     broken[-3] ^= 1
     seen, found, damage = scanned(job(parts[0] + bytes(broken) + parts[2]), Wanted())
     assert (seen, [record.offset for record in found]) == (2, [0, 2])
     assert damage == ["partition 3: the batch at offset 1 is corrupt (checksum mismatch)"]
-    unknown = bytearray(batch([Made(0, 1, b"k", b"v", [])]))
+    unknown = bytearray(batch([SampleRecord(0, 1, b"k", b"v", [])]))
     unknown[22] |= 6
-    from tests.adapters.records.reading.batch_builders import signed
+    from tests.adapters.records.reading.batch_builders import with_checksum
 
-    _, _, damage = scanned(job(signed(unknown)), Wanted())
+    _, _, damage = scanned(job(with_checksum(unknown)), Wanted())
     assert damage == ["partition 3: a batch uses the unsupported compression codec 6"]
 
 
 def test_key_search_reports_a_corrupt_batch_even_if_no_record_matches() -> None:
     """The response has no matching record."""
-    good = batch([Made(0, 1, b"k0", b"v", [])])
-    broken = bytearray(batch([Made(1, 1, b"k1", b"v", [])]))
+    good = batch([SampleRecord(0, 1, b"k0", b"v", [])])
+    broken = bytearray(batch([SampleRecord(1, 1, b"k1", b"v", [])]))
     broken[61:64] = b"\xff\xff\xff"
     wanted = Wanted(parse_filter("key=none", 0), looks=2)
-    seen, found, damage = scanned(job(good + bytes(broken) + batch([Made(2, 1, b"k2", b"v", [])])), wanted)
+    seen, found, damage = scanned(
+        job(good + bytes(broken) + batch([SampleRecord(2, 1, b"k2", b"v", [])])), wanted
+    )
     assert (seen, found, wanted.heard) == (2, [], [b"k0", b"k2"])
     assert [one.startswith("partition 3: the batch at offset 1 ") for one in damage] == [True]
 
 
 def test_filter_changed_during_a_scan_applies_to_the_remaining_batches() -> None:
-    data = b"".join(batch([Made(n, 1, b"k%d" % n, b"v", [])], codec=2) for n in range(4))
+    data = b"".join(batch([SampleRecord(n, 1, b"k%d" % n, b"v", [])], codec=2) for n in range(4))
     wanted = Wanted(parse_filter("key=k9", 0))
     steps = scan(job(data), wanted)
     assert next(steps).matched == ()
@@ -124,7 +126,7 @@ def test_filter_changed_during_a_scan_applies_to_the_remaining_batches() -> None
 
 
 def test_keys_are_sampled_for_partitioner_detection_even_from_batches_without_a_match() -> None:
-    made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(5)]
+    made = [SampleRecord(n, 1, b"k%d" % n, b"v", []) for n in range(5)]
     for codec in (0, 2):
         wanted: Any = Wanted(parse_filter("key=none", 0), looks=2)
         seen, found, _ = scanned(job(batch(made, codec=codec)), wanted)
@@ -132,7 +134,7 @@ def test_keys_are_sampled_for_partitioner_detection_even_from_batches_without_a_
 
 
 def test_key_search_skips_an_uncompressed_fetch_response_in_one_step_if_the_key_is_absent() -> None:
-    made = [Made(n, 1, b"k%d" % n, b"v", []) for n in range(6)]
+    made = [SampleRecord(n, 1, b"k%d" % n, b"v", []) for n in range(6)]
     for codec, steps in ((0, 1), (2, 6)):
         data = b"".join(batch([one], codec=codec) for one in made)
         wanted = Wanted(parse_filter("key=none", 0), looks=1)
@@ -142,7 +144,7 @@ def test_key_search_skips_an_uncompressed_fetch_response_in_one_step_if_the_key_
 
 @pytest.mark.parametrize("key", ["c42", "c" * 100])
 def test_batch_scan_finds_a_key_anywhere_in_a_fetch_response(key: str) -> None:
-    made = [Made(n, 1, key.encode() if n in {3, 4, 8} else b"c%d" % n, b"v", []) for n in range(12)]
+    made = [SampleRecord(n, 1, key.encode() if n in {3, 4, 8} else b"c%d" % n, b"v", []) for n in range(12)]
     whole = job(b"".join(batch([one]) for one in made))
     for first in range(12):
         part = ScanJob("t", 3, whole.data, whole.batches[first:], 0, None, None)
@@ -151,14 +153,14 @@ def test_batch_scan_finds_a_key_anywhere_in_a_fetch_response(key: str) -> None:
 
 
 def test_batch_scan_finds_a_key_among_large_records() -> None:
-    made = [Made(n, 1, b"k%d" % n, b"x" * 2_000, []) for n in range(5)]
+    made = [SampleRecord(n, 1, b"k%d" % n, b"x" * 2_000, []) for n in range(5)]
     _, (record,), _ = scanned(job(batch(made)), Wanted(parse_filter("key=k3", 0)))
     assert record.offset == 3
 
 
 def test_negated_field_operators_match_neither_tombstones_nor_non_json_values() -> None:
     values = [b'{"status":"ok"}', None, b"no json", b'{"status":"failed"}', b'{"a":1}']
-    data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)])
+    data = batch([SampleRecord(n, 1, b"k", value, []) for n, value in enumerate(values)])
     for text in (".status != failed", ".status !~ failed", ".status !~ ^f"):
         assert [found.offset for found in scanned(job(data), Wanted(parse_filter(text, 0)))[1]] == [0, 4]
     assert [found.offset for found in scanned(job(data), Wanted(parse_filter("!.status~f", 0)))[1]] == [

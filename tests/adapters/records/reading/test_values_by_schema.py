@@ -19,7 +19,7 @@ from ktui.adapters.records.reading.start import make_filter_adapter, registry_fo
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.records.reading.batch_builders import Made, batch
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import job
 
 ORDER = {
@@ -43,7 +43,9 @@ def registry() -> Iterator[StubRegistry]:
 async def found(text: str, target: ConnectionConfig, values: list[bytes | None], codec: int) -> list[int]:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     run.spec = TailSpec("t", filter=make_filter_adapter(registry_for(target), run)(parse_filter(text, 0)))
-    data = b"".join(batch([Made(n, 1, b"k" * 200, value, [])], codec=codec) for n, value in enumerate(values))
+    data = b"".join(
+        batch([SampleRecord(n, 1, b"k" * 200, value, [])], codec=codec) for n, value in enumerate(values)
+    )
     for step in scan(job(data), run):
         if step.missing is not None:
             await step.missing.over()
@@ -75,7 +77,7 @@ async def test_text_filter_matches_values_decoded_with_a_schema_file(tmp_path: P
 
 def test_schema_encoded_values_are_detected_in_a_batch_by_their_prefix_or_header() -> None:
     def has(value: bytes | None, key: bytes | None = None, header: str = "a") -> bool:
-        data = batch([Made(300, 1, key, value, [(header, b"x")])])
+        data = batch([SampleRecord(300, 1, key, value, [(header, b"x")])])
         return has_schema_values(data, job(data).batches[0], None)
 
     assert has(framed(1, b"x"))

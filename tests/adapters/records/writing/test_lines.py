@@ -67,7 +67,7 @@ def test_produce_accepts_an_exported_json_line_that_is_much_longer_than_its_reco
 
 
 def written(**fields: object) -> bytes:
-    """A line as `ktui tail --json` writes it."""
+    """Return a line as `ktui tail --json` writes it."""
     base = {
         "topic": "orders", "partition": 3, "offset": 17, "timestamp": 1_700_000_000_123,
         "timestamp_type": "create", "key": "k", "value": "v", "headers": [], "size": 70,

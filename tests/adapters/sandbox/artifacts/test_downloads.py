@@ -49,7 +49,7 @@ class Repository:
     content: dict[str, bytes] = field(default_factory=lambda: dict(CONTENT))
 
     @property
-    def asked_for_jars(self) -> list[str]:
+    def requested_jars(self) -> list[str]:
         return [path for path in self.asked if path.endswith(".jar")]
 
 
@@ -97,7 +97,7 @@ def test_sandbox_jars_are_downloaded_once_and_then_taken_from_the_cache(reposito
     messages: list[str] = []
     paths = jars.class_path("kafka", messages.append)
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
-    assert len(repository.asked_for_jars) == 3
+    assert len(repository.requested_jars) == 3
     assert messages[0] == "downloading kafka: 3 jars"
     assert messages[-1].startswith("kafka is downloaded and verified")
     assert not [path for path in jars.jar_cache_dir().iterdir() if path.name.startswith(".incoming")]
@@ -111,7 +111,7 @@ def test_sandbox_jar_is_downloaded_again_if_the_cached_copy_is_corrupt(repositor
     first.write_bytes(b"spoiled")
     jars.class_path("kafka", lambda _: None)
     assert first.read_bytes() == CONTENT["a"]
-    assert len(repository.asked_for_jars) == 4
+    assert len(repository.requested_jars) == 4
 
 
 @pytest.mark.usefixtures("settings")
@@ -143,7 +143,7 @@ def test_sandbox_takes_intact_jars_from_the_local_maven_repository_instead_of_do
     (tmp_path / "m2" / JARS[0].path).write_bytes(b"spoiled")
     paths = jars.class_path("kafka", lambda _: None)
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
-    assert [path for path in repository.asked_for_jars if "/b/" in path or "/c/" in path] == []
+    assert [path for path in repository.requested_jars if "/b/" in path or "/c/" in path] == []
 
 
 def test_two_concurrent_processes_download_sandbox_jars_once(
@@ -156,7 +156,7 @@ def test_two_concurrent_processes_download_sandbox_jars_once(
     for process in both:
         process.join(60)
     assert [process.exitcode for process in both] == [0, 0]
-    assert len(repository.asked_for_jars) == 3
+    assert len(repository.requested_jars) == 3
 
 
 @pytest.mark.usefixtures("settings")

@@ -38,11 +38,11 @@ def store() -> TopicStore:
     """Return a store that has read one topic, orders, with two partitions."""
     store = TopicStore()
     store.add("orders", topic([[1, 2], [2, 1]]))
-    take(store, [topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
+    apply_response(store, [topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
     return store
 
 
-def take(store: TopicStore, answers: Sequence[ZNode | int]) -> ReadOutcome:
+def apply_response(store: TopicStore, answers: Sequence[ZNode | int]) -> ReadOutcome:
     return store.apply_response(only(list(store.all_requests())), multi_read_response(answers))
 
 
@@ -85,9 +85,9 @@ def test_zookeeper_topic_store_does_not_decode_an_unchanged_response(
 def test_zookeeper_topic_store_reports_only_changed_topics(store: TopicStore) -> None:
     store.add("single", topic([[3]], czxid=2))
     nodes = [topic([[1, 2], [2, 1]]), topic([[3]], czxid=2)]
-    first = take(store, [*nodes, state(1, [1, 2]), state(2, [2, 1]), state(3, [3])])
+    first = apply_response(store, [*nodes, state(1, [1, 2]), state(2, [2, 1]), state(3, [3])])
     assert [changed.name for changed in first.changed] == ["single"]
-    outcome = take(store, [*nodes, state(1, [1, 2]), state(1, [1], 1, 1), state(3, [3])])
+    outcome = apply_response(store, [*nodes, state(1, [1, 2]), state(1, [1], 1, 1), state(3, [3])])
     assert [changed.name for changed in outcome.changed] == ["orders"]
     assert partition_at(outcome.changed[0].table, 1) == Partition(1, 1, 1, (2, 1), (1,), (), 1)
     assert partition_at(outcome.changed[0].table, 0).isr == (1, 2)
@@ -95,35 +95,35 @@ def test_zookeeper_topic_store_reports_only_changed_topics(store: TopicStore) ->
 
 def test_topic_is_read_again_to_load_the_states_of_newly_added_partitions(store: TopicStore) -> None:
     grown = topic([[1, 2], [2, 1], [1, 3]], version=1)
-    outcome = take(store, [grown, state(1, [1, 2]), state(2, [2, 1])])
+    outcome = apply_response(store, [grown, state(1, [1, 2]), state(2, [2, 1])])
     assert [row.is_loaded for row in rows(outcome.changed[0])] == [True, True, False]
     assert outcome.unsettled == {"orders"}
-    outcome = take(store, [grown, state(1, [1, 2]), state(2, [2, 1]), state(1, [1, 3])])
+    outcome = apply_response(store, [grown, state(1, [1, 2]), state(2, [2, 1]), state(1, [1, 3])])
     assert rows(outcome.changed[0])[2] == Partition(2, 1, 0, (1, 3), (1, 3), (), 0)
     assert outcome.unsettled == set()
 
 
 def test_zookeeper_topic_store_discards_the_old_state_of_a_recreated_topic(store: TopicStore) -> None:
     again = topic([[3]], version=0, czxid=50)
-    outcome = take(store, [again, state(3, [3]), NO_NODE])
+    outcome = apply_response(store, [again, state(3, [3]), NO_NODE])
     assert rows(outcome.changed[0]) == [Partition(0, 3, 0, (3,), (3,), (), 0)]
 
 
 def test_older_partition_state_never_replaces_a_newer_state(store: TopicStore) -> None:
     orders = topic([[1, 2], [2, 1]])
     newer = state(2, [2], epoch=4, version=7)._replace(mzxid=40)
-    assert rows(take(store, [orders, newer, state(2, [2, 1])]).changed[0])[0].version == 7
+    assert rows(apply_response(store, [orders, newer, state(2, [2, 1])]).changed[0])[0].version == 7
     for older in (state(1, [1, 2], epoch=3, version=6)._replace(mzxid=39), state(1, [1, 2])):
-        assert take(store, [orders, older, state(2, [2, 1])]).changed == []
+        assert apply_response(store, [orders, older, state(2, [2, 1])]).changed == []
     made_again = state(1, [1], epoch=0, version=0)._replace(czxid=50, mzxid=50)
-    assert rows(take(store, [orders, made_again, state(2, [2, 1])]).changed[0])[0].leader == 1
+    assert rows(apply_response(store, [orders, made_again, state(2, [2, 1])]).changed[0])[0].leader == 1
 
 
 def test_older_topic_znode_never_replaces_a_newer_znode(store: TopicStore) -> None:
     again = topic([[3], [3]], version=0, czxid=50)
-    take(store, [again, state(3, [3]), state(3, [3])])
+    apply_response(store, [again, state(3, [3]), state(3, [3])])
     older = [topic([[1, 2], [2, 1]], version=9, czxid=1), state(1, [1], 9, 9), state(1, [1], 9, 9)]
-    assert take(store, older).changed == []
+    assert apply_response(store, older).changed == []
 
 
 def test_reading_a_partition_state_also_rereads_its_topic_znode(store: TopicStore) -> None:
@@ -149,7 +149,7 @@ def test_zookeeper_topic_store_reports_changed_topics_in_zxid_order(store: Topic
     late = state(2, [2], 1, 1)._replace(mzxid=90, mtime=5_000)
     soon = state(1, [1], 1, 1)._replace(mzxid=80, mtime=4_000)
     nodes = [topic([[1, 2], [2, 1]]), topic([[3]], czxid=2)]
-    outcome = take(store, [*nodes, late, state(2, [2, 1]), soon])
+    outcome = apply_response(store, [*nodes, late, state(2, [2, 1]), soon])
     assert [topic.name for topic in outcome.changed] == ["single", "orders"]
     assert outcome.written == [(80, 4.0), (90, 5.0)]
 
@@ -158,12 +158,12 @@ def test_topic_being_deleted_keeps_its_last_state_when_a_partition_state_znode_d
     store: TopicStore,
 ) -> None:
     store.mark_deleting(["orders"])
-    assert take(store, [topic([[1, 2], [2, 1]]), NO_NODE, state(2, [2, 1])]).changed == []
+    assert apply_response(store, [topic([[1, 2], [2, 1]]), NO_NODE, state(2, [2, 1])]).changed == []
 
 
 def test_zookeeper_topic_store_marks_partitions_being_reassigned(store: TopicStore) -> None:
     moving = topic([[1, 2, 3], [2, 1]], version=1, adding_replicas={"0": [3]}, removing_replicas={"0": [2]})
-    outcome = take(store, [moving, state(1, [1, 2]), state(2, [2, 1])])
+    outcome = apply_response(store, [moving, state(1, [1, 2]), state(2, [2, 1])])
     assert outcome.changed[0].moving == (0,)
     assert rows(outcome.changed[0])[0].replicas == (1, 2, 3)
 
@@ -174,13 +174,13 @@ def test_zookeeper_topic_store_keeps_known_data_when_znodes_are_unreadable(store
         [NO_AUTH, state(3, [3]), state(3, [3])],
     ]
     for broken in answers:
-        assert take(store, broken).changed == []
+        assert apply_response(store, broken).changed == []
         assert list(store.unreadable) == ["orders"]
-    outcome = take(store, [topic([[1, 2], [2, 1]]), ZNode(b"?", 5, 1, 2), state(1, [1], 1, 1)])
+    outcome = apply_response(store, [topic([[1, 2], [2, 1]]), ZNode(b"?", 5, 1, 2), state(1, [1], 1, 1)])
     assert rows(outcome.changed[0])[0] == Partition(0, 1, 0, (1, 2), (1, 2), (), 0)
     assert rows(outcome.changed[0])[1].isr == (1,)
     assert "orders-0" in store.unreadable["orders"]
-    take(store, [topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(1, [1], 1, 1)])
+    apply_response(store, [topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(1, [1], 1, 1)])
     assert store.unreadable == {}
 
 
@@ -192,7 +192,7 @@ def test_new_topic_with_a_malformed_znode_is_reported_as_unreadable_and_not_stor
 
 
 def test_topic_is_reported_as_removed_if_its_znode_no_longer_exists(store: TopicStore) -> None:
-    outcome = take(store, [NO_NODE, NO_NODE, NO_NODE])
+    outcome = apply_response(store, [NO_NODE, NO_NODE, NO_NODE])
     assert outcome.vanished == ["orders"]
     assert outcome.changed == []
 
@@ -257,7 +257,7 @@ def test_reading_selected_topics_requests_at_most_the_given_number_of_znodes() -
 
 def test_zookeeper_response_with_the_wrong_znode_count_is_a_protocol_error(store: TopicStore) -> None:
     with pytest.raises(ProtocolError):
-        take(store, [topic([[1, 2], [2, 1]]), state(1, [1])])
+        apply_response(store, [topic([[1, 2], [2, 1]]), state(1, [1])])
 
 
 def test_in_flight_zookeeper_request_is_not_sent_again() -> None:

@@ -58,7 +58,7 @@ async def test_enter_shows_the_worst_partitions_of_a_missing_broker_first() -> N
 
 
 def selected(shown: Console) -> str:
-    """The broker under the cursor."""
+    """Return the broker under the cursor."""
     return (
         next(line for line in shown.lines if line.startswith("▌"))[1:]
         .replace("✕", "")

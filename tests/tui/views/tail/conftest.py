@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.tui.scripted_tail import Tails, take_over
+from tests.tui.scripted_tail import Tails, patch_tails
 
 
 @pytest.fixture
 def tails(monkeypatch: pytest.MonkeyPatch) -> Tails:
-    return take_over(monkeypatch)
+    return patch_tails(monkeypatch)

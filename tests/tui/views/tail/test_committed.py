@@ -21,7 +21,7 @@ async def _open_group(ui: Console) -> None:
     await ui.until(lambda: ui.lines[2].startswith("billing"))
 
 
-def _offset_here(ui: Console) -> int | None:
+def _selected_offset(ui: Console) -> int | None:
     found = screen_of(ui)._selected_record()
     return None if found is None else found.offset
 
@@ -37,10 +37,10 @@ async def test_tail_opened_from_a_group_keeps_the_cursor_at_the_committed_offset
         assert (spec.topic, spec.filter.partitions, spec.start) == ("orders", {0}, Offset(900))
         await publish_tail(ui, tails.last)
         await publish_tail(ui, tails.last, [record(offset) for offset in range(900, 990)])
-        assert _offset_here(ui) == 900
+        assert _selected_offset(ui) == 900
         assert "90 records: from offset 900, then live" in ui.text
         await publish_tail(ui, tails.last, [record(offset) for offset in range(950, 999)], first=50)
-        assert _offset_here(ui) == 900
+        assert _selected_offset(ui) == 900
         await ui.press("f")
         assert "998" in ui.text
 

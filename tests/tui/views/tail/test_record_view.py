@@ -16,13 +16,13 @@ from ktui.tui.views.tail.record_view import MAX_COPY_LENGTH
 from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import NOW
-from tests.tui.scripted_tail import AT_MS, EVIDENCE, Tails, record, take_over
+from tests.tui.scripted_tail import AT_MS, EVIDENCE, Tails, patch_tails, record
 from tests.tui.views.tailing import open_record, publish_tail, screen_of, tail_of
 
 
 @pytest.fixture
 def tails(monkeypatch: pytest.MonkeyPatch) -> Tails:
-    return take_over(monkeypatch)
+    return patch_tails(monkeypatch)
 
 
 def only_file_text(folder: Path) -> str:

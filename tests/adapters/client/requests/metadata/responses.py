@@ -56,13 +56,13 @@ def _module(version: int) -> ModuleType:
     return load_payload_module(3, version, EntityType.response)
 
 
-def _made(cls: type[Any], values: Mapping[str, object]) -> Any:
+def _build_entity(cls: type[Any], values: Mapping[str, object]) -> Any:
     """Instantiate this version's class with the values that the version supports."""
     known = {f.name for f in fields(cls)}
     return cls(**{name: value for name, value in values.items() if name in known})
 
 
-def answer(
+def metadata_response(
     version: int,
     topics: Iterable[T],
     *,
@@ -72,12 +72,12 @@ def answer(
     error: int = 0,
 ) -> bytes:
     module = _module(version)
-    entity = _made(
+    entity = _build_entity(
         module.MetadataResponse,
         {
             "throttle_time": i32Timedelta.parse(timedelta(0)),
             "brokers": tuple(
-                _made(module.MetadataResponseBroker, {"node_id": i, "host": h, "port": p, "rack": r})
+                _build_entity(module.MetadataResponseBroker, {"node_id": i, "host": h, "port": p, "rack": r})
                 for i, h, p, r in brokers
             ),
             "cluster_id": cluster_id,
@@ -93,7 +93,7 @@ def answer(
 
 
 def _topic(module: ModuleType, one: T) -> Any:
-    return _made(
+    return _build_entity(
         module.MetadataResponseTopic,
         {
             "error_code": ErrorCode(one.error),
@@ -107,7 +107,7 @@ def _topic(module: ModuleType, one: T) -> Any:
 
 
 def _partition(module: ModuleType, part: P) -> Any:
-    return _made(
+    return _build_entity(
         module.MetadataResponsePartition,
         {
             "error_code": ErrorCode(part.error),

@@ -15,7 +15,7 @@ from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition, p
 from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
-from tests.adapters.client.requests.metadata.responses import P, T, answer, read_by_kio, topic
+from tests.adapters.client.requests.metadata.responses import P, T, metadata_response, read_by_kio, topic
 from tests.support.calls import calls_of
 
 VERSIONS = range(1, 14)
@@ -37,7 +37,7 @@ def rows(state: TopicState) -> list[Partition]:
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("seed", range(4))
 def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:
-    data = answer(version, random_topics(random.Random(seed), 60))
+    data = metadata_response(version, random_topics(random.Random(seed), 60))
     result, oracle = decode_all(MetadataDecoder(), data, version), read_by_kio(version, data)
     by_name = {state.name: state for state in result.changed}
     assert set(by_name) == {one.name for one in oracle.topics}
@@ -57,7 +57,9 @@ def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:
 def test_partition_with_200_replicas_is_decoded(version: int) -> None:
     many = tuple(range(200))
     result = decode_all(
-        MetadataDecoder(), answer(version, [T("t", (P(0, replicas=many, isr=many), P(1)))]), version
+        MetadataDecoder(),
+        metadata_response(version, [T("t", (P(0, replicas=many, isr=many), P(1)))]),
+        version,
     )
     assert [(row.replicas, row.isr) for row in rows(result.changed[0])] == [
         (many, many),
@@ -67,7 +69,7 @@ def test_partition_with_200_replicas_is_decoded(version: int) -> None:
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_metadata_decoder_reports_no_changes_for_an_identical_response(version: int) -> None:
-    decoder, data = MetadataDecoder(), answer(version, random_topics(random.Random(5), 50))
+    decoder, data = MetadataDecoder(), metadata_response(version, random_topics(random.Random(5), 50))
     assert len(decode_all(decoder, data, version).changed) == 50
     again = decode_all(decoder, data, version)
     assert (again.changed, again.removed, again.topic_count) == ([], [], 50)
@@ -76,19 +78,19 @@ def test_metadata_decoder_reports_no_changes_for_an_identical_response(version: 
 def test_metadata_decoder_reports_only_changed_topics() -> None:
     decoder = MetadataDecoder()
     topics = [topic(name, 3) for name in "abcdefgh"]
-    decode_all(decoder, answer(LATEST, topics))
+    decode_all(decoder, metadata_response(LATEST, topics))
     topics[2] = topic("c", 3, leader=2)
     topics[5] = topic("f", 4)
-    result = decode_all(decoder, answer(LATEST, topics))
+    result = decode_all(decoder, metadata_response(LATEST, topics))
     assert sorted(state.name for state in result.changed) == ["c", "f"]
     assert result.removed == []
 
 
 def test_metadata_decoder_does_not_report_reordered_topics_as_changed() -> None:
     decoder, topics = MetadataDecoder(), [topic(f"t{n}", 3) for n in range(50)]
-    decode_all(decoder, answer(LATEST, topics))
+    decode_all(decoder, metadata_response(LATEST, topics))
     random.Random(3).shuffle(topics)
-    result = decode_all(decoder, answer(LATEST, topics))
+    result = decode_all(decoder, metadata_response(LATEST, topics))
     assert (result.changed, result.removed) == ([], [])
 
 
@@ -111,44 +113,44 @@ def test_applying_successive_metadata_diffs_gives_the_same_state_as_a_full_decod
             cluster = {one.name: one for one in order}
         if rng.random() < 0.2:
             version = rng.choice((8, 12, 13))
-        result = decode_all(decoder, answer(version, order), version)
+        result = decode_all(decoder, metadata_response(version, order), version)
         for name in result.removed:
             del known[name]
         known |= {state.name: rows(state) for state in result.changed}
-        fresh = decode_all(MetadataDecoder(), answer(version, order), version)
+        fresh = decode_all(MetadataDecoder(), metadata_response(version, order), version)
         assert known == {state.name: rows(state) for state in fresh.changed}
 
 
 def test_leader_is_decoded_as_unknown_rather_than_absent_on_a_listener_not_found_error() -> None:
     parts = (P(0), P(1, leader=-1, error=5), P(2, leader=-1, error=72), P(3, leader=2, error=9))
-    result = decode_all(MetadataDecoder(), answer(LATEST, [T("t", parts)]))
+    result = decode_all(MetadataDecoder(), metadata_response(LATEST, [T("t", parts)]))
     assert [row.leader for row in rows(result.changed[0])] == [1, NO_LEADER, NOT_LOADED, 2]
     assert result.partition_errors == {72: 1, 9: 1}
 
 
 def test_metadata_decoder_keeps_reporting_topic_errors_for_repeated_identical_responses() -> None:
     decoder = MetadataDecoder()
-    ill = answer(LATEST, [topic("a", 2), T("b", error=29), T("c", (P(0, leader=-1, error=72),))])
+    ill = metadata_response(LATEST, [topic("a", 2), T("b", error=29), T("c", (P(0, leader=-1, error=72),))])
     for _ in range(2):
         result = decode_all(decoder, ill)
         assert (result.topic_errors, result.partition_errors) == ({"b": 29}, {72: 1})
-    result = decode_all(decoder, answer(LATEST, [topic("a", 2), topic("b", 1), topic("c", 1)]))
+    result = decode_all(decoder, metadata_response(LATEST, [topic("a", 2), topic("b", 1), topic("c", 1)]))
     assert (result.topic_errors, result.partition_errors) == ({}, {})
     assert sorted(state.name for state in result.changed) == ["b", "c"]
     decode_all(decoder, ill)
-    result = decode_all(decoder, answer(LATEST, [topic("a", 2)]))
+    result = decode_all(decoder, metadata_response(LATEST, [topic("a", 2)]))
     assert (result.topic_errors, result.partition_errors, sorted(result.removed)) == ({}, {}, ["b", "c"])
 
 
 def test_metadata_decoder_reports_a_topic_with_an_error_as_neither_changed_nor_removed() -> None:
     decoder = MetadataDecoder()
-    decode_all(decoder, answer(LATEST, [topic("a", 2), topic("b", 2)]))
-    result = decode_all(decoder, answer(LATEST, [topic("a", 2), T("b", error=5)]))
+    decode_all(decoder, metadata_response(LATEST, [topic("a", 2), topic("b", 2)]))
+    result = decode_all(decoder, metadata_response(LATEST, [topic("a", 2), T("b", error=5)]))
     assert (result.changed, result.removed, result.topic_errors) == ([], [], {"b": 5})
 
 
 def test_partitions_missing_from_a_metadata_response_are_marked_as_not_loaded() -> None:
-    result = decode_all(MetadataDecoder(), answer(LATEST, [T("t", (P(3), P(1)))]))
+    result = decode_all(MetadataDecoder(), metadata_response(LATEST, [T("t", (P(3), P(1)))]))
     assert [row.is_loaded for row in rows(result.changed[0])] == [False, True, False, True]
 
 
@@ -157,50 +159,52 @@ def test_metadata_decoder_rejects_duplicate_negative_or_huge_partition_numbers(
     indexes: tuple[int, ...],
 ) -> None:
     with pytest.raises(ProtocolError):
-        decode_all(MetadataDecoder(), answer(LATEST, [T("t", tuple(P(index) for index in indexes))]))
+        decode_all(
+            MetadataDecoder(), metadata_response(LATEST, [T("t", tuple(P(index) for index in indexes))])
+        )
 
 
 def test_duplicate_topic_in_a_response_is_a_protocol_error() -> None:
     with pytest.raises(ProtocolError, match="twice"):
-        decode_all(MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("a", 2)]))
+        decode_all(MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("a", 2)]))
 
 
 def test_incomplete_metadata_response_leaves_the_cache_unchanged() -> None:
-    decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
+    decoder, good = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, good)
-    other = answer(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
+    other = metadata_response(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
     with pytest.raises(ProtocolError):
         decode_all(decoder, other[:-1])
     assert decode_all(decoder, good).changed == []
 
 
 def test_metadata_decoder_ignores_trailing_bytes() -> None:
-    decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
+    decoder, good = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
     assert [state.name for state in decode_all(decoder, good + b"\0").changed] == ["a", "b"]
     assert decode_all(decoder, good + b"\xff\xff").changed == []
 
 
 def test_top_level_metadata_error_leaves_the_cache_unchanged() -> None:
-    decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
+    decoder, good = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3)])
     decode_all(decoder, good)
     with pytest.raises(RequestError, match="bootstrap") as caught:
-        decode_all(decoder, answer(LATEST, [], error=129))
+        decode_all(decoder, metadata_response(LATEST, [], error=129))
     assert caught.value.name == "REBOOTSTRAP_REQUIRED"
     result = decode_all(decoder, good)
     assert (result.changed, result.removed) == ([], [])
 
 
 def test_metadata_decoder_reports_all_topics_again_after_its_cache_is_cleared() -> None:
-    decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
+    decoder, data = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3)])
     decode_all(decoder, data)
     decoder.clear_cache()
     assert len(decode_all(decoder, data).changed) == 1
 
 
 def test_decoding_metadata_for_specific_topics_leaves_the_cache_unchanged() -> None:
-    decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
+    decoder, data = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, data)
-    part = RawMetadata(LATEST, answer(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
+    part = RawMetadata(LATEST, metadata_response(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
     result = run_steps_sync(decoder.decode_named(part))
     assert [state.name for state in result.topics] == ["a"]
     assert result.topic_errors == {"x": 3}
@@ -210,12 +214,12 @@ def test_decoding_metadata_for_specific_topics_leaves_the_cache_unchanged() -> N
 
 def test_metadata_decoder_returns_the_authorized_operations_of_a_topic() -> None:
     bits = 1 << 3 | 1 << 8
-    result = decode_named(answer(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
+    result = decode_named(metadata_response(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
     assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
 
 
 def test_metadata_decoder_reads_a_topic_with_many_partitions_incrementally() -> None:
-    data = answer(
+    data = metadata_response(
         LATEST, [topic("big", 30_000), T("mixed", tuple(P(n, isr=(1, 2)[: n % 3]) for n in range(5000)))]
     )
     steps = MetadataDecoder().decode_all(RawMetadata(LATEST, data))
@@ -232,7 +236,10 @@ def test_metadata_decoder_reads_a_topic_with_many_partitions_incrementally() -> 
 
 
 def test_controller_id_of_minus_one_is_decoded_as_no_controller() -> None:
-    assert decode_all(MetadataDecoder(), answer(LATEST, [], controller=-1)).header.controller_id is None
+    assert (
+        decode_all(MetadataDecoder(), metadata_response(LATEST, [], controller=-1)).header.controller_id
+        is None
+    )
 
 
 def topic_with_down_broker(partitions: int) -> T:
@@ -249,7 +256,7 @@ def test_shrunken_isrs_add_little_overhead_to_metadata_decoding() -> None:
     worst = [replace(topic_with_down_broker(40), name=f"topic-{number}") for number in range(200)]
     calls = []
     for topics in (calm, worst):
-        data = answer(LATEST, topics)
+        data = metadata_response(LATEST, topics)
         calls.append(calls_of(lambda data=data: decode_all(MetadataDecoder(), data)))  # type: ignore[misc]
         expected = read_by_kio(LATEST, data).topics
         states = {state.name: rows(state) for state in decode_all(MetadataDecoder(), data).changed}
@@ -259,7 +266,7 @@ def test_shrunken_isrs_add_little_overhead_to_metadata_decoding() -> None:
 
 def test_metadata_decoder_passes_topics_to_a_callback_in_batches_while_decoding() -> None:
     topics, parts = random_topics(random.Random(5), 2_000), []
-    steps = MetadataDecoder().decode_all(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
+    steps = MetadataDecoder().decode_all(RawMetadata(LATEST, metadata_response(LATEST, topics)), parts.append)
     result = run_steps_sync(steps)
     assert len(parts) > 2
     assert [state for part in parts for state in part] == result.changed
@@ -272,7 +279,7 @@ def test_shrunken_isr_is_decoded_in_the_very_last_partition_of_a_response(
 ) -> None:
     """Partitions as long as the first one would extend past the end of the response."""
     before = [T("a", (P(0), P(1, isr=(1, 2), offline=(3,))))] if follows_offline_replica else []
-    data = answer(version, [*before, T("last", (P(0), P(1, isr=(1,))))])
+    data = metadata_response(version, [*before, T("last", (P(0), P(1, isr=(1,))))])
     last = next(
         state for state in decode_all(MetadataDecoder(), data, version).changed if state.name == "last"
     )

@@ -14,7 +14,7 @@ from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.mutations import mutated
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
-from tests.adapters.client.requests.metadata.responses import answer, read_by_kio
+from tests.adapters.client.requests.metadata.responses import metadata_response, read_by_kio
 
 RESPONSES = 6
 MUTATIONS = 60
@@ -40,7 +40,7 @@ def test_corrupted_metadata_that_still_decodes_gives_the_same_partitions_as_kio(
     rng = random.Random(version)
     read = 0
     for _ in range(RESPONSES):
-        data = answer(version, random_topics(rng, rng.choice((1, 3, 5))))
+        data = metadata_response(version, random_topics(rng, rng.choice((1, 3, 5))))
         for _ in range(MUTATIONS):
             broken = mutated(rng, data)
             result, oracle = decoded(version, broken), by_kio(version, broken)
@@ -62,6 +62,6 @@ def test_corrupted_metadata_that_still_decodes_gives_the_same_partitions_as_kio(
 
 @pytest.mark.parametrize("version", [1, 8, 12, 13])
 def test_metadata_response_cut_off_at_any_byte_is_rejected(version: int) -> None:
-    data = answer(version, random_topics(random.Random(7), 3))
+    data = metadata_response(version, random_topics(random.Random(7), 3))
     for end in range(len(data)):
         assert decoded(version, data[:end]) is None

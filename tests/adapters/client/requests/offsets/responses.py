@@ -30,7 +30,7 @@ class Row(NamedTuple):
 Topics = Sequence[tuple[str, Sequence[Row]]]
 
 
-def answer(version: int, topics: Topics, *, throttle_ms: int = 0) -> bytes:
+def offsets_response(version: int, topics: Topics, *, throttle_ms: int = 0) -> bytes:
     rows = [
         {
             "name": name,

@@ -23,8 +23,8 @@ from tests.adapters.client.requests.offsets.responses import (
     VERSIONS,
     Row,
     Topics,
-    answer,
     as_rows,
+    offsets_response,
     random_topics,
     read_by_kio,
     rows_from_kio,
@@ -67,7 +67,7 @@ def test_list_offsets_response_is_decoded_as_kio_decodes_it(version: int) -> Non
     rng = random.Random(version)
     for count in (0, 1, 2, 9, 150):
         topics = random_topics(rng, count)
-        data = answer(version, topics, throttle_ms=77)
+        data = offsets_response(version, topics, throttle_ms=77)
         result = decoded(version, data)
         assert result is not None
         assert as_rows(result.answer) == rows_from_kio(version, read_by_kio(version, data))
@@ -79,7 +79,7 @@ def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int
     rng = random.Random(100 + version)
     read = 0
     for _ in range(4):
-        data = answer(version, random_topics(rng, rng.choice((1, 2, 4))))
+        data = offsets_response(version, random_topics(rng, rng.choice((1, 2, 4))))
         for _ in range(MUTATIONS):
             broken = mutated(rng, data)
             result, oracle = decoded(version, broken), by_kio(version, broken)
@@ -91,13 +91,13 @@ def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int
 
 @pytest.mark.parametrize("version", [1, 3, 5, 6, 11])
 def test_list_offsets_response_cut_off_at_any_byte_is_rejected(version: int) -> None:
-    data = answer(version, random_topics(random.Random(7), 3))
+    data = offsets_response(version, random_topics(random.Random(7), 3))
     assert all(decoded(version, data[:end]) is None for end in range(len(data)))
     assert as_rows(decoded(version, data + b"\0").answer) == as_rows(decoded(version, data).answer)
 
 
 def test_list_offsets_decoder_skips_tagged_fields() -> None:
-    plain = answer(9, [("a", [Row(0, 5), Row(1, 6)])])
+    plain = offsets_response(9, [("a", [Row(0, 5), Row(1, 6)])])
     first_entry_ends = plain.index(b"a") + 2 + offsets_format(9).width
     tagged = plain[: first_entry_ends - 1] + b"\x01\x00\x02hi" + plain[first_entry_ends:]
     result = decoded(9, tagged)
@@ -116,7 +116,7 @@ def test_list_offsets_decoder_reuses_its_partition_list_if_only_the_offsets_chan
             (n, [row._replace(offset=row.offset + number * 3) for row in partitions])
             for n, partitions in topics
         ]
-        data = answer(version, moved, throttle_ms=number)
+        data = offsets_response(version, moved, throttle_ms=number)
         result = run_steps_sync(answers.decode(data))
         assert as_rows(result) == rows_from_kio(version, read_by_kio(version, data))
         assert result.throttle_ms == (number if version >= 2 else 0)
@@ -138,12 +138,12 @@ def test_list_offsets_response_is_decoded_from_scratch_if_more_than_the_offsets_
     what: str, other: Topics
 ) -> None:
     answers = RepeatedResponses(9)
-    usual = answer(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
+    usual = offsets_response(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
     for _ in range(3):
         first = run_steps_sync(answers.decode(usual))
-    result = run_steps_sync(answers.decode(answer(9, other)))
+    result = run_steps_sync(answers.decode(offsets_response(9, other)))
     assert result.rows is not first.rows
-    assert as_rows(result) == rows_from_kio(9, read_by_kio(9, answer(9, other)))
+    assert as_rows(result) == rows_from_kio(9, read_by_kio(9, offsets_response(9, other)))
     assert as_rows(run_steps_sync(answers.decode(usual))) == as_rows(first)
 
 
