@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import itertools
 import os
 import shutil
 import sys
@@ -36,6 +37,7 @@ HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR", "KAFKA_OPTS", "KAFKA_HOME", "
 HIDDEN = ("NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLORFGBG", "COLUMNS", "LINES")
 XDG_VARIABLES = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR")
 temporary_root = pytest.StashKey[Path]()
+directory_numbers = itertools.count()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -148,11 +150,16 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
 
 def use_empty_home(parent: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Point HOME and the XDG variables to a new directory."""
-    # pytest's mktemp() is slow here: it lists thousands of directories to find the next number.
     home = tempfile.mkdtemp(prefix="home-", dir=parent)
     monkeypatch.setenv("HOME", home)
     for name in (*XDG_VARIABLES, "XDG_CACHE_HOME"):
         monkeypatch.setenv(name, f"{home}/{name.lower()}")
+
+
+@pytest.fixture
+def tmp_path(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Replace pytest's fixture, which lists thousands of directories to find the next number."""
+    return tmp_path_factory.mktemp(f"test-{next(directory_numbers)}", numbered=False)
 
 
 @pytest.fixture(autouse=True)

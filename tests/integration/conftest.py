@@ -216,12 +216,6 @@ def secured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         made.sandbox.down(deletes_data=True)
 
 
-@pytest.fixture
-def tmp_path(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Replace pytest's fixture, which would delete the logs of a server that fails to start during setup."""
-    return tmp_path_factory.mktemp("test")
-
-
 @pytest.fixture(autouse=True)
 def no_unanswered_requests() -> None:
     """Keep a process that an earlier test killed from withholding the requests of this one."""
