@@ -50,6 +50,8 @@ class LogWorkload:
         for _ in range(steps):
             maker = self._rng.choice(makers) if self.names else self.create
             try:
+                # Without fresh metadata, librdkafka waits for a dead controller until the request times out.
+                self._admin.list_topics(timeout=RESPONSE_TIMEOUT_S)
                 maker()
             except (KafkaException, OSError):
                 continue
