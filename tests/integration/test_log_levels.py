@@ -63,7 +63,7 @@ def level(node: SingleNode) -> str:
 
 
 def set_in_console(console: Terminal) -> None:
-    console.wait_for("log levels", SERVER_PATIENCE_S)
+    console.wait_for("Brokers  1 known", SERVER_PATIENCE_S)
     console.press("V")
     console.wait_for("loggers")
     console.type(f"/{LOGGER}")
