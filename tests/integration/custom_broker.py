@@ -20,7 +20,7 @@ from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.releases import exact_version
 from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
 from tests.integration.security_node import running
-from tests.support.clients.independent import wait_until
+from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.network.non_kafka_servers import Forwarder
 from tests.support.network.remote_network import RemoteNetwork
 from tests.support.patience import SERVER_PATIENCE_S
@@ -44,6 +44,13 @@ def run_custom_broker(
     """Replace a sandbox broker during the block. The caller restarts the original. See `running` for `inside`."""
     cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
     at = cluster.status()
+    if at.zookeeper:  # A broker exits at start-up while the session of its killed predecessor is alive.
+        with PlainZooKeeper(at.zookeeper) as zookeeper:
+            wait_until(
+                lambda: broker not in (zookeeper.brokers() or ()),
+                SERVER_PATIENCE_S,
+                "the old session has expired",
+            )
     runtime = Runtime(
         find_java(),
         at.mode,

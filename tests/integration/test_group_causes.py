@@ -113,9 +113,11 @@ def test_lag_diagnosis_names_the_right_cause_for_each_kind_of_unhealthy_consumer
 ) -> None:
     """The groups run concurrently, with different clients in each turn."""
     kinds = kinds_of(healed)
+    # Only Streams groups have source topics, and test_group_types.py covers those.
+    causes = [cause for cause in LagCause if cause is not LagCause.MISSING_SOURCE_TOPIC]
     with UnhealthyGroups(healed.bootstrap_servers) as groups:
         made = groups.make(
-            {cause: kinds[(number + turn) % len(kinds)] for number, cause in enumerate(LagCause)}
+            {cause: kinds[(number + turn) % len(kinds)] for number, cause in enumerate(causes)}
         )
         by_cause = {one.cause: one for one in made}
         trouble = by_cause.pop(LagCause.BROKER_TROUBLE)

@@ -260,9 +260,8 @@ def test_every_screen_stays_responsive_while_a_broker_hangs(healed: Sandbox, rep
             for key, title in SCREENS.items():
                 took.append(wait_for_title(terminal, title, since=terminal.press(key)))
                 if terminal.shows("sort:"):
-                    pressed_at = time.monotonic()
+                    # These two may draw nothing. Keys are handled in order, so the next one includes their time.
                     terminal.press("G", "g")
-                    took.append(terminal.wait_bytes(pressed_at))
             time.sleep(1)
     report_times(report, "a screen by its key while a broker hangs, the longest", [max(took)], FROZEN_S)
     assert max(took) < FROZEN_S
